@@ -1,8 +1,9 @@
 /**
- * JSON whose integers keep every digit (they come as `bigint`) and whose objects repeat no name.
+ * A strict JSON parser that returns integers as `bigint` and rejects duplicate object keys.
  *
- * `JSON.parse` rounds above 2^53, where the replicas' counters may lie, and silently takes the last
- * of two equal names, where a strict reader would see another receipt than we do.
+ * `JSON.parse` rounds integers above 2^53, which the replicas' counters may exceed. It also
+ * silently keeps the last of two duplicate keys, so another verifier could read a receipt
+ * differently.
  */
 
 export type Json = null | boolean | bigint | number | string | Json[] | JsonObject;
@@ -10,11 +11,14 @@ export type JsonObject = { [name: string]: Json };
 
 export class JsonError extends Error {}
 
-/** Nesting at most, so that a hostile text cannot exhaust the stack. */
+/** The maximum nesting depth, so that hostile input cannot overflow the stack. */
 const MOST_LEVELS = 64;
-/** Values at most, so that a hostile text cannot hold up the page. Any receipt has fewer. */
+/**
+ * The maximum number of values, so that hostile input cannot freeze the tab. Every receipt has
+ * fewer.
+ */
 const MOST_VALUES = 1 << 15;
-/** The time to read a whole number grows faster than its length. */
+/** The maximum length of a number, because parsing a `bigint` takes more than linear time. */
 const MOST_DIGITS = 400;
 
 class Parser {
@@ -152,7 +156,7 @@ class Parser {
       this.#fail('a number is too long');
     }
     this.#at += match[0].length;
-    // A zero below zero is no whole number, though `BigInt` would take it for one.
+    // Treat `-0` as a float, although `BigInt` would accept it as an integer.
     const isWhole = match[1] === undefined && match[2] === undefined && match[0] !== '-0';
     return isWhole ? BigInt(match[0]) : Number(match[0]);
   }
@@ -162,18 +166,18 @@ export function parseJson(text: string): Json {
   return new Parser(text).document();
 }
 
-/** A field of an object, if it is one and has it. */
+/** Returns an object's field, or `undefined` if the value is not an object or lacks the field. */
 export function field(value: Json | undefined, name: string): Json | undefined {
   const isObject = value !== null && typeof value === 'object' && !Array.isArray(value);
   return isObject && Object.hasOwn(value, name) ? value[name] : undefined;
 }
 
-/** A number as replicas count; `null` for anything else. */
+/** Returns the value as a non-negative safe integer, or `null` if it is not one. */
 export function count(value: Json | undefined): number | null {
   return typeof value === 'bigint' && value >= 0n && value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : null;
 }
 
-/** The value as indented JSON, every digit kept. */
+/** Formats a value as indented JSON, without rounding large integers. */
 export function formatJson(value: Json, indent = ''): string {
   if (typeof value === 'bigint') {
     return value.toString();

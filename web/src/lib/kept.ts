@@ -1,6 +1,6 @@
-/** Small wishes that the browser keeps as JSON. */
+/** Stores small settings as JSON in `localStorage`. */
 
-/** `null` where nothing is kept, or nothing that can be read. */
+/** Returns the stored value, or `null` if it is missing or unreadable. */
 export function readKept(place: string): unknown {
   try {
     return JSON.parse(localStorage.getItem(place) ?? 'null');
@@ -13,6 +13,6 @@ export function keep(place: string, value: unknown): void {
   try {
     localStorage.setItem(place, JSON.stringify(value));
   } catch {
-    // It lasts as long as the page.
+    // Storage failed, so the setting will not survive a reload.
   }
 }

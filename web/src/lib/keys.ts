@@ -1,7 +1,7 @@
 /**
- * This device's Ed25519 key, one per cluster. Where the browser knows Ed25519 and keeps such
- * keys, it is a WebCrypto key that no script can read out; elsewhere it is a secret in this page's
- * own database. No key is ever written over: one that cannot be read today may be read tomorrow.
+ * Stores this device's Ed25519 signing key, one per cluster. The key is a non-extractable WebCrypto
+ * key if the browser can create and store one, and otherwise a raw secret in IndexedDB. A key is
+ * never overwritten, because an unreadable key may become readable again.
  */
 
 import * as ed25519 from '@noble/ed25519';
@@ -33,10 +33,16 @@ async function sign(stored: StoredKey, bytes: Uint8Array): Promise<Uint8Array> {
     : ed25519.sign(bytes, stored.secret);
 }
 
-/** A cluster's keys in the order in which they were made. The first that can be used counts. */
+/**
+ * Returns the storage slots for a cluster's keys, in order of creation. The first usable key is
+ * used.
+ */
 const placesOf = (cluster: string) => [cluster, ...[2, 3, 4, 5].map((number) => `${cluster}/${number}`)];
 
-/** The key at this place. Some browsers lose a part of what they were given, or hide it a while. */
+/**
+ * Reads the key in this slot and tests it by signing, because some browsers corrupt stored keys or
+ * make them temporarily unavailable.
+ */
 async function read(place: string): Promise<StoredKey | 'none' | 'unreadable'> {
   const test = Uint8Array.of(1);
   try {
@@ -49,7 +55,7 @@ async function read(place: string): Promise<StoredKey | 'none' | 'unreadable'> {
   }
 }
 
-/** Writes a key where none is. Another tab may have been faster: the first key stays. */
+/** Stores a key unless the slot is taken. If two tabs race, the first key is kept. */
 function writeOnce(place: string, key: unknown): Promise<void> {
   return transact(['keys'], 'readwrite', async (store, wait) => {
     if ((await wait(store('keys').count(place))) === 0) {
@@ -59,8 +65,9 @@ function writeOnce(place: string, key: unknown): Promise<void> {
 }
 
 /**
- * Keeps a new key, if this browser gives such a key back: no name is taken with one that would be
- * gone tomorrow. That is tried at a place of its own, since the real one is written only once.
+ * Generates and stores a key, or returns `null` if the browser cannot read such a key back. This
+ * avoids registering a name with a key that would be lost. The test uses a temporary slot, because
+ * the real slot can be written only once.
  */
 async function keep(place: string, make: () => StoredKey | Promise<StoredKey>): Promise<StoredKey | null> {
   try {
@@ -81,8 +88,9 @@ async function keep(place: string, make: () => StoredKey | Promise<StoredKey>): 
 }
 
 /**
- * A key that was made to become a further device of somebody. `own` is the one that did, `next` one
- * that waits to be listed. The keys from before stay where they are.
+ * Points to a key that was created to link this browser to an existing user. The `next` record is
+ * for a key that is not on the user's device list yet, and `own` is for one that is. Earlier keys
+ * are kept.
  */
 type Joining = { slot: string; device: string; person: string };
 const STEPS = ['own', 'next'] as const;
@@ -92,7 +100,7 @@ function joining(cluster: string, step: Step): Promise<Joining | undefined> {
   return transact(['keys'], 'readonly', (store, wait) => wait<Joining | undefined>(store('keys').get(`${cluster}/${step}`)));
 }
 
-/** The chat goes on under another cluster's name, and its visitor with the same keys. */
+/** Copies this browser's keys to a successor cluster after a handover. */
 export async function carryKeys(from: string, to: string): Promise<void> {
   const slots = (await Promise.all(STEPS.map((step) => joining(from, step)))).flatMap((one) => one?.slot ?? []);
   for (const place of [...placesOf(from), ...[...slots, ...STEPS].map((name) => `${from}/${name}`)]) {
@@ -104,15 +112,15 @@ export async function carryKeys(from: string, to: string): Promise<void> {
 }
 
 export type OwnKey = Signer & {
-  /** Whose device it is, in hexadecimal. A person is known by the key of their first device. */
+  /** The hexadecimal ID of the device's owner, which is the key of the owner's first device. */
   person: string;
-  /** Whether scripts of this page could read it out. */
+  /** Whether scripts in the web app can read the private key. */
   isExtractable: boolean;
-  /** Whether it outlives the page. */
+  /** Whether the key survives closing the tab. */
   isLasting: boolean;
-  /** Whether it was made at this visit, so that nothing was signed with it before. */
+  /** Whether the key was created during this visit, and so has never signed anything before. */
   isNew: boolean;
-  /** Whether it stands in for an earlier key, which the browser has and cannot read now. */
+  /** Whether the key substitutes for an earlier stored key that is currently unreadable. */
   isStandIn: boolean;
 };
 
@@ -131,7 +139,7 @@ function own(stored: StoredKey, about: Partial<OwnKey>): OwnKey {
 
 const keepNew = async (place: string) => (await keep(place, generateProtected)) ?? (await keep(place, generateSecret));
 
-/** The key that waits to be listed, or did; `null` if there is none. */
+/** Returns the pending (`next`) or linked (`own`) device key, or `null` if there is none. */
 async function joinedKey(cluster: string, step: Step): Promise<OwnKey | 'unreadable' | null> {
   const found = await joining(cluster, step).catch(() => undefined);
   if (found === undefined) {
@@ -147,7 +155,7 @@ export async function ownKey(cluster: string): Promise<OwnKey> {
     return joined;
   }
   let isStandIn = joined !== null;
-  // The name that this browser had before it joined another one is not taken up again.
+  // After linking to another user, never fall back to the identity that this browser had before.
   for (const place of placesOf(cluster).slice(Number(isStandIn))) {
     const known = await read(place);
     if (known === 'unreadable') {
@@ -164,8 +172,8 @@ export async function ownKey(cluster: string): Promise<OwnKey> {
 }
 
 /**
- * A key with which this browser asks to become a device of this person: no key changes its person.
- * `null` where the browser keeps none.
+ * Creates the key with which this browser asks to become a device of `person`. A new key is needed
+ * because a key can never change its owner. Returns `null` if the browser cannot store keys.
  */
 export async function makeNextKey(cluster: string, person: string): Promise<OwnKey | null> {
   const slot = toHex(crypto.getRandomValues(new Uint8Array(8)));
@@ -178,13 +186,18 @@ export async function makeNextKey(cluster: string, person: string): Promise<OwnK
   return own(stored, { person, isNew: true });
 }
 
-/** The key that was last made so. Its page may have been closed before it was listed. */
+/**
+ * Returns the pending key from `makeNextKey`, whose tab may have closed before linking finished.
+ */
 export async function nextKey(cluster: string): Promise<OwnKey | null> {
   const key = await joinedKey(cluster, 'next');
   return key === 'unreadable' ? null : key;
 }
 
-/** Ends the wait of this key. One that was listed is the browser's own from the next start on. */
+/**
+ * Clears the pending key. If it was added to the device list, the browser uses it from the next
+ * start.
+ */
 export function settleNextKey(cluster: string, device: string, isListed: boolean): Promise<void> {
   return transact(['keys'], 'readwrite', async (store, wait) => {
     const next = await wait<Joining | undefined>(store('keys').get(`${cluster}/next`));

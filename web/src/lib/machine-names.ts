@@ -1,4 +1,4 @@
-/** What the machines behind the chat are called: the same wherever they are spoken of. */
+/** The display names of replicas, used consistently throughout the web app. */
 
 import { lookOf } from './alike.ts';
 import { NO_PLACE } from './borders.ts';
@@ -39,7 +39,7 @@ export function namesOf(cluster: Json, isDemo: boolean, own: () => number | null
   };
 }
 
-/** The same where no sentence begins. */
+/** Adapts a replica's display name for use in the middle of a sentence. */
 export function within(name: string): string {
   return name.replace(/^(Machine|Your machine|A former)/, (word) => word.toLowerCase());
 }

@@ -1,4 +1,7 @@
-/** Imported for its effect, before any module reads its settings. */
+/**
+ * Migrates the settings of earlier versions as a side effect. Import this before any module that
+ * reads settings.
+ */
 
 import { inheritSettings } from './scope.ts';
 

@@ -1,4 +1,6 @@
-/** The system's notifications, shown by the page or, where it may not, by a service worker. */
+/**
+ * Shows system notifications, directly or, where the browser requires it, through a service worker.
+ */
 
 import type { LineAddress } from './chat/content.ts';
 import { home } from './home.ts';
@@ -6,9 +8,11 @@ import { scoped } from './scope.ts';
 
 export type Notice = LineAddress & { title: string; body: string; isLoud: boolean };
 
-/** The tab in which somebody works holds this lock, and the others stay quiet. */
+/** The lock that the focused tab holds. While it is held, no tab shows notifications. */
 const FOCUS = scoped('outvote.focus');
-/** The page's policy allows a trusted type of this name for a script's address. */
+/**
+ * The Trusted Types policy that the content security policy allows for the service worker's URL.
+ */
 const POLICY = 'outvote-worker';
 
 type Policies = {
@@ -21,7 +25,7 @@ export class Notifications {
   readonly #onPress: (line: LineAddress) => void;
   readonly #shown = new Map<string, Notification>();
   #script: string | undefined;
-  /** A withdrawal never overtakes what it withdraws. */
+  /** Serializes operations, so that a notification cannot be withdrawn before it is shown. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(onPress: (line: LineAddress) => void) {
@@ -39,7 +43,7 @@ export class Notifications {
     follow();
   }
 
-  /** Shows it, unless the visitor is in one of the page's tabs. */
+  /** Shows a notification, unless one of the web app's tabs has the focus. */
   show(notice: Notice): void {
     this.#next(async () => {
       const locks = await navigator.locks?.query().catch(() => undefined);
@@ -60,7 +64,7 @@ export class Notifications {
   }
 
   #next(work: () => Promise<void>): void {
-    // The room's count tells of the message all the same.
+    // Ignore failures, because the room's unread count still announces the message.
     this.#turn = this.#turn.then(work).catch(() => undefined);
   }
 
@@ -95,7 +99,10 @@ export class Notifications {
   }
 }
 
-/** A page in sight beside the window in which somebody works is not being read. */
+/**
+ * Returns true if the tab is visible and focused. A visible tab without focus is probably not being
+ * read.
+ */
 export function isWatched(): boolean {
   return document.visibilityState === 'visible' && document.hasFocus();
 }

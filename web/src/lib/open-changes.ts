@@ -1,4 +1,4 @@
-/** Open membership changes, as far as signatures prove them. */
+/** Verifies and describes pending membership changes. */
 
 import { BorshError, Reader, Writer } from './borsh.ts';
 import { areEqual, toHex } from './bytes.ts';
@@ -11,7 +11,7 @@ import { digest } from './verify/digest.ts';
 import { isValid } from './verify/ed25519.ts';
 import { Kind, signingBytes } from './verify/signing.ts';
 
-/** Replicas keep this many open changes for each member. */
+/** Replicas keep this many pending changes for each member. */
 const CHANGES_PER_MEMBER = 4;
 const MOST_ADDRESSES = 4096;
 
@@ -19,7 +19,9 @@ export type OpenChange = {
   id: string;
   mode: Committee['mode'];
   leave: number[];
-  /** `hasCopy`: the new machine signed that it has a copy of the state. */
+  /**
+   * The joining replicas. `hasCopy` means that the replica signed that it has a copy of the state.
+   */
   come: { name: string; code: string; hasCopy: boolean }[];
   approvedBy: number[];
 };

@@ -1,6 +1,6 @@
 /**
- * The session's nonces, and the requests whose outcome is not known yet. A payload is kept with its
- * nonce: asking again with both never executes twice.
+ * Stores the session's nonces and unconfirmed requests. Each payload is stored with its nonce,
+ * which makes a retry idempotent.
  */
 
 import { type Table, transact } from './database.ts';
@@ -14,40 +14,48 @@ const RESERVATION_MS = 30_000;
 const WINDOW = 64;
 
 /**
- * K8: what is to be written into a room that may be sealed, as it was written. It is kept either by
- * itself or inside the one request that carries it, and never in both places.
+ * K8: an unsent plaintext operation (a "letter") for a room that may be encrypted. It is stored
+ * either in the queue or inside the one request that carries it, never in both.
  */
 export type Letter = {
-  /** Letters of a room leave in the order of these. */
+  /** A room's letters are sent in the order of their IDs. */
   id: number;
   room: string;
   payload: Uint8Array;
-  /** Why it will never leave. */
+  /** The reason why the letter can never be sent, if it has failed permanently. */
   refusal?: string;
 };
 
 export type OutboxEntry = {
   nonce: number;
   reservedAtMs: number;
-  /** The signed request, where it could not be made again: another key has signed it, too. */
+  /**
+   * The signed request. It is stored only if a second key also signed it, so that it cannot be
+   * recreated.
+   */
   bytes: Uint8Array | null;
   digest: Uint8Array | null;
-  /** What it asks for; known before it is signed, unless another key has to sign it, too. */
+  /** The encoded operation. It is stored before signing, unless a second key must also sign it. */
   payload: Uint8Array | null;
   letter?: Letter | undefined;
 };
 
-/** Letters that wait, those that have a request, and the first nonce that is not used up. */
+/** The queued letters, the letters that already have a request, and the first unused nonce. */
 export type Letters = { waiting: Letter[]; sent: (Letter & { nonce: number })[]; next: number };
 
 export const nextLetter = ({ waiting }: Letters, room: string) =>
   waiting.find((letter) => letter.room === room && letter.refusal === undefined);
 
-/** The room's letter whose request has no outcome yet. It may come back, so the next one waits. */
+/**
+ * Returns the room's letter that is in flight. The next letter must wait, because this one may
+ * return to the queue.
+ */
 export const travelling = ({ sent, next }: Letters, room: string) =>
   sent.find((letter) => letter.room === room && letter.nonce >= next);
 
-/** The first nonce that nothing else holds, from `next` on; `null` if too many wait. */
+/**
+ * Returns the first unreserved nonce from `next` on, or `null` if too many requests are pending.
+ */
 export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: number): number | null {
   const taken = new Set(
     entries.filter((entry) => entry.payload !== null || nowMs - entry.reservedAtMs < RESERVATION_MS).map((entry) => entry.nonce),
@@ -62,10 +70,13 @@ export function freeNonce(next: number, entries: readonly OutboxEntry[], nowMs: 
 
 export class Outbox {
   readonly #session: string;
-  /** Letters are kept by the device alone, so they go along when a chat moves. */
+  /**
+   * The storage prefix for letters. It depends only on the device, so letters survive a handover to
+   * a new cluster.
+   */
   readonly #letters: string;
 
-  /** `session` is the cluster, a slash, and the device. */
+  /** `session` has the form `CLUSTER/DEVICE`. */
   constructor(session: string) {
     this.#session = session;
     this.#letters = `letters/${session.split('/').at(-1)}`;
@@ -75,7 +86,7 @@ export class Outbox {
     return IDBKeyRange.bound([of, 0], [of, Number.MAX_SAFE_INTEGER]);
   }
 
-  /** Runs `body` in one transaction, with the letters that wait in their order. */
+  /** Runs `body` in one transaction, and passes it the outbox with the queued letters in order. */
   #withLetters<T>(body: (now: Letters & { entries: OutboxEntry[] }, outbox: Table) => T): Promise<T> {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const next = (await wait<number | undefined>(store('sessions').get(this.#session))) ?? 1;
@@ -90,18 +101,19 @@ export class Outbox {
     return this.#withLetters((now) => now);
   }
 
-  /** Keeps a letter behind all others, or before them, and says its id. */
+  /** Queues a letter last, or first if `isUrgent`, and returns its ID. */
   addLetter(room: string, payload: Uint8Array, isUrgent: boolean, nowMs: number): Promise<number> {
     return this.#withLetters(({ waiting, sent }, outbox) => {
       const ids = [...waiting, ...sent].map((letter) => letter.id);
-      // By the clock, so that no id is used again while a tab remembers it.
+      // IDs are based on the clock, so that an ID is not reused while another tab still remembers
+      // it.
       const id = isUrgent ? Math.min(1_000 * nowMs, ...ids) - 1 : Math.max(1_000 * nowMs, ...ids) + 100;
       outbox.put({ id, room, payload } satisfies Letter, [this.#letters, id]);
       return id;
     });
   }
 
-  /** A letter that waits will never leave. It is kept with the reason, if one is given. */
+  /** Abandons a queued letter. It is deleted, or marked as failed if a `refusal` is given. */
   endLetter(id: number, refusal?: string): Promise<void> {
     return this.#withLetters(({ waiting }, outbox) => {
       const letter = waiting.find((one) => one.id === id);
@@ -114,8 +126,8 @@ export class Outbox {
   }
 
   /**
-   * Gives a letter a nonce, for this payload, if it is its turn: of all tabs one succeeds. Throws
-   * if no nonce is free.
+   * Assigns a nonce to a letter's payload, or returns `null` if it is not the letter's turn. Only
+   * one tab can succeed. Throws if no nonce is free.
    */
   claim(letter: Letter, payload: Uint8Array, nowMs: number): Promise<number | null> {
     return this.#withLetters((now, outbox) => {
@@ -133,7 +145,7 @@ export class Outbox {
     });
   }
 
-  /** This nonce is used up, and the letter that it carried waits again, at its place. */
+  /** Marks this nonce as used, and returns its letter to its original position in the queue. */
   async putBack(nonce: number): Promise<void> {
     await transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
@@ -146,7 +158,7 @@ export class Outbox {
     });
   }
 
-  /** The next nonce as this browser knows it; `null` before the first request. */
+  /** Returns the locally stored next nonce, or `null` before the first request. */
   async known(): Promise<number | null> {
     const next = await transact(['sessions'], 'readonly', (store, wait) =>
       wait<number | undefined>(store('sessions').get(this.#session)),
@@ -154,7 +166,7 @@ export class Outbox {
     return next ?? null;
   }
 
-  /** Every nonce below `next` is executed. */
+  /** Records that all nonces below `next` have been executed. */
   async advance(next: number): Promise<void> {
     await transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const known = await wait<number | undefined>(store('sessions').get(this.#session));
@@ -165,10 +177,11 @@ export class Outbox {
   }
 
   /**
-   * Begins this session at `stated`, unless it has begun, and takes over what the committee before
-   * never executed. One transaction does it all: each request gets one new nonce, however many tabs
-   * do this, and is always in one of the sessions. They are signed later, by every tab alike. Says
-   * whether all found a nonce: the others stay where they are until some are used up.
+   * Starts this session at nonce `stated` if it is new, and moves over the requests that the
+   * previous cluster never executed. Because this is one transaction, each request gets exactly one
+   * new nonce and is always in one of the two sessions, even if several tabs race. Any tab can sign
+   * the requests later. Returns false if nonces ran out, in which case the remaining requests stay
+   * in `before`.
    */
   async takeOver(before: Outbox, stated: number, nowMs: number): Promise<boolean> {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
@@ -176,7 +189,8 @@ export class Outbox {
       const next = known ?? stated;
       if (known === undefined) {
         await wait(store('sessions').put(next, this.#session));
-        // A tab that still shows the committee before may leave more there, numbered from here on.
+        // A tab that still uses the previous cluster may add more requests there, starting at this
+        // nonce.
         await wait(store('sessions').put(next, before.#session));
       }
       const first = (await wait<number | undefined>(store('sessions').get(before.#session))) ?? next;
@@ -200,7 +214,10 @@ export class Outbox {
     });
   }
 
-  /** Takes a nonce. With its payload, any tab can sign the request if this one is closed first. */
+  /**
+   * Reserves a nonce and stores its payload, so that another tab can sign the request if this one
+   * closes.
+   */
   reserve(nowMs: number, payload: Uint8Array): Promise<number | null> {
     return this.#withLetters(({ next, entries }, outbox) => {
       const nonce = freeNonce(next, entries, nowMs);
@@ -212,7 +229,9 @@ export class Outbox {
     });
   }
 
-  /** The nonce that the next request would get, without taking it; `null` if too many wait. */
+  /**
+   * Returns the next free nonce without reserving it, or `null` if too many requests are pending.
+   */
   peekNonce(nowMs: number): Promise<number | null> {
     return this.#withLetters(({ next, entries }) => freeNonce(next, entries, nowMs));
   }
@@ -233,8 +252,8 @@ export class Outbox {
   }
 
   /**
-   * Frees a nonce that was given up, and says whether that may be: what was sent after it, in
-   * whatever tab, is executed after it, and would wait for ever.
+   * Releases an abandoned request's nonce. Returns false instead if any tab has a later request,
+   * because that request would wait forever for the missing nonce.
    */
   async giveUp(nonce: number): Promise<boolean> {
     return transact(['outbox'], 'readwrite', async (store, wait) => {
@@ -247,7 +266,7 @@ export class Outbox {
     });
   }
 
-  /** What was never answered, or refused and not dismissed, oldest first. */
+  /** Returns the requests that are unconfirmed, or rejected and not yet dismissed, oldest first. */
   async waiting(): Promise<OutboxEntry[]> {
     const entries = await transact(['outbox'], 'readonly', (store, wait) =>
       wait<OutboxEntry[]>(store('outbox').getAll(this.#range())),

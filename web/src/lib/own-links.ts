@@ -1,20 +1,20 @@
 /**
- * The secret halves of the invitation links that were made in this browser: the log knows the
- * public ones alone, and a link that is shown again takes both.
+ * Stores the private keys of invitation links created in this browser. The log has only the public
+ * keys, which are not enough to show a link again.
  */
 
 export type OwnLink = {
-  /** The ticket's key and what it is made of, in hexadecimal. */
+  /** The invitation's public key, followed by its private seed, both in hexadecimal. */
   key: string;
   seed: string;
-  /** Whether it was copied, or its code shown: somebody may have it. */
+  /** Whether the link was copied or shown as a code, so that somebody else may have it. */
   isGiven: boolean;
-  /** What replicas are not told of a link into a sealed room, or do not list. */
+  /** Details of a link to an encrypted room that the replicas do not receive or do not list. */
   label?: string;
   hasHistory?: boolean;
 };
 
-/** More than a room can have. */
+/** The maximum number of stored links, which is more than one room can have. */
 const MOST = 200;
 
 export class OwnLinks {
@@ -36,13 +36,13 @@ export class OwnLinks {
     return this.#all.find((link) => link.key === key);
   }
 
-  /** Keeps a link, in place of what was kept of it. */
+  /** Stores a link, replacing any earlier record with the same key. */
   keep(link: OwnLink): void {
     const others = this.#all.filter(({ key }) => key !== link.key);
     try {
       localStorage.setItem(this.#place, JSON.stringify([...others, link].slice(-MOST)));
     } catch {
-      // It works, and cannot be shown again.
+      // The link still works, but it cannot be shown again.
     }
   }
 }

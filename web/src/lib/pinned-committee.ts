@@ -1,6 +1,6 @@
 /**
- * The trust anchor: the committee that this browser saw first at this address. A different one
- * later is an alarm, unless proofs lead from the one to the other.
+ * The trust anchor (trust on first use): the committee that this browser first saw at this address.
+ * A different committee triggers a warning, unless proofs lead to it from the pinned one.
  */
 
 import { areEqual, fromHex, toHex } from './bytes.ts';
@@ -15,10 +15,13 @@ export type Store = Pick<Storage, 'getItem' | 'setItem'>;
 
 export type PinCheck =
   | { kind: 'pinned'; committee: Committee; isNew: boolean }
-  /** The replica shows another committee than the one that was pinned. */
+  /** The replica presents a different committee from the pinned one. */
   | { kind: 'changed'; pinned: Committee; shown: Committee };
 
-/** The committee in an answer of `/api/v1/cluster`, checked against what the answer says of it. */
+/**
+ * Decodes the committee in an `/api/v1/cluster` response, and checks that the response's cluster ID
+ * and signing domains match it.
+ */
 export function committeeIn(cluster: Json): Committee {
   const text = field(cluster, 'committee');
   const bytes = typeof text === 'string' ? fromHex(text) : null;
@@ -38,7 +41,10 @@ export function committeeIn(cluster: Json): Committee {
   return committee;
 }
 
-/** Compares with what is pinned; pins on the first visit. A later committee comes proven. */
+/**
+ * Compares a committee with the pinned one, or pins it on the first visit. A committee from a later
+ * epoch must include its verified history.
+ */
 export function checkPin(cluster: Json, store: Store, shown = committeeIn(cluster)): PinCheck {
   if (shown.epoch !== BigInt(shown.past.length)) {
     throw new CommitteeError('the replica shows a later committee without its proofs');
@@ -61,7 +67,7 @@ export function checkPin(cluster: Json, store: Store, shown = committeeIn(cluste
     store.setItem(COMMITTEE, shownHex);
     return { kind: 'pinned', committee: shown, isNew: false };
   }
-  // A demonstration that was started over: nobody relies on either.
+  // Both committees are demos, so the demo was reset. Nobody relies on its security.
   if (pinned.demo && shown.demo) {
     store.setItem(COMMITTEE, shownHex);
     return { kind: 'pinned', committee: shown, isNew: true };
@@ -69,21 +75,23 @@ export function checkPin(cluster: Json, store: Store, shown = committeeIn(cluste
   return { kind: 'changed', pinned, shown };
 }
 
-/** Goes on to a committee that is proven, unless another tab has gone further, or elsewhere. */
+/**
+ * Pins a verified later committee, unless another tab has pinned one that is not its predecessor.
+ */
 export function pin(committee: Committee, store: Store): void {
   if (committee.past.some((ended) => toHex(ended.committee.bytes) === store.getItem(COMMITTEE))) {
     store.setItem(COMMITTEE, toHex(committee.bytes));
   }
 }
 
-/** Keeps what is said of the pinned committee, with its proofs. */
+/** Stores the cluster description and its proofs, if it describes the pinned committee. */
 export function keepDescription(description: Json, store: Store): void {
   if (field(description, 'committee') === store.getItem(COMMITTEE)) {
     store.setItem(DESCRIPTION, formatJson(description));
   }
 }
 
-/** The visitor decided to trust the committee that the replica shows now. */
+/** Pins the committee that the replica presents, after the user has chosen to trust it. */
 export function trust(cluster: Json, store: Store): Committee {
   const committee = committeeIn(cluster);
   store.setItem(COMMITTEE, String(field(cluster, 'committee')));

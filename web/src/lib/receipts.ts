@@ -1,4 +1,4 @@
-/** The receipt of an entry, for the visitor who wants to see it or keep it. */
+/** Fetches and verifies an entry's receipt, so that the user can inspect or save it. */
 
 import { type Entry, isReceiptOf } from './chat/entries.ts';
 import type { Json } from './json.ts';
@@ -9,7 +9,10 @@ import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
 
 export type Checked =
   | { kind: 'checked'; verdict: VerifiedReceipt; receipt: Json }
-  /** No replica had one. None ever will of what an earlier committee agreed on. */
+  /**
+   * No replica had a valid receipt. `isEarlier` means that the entry predates a handover, so none
+   * ever will.
+   */
   | { kind: 'absent'; isEarlier: boolean };
 
 export class Receipts {
@@ -26,7 +29,10 @@ export class Receipts {
     this.#onLie = onLie;
   }
 
-  /** `access` shows the replicas that the visitor may see the entry. */
+  /**
+   * Returns an entry's verified receipt. `access` is the query parameter that proves that the user
+   * may read the entry.
+   */
   async of(entry: Entry, access: string): Promise<Checked> {
     const path = `/api/v1/receipts?sequence=${entry.sequence}&position=${entry.position}${access}`;
     try {

@@ -1,27 +1,24 @@
 /**
- * The replicas' HTTP sides. Each is an untrusted gateway; when one does not answer, the next is
- * asked.
+ * The HTTP client for the replicas. Each replica is an untrusted gateway, and the next one is asked
+ * if it does not respond.
  */
 
 import { field, type Json, JsonError, parseJson } from './json.ts';
 
 export { field };
 
-/** How long one answer may take. */
+/** The default timeout for one HTTP request. */
 const PATIENCE_MS = 5_000;
-/**
- * After so long without an answer the next replica is asked as well, and the first answer counts.
- */
+/** The delay before a hedged request is also sent to the next replica. The first response wins. */
 export const HEDGE_MS = 300;
 /**
- * Requests that one replica is handed at once. Those that wait for an agreement would otherwise
- * take all connections that the browser makes to it, and the question whether it still answers
- * would wait behind them.
+ * The maximum number of concurrent POST requests to one replica. Requests that wait for consensus
+ * would otherwise use all of the browser's connections to that replica and block its health checks.
  */
 const MOST_POSTS = 3;
-/** A replica that failed is asked last for so long. */
+/** How long a replica is asked last after it has failed. */
 const SHUNNED_MS = 30_000;
-/** An answer's bytes at most: the longest that replicas give, in hexadecimal, and its proof. */
+/** The maximum response size: the longest query result in hexadecimal, plus its signatures. */
 export const MOST_ANSWER_BYTES = 2.25 * 1024 * 1024;
 
 /** The web app's own wording for the error codes that a visitor can act on. */
@@ -47,7 +44,7 @@ export class Refusal extends Error {
   }
 }
 
-/** A replica did not answer, or not in JSON. */
+/** A replica did not respond, or its response was not JSON. */
 export class Unreachable extends Error {}
 
 /**
@@ -60,7 +57,7 @@ export type Origin = { id: number; url: string };
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** The body, read no further than any answer is long; `null` if it is longer. */
+/** Reads a response body. Stops and returns `null` once it exceeds `MOST_ANSWER_BYTES`. */
 async function textOf({ body }: Response): Promise<string | null> {
   const [reader, decoder] = [body?.getReader(), new TextDecoder()];
   let [text, length] = ['', 0];
@@ -101,7 +98,10 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, patienceMs: 
   throw new Refusal(status, typeof code === 'string' ? code : '');
 }
 
-/** The addresses at which the members' web servers are said to be. Not every member has one. */
+/**
+ * Returns the members' web server addresses from the unsigned cluster description. Not every member
+ * has one.
+ */
 export function originsIn(cluster: Json): Origin[] {
   const members = field(cluster, 'members');
   return (Array.isArray(members) ? members : []).flatMap((member) => {
@@ -113,8 +113,7 @@ export function originsIn(cluster: Json): Origin[] {
 }
 
 /**
- * Each replica and each page once, the first of its kind: what one page says four times is said
- * once.
+ * Removes origins with a repeated ID or URL, so that one server cannot count as several replicas.
  */
 export function different(origins: readonly Origin[]): Origin[] {
   return origins.filter(({ id, url }, at) => !origins.slice(0, at).some((earlier) => earlier.id === id || earlier.url === url));
@@ -122,15 +121,18 @@ export function different(origins: readonly Origin[]): Origin[] {
 
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 
-/** Those that a page at this address may ask: from afar, loopback is the visitor's computer. */
+/**
+ * Returns the origins that a web app at `here` may contact. For a remote user, a loopback address
+ * would point to the user's own computer.
+ */
 export function reachableFrom(here: string, origins: readonly Origin[]): Origin[] {
   const isLoopback = (url: string) => /^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/.test(url);
   return origins.filter(({ url }) => isLoopback(here) || !isLoopback(url));
 }
 
 /**
- * The same page at the replica's own address, if that is only another name of this very machine;
- * else `null`.
+ * Returns `here` with the replica's own host name, if the two differ only in their loopback name.
+ * Otherwise returns `null`.
  */
 export function otherLoopback(here: string, own: string): string | null {
   try {
@@ -147,10 +149,10 @@ export function otherLoopback(here: string, own: string): string | null {
 }
 
 export class Replicas {
-  /** All of them, the one that served this page first. */
+  /** All replicas, starting with the one that served the web app. */
   readonly origins: Origin[];
   readonly #fetch: Fetch;
-  /** When each was last found silent or lying. */
+  /** The time at which each replica last failed to respond or lied. */
   readonly #failedMs = new Map<number, number>();
   readonly #posts = new Map<number, { running: number; waiting: (() => void)[] }>();
 
@@ -159,15 +161,16 @@ export class Replicas {
     this.#fetch = fetching;
   }
 
-  /** In the order in which to ask: those that failed lately come last. */
+  /** Returns the replicas in the order in which to ask them, with recently failed ones last. */
   order(): Origin[] {
     const isSilent = (origin: Origin) => performance.now() - (this.#failedMs.get(origin.id) ?? -Infinity) < SHUNNED_MS;
     return [...this.origins.filter((origin) => !isSilent(origin)), ...this.origins.filter(isSilent)];
   }
 
   /**
-   * The members have changed. A page may ask only those that were members when it was loaded: they
-   * get their new numbers, and those who have left are asked no more.
+   * Updates the replica IDs after a membership change, and drops replicas that have left. New
+   * replicas are not added, because the web app may contact only those that existed when it was
+   * loaded.
    */
   renumber(next: readonly Origin[]): void {
     for (const origin of this.origins) {
@@ -206,8 +209,9 @@ export class Replicas {
   }
 
   /**
-   * The first result of `attempt`. The next replica is tried when one fails or takes its time, and
-   * one that was overtaken is asked last for a while. Fails with an `AggregateError` if all do.
+   * Returns the first successful result of `attempt`. The next replica is tried when one fails or
+   * is slow, and a replica that was overtaken is asked last for a while. Rejects with an
+   * `AggregateError` if all replicas fail.
    */
   first<T>(attempt: (origin: Origin) => Promise<T>, hedgeMs = HEDGE_MS): Promise<T> {
     const from = this.order();
@@ -246,7 +250,7 @@ export class Replicas {
     });
   }
 
-  /** What each replica answers; those that do not are left out. */
+  /** Requests `path` from all replicas, and returns the successful responses. */
   async getAll(path: string, patienceMs = PATIENCE_MS): Promise<{ json: Json; origin: Origin }[]> {
     const answers = await Promise.all(
       this.origins.map((origin) =>

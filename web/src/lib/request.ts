@@ -1,11 +1,11 @@
-/** A signed envelope with one operation; the mirror of `crates/types/src/request.rs`. */
+/** Builds signed requests with one operation. This mirrors `crates/types/src/request.rs`. */
 
 import { Writer } from './borsh.ts';
 import { concat } from './bytes.ts';
 import { digest } from './verify/digest.ts';
 import { Kind, signingBytes } from './verify/signing.ts';
 
-/** A key that signs; where it lies is its own business. */
+/** A signing key, independent of how it is stored. */
 export type Signer = { publicKey: Uint8Array; sign(bytes: Uint8Array): Promise<Uint8Array> };
 
 export type SignedRequest = { nonce: bigint; digest: Uint8Array; payload: Uint8Array; bytes: Uint8Array };
@@ -21,7 +21,10 @@ export function requestBody(session: Uint8Array, nonce: bigint, payload: Uint8Ar
     .bytes();
 }
 
-/** M10: an author signs for this place in this session, so that nobody can use it elsewhere. */
+/**
+ * M10: returns the bytes that an operation's author signs. They include the session, nonce and
+ * index, so the signature cannot be replayed elsewhere.
+ */
 export function authorBytes(
   domain: Uint8Array,
   session: Uint8Array,
@@ -48,7 +51,7 @@ export async function signRequest(
   domain: Uint8Array,
   nonce: bigint,
   payload: Uint8Array,
-  /** Who wrote it, if not the session. */
+  /** The operation's author, if that is not the session's key. */
   author: Signer | null = null,
 ): Promise<SignedRequest> {
   const session = signer.publicKey;

@@ -1,7 +1,7 @@
 /**
- * Where the rows of a long list stand, though only those in view are in the document. The others'
- * heights are guessed. Sums are kept in a Fenwick tree: with 100,000 rows, one more measured height
- * costs a few additions, and not all of them.
+ * The layout of a virtualized list, in which only the visible rows are in the DOM. The heights of
+ * unmeasured rows are estimated. Offsets are stored in a Fenwick tree, so updating one height among
+ * 100,000 rows takes only a few additions.
  */
 
 const GUESS = 32;
@@ -9,12 +9,12 @@ const GUESS = 32;
 type Row = { index: number };
 
 export class Rows {
-  /** Heights that were measured, by the rows' indexes. */
+  /** The measured heights, keyed by each row's `index`. */
   readonly #heights = new Map<number, number>();
   #rows: readonly Row[] = [];
   #sums = new Float64Array(1);
 
-  /** Lays out these rows from now on. */
+  /** Replaces the list's rows and rebuilds the layout. */
   lay(rows: readonly Row[]): void {
     if (rows === this.#rows) {
       return;
@@ -38,8 +38,8 @@ export class Rows {
   }
 
   /**
-   * The place of the first row from here on, and above this height, whose own height is known; else
-   * of the row here. What stands above it may turn out higher than it was taken for.
+   * Returns the position of the first measured row from `place` on that starts above offset
+   * `height`, or else `place`. Unmeasured rows before it may turn out taller than estimated.
    */
   firstKnown(place: number, height: number): number {
     for (let at = place; at < this.#rows.length && this.top(at) < height; at += 1) {
@@ -50,7 +50,7 @@ export class Rows {
     return place;
   }
 
-  /** A row was measured. Says whether that changed anything. */
+  /** Records a row's measured height. Returns true if it differs from the recorded one. */
   measured(index: number, height: number): boolean {
     const known = this.#heights.get(index);
     if (known !== undefined && Math.abs(known - height) <= 0.5) {
@@ -67,7 +67,10 @@ export class Rows {
     return true;
   }
 
-  /** The upper edge of the row at this place; behind the last one that of the end. */
+  /**
+   * Returns the offset of the top of the row at this position, or the total height past the last
+   * row.
+   */
   top(place: number): number {
     let sum = 0;
     for (let at = Math.min(place, this.#rows.length); at > 0; at -= at & -at) {
@@ -80,7 +83,7 @@ export class Rows {
     return this.top(this.#rows.length);
   }
 
-  /** The place of the last row that begins at or above this height. */
+  /** Returns the position of the last row that starts at or above this offset. */
   at(height: number): number {
     const { length } = this.#rows;
     let [place, left] = [0, height];
@@ -95,7 +98,7 @@ export class Rows {
   }
 }
 
-/** The place of the first row with this index or a later one. */
+/** Returns the position of the first row whose index is at least `index`, by binary search. */
 export function placeOf(rows: readonly Row[], index: number): number {
   let [low, high] = [0, rows.length];
   while (low < high) {

@@ -1,7 +1,4 @@
-/**
- * How far the visitor has read in each room, kept in this browser: the index behind the last
- * message that was in sight.
- */
+/** Stores the user's read position in each room, which is the index after the last message seen. */
 
 import type { Store } from './pinned-committee.ts';
 
@@ -9,7 +6,7 @@ export type Seen = ReadonlyMap<string, number>;
 
 const place = (cluster: string) => `outvote.seen.${cluster}`;
 
-/** What was kept for this cluster; `null` before the first visit. */
+/** Returns the stored read positions for this cluster, or `null` before the first visit. */
 export function readSeen(cluster: string, store: Pick<Store, 'getItem'>): Seen | null {
   try {
     const pairs: unknown = JSON.parse(store.getItem(place(cluster)) ?? 'null');
@@ -19,7 +16,10 @@ export function readSeen(cluster: string, store: Pick<Store, 'getItem'>): Seen |
   }
 }
 
-/** Another device's visitor begins here. Either nothing was read, or this is their first visit. */
+/**
+ * Resets the read positions when this browser becomes another user's device. With `isAllNew`
+ * everything is unread. Otherwise the next start counts as a first visit.
+ */
 export function clearSeen(cluster: string, store: Pick<Storage, 'setItem' | 'removeItem'>, isAllNew: boolean): void {
   store.removeItem(place(cluster));
   if (isAllNew) {
@@ -27,19 +27,21 @@ export function clearSeen(cluster: string, store: Pick<Storage, 'setItem' | 'rem
   }
 }
 
-/** Adds to what is kept. Other tabs do so in the same place: the furthest counts. */
+/**
+ * Merges read positions into the stored ones. Other tabs do the same, so the highest position wins.
+ */
 export function keepSeen(cluster: string, store: Store, rooms: Iterable<readonly [string, number]>): Seen {
   const seen = new Map(readSeen(cluster, store));
   for (const [room, next] of rooms) {
     const furthest = Math.max(next, seen.get(room) ?? 0);
-    // The room that was read last stands last.
+    // Reinsert the room, so that the most recently read room comes last.
     seen.delete(room);
     seen.set(room, furthest);
   }
   try {
     store.setItem(place(cluster), JSON.stringify([...seen]));
   } catch {
-    // A store that is full: on the next visit these are new again.
+    // The storage is full, so these messages will be unread again on the next visit.
   }
   return seen;
 }

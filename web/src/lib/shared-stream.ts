@@ -1,39 +1,42 @@
 /**
- * A stream that one tab holds and all tabs of this browser hear. A browser makes six connections to
- * a replica, for all its tabs together: with a stream in each, the seventh tab would wait for ever.
+ * Shares one event stream between all tabs. A browser allows six connections to a replica across
+ * all tabs, so with one stream per tab the seventh tab would wait forever.
  */
 
 import { scoped } from './scope.ts';
 
-/** Opens the stream. What it returns ends it. */
+/** Opens the stream, and returns a function that closes it. */
 export type Source<T> = (tell: (news: T) => void) => () => void;
 
-/** What tabs tell each other: news for all, news for one that came late, or "I came late". */
+/**
+ * A message between tabs: an event for all tabs, an event for one late tab (`to`), or a late tab's
+ * request to catch up (`from`).
+ */
 type Word<T> = { news: T; to?: number } | { from: number };
 
 export type Sharing<T> = {
-  /** The same for all tabs that are to share. */
+  /** The name of the lock and the channel. Tabs with the same name share a stream. */
   name: string;
   source: Source<T>;
   hear: (news: T) => void;
-  /** What a tab that comes late has missed. */
+  /** Returns the events that a tab needs to catch up after joining late. */
   recap?: () => T[];
   /**
-   * After so long without news the tab that holds the stream stands still, as one that a phone put
-   * to sleep. A tab that is seen takes the stream over. Without it, silence is nothing special.
+   * After this long without events, a visible tab takes the stream over, because its holder is
+   * probably suspended. If this is unset, silence is ignored.
    */
   silenceMs?: number;
 };
 
 export class SharedStream<T> {
-  /** Without locks, as on pages that came over plain HTTP, each tab has a stream of its own. */
+  /** False if Web Locks are unavailable, as on plain HTTP. Each tab then has its own stream. */
   readonly isShared = 'locks' in navigator && 'BroadcastChannel' in globalThis;
   readonly #sharing: Sharing<T>;
   readonly #id = Math.random();
   #channel: BroadcastChannel | null = null;
-  /** Ends the wait for the stream, or the stream. */
+  /** Cancels this tab's wait for the stream, or closes the stream if this tab holds it. */
   #turn: AbortController | null = null;
-  /** The turn in which this tab came to hold the stream. */
+  /** The value of `#turn` with which this tab acquired the stream. */
   #held: AbortController | null = null;
   #silence: ReturnType<typeof setTimeout> | undefined;
 
@@ -45,7 +48,7 @@ export class SharedStream<T> {
     return this.#turn !== null && this.#turn === this.#held;
   }
 
-  /** Hears from now on, and holds the stream once no other tab does. */
+  /** Starts receiving events, and takes over the stream once no other tab holds it. */
   start(): void {
     if (this.#turn !== null) {
       return;
@@ -58,7 +61,7 @@ export class SharedStream<T> {
     this.#watchSilence();
   }
 
-  /** Holds no stream any more. What other tabs tell is still heard. */
+  /** Releases the stream. Events that other tabs broadcast are still received. */
   stop(): void {
     clearTimeout(this.#silence);
     this.#turn?.abort();
@@ -79,7 +82,7 @@ export class SharedStream<T> {
     }
   }
 
-  /** Waits until no other tab has the stream, or takes it away from the one that has it. */
+  /** Waits for the stream's lock, or takes it from its holder if `steal` is set. */
   #queue(steal: boolean): void {
     const turn = new AbortController();
     this.#turn = turn;
@@ -91,7 +94,7 @@ export class SharedStream<T> {
     const hold = () => new Promise<void>((letGo) => this.#hold(turn, letGo));
     const how = steal ? { steal } : { signal: turn.signal };
     navigator.locks.request(this.#sharing.name, how, hold).catch(() => {
-      // Else nobody here wants it any more.
+      // If this tab did not abort the request itself, another tab stole the lock.
       const isStolen = !turn.signal.aborted;
       turn.abort();
       if (isStolen) {

@@ -1,7 +1,7 @@
 /**
- * The newest statement of each member, and its age. From them follows who is here, and which block
- * an answer must have reached to be current. No clock needs to be right: a member's answer to a
- * challenge ties its clock to the page's.
+ * Tracks each replica's newest signed status statement and its age. These determine which replicas
+ * are online, and the freshness mark that responses must reach. Clocks need not be correct, because
+ * a replica's reply to a random challenge relates its clock to the local one.
  */
 
 import { toHex } from './bytes.ts';
@@ -11,27 +11,33 @@ import type { OnLie, Origin, Replicas } from './replicas.ts';
 import type { Committee } from './verify/committee.ts';
 import { checkStatement, type Statement } from './verify/statement.ts';
 
-/** A statement that may be older than this counts for nothing. */
+/** A statement that could be older than this is not treated as fresh. */
 export const FRESH_MS = 2_000;
-/** How long a replica may take to answer a challenge. */
+/** The timeout for a replica's reply to a challenge. */
 const SURVEY_MS = 2_000;
-/** How long the first answers wait for statements to be compared with. */
+/**
+ * How long the first query responses wait for statements, which are needed to check their
+ * freshness.
+ */
 const READY_MS = 1_000;
-/** A statement that seems to come from further in the future shows a clock that was set. */
+/** A statement dated further in the future than this indicates that a clock was changed. */
 const DRIFT_MS = 1_000;
 
 type Challenge = { hex: string; sentMs: number };
 type Member = {
   statement: Statement;
-  /** The earliest moment, by the page's clock, at which it can have been signed. */
+  /** The earliest local time at which the statement can have been signed. */
   signedMs: number;
-  /** When the latest challenge that it answered was sent, and its clock in that answer. */
+  /**
+   * The clock calibration: the local time of the latest answered challenge, and the replica's time
+   * in its reply.
+   */
   reading: { sentMs: number; timeUs: number };
 };
 
 /**
- * The page's steady clock, plus the time that its computer slept, in which that clock stands still.
- * What the members signed meanwhile would else pass for fresh.
+ * Returns a monotonic clock that includes the time that the computer slept. `performance.now()`
+ * stops during sleep, which would make old statements look fresh.
  */
 export function clockWithSleep(steady = () => performance.now(), wall = () => Date.now()): () => number {
   let [offsetMs, sleptMs] = [wall() - steady(), 0];
@@ -45,16 +51,22 @@ export function clockWithSleep(steady = () => performance.now(), wall = () => Da
 }
 
 export class Statements {
-  /** A block that an honest member is known to have executed. Older answers are not current. */
+  /**
+   * The freshness mark: a block that an honest replica is known to have executed. Responses from
+   * earlier blocks are outdated.
+   */
   mark = 0;
-  /** Resolves once enough members have answered a challenge, or too long has passed. */
+  /** Resolves once a quorum has answered a challenge, or after a timeout. */
   ready: Promise<void>;
   readonly #replicas: Replicas;
   readonly #committee: Committee;
   readonly #onLie: OnLie;
   readonly #now: () => number;
   readonly #members = new Map<number, Member>();
-  /** Members of which no replica had a fresh statement when all were asked. */
+  /**
+   * The members considered offline, because a survey of all replicas found no fresh statement from
+   * them.
+   */
   readonly #away = new Set<number>();
   #getReady: () => void = () => undefined;
   /** Set while the tab is idle, when statements arrive rarely. */
@@ -66,7 +78,10 @@ export class Statements {
     this.ready = new Promise((resolve) => (this.#getReady = resolve));
   }
 
-  /** By member: its newest statement, and whether it is away; `null` until all were asked. */
+  /**
+   * Each member's newest statement and whether it is offline, or `null` while any member's status
+   * is unknown.
+   */
   get all(): { statement: Statement | undefined; isAway: boolean }[] | null {
     const all = this.#committee.members.map((_, id) => ({
       statement: this.#members.get(id)?.statement,
@@ -75,12 +90,12 @@ export class Statements {
     return all.every(({ statement, isAway }) => statement !== undefined || isAway) ? all : null;
   }
 
-  /** How many members are not known to be away. */
+  /** The number of members that are not known to be offline. */
   get present(): number {
     return this.#committee.n - this.#away.size;
   }
 
-  /** Whether a member that is not known to be away has no fresh statement. */
+  /** True if a member that is not known to be offline lacks a fresh statement. */
   get isDoubtful(): boolean {
     return this.#fresh().length < this.present;
   }
@@ -93,7 +108,9 @@ export class Statements {
     return [...this.#members.values()].filter(({ signedMs }) => this.isFresh(signedMs)).map(({ statement }) => statement);
   }
 
-  /** The mark, once it is current. An idle tab first has to ask for fresh statements. */
+  /**
+   * Returns the freshness mark once it is up to date. An idle tab first requests fresh statements.
+   */
   async current(): Promise<number> {
     if (this.isIdle && !this.#isRenewing && this.#fresh().length < Math.min(this.#committee.quorum, this.present)) {
       this.#isRenewing = true;
@@ -104,18 +121,24 @@ export class Statements {
     return this.mark;
   }
 
-  /** The members have changed: their numbers may be other machines' now. */
+  /**
+   * Discards all statements after a membership change, because replica IDs may have been
+   * reassigned.
+   */
   forget(): void {
     this.#members.clear();
     this.#away.clear();
   }
 
-  /** A proof names this block. */
+  /** Raises the freshness mark to a block that a verified proof refers to. */
   reached(sequence: number): void {
     this.mark = Math.max(this.mark, sequence);
   }
 
-  /** Takes statements that a replica hands on. Says, by member, when each was signed. */
+  /**
+   * Verifies and stores the statements that a replica relayed. Returns the earliest possible
+   * signing time of each, by member.
+   */
   async take(json: Json, from: Origin, challenge?: Challenge): Promise<Map<number, number>> {
     const [list, signed] = [field(json, 'statements'), new Map<number, number>()];
     for (const one of Array.isArray(list) ? list.slice(0, this.#committee.n) : []) {
@@ -142,7 +165,8 @@ export class Statements {
       this.#committee.f,
     );
     const executed = this.#fresh().map((statement) => statement.executed);
-    // Of f + 1 members one is honest: liars can claim no block that does not exist.
+    // Use the block that f + 1 members have reached. One of them is honest, so liars cannot raise
+    // the mark to a block that does not exist.
     this.reached(executed.sort((a, b) => b - a)[this.#committee.f] ?? 0);
     if (executed.length >= this.#committee.quorum) {
       this.#getReady();
@@ -150,7 +174,10 @@ export class Statements {
     return signed;
   }
 
-  /** When it was signed at the earliest; `null` if that takes a new challenge to know. */
+  /**
+   * Stores a statement and returns its earliest possible signing time, or `null` if a new challenge
+   * is needed to determine that.
+   */
   #keep(statement: Statement, challenge?: Challenge): number | null {
     const known = this.#members.get(statement.replica);
     const isReading = challenge !== undefined && challenge.sentMs > (known?.reading.sentMs ?? -Infinity);
@@ -159,7 +186,7 @@ export class Statements {
     if (reading === undefined || signedMs > this.#now() + DRIFT_MS) {
       return null;
     }
-    // After its clock was set back, the newer statement has the earlier time.
+    // If the replica's clock was set back, its newer statement has an earlier timestamp.
     const isNewer = known === undefined || statement.timeUs > known.statement.timeUs || (isReading && signedMs > known.signedMs);
     this.#members.set(statement.replica, isNewer ? { statement, signedMs, reading } : { ...known, reading });
     if (this.isFresh(signedMs)) {
@@ -169,8 +196,8 @@ export class Statements {
   }
 
   /**
-   * Challenges all members, through every replica that the page reaches. `onAnswer` hears how many
-   * of them each one could speak for.
+   * Sends a challenge to all members through every reachable replica. `onAnswer` receives the
+   * number of valid statements that each replica relayed.
    */
   async survey(onAnswer: (origin: Origin, count: number) => void = () => undefined): Promise<void> {
     const challenge = { hex: toHex(crypto.getRandomValues(new Uint8Array(16))), sentMs: this.#now() };

@@ -1,4 +1,4 @@
-/** How the cluster stands, put together from what each member signed of itself. */
+/** Derives the cluster's status from the members' signed status statements. */
 
 import type { Committee } from './verify/committee.ts';
 import type { Statement } from './verify/statement.ts';
@@ -15,44 +15,48 @@ export type ReplicaStatus = {
   repairing: boolean;
   behaviour: string;
   /**
-   * Its clock differs from the majority's by more than the protocol allows: a vote less, until it
-   * is set.
+   * True if the replica's clock differs from the majority's by more than the protocol allows. Its
+   * vote is lost until the clock is corrected.
    */
   clock_wrong: boolean;
-  /** By how much a wrong clock is ahead; negative: behind. */
+  /** How far a wrong clock is ahead. A negative value means that it is behind. */
   clock_ahead_us: number | null;
 };
 
 export type Status = {
   view: number;
   replicas: ReplicaStatus[];
-  /** `false` where the clocks differ, and no majority agrees on the time. */
+  /** False if the clocks differ so much that no majority agrees on the time. */
   clocks_agree: boolean;
   /**
-   * The date that new messages carry, where it lies ahead of the clocks: they once were wrong, and
-   * the agreed time never goes back.
+   * The timestamp that new messages get, if it is in the future. This happens after clocks were
+   * wrong, because the agreed time never decreases.
    */
   dated_us: number | null;
 };
 
 type Member = { statement: Statement | undefined; isAway: boolean };
 
-/** The page says this in its own voice, and one member alone has signed it: a word, and no text. */
+/**
+ * Returns a replica's demo behaviour. Only a short identifier is accepted, because one replica
+ * signed it and the web app shows it as its own text.
+ */
 function behaviourOf(said: Statement | undefined): string {
   const behaviour = said?.behaviour ?? '';
   return /^[a-z0-9-]{0,24}$/.test(behaviour) ? behaviour : 'unknown';
 }
 
 /**
- * `convicts` are the members against which evidence holds. What concerns all members takes the word
- * of more of them than can lie.
+ * Computes the cluster's status. `convicts` are the members against which there is valid evidence.
+ * Cluster-wide facts require statements from more than `f` members.
  */
 export function statusOf(members: readonly Member[], convicts: readonly number[], { n, f }: Pick<Committee, 'n' | 'f'>): Status {
   const here = members.flatMap(({ statement, isAway }) => (isAway ? [] : (statement ?? [])));
   const backed = (values: readonly (number | null)[]) =>
     values.filter((value) => value !== null).sort((a, b) => b - a)[f] ?? null;
   const view = backed(members.map(({ statement }) => statement?.view ?? null)) ?? 0;
-  // A member that answers the page and hears no other one takes no part, if others do.
+  // A member that responds but hears no other member counts as unreachable, provided that other
+  // members are connected.
   const isCutOff = ({ hears }: Statement) => hears.length <= 1 && here.filter((other) => other.hears.length > 1).length > f;
   const replicas = members.map(({ statement: said, isAway }, id) => ({
     id,

@@ -1,9 +1,10 @@
 /**
- * A browser that blocks a site's data throws at the mere mention of `localStorage`, and a full one
- * at each write. There the page gets stores that last as long as it does, under the same names.
+ * Replaces `localStorage` and `sessionStorage` with in-memory versions if they are unusable. A
+ * browser that blocks site data throws on any access to them, and a full store throws on every
+ * write.
  */
 
-/** As in the real one, what is stored are its own properties. */
+/** An in-memory `Storage`. As in the real one, the stored items are its own properties. */
 class MemoryStorage {
   [place: string]: unknown;
 
@@ -21,7 +22,7 @@ class MemoryStorage {
 for (const name of ['localStorage', 'sessionStorage'] as const) {
   const memory = new MemoryStorage();
   try {
-    // What a full store holds still counts: the committee that this browser trusts is there.
+    // Copy the existing items first, because a full store still holds the pinned committee.
     Object.assign(memory, globalThis[name]);
     globalThis[name].setItem('outvote.trial', 'yes');
     globalThis[name].removeItem('outvote.trial');
@@ -30,5 +31,5 @@ for (const name of ['localStorage', 'sessionStorage'] as const) {
   }
 }
 
-// It is loaded for what it does.
+// This module is imported only for its side effect.
 export {};

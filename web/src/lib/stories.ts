@@ -1,10 +1,12 @@
-/** The two stories in a piece of evidence: what its signer said for one and the same place. */
+/**
+ * Extracts the two conflicting blocks that a replica signed for one slot from a piece of evidence.
+ */
 
 import { BorshError, Reader } from './borsh.ts';
 import { fromHex, toHex } from './bytes.ts';
 import { headerId, readHeader } from './verify/bodies.ts';
 
-/** The names of both; `null` for evidence of a kind that holds no two such things. */
+/** Returns the two block IDs, or `null` if the evidence is not a pair of headers or votes. */
 export function storiesIn(proof: string): [string, string] | null {
   try {
     const reader = new Reader(fromHex(proof) ?? new Uint8Array());
@@ -15,7 +17,8 @@ export function storiesIn(proof: string): [string, string] | null {
         reader.fixed(64);
         return toHex(id);
       }
-      // Phase, view and place come before the name, the signer and the signature behind it.
+      // A vote consists of phase, view and sequence number (17 bytes), the block ID, and the signer
+      // and signature (66 bytes).
       reader.fixed(17);
       const id = reader.fixed(32);
       reader.fixed(66);

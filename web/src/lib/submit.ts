@@ -1,6 +1,6 @@
 /**
- * Handing in a request. A gateway's word counts for nothing without a receipt that holds; when one
- * stalls or lies, the others are asked with the same bytes.
+ * Submits a signed request. A gateway's response counts only with a valid receipt. If a gateway
+ * stalls or lies, the same bytes are sent to the other replicas.
  */
 
 import { areEqual, toHex } from './bytes.ts';
@@ -12,27 +12,27 @@ import { ReceiptError } from './verify/format.ts';
 import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
 import { unblanked } from './words.ts';
 
-/** How long a request may take before it is called pending. */
+/** How long to wait for a request's outcome before reporting it as pending. */
 export const PATIENCE_MS = 12_000;
 /**
- * After so long without a proven outcome everybody is asked. One more is asked earlier, in case the
- * first one hangs.
+ * The delay before a request without a proven outcome is sent to all replicas. A second replica is
+ * asked earlier, in case the first hangs.
  */
 const ASK_ALL_MS = 2_000;
 
 export type Outcome =
   | { kind: 'agreed'; verdict: VerifiedReceipt; receipt: Json }
   | { kind: 'rejected'; code: string; reason: string; verdict: VerifiedReceipt; receipt: Json }
-  /** Nobody proved an outcome in time; `why` is the last thing heard. */
+  /** No outcome was proven in time. `why` is the most recent reason. */
   | { kind: 'pending'; why: string }
-  /** A gateway claimed an outcome and its proof does not hold, and nobody proved another one. */
+  /** A gateway claimed an outcome with an invalid receipt, and no other outcome was proven. */
   | { kind: 'unproven'; claimed: string; why: string };
 
 export type Report = { outcome: Outcome; liars: { replica: number; why: string }[] };
 
 type Heard = { proven: Outcome } | { claimed: string; why: string } | { pending: string };
 
-/** What one gateway's answer is worth. */
+/** Verifies one gateway's response, and classifies it as proven, pending or a false claim. */
 async function judge(json: Json, request: SignedRequest, session: Uint8Array, committee: Committee): Promise<Heard> {
   const claimed = field(json, 'outcome');
   const receipt = field(json, 'receipt');
@@ -45,7 +45,8 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
   }
   try {
     const verdict = await verifyReceipt(receipt, committee);
-    // H21: former members could make up what became of a request.
+    // H21: ignore replies from an earlier committee, because former members could invent an
+    // outcome.
     if (verdict.answeredIn < committee.epoch) {
       return { pending: 'the present members have not answered yet' };
     }
@@ -54,8 +55,8 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
     if (isItsNonce && isIt && areEqual(verdict.payload, request.payload)) {
       return proven(verdict, receipt);
     }
-    // E2: a nonce is used once. One that was given up may have been executed all the same, and then
-    // this one never is.
+    // E2: a nonce is used only once. If an abandoned request with this nonce was executed after
+    // all, this request never will be.
     const isDisplaced = isItsNonce && !isIt && isEnd(verdict);
     return isDisplaced ? { proven: displaced(verdict, receipt) } : { claimed, why: 'the proof is about another operation' };
   } catch (error) {
@@ -66,10 +67,7 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
   }
 }
 
-/**
- * Whether a request came to its end with this, and not only for now; the mirror of
- * `ResultKind::is_end`.
- */
+/** Returns true if this result is final for the request. This mirrors `ResultKind::is_end`. */
 function isEnd({ kind, answer }: VerifiedReceipt): boolean {
   const isPutOff = 'refused' in answer && answer.refused.code === 'too-many-new-sessions';
   return (kind === 'applied' || kind === 'refused') && !isPutOff;
@@ -97,7 +95,7 @@ function proven(verdict: VerifiedReceipt, receipt: Json): Heard {
   return { proven: verdict.kind === 'applied' ? { kind: 'agreed', verdict, receipt } : displaced(verdict, receipt) };
 }
 
-/** Hands the request in and waits for a proven outcome, at most `patienceMs`. */
+/** Submits a request, and waits up to `patienceMs` for a proven outcome. */
 export async function submit(
   replicas: Replicas,
   committee: Committee,
@@ -136,15 +134,15 @@ export async function submit(
 
   const deadline = delay(patienceMs);
   const everybody = askInWaves(replicas.order(), handIn, Math.min(ASK_ALL_MS, patienceMs / 2));
-  // Somebody's proof ends the race at once; the rest of the answers are not worth a wait then.
+  // The first proven outcome ends the wait, without waiting for the remaining responses.
   const outcome = await Promise.race([finished, everybody.then((isProven) => (isProven ? finished : null)), deadline.over]);
   deadline.cancel();
   return { outcome: outcome ?? last, liars };
 }
 
 /**
- * Asks the first one, then one more, then everybody else: each time as soon as those before have
- * nothing proven to say, or take their time. Says whether anybody had a proof.
+ * Submits to the first replica, then the second, then all others. Each wave starts when the earlier
+ * ones have responded without a proof or are slow. Returns true if any replica proved an outcome.
  */
 async function askInWaves(
   order: readonly Origin[],

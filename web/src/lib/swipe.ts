@@ -1,14 +1,22 @@
-/** What a finger on a message means: a rest asks for more, and a pull to the right answers. */
+/**
+ * Recognises touch gestures on a message: a long press opens more actions, and a swipe to the right
+ * replies.
+ */
 
-/** A finger that has moved less still rests. */
+/** A touch that has moved at most this many pixels still counts as a press. */
 const SLACK = 10;
-/** The message follows the finger so far, and letting go answers it from the shorter way on. */
+/**
+ * How far the message can follow the finger, and the distance from which releasing it starts a
+ * reply.
+ */
 export const [MOST_PULL, ENOUGH_PULL] = [56, 40];
 
 export class Swipe {
-  /** `other` is anything else, such as scrolling. Once a finger has moved, this stays. */
+  /**
+   * The recognised gesture, which is final once the finger has moved. `other` includes scrolling.
+   */
   kind: 'rest' | 'pull' | 'other' = 'rest';
-  /** How far the message is pulled. */
+  /** The message's horizontal offset, in pixels. */
   pull = 0;
   readonly #from: readonly [number, number];
 

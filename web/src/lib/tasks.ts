@@ -1,6 +1,12 @@
-/** Work that others cause, cut into pieces so that the page stays responsive. */
+/**
+ * Helpers that split externally triggered work into short tasks, so that the web app stays
+ * responsive.
+ */
 
-/** Resolves in a task of its own. Timers would not do: hidden tabs get one a minute. */
+/**
+ * Resolves in a new event loop task. It avoids timers, which hidden tabs throttle to one per
+ * minute.
+ */
 export function nextTask(): Promise<void> {
   return new Promise((resolve) => {
     const { port1, port2 } = new MessageChannel();
@@ -15,7 +21,7 @@ export function nextTask(): Promise<void> {
 const BREATH_MS = 10;
 let breathedMs = 0;
 
-/** For long loops: begins another task if the last breath was a while ago. */
+/** Yields to the event loop if the last yield was over `BREATH_MS` ago. Call it in long loops. */
 export async function breathe(): Promise<void> {
   if (performance.now() - breathedMs > BREATH_MS) {
     await nextTask();
@@ -24,8 +30,8 @@ export async function breathe(): Promise<void> {
 }
 
 /**
- * Runs `work` for each call, one run at a time. All calls that come during a run share the next
- * one.
+ * Wraps `work` so that only one run is active at a time. All calls made during a run share the next
+ * run.
  */
 export function coalesced(work: () => Promise<void>): () => Promise<void> {
   let last = Promise.resolve();
@@ -40,7 +46,7 @@ export function coalesced(work: () => Promise<void>): () => Promise<void> {
   };
 }
 
-/** Handles items one after the other, each in its own task. Drops what finds no room. */
+/** A bounded queue that handles items sequentially, each in its own task. */
 export class Backlog<T> {
   readonly #most: number;
   readonly #waiting: T[] = [];
@@ -56,7 +62,10 @@ export class Backlog<T> {
     });
   }
 
-  /** The oldest item gives way: later ones say more. */
+  /**
+   * Queues an item. If the queue is full, the oldest item is dropped, because newer ones are more
+   * useful.
+   */
   add(item: T): void {
     if (this.#waiting.push(item) > this.#most) {
       this.#waiting.shift();

@@ -1,4 +1,4 @@
-/** Times as people say them. */
+/** Formats dates and times for display. */
 
 const CLOCK = new Intl.DateTimeFormat(undefined, { hour: 'numeric', minute: '2-digit' });
 const WEEKDAY = new Intl.DateTimeFormat(undefined, { weekday: 'long' });
@@ -9,7 +9,9 @@ const YEAR = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'long',
 const DEADLINE = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
 const DAY_MS = 24 * 3_600 * 1_000;
 
-/** A date that a liar made up may be none. */
+/**
+ * Converts microseconds to a `Date`. An invalid timestamp, which a liar could send, becomes 1970.
+ */
 function moment(timeUs: number): Date {
   const date = new Date(timeUs / 1_000);
   return Number.isNaN(date.valueOf()) ? new Date(0) : date;
@@ -23,22 +25,22 @@ export function machineTime(timeUs: number): string {
   return moment(timeUs).toISOString();
 }
 
-/** Midnight before it, where the visitor is. */
+/** Returns the start of this time's day in the local time zone, in milliseconds. */
 export function dayOf(timeUs: number): number {
   return moment(timeUs).setHours(0, 0, 0, 0);
 }
 
-/** How many midnights ago. */
+/** Returns the number of calendar days between this time and now. */
 function daysAgo(timeUs: number, nowMs = Date.now()): number {
   return Math.round((new Date(nowMs).setHours(0, 0, 0, 0) - dayOf(timeUs)) / DAY_MS);
 }
 
-/** A day of any year, without a doubt. */
+/** Formats an unambiguous date that includes the year. */
 export function fullDate(timeUs: number): string {
   return YEAR.format(moment(timeUs));
 }
 
-/** The line between two days. */
+/** Returns the label of the separator between two days of messages. */
 export function dayName(timeUs: number, nowMs = Date.now()): string {
   const ago = daysAgo(timeUs, nowMs);
   if (ago === 0) {
@@ -48,18 +50,18 @@ export function dayName(timeUs: number, nowMs = Date.now()): string {
   return (ago > 0 && ago < 7 ? WEEKDAY : isThisYear ? DATE : YEAR).format(moment(timeUs));
 }
 
-/** When something to come ends: "Sunday 27 December, 18:00". */
+/** Formats a future deadline, such as "Sunday 27 December, 18:00". */
 export function deadline(timeUs: number): string {
   return `${DEADLINE.format(moment(timeUs))}, ${clock(timeUs)}`;
 }
 
-/** The same in a list: "Friday". */
+/** Formats a deadline briefly for a list, such as "Friday". */
 export function lastDay(timeUs: number): string {
   const ahead = -daysAgo(timeUs);
   return ahead === 0 ? clock(timeUs) : (ahead > 0 && ahead < 7 ? WEEKDAY : DATE).format(moment(timeUs));
 }
 
-/** As short as a list has room for. */
+/** Formats a past time in the shortest form, for lists. */
 export function shortTime(timeUs: number, nowMs = Date.now()): string {
   const ago = daysAgo(timeUs, nowMs);
   if (ago === 0) {
@@ -70,12 +72,15 @@ export function shortTime(timeUs: number, nowMs = Date.now()): string {
 
 const ELSEWHERE = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short', timeZone: 'UTC' });
 
-/** What a clock elsewhere showed when it was said. Nobody knows in which zone. */
+/**
+ * Formats an imported message's original time without converting it, because its time zone is
+ * unknown.
+ */
 export function saidTime(timeUs: number): string {
   return ELSEWHERE.format(moment(timeUs));
 }
 
-/** In a sentence: "today at 19:42". */
+/** Formats a time for use in a sentence, such as "today at 19:42". */
 export function fullTime(timeUs: number): string {
   return `${dayName(timeUs).replace('Today', 'today')} at ${clock(timeUs)}`;
 }

@@ -1,12 +1,12 @@
-/** What the chip says: how many machines agree, and whether that is enough. */
+/** The text of the status chip, which says how many replicas agree and whether that is enough. */
 
 import type { ReplicaStatus } from './status.ts';
 import type { Committee } from './verify/committee.ts';
 import { capital, number, ordinal } from './words.ts';
 
 /**
- * `clock`: its clock is so wrong that its vote counts for nothing now. `voteless`: it never votes
- * again.
+ * A replica's state. `clock` means that its vote does not count because its clock is wrong, and
+ * `voteless` that it will never vote again.
  */
 export type Side = 'agrees' | 'lies' | 'away' | 'voteless' | 'clock';
 export type Mark = 'agrees' | 'away' | 'lies';
@@ -28,12 +28,15 @@ export function sideOf(replica: ReplicaStatus): Side {
   return replica.clock_wrong ? 'clock' : 'agrees';
 }
 
-/** How each stands in the mark: only who can be counted on is drawn as agreeing. */
+/**
+ * Returns how a replica is drawn in the status icon. A replica that cannot vote is drawn as
+ * offline.
+ */
 export function markOf(side: Side): Mark {
   return side === 'agrees' || side === 'lies' ? side : 'away';
 }
 
-/** `short` is for phones, `spoken` for who does not see the mark. */
+/** The chip's texts. `short` is for phones, and `spoken` is for screen readers. */
 export type Trust = { words: string; short: string; spoken: string; isEnough: boolean };
 
 export const OFFLINE: Trust = { words: 'Offline', short: 'Offline', spoken: 'You are offline', isEnough: false };
@@ -73,8 +76,8 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
 }
 
 /**
- * Whether the chip stands above the chat. Outside a demonstration it does only while something is
- * wrong, and a machine that is away while the chat goes on is a matter for those who run one.
+ * Returns true if the status chip is shown. Outside a demo it appears only when something is wrong.
+ * An offline replica that does not stop the chat is shown only to users who host a replica.
  */
 export function isChipShown({ isEnough }: Trust, marks: readonly Mark[], isDemo: boolean, isHost: boolean): boolean {
   return isDemo || !isEnough || marks.includes('lies') || (isHost && marks.includes('away'));

@@ -1,4 +1,4 @@
-/** Small numbers as words, and other things that sentences are made of. */
+/** Helpers for composing English sentences, such as number words, plurals and lists. */
 
 const NUMBERS = ['No', 'One', 'Two', 'Three', 'Four', 'Five', 'Six', 'Seven', 'Eight', 'Nine', 'Ten', 'Eleven', 'Twelve'];
 const ORDINALS = [
@@ -17,12 +17,12 @@ const ORDINALS = [
   'twelfth',
 ];
 
-/** As a sentence begins. */
+/** Returns a small number as a capitalised word, for the start of a sentence. */
 export function capital(count: number): string {
   return NUMBERS[count] ?? String(count);
 }
 
-/** Within a sentence. */
+/** Returns a small number as a lower-case word. */
 export function number(count: number): string {
   return capital(count).toLowerCase();
 }
@@ -35,12 +35,12 @@ export function plural(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-/** Several names as one part of a sentence. */
+/** Joins names as in "A, B and C". */
 export function list(names: readonly (string | number)[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
-/** A refusal of a concealed operation has "…" for each name: whoever asked knows which. */
+/** Rewords the rejection of a concealed operation, in which replicas replace each name with "…". */
 export function unblanked(refusal: string): string {
   return refusal
     .replace(/the (room|name) "…"/g, 'this $1')
@@ -49,12 +49,14 @@ export function unblanked(refusal: string): string {
     .replace('no room "…"', 'no such room');
 }
 
-/** What a replica says, as a sentence of its own; nothing stays nothing. */
+/**
+ * Turns a replica's message into a capitalised sentence with a full stop. Empty text stays empty.
+ */
 export function sentence(text: string): string {
   return text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
 
-/** What everybody is to know before they write. */
+/** Returns the warning that the replicas' operators can read unencrypted messages. */
 export function readAlong(machines = 4): string {
   const them = machines === 1 ? 'the machine' : `one of the ${number(machines)} machines`;
   return `Not encrypted yet: whoever runs ${them} can read along.`;

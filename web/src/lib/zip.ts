@@ -1,4 +1,4 @@
-/** A folder as one file: a ZIP archive whose entries are stored as they are. */
+/** Writes uncompressed ZIP archives. */
 
 import { utf8 } from './bytes.ts';
 
@@ -18,7 +18,7 @@ function crc32(bytes: Uint8Array): number {
   return (value ^ 0xffffffff) >>> 0;
 }
 
-/** Little-endian fields of two, four and eight bytes. */
+/** Encodes integers as little-endian fields of two, four or eight bytes. */
 function fields(...parts: readonly (readonly [bytes: 2 | 4 | 8, value: number])[]): Uint8Array {
   const view = new DataView(new ArrayBuffer(parts.reduce((sum, [bytes]) => sum + bytes, 0)));
   let at = 0;
@@ -26,7 +26,7 @@ function fields(...parts: readonly (readonly [bytes: 2 | 4 | 8, value: number])[
     if (bytes === 2) {
       view.setUint16(at, value, true);
     } else {
-      // No value needs more: the upper half of eight bytes stays zero.
+      // All values fit in 32 bits, so the upper half of an eight-byte field stays zero.
       view.setUint32(at, value, true);
     }
     at += bytes;
@@ -34,15 +34,15 @@ function fields(...parts: readonly (readonly [bytes: 2 | 4 | 8, value: number])[
   return new Uint8Array(view.buffer);
 }
 
-/** The names are UTF-8, which a flag says. */
+/** The flag that declares file names to be UTF-8. */
 const FLAGS = 0x0800;
-/** The first day that the format knows: archives of the same content are the same. */
+/** The earliest date in the ZIP format. All entries use it, so that archives are reproducible. */
 const FIRST_DAY = 0x21;
 
-/** The plain end of an archive counts entries in two bytes. A room may have more receipts. */
+/** The largest entry count without ZIP64. An exported room may have more receipts than this. */
 const MOST_PLAIN_ENTRIES = 0xffff;
 
-/** The end of an archive, behind a directory of this length that begins at this place. */
+/** Returns the archive's end records, for a central directory of this `length` at offset `at`. */
 function end(entries: number, length: number, at: number): Uint8Array[] {
   const counted = Math.min(entries, MOST_PLAIN_ENTRIES);
   const plain = fields([4, 0x06054b50], [4, 0], [2, counted], [2, counted], [4, length], [4, at], [2, 0]);
@@ -53,7 +53,10 @@ function end(entries: number, length: number, at: number): Uint8Array[] {
 
 export type ZipEntry = { name: string; content: string | Uint8Array };
 
-/** The archive in parts. Throws with a sentence if it would be too large for this format. */
+/**
+ * Returns the archive as a list of chunks. Throws an error with a message for the user if it would
+ * exceed 4 GB.
+ */
 export function zip(files: readonly ZipEntry[]): Uint8Array[] {
   const [parts, directory]: [Uint8Array[], Uint8Array[]] = [[], []];
   let at = 0;

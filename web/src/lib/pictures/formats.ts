@@ -1,12 +1,12 @@
 /**
- * What a picture's bytes say: its kind, whether it moves, and which parts draw it. All else may
- * tell where it was taken, and is left out.
+ * Detects a picture's format and whether it is animated. Also strips everything that is not needed
+ * to draw it, because metadata can reveal where the picture was taken.
  */
 
 import { concat } from '../bytes.ts';
 import { asLetters } from '../files.ts';
 
-/** How each kind begins. */
+/** The magic bytes of each format. */
 const SIGNATURES: readonly (readonly [string, RegExp])[] = [
   ['image/jpeg', /^\xff\xd8\xff/],
   ['image/png', /^\x89PNG\r\n\x1a\n/],
@@ -18,16 +18,18 @@ const SIGNATURES: readonly (readonly [string, RegExp])[] = [
   ['image/jxl', /^\0\0\0\x0cJXL /],
 ];
 
-/** The kind of picture that these bytes are, whatever their name says; `null` for all else. */
+/**
+ * Detects a picture's media type from its bytes. Returns `null` if the format is not recognised.
+ */
 export function mediaOf(bytes: Uint8Array): string | null {
   const head = asLetters(bytes.subarray(0, 40));
   return SIGNATURES.find(([, signature]) => signature.test(head))?.[0] ?? null;
 }
 
-/** The parts of a picture that draw it, and whether they make more than one frame. */
+/** A picture without its metadata, and whether it is animated. */
 export type Bare = { bytes: Uint8Array; isMoving: boolean };
 
-/** Each throws a `RangeError` at the end of bytes that are cut off. */
+/** The metadata remover for each format. Each throws a `RangeError` on a truncated file. */
 const STRIPPERS: Record<string, (bytes: Uint8Array, view: DataView) => Bare> = {
   'image/jpeg': bareJpeg,
   'image/png': barePng,
@@ -35,7 +37,10 @@ const STRIPPERS: Record<string, (bytes: Uint8Array, view: DataView) => Bare> = {
   'image/webp': bareWebp,
 };
 
-/** The same pixels without the camera's notes; `null` for another kind, or a damaged file. */
+/**
+ * Removes a picture's metadata without changing its pixels. Returns `null` for an unsupported
+ * format or a damaged file.
+ */
 export function stripped(bytes: Uint8Array): Bare | null {
   try {
     return STRIPPERS[mediaOf(bytes) ?? '']?.(bytes, viewOf(bytes)) ?? null;
@@ -49,7 +54,7 @@ const wordAt = (bytes: Uint8Array, at: number, length = 4) => asLetters(bytes.su
 
 const ORIENTATION = 0x112;
 
-/** A JPEG's Exif segment with nothing left but which side is up. */
+/** Reduces a JPEG's Exif segment to its orientation tag. */
 function orientationOnly(exif: Uint8Array): Uint8Array {
   const tiff = viewOf(exif.subarray(10));
   const isLittle = wordAt(exif, 10, 2) === 'II';
@@ -65,7 +70,10 @@ function orientationOnly(exif: Uint8Array): Uint8Array {
   return new Uint8Array();
 }
 
-/** It ends at its end mark: phones put more pictures behind that, and films. */
+/**
+ * Strips a JPEG's metadata and everything after its end marker, where phones append further
+ * pictures and videos.
+ */
 function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
   const parts = [bytes.subarray(0, 2)];
   for (let at = 2; ;) {
@@ -78,7 +86,8 @@ function bareJpeg(bytes: Uint8Array, view: DataView): Bare {
       return { bytes: concat(...parts, bytes.subarray(at, at + 2)), isMoving: false };
     }
     let end = at + 2 + view.getUint16(at + 2);
-    // The coded pixels follow the head of a scan, up to a mark that is no restart.
+    // The compressed pixels follow the scan header, up to the next marker that is not a restart
+    // marker.
     while (marker === 0xffda && (view.getUint16(end) <= 0xff00 || view.getUint16(end) >> 3 === 0xffd0 >> 3)) {
       end += 1;
     }
@@ -110,7 +119,7 @@ function barePng(bytes: Uint8Array, view: DataView): Bare {
 }
 
 const WEBP_CHUNKS = /VP8[ LX]|ALPH|ANIM|ANMF|ICCP/;
-/** The flags by which a WebP announces Exif and XMP. */
+/** The WebP header flags that announce Exif and XMP metadata. */
 const WEBP_NOTES = 0b1100;
 
 function bareWebp(bytes: Uint8Array, view: DataView): Bare {
@@ -139,14 +148,14 @@ function bareGif(bytes: Uint8Array, view: DataView): Bare {
   const colours = (flags: number) => (flags & 0x80 ? 6 << (flags & 7) : 0);
   let [at, frames] = [13 + colours(view.getUint8(10)), 0];
   const parts = [bytes.subarray(0, at)];
-  // Some programs leave out the end mark.
+  // Some programs omit the GIF trailer byte.
   while (at !== bytes.length && view.getUint8(at) !== END) {
     const isFrame = view.getUint8(at) === FRAME;
     let end = at + (isFrame ? 11 + colours(view.getUint8(at + 9)) : 2);
     while (view.getUint8(end) !== 0) {
       end += 1 + view.getUint8(end);
     }
-    // The block with this name says how often the frames are repeated.
+    // The `NETSCAPE` extension block holds the animation's loop count.
     if (isFrame || view.getUint16(at) === CONTROL || wordAt(bytes, at + 3, 8) === 'NETSCAPE') {
       parts.push(bytes.subarray(at, end + 1));
     }
@@ -155,12 +164,15 @@ function bareGif(bytes: Uint8Array, view: DataView): Bare {
   return { bytes: concat(...parts, Uint8Array.of(END)), isMoving: frames > 1 };
 }
 
-/** Whether it is an AVIF with several frames. */
+/** Returns true for an animated AVIF. */
 export function isMovingAvif(bytes: Uint8Array): boolean {
   return /^.{4}ftyp(?:.{4})*?avis/s.test(wordAt(bytes, 0, 40));
 }
 
-/** Whether a film, or a picture in a film's container, has notes that may name a place. */
+/**
+ * Returns true if a video, or a picture in a video container, has metadata that may contain a
+ * location.
+ */
 export function hasCameraNotes(bytes: Uint8Array): boolean {
   return wordAt(bytes, 4) === 'ftyp' && /\xa9xyz|ISO6709|loci\0|Exif|xmpmeta/.test(asLetters(bytes));
 }

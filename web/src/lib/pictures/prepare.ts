@@ -1,4 +1,6 @@
-/** A chosen file as it will be sent. The page loads this with the first one. */
+/**
+ * Prepares a selected file for upload. This module is loaded when the user first selects a file.
+ */
 
 import { toHex } from '../bytes.ts';
 import { fileName, isPicture, MOST_FILE_BYTES, type Ready, sizeOf } from '../files.ts';
@@ -6,13 +8,16 @@ import { digest } from '../verify/digest.ts';
 import { hasCameraNotes, isMovingAvif, mediaOf, stripped } from './formats.ts';
 import { type Drawn, isCanvasTrue, redrawn } from './redraw.ts';
 
-/** A message states a side in two bytes. */
+/** The largest width or height that fits in a message's two-byte fields. */
 const MOST_STATED_SIDE = 0xffff;
 
-/** `mayTellPlace`: the place where it was taken may be in it, and could not be taken out. */
+/** `mayTellPlace` is true if the file may contain location data that could not be removed. */
 export type Prepared = Ready & { mayTellPlace: boolean };
 
-/** Throws with a sentence if the file cannot be sent. */
+/**
+ * Prepares a file for upload. Throws an error with a message for the user if the file cannot be
+ * sent.
+ */
 export async function prepare(file: File): Promise<Prepared> {
   if (file.size === 0) {
     throw new Error('it is empty');
@@ -26,7 +31,10 @@ export async function prepare(file: File): Promise<Prepared> {
   return prepared(file.name, { bytes, media: file.type, width: 0, height: 0 }, hasCameraNotes(bytes));
 }
 
-/** Drawn anew where that is possible and loses no movement. Otherwise as it is, less its notes. */
+/**
+ * Re-encodes a picture if that is possible and it is not animated. Otherwise only strips its
+ * metadata.
+ */
 async function preparePicture(file: File, kind: string | null): Promise<Prepared> {
   const original = new Uint8Array(await file.arrayBuffer());
   const bare = stripped(original);

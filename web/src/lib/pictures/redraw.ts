@@ -1,18 +1,22 @@
-/** A picture drawn anew: small enough to be sent, upright, and with nothing but its pixels. */
+/**
+ * Re-encodes a picture through a canvas, so that it is small enough, upright and free of metadata.
+ */
 
 import { MOST_FILE_BYTES } from '../files.ts';
 
-/** What one screenful of a picture may take. A long screenshot has several. */
+/**
+ * The pixel and byte budget for one screenful of a picture. A long screenshot counts as several.
+ */
 const [MOST_PIXELS, MOST_BYTES] = [1_600 * 1_200, 256 * 1024];
-/** WebP has no longer side. */
+/** The maximum width or height of a WebP image. */
 const MOST_SIDE = 16_383;
 const QUALITY = 0.8;
-/** What does not fit after so many steps of a fifth is given up. */
+/** The maximum number of attempts. Each attempt scales the picture down by another 20%. */
 const MOST_STEPS = 10;
 
 export type Drawn = { bytes: Uint8Array; media: string; width: number; height: number };
 
-/** By how much a picture is scaled at first, and how many bytes it may have. */
+/** Returns a picture's initial scale factor and its byte budget. */
 export function allowance(width: number, height: number): { scale: number; mostBytes: number } {
   const [long, short] = [Math.max(width, height), Math.min(width, height)];
   const screens = Math.max(1, Math.min(long / short / 2.5, MOST_FILE_BYTES / MOST_BYTES));
@@ -29,8 +33,8 @@ function sheet(width: number, height: number): CanvasRenderingContext2D {
 }
 
 /**
- * Whether the browser gives back what was drawn. One that hides what it is gives stripes or white
- * instead. Others change the lowest bits, which nobody sees.
+ * Returns true if the canvas can be read back correctly. Browsers with fingerprinting protection
+ * may return stripes or white instead. Invisible noise in the lowest bits is tolerated.
  */
 export function isCanvasTrue(): boolean {
   const colour = [200, 100, 50, 255];
@@ -48,9 +52,13 @@ function encoded({ canvas }: CanvasRenderingContext2D, media: string): Promise<B
   return new Promise((resolve) => canvas.toBlob(resolve, media, QUALITY));
 }
 
-/** `null` if it does not become small enough. `isPhoto` says that no part of it is transparent. */
+/**
+ * Re-encodes a picture, or returns `null` if it stays too large. `isPhoto` means that the picture
+ * has no transparency.
+ */
 export async function redrawn(picture: ImageBitmap, isPhoto: boolean): Promise<Drawn | null> {
-  // Safari writes no WebP. PNG keeps a drawing sharp and transparent, and JPEG makes all else fit.
+  // Safari cannot encode WebP. There, PNG keeps drawings sharp and transparent, and JPEG is the
+  // smaller fallback.
   const hasWebp = (await encoded(sheet(1, 1), 'image/webp'))?.type === 'image/webp';
   const formats = hasWebp ? ['image/webp'] : isPhoto ? ['image/jpeg'] : ['image/png', 'image/jpeg'];
   const { scale, mostBytes } = allowance(picture.width, picture.height);
@@ -60,14 +68,14 @@ export async function redrawn(picture: ImageBitmap, isPhoto: boolean): Promise<D
     for (const format of formats) {
       const context = sheet(width, height);
       if (format === 'image/jpeg') {
-        // What is transparent would be black.
+        // Draw a white background, because transparent pixels would turn black in a JPEG.
         context.fillStyle = 'white';
         context.fillRect(0, 0, width, height);
       }
       context.imageSmoothingQuality = 'high';
       context.drawImage(picture, 0, 0, width, height);
       const blob = await encoded(context, format);
-      // Phones have little memory for canvases, and free it late.
+      // Release the canvas now, because phones have little canvas memory and free it late.
       context.canvas.width = 0;
       if (blob !== null && blob.size <= mostBytes) {
         return { bytes: new Uint8Array(await blob.arrayBuffer()), media: blob.type, width, height };

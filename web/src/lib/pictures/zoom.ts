@@ -1,26 +1,28 @@
-/** Where an opened picture stands in its window. All points count from the window's middle. */
+/** Pan and zoom geometry for the picture viewer. All points are relative to the window's centre. */
 
 export type Point = { x: number; y: number };
 export type Size = { width: number; height: number };
-/** The picture's middle, and how many times as large it is as when it is seen whole. */
+/**
+ * The position of the picture's centre, and its scale relative to the size that fits the window.
+ */
 export type Zoom = Point & { scale: number };
 
 export const WHOLE: Zoom = { x: 0, y: 0, scale: 1 };
 
-/** The size at which all of the picture is seen, as large as the window allows. */
+/** Returns the largest size at which the whole picture fits in the window. */
 export function fitted(picture: Size, window: Size): Size {
   const scale = Math.min(window.width / picture.width, window.height / picture.height);
   return { width: picture.width * scale, height: picture.height * scale };
 }
 
-/** What a double press leads to: a long screenshot becomes as wide as one reads it. */
+/** Returns the zoom factor for a double tap. A long screenshot is enlarged to a readable width. */
 export function closeScale(shown: Size, window: Size): number {
   return Math.max(2.5, Math.min(window.width, 720) / shown.width, Math.min(window.height, 720) / shown.height);
 }
 
 /**
- * Enlarged by a factor, so that what was at `from` is at `to`. The picture is never smaller than
- * whole, and leaves no gap at an edge that it could cover.
+ * Zooms by `factor` and pans so that the point at `from` moves to `to`. The picture never shrinks
+ * below its fitted size, and leaves no avoidable gap at the window's edges.
  */
 export function moved(zoom: Zoom, factor: number, from: Point, to: Point, shown: Size, window: Size): Zoom {
   const scale = Math.max(1, Math.min(zoom.scale * factor, 3 * closeScale(shown, window)));

@@ -1,16 +1,21 @@
-/** What replicas say of sealed rooms; the mirror of `apps/chat/src/sealed/views.rs`. */
+/** Decodes the responses about encrypted rooms. This mirrors `apps/chat/src/sealed/views.rs`. */
 
 import { BorshError, Reader } from '../borsh.ts';
 import { toHex } from '../bytes.ts';
 import { readSignedOperation, type SignedOperation } from '../devices/signed.ts';
 
-/** A person on a roster. `keys` are the devices and recovery codes of that list. */
+/**
+ * A roster entry: one member of an encrypted room. `keys` are the devices and recovery codes on the
+ * member's device list number `list`.
+ */
 export type Seat = { person: string; name: string; firstKey: number; list: number; keys: string[] };
 export type Admission = { signed: SignedOperation; person: string; list: number };
-/** From one roster to the next. */
+/** The changes from one roster to the next. */
 export type Step = { admissions: Admission[]; gone: string[]; seats: Seat[]; links: string[] };
 
-/** How a sealed room stands. `requests` and `shares` rise with each of these. */
+/**
+ * The state of an encrypted room. `requests` and `shares` count its key requests and key shares.
+ */
 export type Seal = {
   room: string;
   number: number;
@@ -27,12 +32,15 @@ export type Rotation = {
   device: string;
   commitment: string;
   signature: Uint8Array;
-  /** The room's next entry at that time. */
+  /** The index of the room's next entry at the time of the rotation. */
   index: number;
   timeUs: number;
   wrapped: Uint8Array | null;
 };
-/** The roster of the next rotation, with an encryption key for each of its keys; zeros: asleep. */
+/**
+ * The roster for the next key rotation. `readers` has an encryption key for each key on the roster,
+ * or zeros if none is set.
+ */
 export type NextRoster = { number: number; step: Step; readers: Uint8Array[] };
 export type KeyRequest = { person: string; device: string; first: number; last: number; timeUs: number };
 

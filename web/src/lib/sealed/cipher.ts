@@ -1,4 +1,4 @@
-/** AES-256-GCM for keys that are used once, so that the nonce is zero. */
+/** AES-256-GCM for single-use keys, which makes a fixed zero nonce safe. */
 
 const NONCE = new Uint8Array(12);
 const NOTHING = new Uint8Array();
@@ -16,7 +16,10 @@ export async function encrypt(key: Uint8Array, plain: Uint8Array, data: Uint8Arr
   return new Uint8Array((await (await run('encrypt', key, plain, data))()) as ArrayBuffer);
 }
 
-/** `null` if it was changed, or is for another key. Throws if the cipher cannot be loaded. */
+/**
+ * Decrypts a ciphertext, or returns `null` if it was altered or the key is wrong. Throws if the
+ * cipher cannot be loaded.
+ */
 export async function decrypt(key: Uint8Array, sealed: Uint8Array, data: Uint8Array = NOTHING): Promise<Uint8Array | null> {
   const work = await run('decrypt', key, sealed, data);
   try {

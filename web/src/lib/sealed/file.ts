@@ -1,4 +1,4 @@
-/** A file in a sealed room; the mirror of `apps/chat/src/sealed/file.rs`. */
+/** Encrypts and decrypts attachments. This mirrors `apps/chat/src/sealed/file.rs`. */
 
 import { concat } from '../bytes.ts';
 import { MOST_FILE_BYTES } from '../files.ts';
@@ -6,13 +6,16 @@ import { decrypt, encrypt } from './cipher.ts';
 
 export const MOST_SEALED_FILE_BYTES = MOST_FILE_BYTES - 16;
 
-/** At most an eighth more, so that a size tells little. */
+/**
+ * Returns a file's padded size, which hides its exact size. Except for small files, padding adds at
+ * most an eighth.
+ */
 export function paddedSize(bytes: number): number {
   const step = Math.max(256, 2 ** (31 - Math.clz32(bytes) - 3));
   return Math.min(Math.ceil(bytes / step) * step, MOST_SEALED_FILE_BYTES);
 }
 
-/** `key` is random, and never used again. */
+/** Pads and encrypts a file. `key` must be random and never reused. */
 export async function sealFile(key: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
   if (bytes.length > MOST_SEALED_FILE_BYTES) {
     throw new Error('it is a few bytes too large for this room');

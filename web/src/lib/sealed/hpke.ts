@@ -1,6 +1,7 @@
 /**
- * Encrypting for one device: HPKE (RFC 9180) in base mode, with X25519, HKDF-SHA-256 and
- * AES-256-GCM. Keys are bytes: Safari cannot read an X25519 `CryptoKey` back from its database.
+ * Public-key encryption to one device: HPKE (RFC 9180) in base mode, with X25519, HKDF-SHA-256 and
+ * AES-256-GCM. Keys are raw bytes, because Safari cannot read an X25519 `CryptoKey` back from
+ * IndexedDB.
  */
 
 import type { CipherSuite } from 'hpke';
@@ -9,9 +10,9 @@ import { areEqual, concat } from '../bytes.ts';
 export type Pair = { publicKey: Uint8Array; secret: Uint8Array };
 
 const KEY_BYTES = 32;
-/** The number 9, whose product with a secret is its public key (RFC 7748). */
+/** The X25519 base point 9. Multiplying it by a private key gives the public key (RFC 7748). */
 const BASE = Uint8Array.from({ length: KEY_BYTES }, (_, at) => (at === 0 ? 9 : 0));
-/** An X25519 secret in PKCS #8 is this and its 32 bytes (RFC 8410). */
+/** The prefix that turns a 32-byte X25519 private key into PKCS #8 (RFC 8410). */
 const PKCS8 = Uint8Array.of(48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, 110, 4, 34, 4, 32);
 
 export const random = (bytes: number): Uint8Array => crypto.getRandomValues(new Uint8Array(bytes));
@@ -24,19 +25,28 @@ async function nativePublicKey(secret: Uint8Array): Promise<Uint8Array> {
 
 let isNative: Promise<boolean> | null = null;
 
-/** Plain HTTP has no `crypto.subtle`, and older browsers have no X25519. */
+/**
+ * Checks whether WebCrypto supports X25519. Plain HTTP has no `crypto.subtle`, and older browsers
+ * lack the algorithm.
+ */
 const hasNative = () =>
   (isNative ??= nativePublicKey(BASE).then(
     () => true,
     () => false,
   ));
 
-/** Loads what this browser needs. The page's own machine may be away when it is needed. */
+/**
+ * Loads the cipher suite for this browser. Call it early, because the serving replica may be
+ * offline when the suite is needed.
+ */
 export async function loadSuite(): Promise<CipherSuite> {
   return (await ((await hasNative()) ? import('./suite-native.ts') : import('./suite-portable.ts'))).suite;
 }
 
-/** WebKit on Linux fails with keys that begin with a zero byte: those get a second try. */
+/**
+ * Runs `work`, and retries with the JavaScript suite if a key starts with a zero byte. WebKit on
+ * Linux fails on such keys.
+ */
 async function attempt(keys: Uint8Array[], work: (suite: CipherSuite) => Promise<Uint8Array>): Promise<Uint8Array | null> {
   const done = await work(await loadSuite()).catch(() => null);
   if (done !== null || keys.every((key) => key[0] !== 0)) {
@@ -52,7 +62,10 @@ export async function pairOf(secret: Uint8Array): Promise<Pair> {
   return { publicKey, secret };
 }
 
-/** A pair that this browser has used once, and that takes no browser to the slower way. */
+/**
+ * Generates a key pair and tests it with a round trip. Keys with a leading zero byte are skipped,
+ * because they would force WebKit onto the slower fallback.
+ */
 export async function newPair(): Promise<Pair> {
   for (let tries = 0; tries < 8; tries += 1) {
     const pair = await pairOf(random(KEY_BYTES));
@@ -67,17 +80,19 @@ export async function newPair(): Promise<Pair> {
   throw new Error('this browser cannot encrypt');
 }
 
-/** `enc ‖ ciphertext`; `null` if nothing can be encrypted for this key. */
+/** Encrypts to a public key and returns `enc ‖ ciphertext`, or `null` if the key is unusable. */
 export function sealFor(publicKey: Uint8Array, info: Uint8Array, plain: Uint8Array): Promise<Uint8Array | null> {
   const once = async (suite: CipherSuite) => {
     const { encapsulatedSecret, ciphertext } = await suite.Seal(await suite.DeserializePublicKey(publicKey), plain, { info });
     return concat(encapsulatedSecret, ciphertext);
   };
-  // Each try has a random key of its own, which may begin with a zero byte.
+  // Retry once, because the random ephemeral key may also start with a zero byte.
   return attempt([publicKey], (suite) => once(suite).catch(() => once(suite)));
 }
 
-/** `null` if it was not sealed for this pair, or with another `info`. */
+/**
+ * Decrypts a ciphertext. Returns `null` if it was encrypted for another key or with another `info`.
+ */
 export function openWith(pair: Pair, info: Uint8Array, sealed: Uint8Array): Promise<Uint8Array | null> {
   return attempt([pair.secret, pair.publicKey, sealed], async (suite) => {
     const own = {

@@ -1,6 +1,7 @@
 /**
- * What this browser keeps of a sealed room. Room keys are kept by their rotation's id and go along
- * when a chat moves. What was checked is kept by the cluster: the next one is checked anew.
+ * Stores an encrypted room's keys and verified rotations. Room keys are stored by rotation ID and
+ * survive a handover. Verified rotations are stored per cluster, so they are verified again after a
+ * handover.
  */
 
 import { transact } from '../database.ts';
@@ -17,7 +18,9 @@ export class Keyring {
     this.#checked = `roster/${cluster}/${device}/${room}`;
   }
 
-  /** Adds these, and says all that any tab has added. */
+  /**
+   * Stores the keys in `more`, and returns all of the room's keys, including those from other tabs.
+   */
   keys(more: RoomKeys = new Map()): Promise<RoomKeys> {
     return transact(['keys'], more.size === 0 ? 'readonly' : 'readwrite', async (store, wait) => {
       const all = new Map([...((await wait<RoomKeys | undefined>(store('keys').get(this.#keys))) ?? []), ...more]);

@@ -1,4 +1,4 @@
-/** A sealed line; the mirror of `apps/chat/src/sealed/message.rs`. */
+/** Encrypts and decrypts messages. This mirrors `apps/chat/src/sealed/message.rs`. */
 
 import { expand, extract } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
@@ -11,7 +11,7 @@ import { isValid } from '../verify/ed25519.ts';
 import { decrypt, encrypt } from './cipher.ts';
 
 export const MOST_CONTENT_BYTES = 17 * 1024;
-/** What a signature inside a line is of, among all that a device signs. */
+/** The domain separation tag for the signature inside an encrypted message. */
 const SIGNED_LINE = 22;
 const [HEAD_BYTES, INNER_HEAD_BYTES, LEAST_BYTES] = [97, 100, 277];
 const LABEL = utf8('outvote message');
@@ -19,7 +19,10 @@ const LABEL = utf8('outvote message');
 export type Sealed = { kind: number; id: Uint8Array; salt: Uint8Array; tag: Uint8Array; ciphertext: Uint8Array };
 export type Opened = { device: Uint8Array; content: Uint8Array };
 
-/** Replicas count unread messages by this. */
+/**
+ * Returns the unencrypted kind byte for this content. Replicas use that byte to count unread
+ * messages.
+ */
 const outerKind = ([kind]: Uint8Array) => ([1, 2, TITLE, NOTEBOOK].includes(kind ?? 0) ? SEALED_ASIDE : SEALED);
 const padded = (bytes: number) => [64, 128, 256, 512].find((step) => bytes <= step) ?? Math.ceil(bytes / 1024) * 1024;
 
@@ -31,12 +34,12 @@ function keyAndTag(secret: Uint8Array, id: Uint8Array): [Uint8Array, Uint8Array]
   return [both.subarray(0, 32), both.subarray(32)];
 }
 
-/** What opens one line, and no other. */
+/** Derives the per-message secret, which decrypts one message and no other. */
 export function secretOf(roomKey: Uint8Array, salt: Uint8Array): Uint8Array {
   return extract(sha256, roomKey, salt);
 }
 
-/** `null` if these bytes are no sealed line. */
+/** Splits an encrypted message into its fields. Returns `null` if the bytes are not one. */
 export function readSealed(bytes: Uint8Array): Sealed | null {
   const [kind] = bytes;
   if ((kind !== SEALED && kind !== SEALED_ASIDE) || bytes.length < LEAST_BYTES) {
@@ -46,7 +49,7 @@ export function readSealed(bytes: Uint8Array): Sealed | null {
   return { kind, id: part(1), salt: part(33), tag: part(65), ciphertext: bytes.subarray(HEAD_BYTES) };
 }
 
-/** `salt` is random, and never used again. */
+/** Signs, pads and encrypts a message. `salt` must be random and never reused. */
 export async function seal(roomKey: Uint8Array, id: Uint8Array, device: Signer, content: Uint8Array, salt: Uint8Array) {
   const kind = outerKind(content);
   const signature = await device.sign(signed(id, kind, salt, content));
@@ -56,7 +59,10 @@ export async function seal(roomKey: Uint8Array, id: Uint8Array, device: Signer, 
   return concat(Uint8Array.of(kind), id, salt, tag, await encrypt(key, concat(plain, padding), Uint8Array.of(kind)));
 }
 
-/** `null` unless it is exactly what `seal` makes, and its device has signed it. */
+/**
+ * Decrypts a message. Returns `null` unless it has exactly the format that `seal` produces and a
+ * valid device signature.
+ */
 export async function open({ kind, id, salt, tag, ciphertext }: Sealed, secret: Uint8Array): Promise<Opened | null> {
   const [key, ownTag] = keyAndTag(secret, id);
   const plain = areEqual(tag, ownTag) ? await decrypt(key, ciphertext, Uint8Array.of(kind)) : null;

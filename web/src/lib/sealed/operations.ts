@@ -1,4 +1,4 @@
-/** The operations that only sealed rooms have. Keys and digests are in hexadecimal. */
+/** The operations that are specific to encrypted rooms. Keys and digests are in hexadecimal. */
 
 import type { Writer } from '../borsh.ts';
 import { bytesOf } from '../bytes.ts';
@@ -11,7 +11,7 @@ export type SealedOperation = { room: string } & (
   | { kind: 'share-keys'; device: string; first: number; last: number; sealed: Uint8Array }
 );
 
-/** Writes what stands behind the room. */
+/** Encodes the operation's fields that follow the room name. */
 export function writeSealed(writer: Writer, operation: SealedOperation): Writer {
   const key = (hex: string) => writer.fixed(bytesOf(hex), 32);
   switch (operation.kind) {

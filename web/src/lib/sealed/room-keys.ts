@@ -1,4 +1,7 @@
-/** A room's keys on their way to a device; the mirror of `apps/chat/src/sealed/keys.rs`. */
+/**
+ * Encrypts ("wraps") room keys for delivery to devices. This mirrors
+ * `apps/chat/src/sealed/keys.rs`.
+ */
 
 import { hkdf } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
@@ -12,7 +15,10 @@ export type Numbered = { number: number; key: Uint8Array };
 export const MOST_SHARED = 1_500;
 const WRAPPED_BYTES = 80;
 const SHARED = utf8('outvote shared keys');
-/** Wrapped in one task. WebCrypto works beside the page, and JavaScript takes 8 ms for one. */
+/**
+ * The number of keys to wrap per task. WebCrypto runs off the main thread, but the JavaScript
+ * fallback blocks it for 8 ms per key.
+ */
 const atOnce = () => (globalThis.crypto.subtle === undefined ? 2 : 25);
 
 const infoOf = (id: Uint8Array) => concat(utf8('outvote room key'), id);
@@ -21,7 +27,10 @@ export function commitmentOf(key: Uint8Array): Uint8Array {
   return hkdf(sha256, key, undefined, utf8('outvote commitment'), 32);
 }
 
-/** K6: one broken encryption key must not stop a room, so it gets random bytes. */
+/**
+ * K6: encrypts the room key for each device. An invalid encryption key gets random bytes instead,
+ * so that it cannot block the room.
+ */
 export async function wrapForAll(encryptionKeys: readonly Uint8Array[], id: Uint8Array, key: Uint8Array): Promise<Uint8Array[]> {
   const wrapped: Uint8Array[] = [];
   while (wrapped.length < encryptionKeys.length) {
@@ -41,7 +50,10 @@ export function share(encryptionKey: Uint8Array, keys: readonly Numbered[]): Pro
   return sealFor(encryptionKey, SHARED, plain);
 }
 
-/** None if it does not open, or holds something else. Each is yet to be held to its commitment. */
+/**
+ * Decrypts shared room keys, or returns an empty list on failure. The caller must check each key
+ * against its commitment.
+ */
 export async function openShared(pair: Pair, sealed: Uint8Array): Promise<Numbered[]> {
   const reader = new Reader((await openWith(pair, SHARED, sealed)) ?? new Uint8Array());
   try {

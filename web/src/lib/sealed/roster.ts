@@ -1,6 +1,7 @@
 /**
- * K1: a roster grows only by signatures of keys that are on it. The mirror of `sealed::Checked`,
- * with the same test vectors. A `Checked` is plain data, and no function here changes one.
+ * K1: verifies an encrypted room's roster, to which only existing members' signatures can add
+ * people. This mirrors `sealed::Checked` and uses the same test vectors. A `Checked` is plain data,
+ * and no function here mutates it.
  */
 
 import { Reader } from '../borsh.ts';
@@ -13,28 +14,34 @@ import { isUsableKey, isValid } from '../verify/ed25519.ts';
 import type { Admission, Rotation, Seat, Step } from './answers.ts';
 import { directRoom, guestMark, NO_ID, rosterDigest, rotationBytes, rotationId } from './digests.ts';
 
-/** No honest replica says this. Its message is a word for programs, as in `sealed::Lie`. */
+/**
+ * A response that no honest replica would give. The message is a machine-readable code, as in
+ * `sealed::Lie`.
+ */
 export class Lie extends Error {}
 
-/** One of a person's lists, checked (K2): its keys, and which of them are devices. */
+/** A verified device list (K2): all of its keys, and the subset that are devices. */
 export type List = { keys: readonly string[]; devices: readonly string[] };
-/** Throws if that list is not known. */
+/** Returns a user's device list by its number, and throws if that list is unknown. */
 export type ListOf = (person: string, number: number) => Promise<List>;
 
 type Link = { maker: string; firstKey: number; uses: number; guests: readonly string[] };
 export type Accepted = Pick<Rotation, 'person' | 'commitment' | 'index' | 'timeUs'> & { id: string };
 export type Roster = {
-  /** Ascending by person. */
+  /** The roster entries, sorted by user ID. */
   seats: readonly Seat[];
   links: readonly string[];
-  /** Every link that was ever made. */
+  /** Every invitation link that was ever created for the room. */
   made: ReadonlyMap<string, Link>;
 };
 export type Checked = Roster & {
   room: string;
-  /** The first has the number 1. */
+  /** The verified key rotations. Rotation numbers start at 1. */
   rotations: readonly Accepted[];
-  /** By person: from which rotation on they sat with which list; `null`: not at all. */
+  /**
+   * Each user's membership history, as pairs of a rotation number and the device list used from
+   * then on. A `null` list means that the user left.
+   */
   sat: ReadonlyMap<string, readonly (readonly [number, number | null])[]>;
   /** The name of everybody who was ever on the roster. Older versions stored none. */
   names?: ReadonlyMap<string, string>;
@@ -68,7 +75,7 @@ function must(isSo: boolean, otherwise: string): asserts isSo {
   }
 }
 
-/** What an operation says that lets somebody in. */
+/** Decodes an operation that admits a person, creates an invitation link or redeems one. */
 function readAdmission(payload: Uint8Array) {
   const reader = new Reader(payload);
   const [key, text, number] = [() => toHex(reader.fixed(32)), () => reader.string(MOST_BYTES), () => Number(reader.u64())];
@@ -118,13 +125,15 @@ async function admit(before: Checked, { may, open, made }: Door, { signed, perso
   }
 }
 
-/** The roster that this step leads to. Throws a `Lie`, or what `lists` throws. */
+/**
+ * Verifies a roster change and returns the new roster. Throws a `Lie`, or any error from `lists`.
+ */
 export async function nextRoster(before: Checked, step: Step, lists: ListOf): Promise<Roster> {
   const { room } = before;
   const isFirst = before.rotations.length === 0;
   const may: May = new Map(before.seats.map((seat) => [seat.person, seat]));
   const door = { may, open: new Set(before.links), made: new Map(before.made) };
-  // Asked for together, so that they can share a question.
+  // Request all device lists at once, so that they can be batched into one query.
   await Promise.all([...step.admissions, ...step.seats].map(({ person, list }) => lists(person, list)));
   for (const admission of step.admissions) {
     await admit(before, door, admission, lists);
@@ -154,7 +163,9 @@ export async function nextRoster(before: Checked, step: Step, lists: ListOf): Pr
   return { seats: people.flatMap((person) => seats.get(person) ?? []), links: step.links, made: door.made };
 }
 
-/** The room after this rotation. Throws as `nextRoster` does. */
+/**
+ * Verifies a key rotation and returns the room's new state. Throws the same errors as `nextRoster`.
+ */
 export async function take(before: Checked, rotation: Rotation, lists: ListOf): Promise<Checked> {
   const { step, person, device, commitment, signature, index, timeUs } = rotation;
   const { room } = before;
@@ -185,7 +196,10 @@ export function agree({ rotations: one }: Checked, { rotations: other }: Checked
   return one[last]?.id === other[last]?.id;
 }
 
-/** The number of the list with which a person sat in that rotation; `null` if they did not. */
+/**
+ * Returns the number of a user's device list in that rotation, or `null` if the user was not on its
+ * roster.
+ */
 export function listIn({ sat, rotations }: Checked, number: number, person: string): number | null {
   const stay = number > rotations.length ? undefined : sat.get(person)?.findLast(([from]) => from <= number);
   return stay?.[1] ?? null;

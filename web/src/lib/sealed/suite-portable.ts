@@ -1,4 +1,6 @@
-/** HPKE in JavaScript. Only pages whose WebCrypto is missing or fails load this file. */
+/**
+ * The HPKE cipher suite in plain JavaScript. It is loaded only if WebCrypto is missing or fails.
+ */
 
 import { AEAD_AES_256_GCM, KDF_HKDF_SHA256, KEM_DHKEM_X25519_HKDF_SHA256 } from '@panva/hpke-noble';
 import { CipherSuite } from 'hpke';

@@ -1,25 +1,34 @@
-/** A sealed room's title, which is a line like any other; the mirror of `TitleLine`. */
+/** An encrypted room's title, which is sent as an encrypted message. This mirrors `TitleLine`. */
 
 import { Reader, Writer } from '../borsh.ts';
 import { areEqual } from '../bytes.ts';
 import { FIRST_NOTE, TITLE } from '../chat/content.ts';
 import type { Look } from '../chat/rooms.ts';
 
-/** `number` rises with each renaming. The greatest counts, and of equal ones the last. */
+/**
+ * `number` increases with each rename. The title with the highest number wins, and the later one
+ * wins a tie.
+ */
 export type Title = Look & { number: number };
 
 export const MOST_TITLE_NUMBER = 2 ** 32 - 1;
 export const MOST_TITLE_BYTES = 64;
 const MOST_SIGN_BYTES = 32;
 
-/** A line that renames has one more byte than one that says the title again. */
+/**
+ * Encodes a title. A rename has one extra byte, which distinguishes it from a repetition of the
+ * current title.
+ */
 export function encodeTitle({ number, title, sign, hue }: Title, isRenaming = false): Uint8Array {
   const writer = new Writer().u8(TITLE).u32(number).string(title).string(sign);
   writer.option(hue, (to, value) => to.u16(value));
   return (isRenaming ? writer.u8(1) : writer).bytes();
 }
 
-/** What is shown of a title's line: of one that renames, the note that an open room would have. */
+/**
+ * Returns the content to display for a title message. A rename becomes the same system note as in
+ * an unencrypted room.
+ */
 export function shownOf(content: Uint8Array, title: Title): Uint8Array {
   return areEqual(content, encodeTitle(title, true))
     ? new Writer()
@@ -29,7 +38,10 @@ export function shownOf(content: Uint8Array, title: Title): Uint8Array {
     : content;
 }
 
-/** `null` for another content, and for what replicas would not take for an open room. */
+/**
+ * Decodes a title. Returns `null` for other content, or for a title that replicas would reject in
+ * an unencrypted room.
+ */
 export function readTitle(content: Uint8Array): Title | null {
   if (content[0] !== TITLE) {
     return null;

@@ -1,4 +1,7 @@
-/** The stories of one block: the votes on it, and what the machines answered about it. */
+/**
+ * Extracts the replayable events ("stories") of one block from the recorded votes and client
+ * responses.
+ */
 
 import { replacement } from './change-story.ts';
 import { quorumOf } from './film.ts';
@@ -6,7 +9,7 @@ import { type Heard, inOrder } from './record.ts';
 import { type Cast, isCommit, isVote, machines, momentAt, quorumTimes } from './seats.ts';
 import type { Plot, Story } from './story.ts';
 
-/** A lie is shown to all within so long. */
+/** The time within which evidence of a lie reaches all replicas. */
 const EVIDENCE_US = 500_000;
 
 const isProposal = ({ word }: Heard) => word === 'PROPOSE';
@@ -17,7 +20,10 @@ function mostCommon(heard: readonly Heard[]): string | undefined {
   return [...new Set(heard.map(({ id }) => id))].sort((a, b) => backers(b) - backers(a))[0];
 }
 
-/** Votes that contradict an earlier one of their signer. A proposal is a vote of round one. */
+/**
+ * Returns the votes that contradict an earlier vote of the same signer. A proposal counts as a
+ * first-round vote.
+ */
 export function contradictions(votes: readonly Heard[]): Heard[] {
   const said = new Map<string, string>();
   return votes.filter((one) => {
@@ -34,7 +40,8 @@ function agreed(votes: readonly Heard[], cast: Cast): Plot | null {
   if (firstUs === undefined || keptUs === undefined) {
     return null;
   }
-  // Rounds overlap, so each moment shows its own round alone, and none comes after the next.
+  // The rounds overlap in time, so each moment shows only its own round and is capped at the time
+  // of the next moment.
   const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
   const heardUs = Math.min(lastUs(roundOne), keptUs);
   const proposed = momentAt(Math.min(lastUs(proposals), heardUs), proposals, cast, isProposal);
@@ -46,7 +53,7 @@ function agreed(votes: readonly Heard[], cast: Cast): Plot | null {
 function lied(votes: readonly Heard[], evidence: readonly Heard[], cast: Cast): Plot | null {
   const isLiars = ({ from }: Heard) => cast.liars.includes(from);
   const lies = votes.filter((one) => isCommit(one) && isLiars(one));
-  // At first each machine has one story: the false one, if it got both.
+  // The first picture shows one of the liar's votes per recipient, preferring the false vote.
   const storyFor = (id: number) => lies.find((one) => one.to === id && one.id !== cast.id) ?? lies.find(({ to }) => to === id);
   const firsts = lies.filter((one) => storyFor(one.to) === one);
   const enough = quorumTimes(
@@ -79,7 +86,10 @@ function split(votes: readonly Heard[], cast: Cast): Plot | null {
   return { kind: 'split', proposed, kept: momentAt(Math.max(oneUs, otherUs), votes, cast, proposed) };
 }
 
-/** `null` while the record holds too little of it, and for a block in which nothing happened. */
+/**
+ * Returns the story of the block at `place`, or `null` if the record is incomplete or the block is
+ * empty and had no lie.
+ */
 export function blockStory(heard: readonly Heard[], place: number, members: number): Story | null {
   const all = heard.filter((one) => isVote(one) && one.place === place);
   const view = contradictions(all)[0]?.view ?? Math.max(...all.map((one) => one.view));
@@ -87,7 +97,8 @@ export function blockStory(heard: readonly Heard[], place: number, members: numb
   const lies = contradictions(votes);
   const liars = machines(members).filter((id) => lies.some(({ from }) => from === id));
   const leader = view % members;
-  // One that sees a leader's lie before it has voted never votes.
+  // A replica that detects the leader's equivocation before voting never votes, so count recipients
+  // as present too.
   const isTwice = lies.some(isProposal);
   const isThere = (id: number) => votes.some(({ from, to }) => from === id || (isTwice && to === id));
   const honest = machines(members).filter((id) => isThere(id) && !liars.includes(id));
@@ -122,7 +133,10 @@ export function blockStory(heard: readonly Heard[], place: number, members: numb
   return story({ kind: 'leader', proposed, heard: momentAt(heardUs, roundOne, cast, proposed), replaced, kept }, record);
 }
 
-/** A machine answered something that enough others contradict; `null` if none did. */
+/**
+ * Returns the story of a replica whose response was contradicted by enough others, or `null` if
+ * there is none.
+ */
 export function answerStory(heard: readonly Heard[], place: number, members: number): Story | null {
   const record = heard.filter((one) => one.word === 'ANSWER' && one.place === place);
   const id = mostCommon(record);

@@ -1,19 +1,22 @@
-/** The story of a change of leaders. */
+/** Extracts the replayable events ("story") of a view change from the record. */
 
 import { type Heard, inOrder } from './record.ts';
 import { type Cast, isCommit, machines, type Moment, momentAt, quorumTimes } from './seats.ts';
 import type { Story } from './story.ts';
 
-/** The machines miss a leader after so long. */
+/** How long replicas wait before they suspect a silent leader. */
 const SILENCE_US = 500_000;
-/** A leader that was heard so soon before and after the others gave up on it was only late. */
+/**
+ * A leader that sent messages within this time both before and after being suspected was slow, not
+ * offline.
+ */
 const AWAKE_US = 300_000;
 
 type Replacement = { replaced: Moment; kept: Moment | undefined; place: number; record: Heard[] };
 
 /**
- * How the leader of this view was replaced, and how the next one had the first block kept that
- * `isWanted` picks; `null` if the view has not ended.
+ * Returns the view change that ended `view`, and the commit of the next leader's first block that
+ * matches `isWanted`. Returns `null` if the view has not ended.
  */
 export function replacement(
   heard: readonly Heard[],
@@ -42,7 +45,10 @@ export function replacement(
   return { replaced, kept, place: proposal.place, record: [...wishes, ...entered, proposal, ...commits] };
 }
 
-/** The end of this view, for a leader that has not lied; `null` if the record holds too little. */
+/**
+ * Returns the story of a view change that replaced a silent or slow leader, or `null` if the record
+ * is incomplete.
+ */
 export function changeStory(heard: readonly Heard[], view: number, members: number): Story | null {
   const leader = view % members;
   const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view && one.from !== leader);

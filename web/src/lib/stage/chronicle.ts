@@ -1,4 +1,7 @@
-/** Finds the stories in what the machines heard: in a whole trace, or while lines keep coming. */
+/**
+ * Finds replayable events ("stories") in the messages that replicas received, in a complete trace
+ * or a live stream.
+ */
 
 import { answerStory, blockStory, contradictions } from './block-story.ts';
 import { changeStory } from './change-story.ts';
@@ -6,23 +9,29 @@ import { type Heard, inOrder, readTrace } from './record.ts';
 import { isVote } from './seats.ts';
 import type { Story } from './story.ts';
 
-/** Lines of which stories are made, at most. */
+/** The maximum number of trace lines that are kept for finding stories. */
 const MOST_HEARD = 4_000;
-/** A story has ended once nothing has belonged to it for so long. */
+/** A story is complete once no related message has arrived for this long. */
 const QUIET_US = 500_000;
-/** How often the lines are looked through. */
+/** The interval between searches for new stories. */
 const LOOK_US = 200_000;
-/** A machine that lies again so soon is no news. */
+/** A repeated lie by the same replica within this time is not reported again. */
 const AGAIN_US = 60_000_000;
 const MOST_NEWS = 12;
-/** Blocks that were simply kept: not each carries a line of the open room. */
+/**
+ * How many ordinary commits to keep. Several are needed, because not every block has a message for
+ * the current room.
+ */
 const MOST_PLAIN = 30;
 
-/** Each story that may be there, by a name that stays the same while more is heard. */
+/**
+ * Returns a finder function for each possible story, with a key that stays stable as more messages
+ * arrive.
+ */
 function candidates(heard: readonly Heard[], members: number): [string, () => Story | null][] {
   const places = new Set(heard.filter(({ place }) => place >= 0).map(({ place }) => place));
   const ended = new Set(heard.filter(({ word }) => word === 'ENTERED').map(({ view }) => view - 1));
-  // The end of a leader that lied is part of the lie's story.
+  // The view change after a leader's lie belongs to the story of that lie.
   contradictions(heard.filter(isVote)).forEach(({ from, view }) => from === view % members && ended.delete(view));
   return [
     ...[...places].flatMap((place): [string, () => Story | null][] => [
@@ -33,7 +42,7 @@ function candidates(heard: readonly Heard[], members: number): [string, () => St
   ];
 }
 
-/** All that happens in a trace, the earliest first. */
+/** Returns all stories in a trace, earliest first. */
 export function findStories(heard: readonly Heard[], members: number): Story[] {
   return candidates(heard, members)
     .flatMap(([, find]) => find() ?? [])
@@ -43,25 +52,25 @@ export function findStories(heard: readonly Heard[], members: number): Story[] {
 export const isNews = ({ kind }: Story) => kind !== 'agree';
 
 export class Chronicle {
-  /** Lies and changes of leaders, the latest first. */
+  /** The stories of lies and view changes, latest first. */
   news: readonly Story[] = [];
-  /** Blocks that were simply kept, the latest first. */
+  /** The stories of blocks that were committed normally, latest first. */
   plain: readonly Story[] = [];
   readonly #members: number;
   #heard: Heard[] = [];
   #told = new Set<string>();
   #lookedUs = 0;
-  /** Until then something that was heard may still become a story. */
+  /** The time until which received messages may still become a story. */
   #busyUs = 0;
 
-  /** `saved` is what `save` gave at an earlier visit. */
+  /** `saved` is the result of `save` from an earlier visit. */
   constructor(members: number, saved: string | null = null) {
     this.#members = members;
     try {
       const records = JSON.parse(saved ?? '[]') as { lines: string[] }[];
       this.news = records.flatMap(({ lines }) => findStories(readTrace(lines.join('\n')), members).find(isNews) ?? []);
     } catch {
-      // Then nothing is known of earlier visits.
+      // The saved data is unreadable, so start without earlier stories.
     }
   }
 
@@ -69,12 +78,15 @@ export class Chronicle {
     return JSON.stringify(this.news.map(({ place, record }) => ({ place, lines: record.map(({ line }) => line) })));
   }
 
-  /** The machines' signs of life are its clock: they tell it that a story has ended. */
+  /**
+   * Adds trace lines. The timestamps of the replicas' heartbeats serve as the clock that decides
+   * when a story is complete.
+   */
   take(lines: string): void {
     const heard = readTrace(lines);
     const nowUs = heard.at(-1)?.atUs ?? this.#lookedUs;
     this.#heard = [...this.#heard, ...heard].slice(-MOST_HEARD);
-    // Each machine has a stream of its own, and one may come long after the others.
+    // Each replica has its own stream, and one stream may lag far behind the others.
     for (const { place } of heard.filter(({ word }) => word !== 'OTHER')) {
       this.#busyUs = Math.max(nowUs, this.#lookedUs) + QUIET_US;
       this.#told.delete(`block ${place}`);
@@ -103,7 +115,8 @@ export class Chronicle {
   #keep(story: Story): void {
     const isSameLiar = ({ kind, machine, atUs }: Story) =>
       kind !== 'dies' && story.kind !== 'dies' && machine === story.machine && atUs > story.atUs - AGAIN_US;
-    // Late lines have a block told again.
+    // Replace the block's earlier story, because late trace lines cause a block to be processed
+    // again.
     this.plain = this.plain.filter(({ place }) => place !== story.place || story.kind === 'made' || story.kind === 'dies');
     if (!isNews(story)) {
       this.plain = [story, ...this.plain].slice(0, MOST_PLAIN);

@@ -1,22 +1,28 @@
 /**
- * What the doors take from the project's own files, so that no figure and no code is typed twice.
- * `vite.config.ts` calls this while the page is built, and the page holds the result alone.
+ * Reads the figures and sample code for the tour's closing panels from the repository, so that they
+ * are not duplicated. `vite.config.ts` calls this at build time, and only the result is bundled.
  */
 
-/** A system's figure as the manual writes it, and its bar: 100 for the largest. */
+/**
+ * A system's benchmark figure as written in the manual, and its bar's length as a percentage of the
+ * largest.
+ */
 export type Bar = { name: string; isOurs: boolean; figure: string; percent: number };
 
 export type Documents = {
-  /** Where the manual's pages are. */
+  /** The base URL of the manual. */
   manual: string;
-  /** A whole program, and the part of it that is shown. */
+  /** The complete sample program, followed by the excerpt that is displayed. */
   program: string;
   excerpt: string;
   writes: Bar[];
   latency: Bar[];
 };
 
-/** The page's name for a system, how its row begins, and its members. */
+/**
+ * For each system: its display name, the start of its row in the benchmark table, and its number of
+ * replicas.
+ */
 const SYSTEMS = [
   ['Outvote, four: one may lie', 'Outvote, byzantine, each', '4'],
   ['Outvote, three that trust each other', 'Outvote, federated, each', '3'],
@@ -37,7 +43,8 @@ function barsOf(performance: string, heading: string): Bar[] {
   const bars = SYSTEMS.map(([name, system, members]) => {
     const row = rows.slice(at).find((cells) => cells[1]?.startsWith(system) === true && cells[2] === members);
     const what = `"${heading}" of "${system}" with ${members} members in docs/reference/benchmarks.md`;
-    // Of "p50 / p99" the first. Bars in different units could not be compared.
+    // Take the first value of a "p50 / p99" cell. Only "ms" is accepted as a unit, because bars in
+    // different units would not be comparable.
     const figure = found(/^[\d,.]+( ms)?(?= \/|$)/.exec(row?.[column] ?? '')?.[0], what);
     return { name, isOurs: system !== 'etcd', figure, percent: parseFloat(figure.replaceAll(',', '')) };
   });
@@ -45,7 +52,7 @@ function barsOf(performance: string, heading: string): Bar[] {
   return bars.map((bar) => ({ ...bar, percent: Math.round((100 * bar.percent) / largest) }));
 }
 
-/** `read` gives a file of the repository. */
+/** Extracts the figures and code. `read` returns the contents of a file in the repository. */
 export function readDocuments(read: (path: string) => string): Documents {
   const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/reference/benchmarks.md')];
   const repository = found(/^repository = "(.+)"/m.exec(read('Cargo.toml'))?.[1], 'the repository of Cargo.toml');

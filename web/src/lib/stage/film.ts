@@ -1,11 +1,15 @@
-/** What the Stage draws and says: films, made of steps, each a picture with two sentences. */
+/**
+ * The Stage's data model. A film is a sequence of steps, and each step is a picture with a two-part
+ * caption.
+ */
 
 import { list } from '../words.ts';
 
 /**
- * What a machine has from another one. `a` is the answer that is kept and `b` another one: small
- * in round one, capital in round two. `D` both, `k` "next leader", `n` "I have not counted three",
- * `.` nothing yet, `-` no vote will come.
+ * The vote that one replica has received from another. `a` is a vote for the committed value and
+ * `b` for a different one, in lower case for round one and upper case for round two. `D` means
+ * both, `k` "next leader", `n` "I have not counted three", `.` no vote yet, and `-` that no vote
+ * will come.
  */
 export type Card = 'a' | 'A' | 'b' | 'B' | 'D' | 'k' | 'n' | '.' | '-';
 export type Vote = { from: number; to: number; card: Card };
@@ -16,48 +20,60 @@ export type Picture = {
   leader: number;
   liars: readonly number[];
   silent: readonly number[];
-  /** For each machine one card from each machine; empty where its box holds a note instead. */
+  /**
+   * For each replica, a string with one `Card` per sender. It is empty if the replica's box shows a
+   * note instead.
+   */
   seats: readonly string[];
-  /** Votes that tell the story rest on wires. The others fly to their seats, in this order. */
+  /**
+   * Votes in `rest` are drawn stationary on the wires. Votes in `fly` are animated to their
+   * recipients, in order.
+   */
   rest?: readonly Vote[];
   fly?: readonly Vote[];
-  /** Whether the liars' votes are struck out, to show that the rest is enough. */
+  /** Whether the liars' votes are crossed out, to show that the other votes are enough. */
   isStruck?: boolean;
-  /** The machine whose cable broke. */
+  /** The replica that is drawn with a broken connection. */
   cut?: number;
   notes?: ByMachine;
-  /** In place of what counting the seats gives. */
+  /** Overrides the verdict that would be computed from a replica's votes. */
   verdicts?: ByMachine;
-  /** In place of "leads" and "lies". */
+  /** Overrides the role labels "leads" and "lies". */
   roles?: ByMachine;
 };
 
 export type Step = Picture & {
-  /** Since the beginning; missing where nothing was recorded. */
+  /** The time since the story began. It is absent for steps that were not recorded. */
   ms?: number;
   what: string;
   why: string;
-  /** Below the words: the order of leaders, a liar's two signatures, or the line's proof. */
+  /**
+   * An extra panel below the caption: the order of leaders, a liar's two signatures, or the
+   * message's receipt.
+   */
   more?: 'order' | 'signatures' | 'proof' | undefined;
 };
 
-/** What cards call the two answers, and what sentences do. */
+/**
+ * The labels of the two competing values: `a` and `b` on cards, and `spokenA` and `spokenB` in
+ * sentences.
+ */
 export type Answers = { a: string; b: string; spokenA: string; spokenB: string };
 export const DINNER: Answers = { a: 'at 7', b: 'at 9', spokenA: 'at 7', spokenB: 'at 9' };
 export const LINE: Answers = { a: 'line', b: 'other', spokenA: 'the line', spokenB: 'something else' };
 
-/** A line of the chat. */
+/** A chat message. */
 export type Line = { text: string; isMine: boolean; room: string; index: number };
 
 export type Film = {
-  /** The head of the frame: what this is, and how it came about. */
+  /** The frame's header: `title` names the film, and `how` says where it came from. */
   title: string;
   how: string;
   answers: Answers;
-  /** What the votes are about, unless it is the dinner. */
+  /** The subject of the votes, unless the film uses the dinner example. */
   subject: string;
   steps: readonly Step[];
-  /** Only for what happened in this chat: the line, if the page has it. */
+  /** Set only for events in this chat. `line` is the message concerned, if the web app has it. */
   here?: { line: Line | null };
 };
 
@@ -65,7 +81,7 @@ export const quorumOf = (members: number) => Math.ceil((2 * members) / 3);
 
 export const wordCount = (text: string) => text.split(' ').length;
 
-/** How long a step is shown while a film plays. */
+/** Returns how long a step is shown during playback, based on the length of its caption. */
 export const readingMs = ({ what, why }: Step) => 1_200 + 270 * wordCount(`${what} ${why}`);
 
 export function duration(ms: number): string {
@@ -76,7 +92,7 @@ export function wordOn(card: string, { a, b }: Answers): string {
   return { a, A: a, b, B: b, D: 'both', k: 'next', n: 'no' }[card] ?? '';
 }
 
-/** A machine's seats, for who does not see them. */
+/** Describes the votes that a replica has received, for screen readers. */
 export function spokenSeats(seats: string, { spokenA, spokenB }: Answers): string {
   const spoken: Record<string, string> = {
     a: `heard ${spokenA}`,
@@ -92,7 +108,10 @@ export function spokenSeats(seats: string, { spokenA, spokenB }: Answers): strin
   return `Has from ${[...seats].map((card, from) => `${from}: ${spoken[card]}`).join(', ')}`;
 }
 
-/** What a machine makes of its seats: the whole rule is that enough equal ones decide. */
+/**
+ * Returns the conclusion that a replica draws from its votes, where a quorum of matching votes
+ * decides.
+ */
 export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, id: number, answers: Answers): string {
   const quorum = quorumOf(seats.length);
   const counted = [...(seats[id] ?? '')].filter((_, from) => isStruck !== true || !liars.includes(from));
@@ -110,7 +129,10 @@ export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, i
   return verdicts?.[id] ?? found.find(([isSo]) => isSo)?.[1] ?? 'listens';
 }
 
-/** The machines that have one of these cards from the first liar: on its way, or else seated. */
+/**
+ * Returns the replicas to which the first liar sent one of these cards. Uses the votes on the wires
+ * if there are any, and otherwise the received votes.
+ */
 export function whoWasTold({ liars: [liar = 0], rest, seats }: Picture, cards: string): number[] {
   const told = rest ?? seats.map((seat, to) => ({ from: liar, to, card: seat[liar] ?? '.' }));
   return told
@@ -119,7 +141,7 @@ export function whoWasTold({ liars: [liar = 0], rest, seats }: Picture, cards: s
     .sort((x, y) => x - y);
 }
 
-/** The note in a liar's box: to whom it said what. */
+/** Returns the note for a liar's box, which lists the value that it sent to each replica. */
 export function twoStories(picture: Picture, a: string, b: string): ByMachine {
   const lines = Object.entries({ aA: a, bB: b, D: 'both' }).flatMap(([cards, what]) => {
     const whom = whoWasTold(picture, cards);
@@ -128,6 +150,6 @@ export function twoStories(picture: Picture, a: string, b: string): ByMachine {
   return { [picture.liars[0] ?? 0]: lines.join('\n') };
 }
 
-/** The notes of liars that are proven. */
+/** Returns the notes for the boxes of liars against which there is evidence. */
 export const proven = ({ liars }: Picture): ByMachine =>
   Object.fromEntries(liars.map((id) => [id, 'Signed both.\nNever leads again.']));

@@ -1,6 +1,7 @@
 /**
- * The game in which the visitor lies, as machine 0. It shows both rounds as one, and is counted:
- * an honest machine votes once, for what it heard, and a liar's vote differs for each.
+ * The game in which the user plays lying replica 0. It merges the two voting rounds and computes
+ * the outcome: each honest replica votes once, for the value it received, while a liar can send
+ * each replica a different vote.
  */
 
 import { DINNER, type Picture, quorumOf } from './film.ts';
@@ -8,11 +9,11 @@ import { DINNER, type Picture, quorumOf } from './film.ts';
 export type Answer = 'a' | 'b';
 
 export type Game = {
-  /** What the liars tell each honest machine. */
+  /** The value that the liars send to each honest replica. */
   told: Readonly<Record<number, Answer>>;
-  /** With two liars: whether the honest machines have compared. */
+  /** In the game with two liars, whether the honest replicas have compared their votes. */
   hasMet: boolean;
-  /** The ways that were tried with one liar. */
+  /** The combinations that the user has tried in the game with one liar. */
   tried: readonly string[];
 };
 
@@ -20,21 +21,23 @@ export type Outcome = Picture & {
   what: string;
   why: string;
   isSplit: boolean;
-  /** For each answer, its voters. */
+  /** The voters for each of the two values. */
   tally: readonly { answer: Answer; voters: readonly string[]; result: string }[];
 };
 
 const MACHINES = [0, 1, 2, 3];
 export const QUORUM = quorumOf(MACHINES.length);
 export const WAYS = 8;
-/** After so many tries the game says why none can work, and urges the second liar. */
+/**
+ * After this many attempts, the game explains why one liar cannot win and suggests adding a second.
+ */
 export const ENOUGH_TRIES = 3;
 const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
 
 export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasMet: false, tried: [] };
 export const TWO_LIARS: Game = { told: { 1: 'a', 2: 'a' }, hasMet: false, tried: [] };
 
-/** This machine is told the other answer. */
+/** Flips the value that the liars send to replica `to`. */
 export function turnCard(game: Game, to: number): Game {
   const told = { ...game.told, [to]: game.told[to] === 'a' ? 'b' : 'a' } as const;
   return { told, hasMet: false, tried: [...new Set([...game.tried, Object.values(told).join('')])] };
@@ -84,7 +87,7 @@ export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
   const kept = tally.filter(({ voters }) => voters.length >= QUORUM).map(({ answer }) => answer);
   const [winner = 'a'] = kept;
   const isSplit = kept.length > 1;
-  // Split machines do not wait for each other's vote.
+  // In a split, the honest replicas decide without waiting for each other's vote.
   const seat = (to: number, from: number) =>
     liars.includes(from) ? told[to] : isSplit && !hasMet && from !== to ? '.' : told[from];
   const seats = MACHINES.map((to) => (to in told ? MACHINES.map((from) => seat(to, from)).join('') : ''));

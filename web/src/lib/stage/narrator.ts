@@ -1,11 +1,11 @@
-/** Replays of what happened: their words are made from the record. */
+/** Generates the captions of a replay from the recorded messages. */
 
 import { capital, list, number } from '../words.ts';
 import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, twoStories, whoWasTold } from './film.ts';
 import type { Moment } from './seats.ts';
 import { type Story, summary } from './story.ts';
 
-/** What the page knows beside the record: the line, and how long its writer waited for it. */
+/** Context that is not in the record: the chat message, and how long its author waited for it. */
 export type Known = { line: Line | null; waitedMs?: number | undefined };
 
 const machinesOf = (ids: readonly number[]) => `machine${ids.length === 1 ? '' : 's'} ${list(ids)}`;
@@ -135,7 +135,10 @@ function stepsOf(story: Story, known: Known): Step[] {
   }
 }
 
-/** A story in a frame with this head. Without `known` it happened elsewhere. */
+/**
+ * Turns a story into a film with the header `title` and `how`. Omit `known` if the story did not
+ * happen in this chat.
+ */
 export function replay(story: Story, title: string, how: string, known?: Known): Film {
   const text = known?.line?.text ?? '';
   const subject = text !== '' ? `“${text}”` : story.kind === 'dies' ? summary(story) : 'a line of the chat';

@@ -1,17 +1,23 @@
-/** What the Stage shows, and how it gets from there to the next thing. It draws nothing. */
+/** The Stage's playback state machine, which decides what is shown. It does no drawing. */
 
 import { type Film, readingMs } from './film.ts';
 
-/** A stop of the tour; the one without a film is the game. */
+/** A scene of the guided tour. The scene without a film is the game. */
 export type Scene = { name: string; film: Film | null };
 
-/** `scene` is the place in the tour, and `null` for a replay. Votes fly only on the way forth. */
+/**
+ * A film being shown. `scene` is its position in the tour, or `null` for a replay. Votes are
+ * animated only when stepping forward.
+ */
 export type Screening = { kind: 'film'; film: Film; scene: number | null; at: number; isPlaying: boolean; isFlying: boolean };
 export type Showing = { kind: 'now' | 'doors' } | { kind: 'game'; scene: number } | Screening;
 
 export class Player {
   showing: Showing = { kind: 'now' };
-  /** Something that happened while the visitor was busy with something else. */
+  /**
+   * A replay that is offered to the user, because its event happened while something else was
+   * showing.
+   */
   offered: Film | null = null;
   readonly #scenes: readonly Scene[];
   readonly #changed: () => void;
@@ -26,7 +32,7 @@ export class Player {
     this.#show({ kind: 'now' });
   }
 
-  /** A scene begins still. After the last one come the doors. */
+  /** Opens a scene, paused. The closing panels (`doors`) follow the last scene. */
   openScene(scene: number): void {
     const { film } = this.#scenes[scene] ?? {};
     if (film === undefined || film === null) {
@@ -36,16 +42,16 @@ export class Player {
     }
   }
 
-  /** A replay plays at once, and stays on its last step. */
+  /** Starts a replay immediately. It stops on its last step. */
   replay(film: Film): void {
     this.offered = this.offered === film ? null : this.offered;
     this.#show({ kind: 'film', film, scene: null, at: 0, isPlaying: film.steps.length > 1, isFlying: true });
   }
 
-  /** Something has just happened: it plays by itself, unless that would interrupt the visitor. */
+  /** Plays the replay of a new event, or only offers it if playing would interrupt the user. */
   announce(film: Film): void {
     const { showing } = this;
-    // A film of one step is at its end before anybody has seen it.
+    // Require `at > 0`, because a one-step film is on its last step before the user has seen it.
     const isOver =
       showing.kind === 'film' && showing.scene === null && showing.at > 0 && showing.at === showing.film.steps.length - 1;
     if (showing.kind === 'now' || isOver) {
@@ -57,7 +63,7 @@ export class Player {
     }
   }
 
-  /** To this step, if there is one. That pauses. */
+  /** Jumps to step `at`, if it exists, and pauses. */
   goTo(at: number): void {
     const { showing } = this;
     if (showing.kind === 'film' && at >= 0 && at < showing.film.steps.length) {
@@ -71,7 +77,10 @@ export class Player {
     }
   }
 
-  /** The main button: the next step, else the next scene, and after a replay back to now. */
+  /**
+   * Handles the main button: goes to the next step, then the next scene, or after a replay back to
+   * the live view.
+   */
   next(): void {
     const { showing } = this;
     if (showing.kind === 'film' && showing.at < showing.film.steps.length - 1) {
@@ -83,7 +92,7 @@ export class Player {
     }
   }
 
-  /** Play or pause. At its end a film plays from its beginning. */
+  /** Toggles between playing and paused. A film that has ended restarts from its beginning. */
   toggle(): void {
     const { showing } = this;
     if (showing.kind === 'film') {
@@ -92,7 +101,7 @@ export class Player {
     }
   }
 
-  /** The Stage is closed. */
+  /** Cancels the playback timer, for example when the Stage is closed. */
   stop(): void {
     clearTimeout(this.#timer);
   }

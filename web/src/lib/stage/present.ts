@@ -1,4 +1,7 @@
-/** "Now": what is said of the machines at this moment, and what the visitor can do to them. */
+/**
+ * The Stage's live ("Now") view: the text about the replicas' current state, and the actions that
+ * the user can take.
+ */
 
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../behaviours.ts';
 import { capital, list, number, ordinal, plural } from '../words.ts';
@@ -7,26 +10,32 @@ import type { Story } from './story.ts';
 
 export type Machine = {
   id: number;
-  /** One that was told to lie is `here` until it has lied. `proven`: it signed two stories. */
+  /**
+   * A replica that was instructed to lie stays `here` until it does. `proven` means that it signed
+   * two conflicting messages.
+   */
   state: 'here' | 'away' | 'voteless' | 'lies' | 'proven';
   leads: boolean;
-  /** What it was told to do; empty if it is honest. */
+  /** The faulty behaviour that the replica was given, or empty if it is honest. */
   behaviour: string;
-  /** Lines of the open room that it lacks. */
+  /** The number of messages in the current room that the replica lacks. */
   behind: number;
-  /** The time of day at which it went away, if that is known. */
+  /** The time of day at which the replica went offline, or empty if unknown. */
   since: string;
 };
 
 export type Facts = {
   machines: readonly Machine[];
-  /** The lines of the open room; `null` where the page has not all of them. */
+  /** The number of messages in the current room, or `null` if not all of them are loaded. */
   lines: number | null;
-  /** Lies and changes of leaders, the latest first. */
+  /** The stories of lies and view changes, latest first. */
   news: readonly Story[];
-  /** The votes on the visitor's last line. */
+  /** The story of the votes on the user's last message. */
   own: Story | undefined;
-  /** A machine that came back, and the one that this visitor told what to do. */
+  /**
+   * `back` is a replica that has come back online, and `told` is the replica whose behaviour this
+   * user changed.
+   */
   back: number | null;
   told: number | null;
 };
@@ -49,7 +58,7 @@ const replay = (story: Story | undefined, label: string): Action[] =>
   story === undefined ? [] : [{ kind: 'replay', story, label }];
 const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !isGone(one)).length < quorumOf(machines.length);
 
-/** The line above each frame. */
+/** Returns the short cluster status that is shown above each frame. */
 export function inShort(machines: readonly Machine[]): string {
   const [liar, gone] = [machines.find(isLiar), machines.find(isGone)];
   if (isStuck(machines)) {
@@ -58,7 +67,7 @@ export function inShort(machines: readonly Machine[]): string {
   return liar ? `Machine ${liar.id} lies` : gone ? `Machine ${gone.id} is away` : `All ${number(machines.length)} agree`;
 }
 
-/** What stands in a machine's box. */
+/** Returns the status text for a replica's box. */
 export function aboutMachine({ state, behind, since }: Machine, { lines, machines }: Facts): string {
   const keeps =
     lines === null
@@ -103,7 +112,8 @@ function ofTrouble({ machines, news, own }: Facts): Notice | null {
   if (leader && isGone(leader)) {
     return { what: `Machine ${leader.id} leads, and is silent.`, why: 'The others are about to miss it.', actions: [] };
   }
-  // A leader that was only late since then changes nothing about who is away.
+  // Skip later view changes of leaders that were only slow, because they do not explain an offline
+  // replica.
   const latest = news.find(({ kind, machine }) => kind !== 'dies' || gone.some(({ id }) => id === machine));
   const change = latest?.kind === 'dies' ? latest : undefined;
   const away = gone.length === 1 ? `Machine ${gone[0]?.id} is away.` : `Machines ${list(gone.map(({ id }) => id))} are away.`;
@@ -115,7 +125,7 @@ function ofTrouble({ machines, news, own }: Facts): Notice | null {
   };
 }
 
-/** What matters most at this moment. */
+/** Returns the most important notice about the cluster's current state. */
 export function noticeOf(facts: Facts): Notice {
   const { machines, lines, news, own, back } = facts;
   const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
@@ -139,7 +149,7 @@ export function noticeOf(facts: Facts): Notice {
     : { what, why: `Your last line took ${three} equal votes.`, actions: replay(own, 'See it in slow motion') };
 }
 
-/** The footer: only what is still possible. */
+/** Returns the footer's text, and the actions that are currently possible. */
 export function footerOf({ machines, told }: Facts): { text: string; actions: Action[] } {
   const [broken, well] = [machines.filter(isBroken), machines.filter((one) => !isBroken(one))];
   const [all, quorum] = [number(machines.length), quorumOf(machines.length)];

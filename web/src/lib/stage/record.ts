@@ -1,25 +1,28 @@
 /**
- * What replicas heard of each other: lines as a demonstration streams them (`/api/v1/heard`) and as
- * `outvote sim --trace` writes them.
+ * Parses the trace of messages that replicas received. A demo streams this format at
+ * `/api/v1/heard`, and `outvote sim --trace` writes it.
  */
 
-/** `ANSWER`: a replica tells a client what came of a block. `WROTE`: a client's request arrives. */
+/**
+ * The kind of a traced message. `ANSWER` is a replica's reply to a client about a block, and
+ * `WROTE` is the arrival of a client's request.
+ */
 export type Word = 'PROPOSE' | 'PREPARE' | 'COMMIT' | 'SUSPECT' | 'EVIDENCE' | 'ENTERED' | 'ANSWER' | 'WROTE' | 'OTHER';
 
 export type Heard = {
   atUs: number;
-  /** Who sent it, and who received it; the same for what a replica notes itself. */
+  /** The sender and the recipient. They are equal for a replica's local events. */
   from: number;
   to: number;
   word: Word;
   view: number;
-  /** The block's place; -1 for what is about none. */
+  /** The block's sequence number, or -1 if the message is not about a block. */
   place: number;
-  /** Eight digits of the block's name, or of the answer's. */
+  /** The first eight digits of the block's ID or the reply's digest. */
   id: string;
-  /** Whether the block carries lines of people. */
+  /** Whether the block contains any client requests. */
   hasLines: boolean;
-  /** As it was written. */
+  /** The original trace line. */
   line: string;
 };
 
@@ -35,7 +38,7 @@ const WORDS: Readonly<Record<string, [Word, RegExp]>> = {
   EVIDENCE: ['EVIDENCE', /(?<id>\w{8})/],
 };
 
-/** A line; `null` if it is none of a trace. */
+/** Parses one trace line, or returns `null` if it does not have the trace format. */
 export function readLine(line: string): Heard | null {
   const [, at, from, to, name, rest = ''] = LINE.exec(line) ?? [];
   if (name === undefined) {
@@ -49,7 +52,8 @@ export function readLine(line: string): Heard | null {
     atUs: Number(at),
     from: isClient ? -1 : Number(from),
     to: Number(to),
-    // Lines are written before signatures are checked: a vote in another's name may be forged.
+    // Messages are traced before their signatures are verified, so a vote in another replica's name
+    // may be forged.
     word: isClient ? 'WROTE' : word !== undefined && said !== undefined && by === from ? word : 'OTHER',
     view: Number(view),
     place: Number(place),
@@ -61,7 +65,7 @@ export function readLine(line: string): Heard | null {
 
 export const inOrder = (heard: readonly Heard[]) => heard.toSorted((a, b) => a.atUs - b.atUs);
 
-/** A whole trace, in the order in which things were heard. */
+/** Parses a whole trace and sorts it by time. */
 export function readTrace(text: string): Heard[] {
   return inOrder(text.split('\n').flatMap((line) => readLine(line.trim()) ?? []));
 }

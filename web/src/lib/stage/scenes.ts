@@ -1,6 +1,7 @@
 /**
- * The tour. In its examples two people answer Jonas at once, so both answers are genuine. The
- * words are ours. Pictures and times come from a recording wherever the head says "recorded".
+ * The guided tour. In its examples two people answer Jonas at the same time, so both answers are
+ * genuine. The captions are fixed. In scenes marked "recorded", the pictures and times come from a
+ * recording.
  */
 
 import { findStories } from './chronicle.ts';
@@ -9,7 +10,7 @@ import type { Scene } from './player.ts';
 import { readTrace } from './record.ts';
 import type { Story } from './story.ts';
 
-/** Traces of the simulator, cut down to one story each. */
+/** Simulator traces, each trimmed to a single story. */
 export type Recordings = Record<'agree' | 'lies' | 'leader' | 'dies', string>;
 
 const RECORDED = 'recorded, slowed down';
@@ -19,7 +20,7 @@ function recorded<Kind extends keyof Recordings>(recordings: Recordings, kind: K
   return findStories(readTrace(recordings[kind]), 4).find((story) => story.kind === kind) as Required<Story & { kind: Kind }>;
 }
 
-/** "0>1a": machine 0 tells machine 1 the card `a`. */
+/** Parses a list of votes, in which "0>1a" means that replica 0 sends card `a` to replica 1. */
 const votes = (text: string): Vote[] =>
   text.split(' ').map(([from, , to, card]) => ({ from: Number(from), to: Number(to), card: card as Card }));
 
@@ -110,7 +111,10 @@ function leaderLies(recordings: Recordings): Step[] {
   ];
 }
 
-/** Steps 1 to 3 are the model's mistake `CommitAfterPrepare`, which forks with one liar. */
+/**
+ * Explains why two rounds are needed. Steps 1 to 3 show the model's injected bug
+ * `CommitAfterPrepare`, with which one liar can fork the log.
+ */
 function twoRounds(): Step[] {
   const lying = { leader: 0, liars: [0], silent: [], notes: { 0: 'To 1: at 9\nTo 2 and 3: at 7' } };
   const broken = { ...lying, cut: 3, verdicts: { 3: '3 equal: keeps at 7' } };
@@ -194,7 +198,7 @@ function twoAreSilent(): Step[] {
   ];
 }
 
-/** The head of a scene's frame. */
+/** Returns the title in the header of a scene's frame. */
 export const titleOf = (scenes: readonly { name: string }[], at: number) => `${at + 1} of ${scenes.length}: ${scenes[at]?.name}`;
 
 export function scenesOf(recordings: Recordings): Scene[] {

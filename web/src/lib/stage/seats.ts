@@ -1,19 +1,19 @@
-/** From recorded votes to pictures: what each honest machine had received at a moment. */
+/** Turns recorded votes into pictures of what each honest replica had received at a given time. */
 
 import { type Card, type Picture, quorumOf, type Vote } from './film.ts';
 import type { Heard } from './record.ts';
 
-/** A picture, and when it was so. */
+/** A picture with its time since the start of the story. */
 export type Moment = Picture & { ms: number };
 
-/** Who takes part in a story, and as what. */
+/** The replicas in a story, and their roles. */
 export type Cast = {
   members: number;
   leader: number;
   liars: readonly number[];
   silent: readonly number[];
   honest: readonly number[];
-  /** The id of the block that most honest machines backed. */
+  /** The ID of the block that most honest replicas voted for. */
   id: string;
   startUs: number;
 };
@@ -22,7 +22,10 @@ export const isCommit = ({ word }: Heard) => word === 'COMMIT';
 export const isVote = (one: Heard) => one.word === 'PROPOSE' || one.word === 'PREPARE' || isCommit(one);
 export const machines = (members: number) => Array.from({ length: members }, (_, id) => id);
 
-/** A machine has its own vote from when the first of the others has it. */
+/**
+ * Matches the votes that replica `id` has. Its own vote counts from the moment another replica
+ * first receives it.
+ */
 const has = (id: number) => (one: Heard) => one.to === id || one.from === id;
 
 export function cardOf(one: Heard, { id }: Cast): Card {
@@ -30,7 +33,7 @@ export function cardOf(one: Heard, { id }: Cast): Card {
   return one.word === 'SUSPECT' ? 'k' : isCommit(one) ? second : first;
 }
 
-/** The times at which honest machines had these votes from enough machines, the earliest first. */
+/** Returns the times at which each honest replica had these votes from a quorum, earliest first. */
 export function quorumTimes(votes: readonly Heard[], { honest, members }: Cast): number[] {
   const times = honest.flatMap((id) => {
     const voters = new Set<number>();
@@ -46,8 +49,9 @@ function seatOf(votes: readonly Heard[], cast: Cast): Card | undefined {
 }
 
 /**
- * What had come of these votes by then. After an earlier moment the votes fly that have changed a
- * seat since. In a first one those rest on their wires that `rests` picks.
+ * Returns the picture of the votes received by `atUs`. If `since` is an earlier moment, the votes
+ * that changed something after it are animated. If it is a predicate, the matching votes are drawn
+ * stationary on their wires.
  */
 export function momentAt(
   atUs: number,
@@ -69,7 +73,7 @@ export function momentAt(
   };
   const seats = machines(members).map((to) => (honest.includes(to) ? seatsOf(to).join('') : ''));
   const sent = come.filter(({ from, to }) => from !== to && honest.includes(to));
-  // One card for each wire: the latest.
+  // Each wire shows only its latest vote.
   const onWires = (these: Heard[]): Vote[] =>
     these
       .filter((one) => these.findLast(({ from, to }) => from === one.from && to === one.to) === one)

@@ -1,37 +1,39 @@
-/** Something that happened among the machines, as a few moments. */
+/** A story is an event in the cluster, such as a commit or a lie, reduced to a few key moments. */
 
 import type { Heard } from './record.ts';
 import type { Moment } from './seats.ts';
 
-/** The moments of each kind. One with `?` may not have come. */
+/** The key moments of each kind of story. An optional moment may not have happened. */
 export type Plot =
-  /** A block is kept. `counting` is the last moment before any machine has enough votes. */
+  /**
+   * A block is committed. `counting` is the last moment before any replica has a quorum of votes.
+   */
   | { kind: 'agree'; proposed: Moment; heard: Moment; counting: Moment; kept: Moment }
-  /** A machine signs two votes in round two. */
+  /** A replica signs two conflicting votes in round two. */
   | { kind: 'lies'; told: Moment; kept: Moment; shown: Moment }
-  /** The leader proposes two blocks for one place, and is replaced. */
+  /** The leader proposes two blocks for one sequence number, and is replaced. */
   | { kind: 'leader'; proposed: Moment; heard: Moment; replaced: Moment; kept?: Moment }
   /** The leader is silent or late, and is replaced. */
   | { kind: 'dies'; missed: Moment; replaced: Moment; kept?: Moment }
-  /** A machine tells a client something else than the others do. */
+  /** A replica sends a client a reply that differs from the other replicas' replies. */
   | { kind: 'made'; answered: Moment }
-  /** Honest machines keep different blocks: there were too many liars. */
+  /** Honest replicas commit different blocks, because there were too many liars. */
   | { kind: 'split'; proposed: Moment; kept: Moment };
 
 export type Story = Plot & {
-  /** The machine that it is about: the liar, or the leader. */
+  /** The replica that the story is about: the liar, or else the leader. */
   machine: number;
-  /** The block that it is about; -1 for none. */
+  /** The sequence number of the story's block, or -1 if it has none. */
   place: number;
-  /** Eight digits of the name that most honest machines gave that block. */
+  /** The first eight digits of the block ID that most honest replicas voted for. */
   id?: string;
-  /** When it began, microseconds since 1970. */
+  /** The story's start time, in microseconds since 1970. */
   atUs: number;
-  /** The lines that it is made of: they give the same story again. */
+  /** The trace lines from which the story can be rebuilt. */
   record: readonly Heard[];
 };
 
-/** One sentence, for lists and offers. */
+/** Summarises a story in one sentence, for lists and replay offers. */
 export function summary(story: Story): string {
   const machine = `Machine ${story.machine}`;
   if (story.kind === 'dies') {

@@ -1,4 +1,4 @@
-/** What a signed answer proves, from its bytes, the question and the committee alone. */
+/** Verifies a signed query response, using only its bytes, the query and the committee. */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { areEqual, fromHex } from '../bytes.ts';
@@ -10,21 +10,24 @@ import type { Answer } from './format.ts';
 import { Kind, signingBytes } from './signing.ts';
 
 const MOST_ANSWER_BYTES = 1 << 20;
-/** The first byte of a refusal. */
+/** The first byte of a response that rejects the query. */
 const REFUSED = 1;
 
-/** A member's word that the answer is so after this block. */
+/** A member that signed the response, and the block at which it evaluated the query. */
 export type Signer = { replica: number; sequence: number };
 
-/** An answer's bytes and digest, and the members whose signatures over them hold. */
+/** A response's bytes and digest, and the members whose signatures on it are valid. */
 export type SignedAnswer = { bytes: Uint8Array; id: Uint8Array; signers: Signer[] };
 
-/** The digest that a member signs for an answer. */
+/** Returns the digest that a member signs for a response. */
 export function signedDigest(question: Uint8Array, answer: Uint8Array, { replica, sequence }: Signer): Uint8Array {
   return digest(new Writer().fixed(question, 32).u64(BigInt(sequence)).fixed(answer, 32).u16(replica).bytes());
 }
 
-/** Checks the signatures under an answer to this very question. Any JSON may come. */
+/**
+ * Verifies the signatures on a response to exactly this query. `json` is untrusted and may have any
+ * shape.
+ */
 export async function checkAnswer(json: Json, question: Uint8Array, committee: Committee): Promise<SignedAnswer> {
   const [text, signatures] = [field(json, 'answer'), field(json, 'signatures')];
   const bytes = typeof text === 'string' ? fromHex(text) : null;
@@ -47,16 +50,17 @@ export async function checkAnswer(json: Json, question: Uint8Array, committee: C
 }
 
 /**
- * The block that the answer is at least as new as; `null` unless more members signed it than can
- * lie.
+ * Returns the highest block that `f + 1` signers of the response had reached, or `null` if it has
+ * too few signers.
  */
 export function provenBlock({ signers }: SignedAnswer, { weak }: Committee): number | null {
   return signers.map(({ sequence }) => sequence).sort((a, b) => b - a)[weak - 1] ?? null;
 }
 
 /**
- * Who signed `other` for a block for which more members than can lie signed `proven`. A refusal
- * convicts nobody: an older program honestly refuses a question that a newer one answers.
+ * Returns the members that signed `other` for a block at which `f + 1` members signed the different
+ * response `proven`. Rejections are never evidence, because an older version honestly rejects
+ * queries that a newer one supports.
  */
 export function convicted(other: SignedAnswer, proven: SignedAnswer, { weak }: Committee): Signer[] {
   const isOutvoted = ({ sequence }: Signer) => proven.signers.filter((one) => one.sequence === sequence).length >= weak;
@@ -64,7 +68,7 @@ export function convicted(other: SignedAnswer, proven: SignedAnswer, { weak }: C
   return isRefused || areEqual(other.id, proven.id) ? [] : other.signers.filter(isOutvoted);
 }
 
-/** What the application said, from the bytes that were signed. */
+/** Decodes the application's result or rejection from the signed bytes. */
 export function readAnswer(bytes: Uint8Array): Answer {
   const reader = new Reader(bytes);
   const number = reader.u8();

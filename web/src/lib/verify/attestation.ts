@@ -35,7 +35,8 @@ export async function attestedIn(response: Json, kind: string, committee: Commit
     const isSigned = await isValid(key, attestationBytes(committee, text), bytesIn(field(one, 'signature')));
     return isSigned && field(facts, 'kind') === kind ? [{ key: toHex(key), facts }] : [];
   };
-  // The machine that responds may be a newcomer or a former member.
+  // Allow one extra attestation, because the responding replica may be a newcomer or a former
+  // member.
   const all = listIn(field(response, 'attestations'), committee.n + 1);
   return (await Promise.all(all.map((one) => check(one).catch(() => [])))).flat();
 }

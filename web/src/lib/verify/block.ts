@@ -1,4 +1,7 @@
-/** That a block is committed: its headers, and the signatures under the last one. */
+/**
+ * Verifies that a block is committed, given a chain of headers and the COMMIT signatures on the
+ * last one.
+ */
 
 import { areEqual } from '../bytes.ts';
 import { commitDigest, headerId, MOST_BATCHES, MOST_CONTROL_BYTES } from './bodies.ts';
@@ -9,7 +12,10 @@ import { Kind, signingBytes } from './signing.ts';
 
 const MOST_HEADERS = 256;
 
-/** The first header, once the chain and the certificate of its last one hold. */
+/**
+ * Verifies the header chain and its commit certificate, and returns the first header. Throws a
+ * `ReceiptError` on failure.
+ */
 export async function checkBlock(proof: BlockProof, committee: Committee, most = MOST_HEADERS): Promise<Header> {
   const { headers, commits } = proof;
   const [first, last] = [headers[0], headers[headers.length - 1]];
@@ -34,7 +40,8 @@ export async function checkBlock(proof: BlockProof, committee: Committee, most =
   if (last.sequence === 0n) {
     throw new ReceiptError('nobody can commit block 0: the first one is 1');
   }
-  // Exactly q: one signature more would be one that need not hold.
+  // Require exactly a quorum, so that a proof cannot carry a surplus signature that need not be
+  // valid.
   const isCommitted = await areSound(commits, committee.quorum, committee, Kind.Commit, (replica) =>
     commitDigest(last, id, replica),
   );
@@ -49,7 +56,8 @@ function isBounded(header: Header): boolean {
 }
 
 /**
- * Whether exactly `count` different members signed, in ascending order, and each signature holds.
+ * Returns true if there are exactly `count` valid signatures from distinct members, in ascending
+ * order.
  */
 export async function areSound(
   parts: SignaturePart[],

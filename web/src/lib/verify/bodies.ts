@@ -1,5 +1,6 @@
 /**
- * The canonical bytes of what replicas sign or hash; the mirror of the structs in `crates/types`.
+ * The canonical encodings of the data that replicas sign or hash. This mirrors the structs in
+ * `crates/types`.
  */
 
 import { type Reader, Writer } from '../borsh.ts';
@@ -8,11 +9,11 @@ import { type Answer, type Header, type OperationPart, RESULT_KINDS, type Result
 
 export const MOST_BATCHES = 8;
 export const MOST_CONTROL_BYTES = 16 * 1024;
-/** The numbers of the two rounds of votes. */
+/** The encoded values of the two voting phases. */
 export const PREPARE_PHASE = 0;
 export const COMMIT_PHASE = 1;
 
-/** The block's identity. */
+/** Returns the digest of a header, which is its block's ID. */
 export function headerId(header: Header): Uint8Array {
   const writer = new Writer()
     .u64(header.epoch)
@@ -30,7 +31,7 @@ export function headerId(header: Header): Uint8Array {
   return digest(writer.bytes());
 }
 
-/** A header from its canonical bytes. */
+/** Decodes a header from its canonical encoding. */
 export function readHeader(reader: Reader): Header {
   return {
     epoch: reader.u64(),
@@ -70,7 +71,7 @@ export function replyDigest(sequence: bigint, id: Uint8Array, resultRoot: Uint8A
   return digest(new Writer().u64(sequence).fixed(id, 32).fixed(resultRoot, 32).u16(replica).bytes());
 }
 
-/** The leaf of an operation under its header's payload root. */
+/** Returns an operation's Merkle leaf in the tree under its header's payload root. */
 export function payloadLeaf(operation: OperationPart): Uint8Array {
   return leaf(
     new Writer()
@@ -95,7 +96,7 @@ export function answerDigest(answer: Answer): Uint8Array {
   return digest(writer.bytes());
 }
 
-/** The leaf of an operation's result under the result root. */
+/** Returns the Merkle leaf of an operation's result in the tree under the result root. */
 export function resultLeaf(request: Uint8Array, index: number, kind: ResultKind, answer: Answer): Uint8Array {
   return leaf(new Writer().fixed(request, 32).u32(index).u8(RESULT_KINDS.indexOf(kind)).fixed(answerDigest(answer), 32).bytes());
 }

@@ -1,5 +1,6 @@
 /**
- * How one committee leads to the next; the mirror of `crates/types/src/{change,border}.rs` and
+ * Verifies the proofs of membership changes ("border proofs") that lead from one committee to the
+ * next. This mirrors `crates/types/src/{change,border}.rs` and
  * `crates/crypto/src/{border,lineage}.rs`.
  */
 
@@ -15,7 +16,10 @@ import { Kind, signingBytes } from './signing.ts';
 
 const MOST_HEADERS = 4096;
 const CHANGE_OF_MEMBERS = 1;
-/** A salt that begins so names the chat's first rules in its next two bytes. */
+/**
+ * If a genesis salt starts with this prefix, its next two bytes are the chat's initial rules
+ * version.
+ */
 const RULES_MARK = utf8('rules of');
 
 type Change = { mode: number; expiresUs: bigint; leave: number[]; come: Member[] };
@@ -30,12 +34,14 @@ function need(holds: boolean, otherwise: string): asserts holds {
   }
 }
 
-/** Bytes that are not what they should be prove no committee. */
+/**
+ * Converts decoding and receipt errors into a `CommitteeError`, and returns other errors unchanged.
+ */
 function asCommitteeError(error: unknown): unknown {
   return error instanceof BorshError || error instanceof ReceiptError ? new CommitteeError(error.message) : error;
 }
 
-/** A border proof from its canonical bytes. */
+/** Decodes a membership change proof from its canonical encoding. */
 export function readBorder(bytes: Uint8Array): BlockProof {
   try {
     const reader = new Reader(bytes);
@@ -52,7 +58,10 @@ export function readBorder(bytes: Uint8Array): BlockProof {
   }
 }
 
-/** H2, H5: the change in a header, once its approvals and consents hold. */
+/**
+ * H2, H5: returns the membership change in a header, after verifying the members' approvals and the
+ * newcomers' consents.
+ */
 async function checkChange({ control, timeUs }: Header, committee: Committee): Promise<Change> {
   const reader = new Reader(control ?? new Uint8Array(1));
   need(reader.u8() === CHANGE_OF_MEMBERS, 'the block carries no change of the members');
@@ -75,7 +84,10 @@ async function checkChange({ control, timeUs }: Header, committee: Committee): P
   return { mode, expiresUs, leave, come };
 }
 
-/** H1: newcomers take the places of those who leave, and the last move into what is left over. */
+/**
+ * H1: returns the members after a change. Newcomers take the IDs of leaving members, and the last
+ * members move into any remaining gaps.
+ */
 function membersAfter({ members: present }: Committee, { leave, come }: Change): Member[] {
   const members = [...present.map((member, place) => come[leave.indexOf(place)] ?? member), ...come.slice(leave.length)];
   for (const place of leave.slice(come.length).reverse()) {
@@ -84,12 +96,15 @@ function membersAfter({ members: present }: Committee, { leave, come }: Change):
   return members;
 }
 
-/** H4: how many may leave or come at once. */
+/** H4: returns how many members may leave or join in one change. */
 function atOnce({ mode, n, f, quorum }: Committee): number {
   return mode === 'federated' ? Math.max(n - quorum, 1) : f;
 }
 
-/** H1, H4, H11: the committee that a change makes, in the block with this id. */
+/**
+ * H1, H4, H11: validates a change and returns the resulting committee. `id` is the block that
+ * contains the change.
+ */
 function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Committee {
   const { leave, come } = change;
   const areMembers = leave.every((place, at) => place > (leave[at - 1] ?? -1) && place < ended.n);
@@ -100,7 +115,7 @@ function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Commi
   if (areEqual(ended.bytes.subarray(0, 8), RULES_MARK) && new DataView(ended.bytes.slice(8, 10).buffer).getUint16(0) > 1) {
     salt.set(ended.bytes.subarray(0, 10));
   }
-  // Whether it is a demonstration, and the agreed parameters, stay.
+  // The demo flag and the consensus parameters are inherited from the previous committee.
   const head = concat(
     salt,
     new Writer()
@@ -115,7 +130,7 @@ function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Commi
   return next;
 }
 
-/** H10: the committee behind this border. */
+/** H10: verifies the proof of an epoch's final block, and returns the next committee. */
 async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
   const border = await checkBlock(proof, ended, MOST_HEADERS);
   const areEmpty = proof.headers.every(
@@ -129,7 +144,10 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
   return { ...next, past: [...ended.past, { committee: ended, sequence: border.sequence, timeUs: border.timeUs, id, signers }] };
 }
 
-/** H12: the committee to which these proofs lead from a cluster's first one, with its past. */
+/**
+ * H12: applies the membership change proofs to the genesis committee, and returns the resulting
+ * committee with its history.
+ */
 export async function followBorders(first: Uint8Array, proofs: readonly BlockProof[]): Promise<Committee> {
   let committee = decodeCommittee(first);
   need(committee.epoch === 0n, 'a later committee is believed only with the proofs from the first one on');

@@ -1,5 +1,5 @@
 /**
- * The committee: whose signatures count, and how many; the mirror of
+ * Decodes a committee, which defines whose signatures count and how many are needed. This mirrors
  * `crates/types/src/{committee,quorum}.rs`.
  */
 
@@ -10,41 +10,50 @@ import { isUsableMemberKey } from './ed25519.ts';
 import { clientDomain, replicaDomain } from './signing.ts';
 
 export const MOST_MEMBERS = 128;
-/** How far the members trust each other, by its number in the committee's bytes. */
+/** The fault tolerance modes, indexed by their encoded value. */
 const MODES = ['byzantine', 'federated'] as const;
 
 export type Member = { consensusKey: Uint8Array; linkKey: Uint8Array };
 
-/** A committee that has ended, its border, and who signed that. */
+/**
+ * A past committee, with the final block of its epoch and the members that signed that block's
+ * commit.
+ */
 export type Ended = { committee: Committee; sequence: bigint; timeUs: bigint; id: Uint8Array; signers: number[] };
 
 export type Committee = {
-  /** Its canonical bytes, and their digest. */
+  /** The committee's canonical encoding, followed by the digest of that encoding. */
   bytes: Uint8Array;
   digest: Uint8Array;
-  /** The committees before it, by their epochs, if it was proven by them. */
+  /**
+   * The earlier committees, indexed by epoch. It is filled only if this committee was verified
+   * through them.
+   */
   past: readonly Ended[];
-  /** Whether members may lie, or each of them is believed. */
+  /** Whether the cluster tolerates liars (`byzantine`) or only crashes (`federated`). */
   mode: (typeof MODES)[number];
   epoch: bigint;
   demo: boolean;
   members: Member[];
-  /** The cluster's name: its first committee's digest. A later one without a past claims it. */
+  /**
+   * The cluster ID, which is the digest of the genesis committee. In a later committee without
+   * `past`, it is an unverified claim.
+   */
   cluster: Uint8Array;
   replicaDomain: Uint8Array;
   clientDomain: Uint8Array;
   n: number;
-  /** How many liars are outvoted. */
+  /** The number of liars that the committee tolerates. */
   f: number;
-  /** How many equal COMMITs commit a block. */
+  /** The number of matching COMMIT votes that commit a block. */
   quorum: number;
-  /** How many must say the same so that one of them is honest. */
+  /** The weak quorum `f + 1`, which always includes an honest member. */
   weak: number;
 };
 
 export class CommitteeError extends Error {}
 
-/** The committee from its canonical bytes, if it is sound. */
+/** Decodes and validates a committee. Throws a `CommitteeError` if it is invalid. */
 export function decodeCommittee(bytes: Uint8Array): Committee {
   const { epoch, mode, demo, members, named } = fields(bytes);
   const n = members.length;
@@ -79,7 +88,10 @@ export function decodeCommittee(bytes: Uint8Array): Committee {
   };
 }
 
-/** How many members it takes, how many liars are outvoted, and how many decide. */
+/**
+ * Returns the mode's minimum committee size, and the number of tolerated liars and the quorum for
+ * `n` members.
+ */
 export function sizes(mode: Committee['mode'], n: number) {
   if (mode === 'federated') {
     return { fewest: 1, f: 0, quorum: Math.floor(n / 2) + 1 };
@@ -98,7 +110,7 @@ function fields(bytes: Uint8Array) {
     reader.u64(); // After how many blocks leaders take turns,
     reader.u64(); // and after how long: no receipt depends on it.
     const members = reader.list(MOST_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
-    // H11: from epoch 1 on it ends with the cluster's name.
+    // H11: from epoch 1 on, the encoding ends with the cluster ID.
     const named = epoch === 0n ? null : reader.fixed(32);
     reader.end();
     if (checkpoints.includes(0n) || mode === undefined) {

@@ -1,19 +1,19 @@
 /**
- * What a sound receipt proves, and what it leaves open; the mirror of
- * `crates/session/src/receipt/conclusion.rs`, in the same words.
+ * Determines what a valid receipt proves about its request. This mirrors
+ * `crates/session/src/receipt/conclusion.rs`, including its wording.
  */
 
 import type { Answer, ResultKind } from './format.ts';
 
 /**
- * `open`: the request may have been applied in another block, which then has a receipt that says
- * so.
+ * `open` means that the request may have been applied in another block, which then has its own
+ * receipt.
  */
 export type Conclusion = 'applied' | 'not-applied' | 'open';
 
 /**
- * What a new session hears while too many begin. An application's own refusal may have the same
- * code, and is final.
+ * The temporary rejection of a new session by the rate limit. An application's rejection may use
+ * the same code but is final, so the message is compared too.
  */
 const PUT_OFF = { code: 'too-many-new-sessions', message: 'too many new sessions at once; try again in a second' };
 
@@ -37,8 +37,8 @@ export function conclusionOf({ kind, answer }: Result): Conclusion {
 }
 
 /**
- * The same as a sentence for people, without its full stop. It may repeat what the application
- * said: escape it.
+ * Explains the conclusion in a sentence without a full stop. Escape the result, because it may
+ * contain the application's error message.
  */
 export function explanationOf(result: Result): string {
   const conclusion = conclusionOf(result);

@@ -1,8 +1,8 @@
-/** SHA-256 and the Merkle trees over it; the mirror of `crates/types/src/{digest,merkle}.rs`. */
+/** SHA-256 digests and Merkle trees. This mirrors `crates/types/src/{digest,merkle}.rs`. */
 
 import { sha256 } from '@noble/hashes/sha2.js';
 
-/** Levels of a tree at most. */
+/** The maximum depth of a Merkle tree. */
 export const MAX_DEPTH = 32;
 
 const LEAF = Uint8Array.of(0);
@@ -25,10 +25,10 @@ export function node(left: Uint8Array, right: Uint8Array): Uint8Array {
   return digest(NODE, left, right);
 }
 
-/** One step of a path: the sibling and the side on which it stands. */
+/** One step of a Merkle path: the sibling's digest, and which side the sibling is on. */
 export type Step = { side: 'left' | 'right'; sibling: Uint8Array };
 
-/** The root to which the steps lead from a leaf. */
+/** Computes the Merkle root from a leaf and its path. */
 export function walk(from: Uint8Array, steps: readonly Step[]): Uint8Array {
   return steps.reduce((at, step) => (step.side === 'left' ? node(step.sibling, at) : node(at, step.sibling)), from);
 }

@@ -1,7 +1,7 @@
 /**
- * Ed25519 under ZIP-215, the rule that every replica keeps. The browser's own verification follows
- * a narrower rule, so its yes counts and its no does not: on a no, the ZIP-215 verification
- * decides.
+ * Verifies Ed25519 signatures under the ZIP-215 rules, as every replica does. WebCrypto is
+ * stricter, so a signature that it accepts is valid, and one that it rejects is checked again under
+ * ZIP-215.
  */
 
 import * as ed25519 from '@noble/ed25519';
@@ -11,11 +11,17 @@ import { digest } from './digest.ts';
 
 ed25519.hashes.sha512 = sha512;
 
-/** Verdicts kept, so that the signatures under a block with many messages are checked once. */
+/**
+ * The size of the verification cache, which avoids checking a block's signatures again for each of
+ * its messages.
+ */
 const MOST_VERDICTS = 4096;
 
 const verdicts = new Map<string, boolean>();
-/** Members' keys that were found usable: each later receipt brings all committees along. */
+/**
+ * Caches the member keys that passed validation, because every receipt after a membership change
+ * repeats all committees.
+ */
 const memberKeys = new Set<string>();
 let isNative: boolean | null = null;
 
@@ -28,14 +34,14 @@ async function isValidNatively(key: Uint8Array, bytes: Uint8Array, signature: Ui
     isNative = true;
     return await crypto.subtle.verify('Ed25519', imported, signature.slice(), bytes.slice());
   } catch (error) {
-    // A browser without Ed25519 says so for the first key; a key that is merely odd must not switch
-    // the fast path off.
+    // Disable WebCrypto only if it reports Ed25519 as unsupported. A malformed key must not switch
+    // off the fast path.
     isNative ??= error instanceof DOMException && error.name === 'NotSupportedError' ? false : null;
     return false;
   }
 }
 
-/** The ZIP-215 verdict alone. */
+/** Verifies a signature under ZIP-215, without WebCrypto or the cache. */
 export function isValidZip215(key: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (key.length !== 32 || signature.length !== 64) {
     return false;
@@ -43,7 +49,7 @@ export function isValidZip215(key: Uint8Array, bytes: Uint8Array, signature: Uin
   return ed25519.verify(signature, bytes, key, { zip215: true });
 }
 
-/** Whether the signature holds. */
+/** Returns true if the signature is valid. Results are cached. */
 export async function isValid(key: Uint8Array, bytes: Uint8Array, signature: Uint8Array): Promise<boolean> {
   if (key.length !== 32 || signature.length !== 64) {
     return false;
@@ -64,7 +70,10 @@ export async function isValid(key: Uint8Array, bytes: Uint8Array, signature: Uin
   return verdict;
 }
 
-/** M6: whether a key may stand for a person or a device: canonical, and not of small order. */
+/**
+ * M6: returns true if a key is acceptable for a user or device: canonically encoded and not of
+ * small order.
+ */
 export function isUsableKey(key: Uint8Array): boolean {
   try {
     return !ed25519.Point.fromBytes(key, false).isSmallOrder();
@@ -73,7 +82,10 @@ export function isUsableKey(key: Uint8Array): boolean {
   }
 }
 
-/** Whether a key may stand for a member: a canonical point that generates the prime-order group. */
+/**
+ * Returns true if a key is acceptable for a replica: a canonical point that generates the
+ * prime-order group.
+ */
 export function isUsableMemberKey(key: Uint8Array): boolean {
   if (memberKeys.has(toHex(key))) {
     return true;

@@ -1,8 +1,7 @@
 /**
- * Whether a piece of evidence proves what is said of it: two different signed things of one replica
- * for one slot. The mirror of `crates/types/src/evidence.rs` for the kinds that compare two headers
- * or two votes; the rarer kinds about changes of view are left to the replicas and the command
- * line.
+ * Verifies evidence of equivocation: two conflicting messages that one replica signed for the same
+ * slot. This mirrors `crates/types/src/evidence.rs` for pairs of headers or votes. The rarer
+ * evidence about view changes is checked only by the replicas and the command-line client.
  */
 
 import { BorshError, Reader } from '../borsh.ts';
@@ -18,12 +17,15 @@ const TWO_VOTES = 1;
 export type EvidenceCheck =
   | { kind: 'proven'; accused: number; rule: string; view: bigint; sequence: bigint }
   | { kind: 'unproven'; why: string }
-  /** A kind that this page does not read. */
+  /** The web app cannot verify this kind of evidence. */
   | { kind: 'unchecked' };
 
 type Half = {
   signer: number;
-  /** `null` of a vote, which names none: its signature holds in this epoch alone. */
+  /**
+   * The header's epoch, or `null` for a vote. A vote has no epoch field, but its signature is valid
+   * in only one epoch.
+   */
   epoch: bigint | null;
   view: bigint;
   sequence: bigint;
@@ -60,7 +62,7 @@ const RULES: Partial<Record<Kind, string>> = {
   [Kind.Commit]: 'two COMMIT votes for one slot',
 };
 
-/** Judges the canonical bytes of a piece of evidence, given in hexadecimal. */
+/** Verifies a piece of evidence, given as its canonical encoding in hexadecimal. */
 export async function checkEvidence(proof: string, committee: Committee): Promise<EvidenceCheck> {
   const bytes = fromHex(proof);
   if (bytes === null || bytes.length === 0) {
@@ -85,9 +87,9 @@ export async function checkEvidence(proof: string, committee: Committee): Promis
 }
 
 async function compare(one: Half, two: Half, committee: Committee): Promise<EvidenceCheck> {
-  // X1: the same slot means the same epoch, view and sequence. Two headers of an epoch that is not
-  // this one convict as well: they were signed in this one, and replicas keep one proof per liar
-  // and rule, so this may be the only one that is ever shown.
+  // X1: the same slot means the same epoch, view and sequence number. Two headers that name another
+  // epoch also count, because they were signed in the current one. Replicas keep only one proof per
+  // liar and rule, so this may be the only proof available.
   const isOneSlot =
     one.signer === two.signer &&
     one.epoch === two.epoch &&

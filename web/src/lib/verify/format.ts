@@ -1,13 +1,11 @@
-/**
- * The receipt's JSON form, field by field; the mirror of `crates/session/src/receipt/format.rs`.
- */
+/** Parses the JSON format of receipts. This mirrors `crates/session/src/receipt/format.rs`. */
 
 import { fromHex, wellFormed } from '../bytes.ts';
 import { field, type Json, type JsonObject } from '../json.ts';
 import type { Step } from './digest.ts';
 
 export const FORMAT = 'outvote-receipt/1';
-/** That of a receipt for which a later committee answers. */
+/** The format of a receipt whose replies were signed by a committee later than the genesis. */
 const LATER_FORMAT = 'outvote-receipt/2';
 
 export class ReceiptError extends Error {}
@@ -36,7 +34,7 @@ export type OperationPart = {
   query: boolean;
   payload: Uint8Array;
 };
-/** In the order of their numbers in the encoding. */
+/** The result kinds, indexed by their encoded value. */
 export const RESULT_KINDS = ['applied', 'held', 'duplicate', 'nonce-reused', 'too-far', 'refused'] as const;
 export type ResultKind = (typeof RESULT_KINDS)[number];
 export type Answer = { done: Uint8Array } | { refused: { code: string; message: string } };
@@ -53,8 +51,8 @@ export type Receipt = {
 };
 
 /**
- * The fields of an object: exactly these, also those that may be `null`. Other verifiers would
- * refuse what is saved here.
+ * Checks that an object has exactly these fields, including the nullable ones. Other verifiers are
+ * equally strict, and would reject a receipt that was saved here without this check.
  */
 function object(value: Json, what: string, names: readonly string[]): JsonObject {
   if (value === null || typeof value !== 'object' || Array.isArray(value)) {
@@ -102,7 +100,7 @@ function bool(value: Json | undefined, what: string): boolean {
 }
 
 function string(value: Json | undefined, what: string): string {
-  // Half a character has no bytes of its own: it would be hashed as if another one stood there.
+  // Reject lone surrogates, because they would be hashed as the replacement character.
   if (typeof value !== 'string' || value !== wellFormed(value)) {
     throw new ReceiptError(`${what} is no string`);
   }
@@ -208,7 +206,7 @@ function lineage(value: Json): Receipt['lineage'] {
 
 const FIELDS = ['format', 'cluster', 'operation', 'payload_path', 'ordered', 'released', 'result', 'result_path', 'replies'];
 
-/** The receipt in a JSON value. Says nothing until it is verified. */
+/** Parses a receipt without verifying it. The result must not be trusted until it is verified. */
 export function readReceipt(value: Json): Receipt {
   const isLater = field(value, 'format') === LATER_FORMAT;
   const part = object(value, 'the receipt', isLater ? [...FIELDS, 'lineage'] : FIELDS);

@@ -1,6 +1,6 @@
 /**
- * How a chat went on under a new committee, and who may follow without a question; the mirror of
- * `crates/crypto/src/handover.rs`.
+ * Decodes handovers, with which a committee authorises a new cluster to continue the chat. This
+ * mirrors `crates/crypto/src/handover.rs`.
  */
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
@@ -9,23 +9,28 @@ import { CommitteeError, decodeCommittee } from './committee.ts';
 import { digest } from './digest.ts';
 
 const MOST_MEMBERS = 128;
-/** A committee's bytes before the list of its members, and those of each member. */
+/** The encoded size of a committee's fields before its member list, and of each member. */
 const [HEAD_BYTES, MEMBER_BYTES] = [74, 64];
 const SALT_BYTES = 32;
 
 type Approval = { replica: number; signature: Uint8Array };
 export type Handover = {
-  /** The committee that ended, as bytes. */
+  /** The encoded committee that handed over. */
   committee: Uint8Array;
-  /** What its members signed together; the next one's salt is its digest. */
+  /** The record that the old members signed. The successor's genesis salt is its digest. */
   record: Uint8Array;
-  /** What they agreed to, and when. */
+  /**
+   * The digest that the old members approved, followed by the block number and time that it covers.
+   */
   statement: Uint8Array;
   sequence: bigint;
   timeUs: bigint;
   successorKey: Uint8Array;
   approvals: Approval[];
-  /** Names the next committee; `null` if somebody merely took the state over. */
+  /**
+   * The signature that designates the successor committee, or `null` if the state was taken over
+   * without one.
+   */
   signature: Uint8Array | null;
 };
 
@@ -34,7 +39,7 @@ const signed = (reader: Reader): Approval => ({ replica: reader.u16(), signature
 export function readHandover(bytes: Uint8Array): Handover {
   const reader = new Reader(bytes);
   const [head, count] = [reader.fixed(HEAD_BYTES), reader.u32()];
-  // H11: a later committee ends with the cluster's name.
+  // H11: the encoding of a committee after epoch 0 ends with the cluster ID.
   const nameBytes = new Reader(head.subarray(SALT_BYTES)).u64() === 0n ? 0 : 32;
   const committee = concat(head, new Writer().u32(count).bytes(), reader.fixed(count * MEMBER_BYTES + nameBytes));
   const checkpoint = reader.fixed(8 + 32 + 32);
@@ -58,14 +63,15 @@ export function readHandover(bytes: Uint8Array): Handover {
 }
 
 export function isSuccessor({ record }: Handover, next: Uint8Array): boolean {
-  // H12: anybody can make a later committee with this salt, and under the name that was signed.
+  // H12: require epoch 0, because anybody can build a later committee with this salt and the signed
+  // cluster ID.
   const isFirst = next.subarray(SALT_BYTES, SALT_BYTES + 8).every((byte) => byte === 0);
   return isFirst && areEqual(digest(utf8('outvote/successor'), record), next.slice(0, SALT_BYTES));
 }
 
 /**
- * The names of the clusters from whose state this committee went on, the latest first. Each salt is
- * the digest of the handover before it, so nobody can add one.
+ * Returns the IDs of the clusters that preceded this genesis committee, latest first. Each salt is
+ * the digest of the preceding handover, so no handover can be inserted.
  */
 export function clustersBefore(handovers: readonly Uint8Array[], committee: Uint8Array): Uint8Array[] {
   const clusters: Uint8Array[] = [];

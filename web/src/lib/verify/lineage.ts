@@ -3,15 +3,18 @@
 import { areEqual } from '../bytes.ts';
 import type { Committee } from './committee.ts';
 
-/** A proven committee and those before it, by their epochs. */
+/** Returns a verified committee's predecessors and the committee itself, indexed by epoch. */
 export function lineageOf(committee: Committee): Committee[] {
   return [...committee.past.map((ended) => ended.committee), committee];
 }
 
-/** One epoch has ended in two ways, and these of its members signed both. */
+/** Two conflicting endings of one committee's epoch, and the members that signed both. */
 export type Fork = { committee: Committee; signedBoth: number[] };
 
-/** H20: where two proven committees of one cluster have different pasts. */
+/**
+ * H20: returns the point at which the histories of two verified committees of one cluster conflict,
+ * or `null`.
+ */
 export function forkOf(one: Committee, other: Committee): Fork | null {
   for (const [epoch, { committee, id, signers }] of one.past.entries()) {
     const second = other.past[epoch];

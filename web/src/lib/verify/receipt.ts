@@ -1,5 +1,5 @@
 /**
- * What a receipt proves, from its bytes and the committee alone; the mirror of
+ * Verifies a receipt, using only its contents and the committee. This mirrors
  * `crates/session/src/receipt/verify.rs`.
  */
 
@@ -16,15 +16,18 @@ import { Kind } from './signing.ts';
 const MOST_ANSWER_BYTES = 1024 * 1024;
 const MOST_FILE_BYTES = 16 * 1024 * 1024;
 
-/** What a sound receipt says. */
+/** The facts that a valid receipt proves. */
 export type VerifiedReceipt = {
   sequence: bigint;
   timeUs: bigint;
-  /** The block that ordered it: the same, unless it had to wait for an earlier nonce. */
+  /**
+   * The block that ordered the operation. It equals `sequence`, unless the operation had to wait
+   * for an earlier nonce.
+   */
   ordered: bigint;
   view: bigint;
   leader: number;
-  /** The identity of the block that executed it. */
+  /** The ID of the block that executed the operation. */
   block: Uint8Array;
   author: Uint8Array;
   session: Uint8Array;
@@ -35,17 +38,17 @@ export type VerifiedReceipt = {
   payload: Uint8Array;
   kind: ResultKind;
   answer: Answer;
-  /** Who signed that the block is committed. */
+  /** The replicas that signed the block's commit certificate. */
   committers: number[];
-  /** Who signed the outcome. */
+  /** The replicas that signed the operation's result. */
   repliers: number[];
-  /** The committee of the block, whose numbers the leader and the committers have. */
+  /** The block's committee, to which the replica IDs in `leader` and `committers` refer. */
   committee: Committee;
-  /** The epoch of the repliers. */
+  /** The epoch of the committee to which `repliers` belong. */
   answeredIn: bigint;
 };
 
-/** The same for a receipt's file, as somebody hands it in. */
+/** Parses and verifies the text of a receipt file that the user supplied. */
 export async function verifyReceiptText(text: string, committee: Committee): Promise<VerifiedReceipt> {
   if (text.length > MOST_FILE_BYTES || utf8(text).length > MOST_FILE_BYTES) {
     throw new ReceiptError('it is longer than any receipt');
@@ -59,21 +62,22 @@ export async function verifyReceiptText(text: string, committee: Committee): Pro
   return verifyReceipt(json, committee);
 }
 
-/** Checks a receipt. Throws a `ReceiptError` that names the first thing that does not hold. */
+/** Verifies a receipt. Throws a `ReceiptError` that describes the first failed check. */
 export async function verifyReceipt(json: Json, committee: Committee): Promise<VerifiedReceipt> {
   const receipt = readReceipt(json);
   if (!areEqual(receipt.cluster, committee.cluster)) {
     throw new ReceiptError(`it is a receipt of another cluster, ${toHex(receipt.cluster)}`);
   }
-  // A copy: an open page's committee changes at a border.
+  // Copy the committee, because a membership change may update it in place during verification.
   const known = { ...committee };
   const own = await answering(receipt, known);
   const ordered = await checkBlock(receipt.ordered, judgeOf(receipt.ordered, own, known));
-  // R5: the operation's path leads to the payload root of its own header.
+  // R5: the operation's Merkle path must lead to the payload root of the block that ordered it.
   if (!areEqual(follow(payloadLeaf(receipt.operation), receipt.payloadPath), ordered.payloadRoot)) {
     throw new ReceiptError('the operation is not the one in the block');
   }
-  // R6: a held operation's result stands in the block that released it.
+  // R6: the result of an operation that waited for an earlier nonce is in the block that released
+  // it.
   const judge = judgeOf(receipt.released ?? receipt.ordered, own, known);
   const executed = receipt.released === null ? ordered : await checkBlock(receipt.released, judge);
   if (receipt.released !== null && executed.sequence <= ordered.sequence) {
@@ -107,7 +111,10 @@ function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uin
   };
 }
 
-/** H24: the committee that answers for the receipt. Its past agrees with the one that is known. */
+/**
+ * H24: returns the committee that signed the receipt's replies, after checking that its history
+ * agrees with the known one.
+ */
 async function answering({ lineage }: Receipt, known: Committee): Promise<Committee> {
   const first = known.past[0]?.committee ?? known;
   if (first.epoch !== 0n || (lineage !== null && (!areEqual(lineage.first, first.bytes) || lineage.borders.length === 0))) {
@@ -125,7 +132,10 @@ function unproven(error: unknown): never {
   throw error instanceof CommitteeError ? new ReceiptError(`its committees are not proven: ${error.message}`) : error;
 }
 
-/** H24: the committee of a block's place. Above its border a committee has no say. */
+/**
+ * H24: returns the committee responsible for a block's sequence number. A committee cannot certify
+ * blocks after its epoch's final block.
+ */
 function judgeOf({ headers }: BlockProof, own: Committee, known: Committee): Committee {
   const { past } = known.epoch > own.epoch ? known : own;
   const judge = lineageOf(own)[past.filter(({ sequence }) => sequence < (headers[0]?.sequence ?? 0n)).length];
@@ -135,7 +145,7 @@ function judgeOf({ headers }: BlockProof, own: Committee, known: Committee): Com
   return judge;
 }
 
-/** R6: f + 1 members signed a result root that covers this operation's own result. */
+/** R6: verifies that f + 1 members signed a result root that includes this operation's result. */
 async function checkReplies(receipt: Receipt, executed: Header, block: Uint8Array, committee: Committee): Promise<void> {
   const { operation, result } = receipt;
   if ('done' in result.answer && result.answer.done.length > MOST_ANSWER_BYTES) {

@@ -1,5 +1,5 @@
 /**
- * What exactly is signed: `domain || kind || SHA-256(body)`; the mirror of
+ * Builds the bytes that are signed: `domain || kind || SHA-256(body)`. This mirrors
  * `crates/types/src/signing.rs`.
  */
 
@@ -7,7 +7,7 @@ import { Writer } from '../borsh.ts';
 import { concat, utf8 } from '../bytes.ts';
 import { digest } from './digest.ts';
 
-/** The kinds of signed bodies that the page signs or checks. */
+/** The tags of the message kinds that the web app signs or verifies. */
 export const Kind = {
   Request: 1,
   Operation: 2,
@@ -27,17 +27,19 @@ export type Kind = (typeof Kind)[keyof typeof Kind];
 
 const TAG = utf8('outvote/v1');
 
-/** The domain of what replicas sign. */
+/** Returns the signing domain for replicas' messages. */
 export function replicaDomain(cluster: Uint8Array, epoch: bigint, config: Uint8Array): Uint8Array {
   return digest(TAG, cluster, new Writer().u64(epoch).bytes(), config);
 }
 
-/** The domain of what clients sign: epoch 0 and no configuration. */
+/**
+ * Returns the signing domain for clients' messages, which uses epoch 0 and a zero configuration.
+ */
 export function clientDomain(cluster: Uint8Array): Uint8Array {
   return replicaDomain(cluster, 0n, new Uint8Array(32));
 }
 
-/** The 65 bytes that are signed for a body with this digest. */
+/** Returns the 65 bytes that are signed for a body with this digest. */
 export function signingBytes(domain: Uint8Array, kind: Kind, body: Uint8Array): Uint8Array {
   return concat(domain, Uint8Array.of(kind), body);
 }

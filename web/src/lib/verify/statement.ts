@@ -1,4 +1,4 @@
-/** What a member says of itself, under its own signature. */
+/** Verifies status statements, in which a replica reports its own state under its signature. */
 
 import { BorshError, Reader } from '../borsh.ts';
 import { fromHex, toHex } from '../bytes.ts';
@@ -13,9 +13,12 @@ const MOST_BEHAVIOUR_BYTES = 256;
 
 export type Statement = {
   replica: number;
-  /** What the asker chose, in hexadecimal: the statement was made after that. */
+  /**
+   * The client's random challenge in hexadecimal, which proves that the statement was made after it
+   * was chosen.
+   */
   challenge: string;
-  /** By its own clock. */
+  /** The signing time according to the replica's own clock. */
   timeUs: number;
   executed: number;
   committed: number;
@@ -27,9 +30,9 @@ export type Statement = {
   doClocksAgree: boolean;
   clockAheadUs: number | null;
   datedUs: number | null;
-  /** The members that it has heard lately, itself included. */
+  /** The members from which the replica has recently received messages, including itself. */
   hears: number[];
-  /** The members against which it says that it holds evidence. */
+  /** The members against which the replica claims to have evidence. */
   accuses: number[];
   behaviour: string;
 };
@@ -59,8 +62,8 @@ function read(reader: Reader): Statement {
 }
 
 /**
- * `forged`: no member signed it, and who handed it on is at fault. `unreadable`: its signer is.
- * Any JSON may come.
+ * Verifies and decodes a statement from untrusted JSON. `forged` means that no member signed it,
+ * which is the relaying replica's fault. `unreadable` means that its signer sent malformed data.
  */
 export async function checkStatement(json: Json, committee: Committee): Promise<Statement | 'forged' | 'unreadable'> {
   const [body, signature] = ['body', 'signature']

@@ -8,13 +8,16 @@ import { isValid } from './ed25519.ts';
 import { type Handover, isSuccessor, readHandover } from './handover.ts';
 import { Kind, signingBytes } from './signing.ts';
 
-/** What is signed by who agrees to a statement. */
+/** Returns the bytes that a replica signs to approve a statement. */
 function approvalBytes({ replicaDomain }: Committee, replica: number, timeUs: bigint, statement: Uint8Array): Uint8Array {
   const body = new Writer().u16(replica).u64(timeUs).fixed(statement, 32).bytes();
   return signingBytes(replicaDomain, Kind.Approval, digest(body));
 }
 
-/** Whether a quorum of the committee that ended had the next one named. */
+/**
+ * Returns true if a quorum of the old committee approved the handover, and the key that they
+ * approved designated `next`.
+ */
 async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean> {
   const { approvals, signature, successorKey, statement, timeUs } = handover;
   const [ended, successor] = [decodeCommittee(handover.committee), decodeCommittee(next)];
@@ -36,12 +39,18 @@ async function namesNext(handover: Handover, next: Uint8Array): Promise<boolean>
   return (await Promise.all(checks)).every((holds) => holds);
 }
 
-/** Whether these handovers, the latest first, lead from the one committee to the other. */
+/**
+ * Returns true if these handovers, latest first, form a valid chain from committee `from` to
+ * committee `to`.
+ */
 export function leads(handovers: readonly Uint8Array[], from: Uint8Array, to: Uint8Array): Promise<boolean> {
   return leadsFrom(handovers, (committee) => areEqual(committee, from), to);
 }
 
-/** The same from the first committee of the cluster with this name. A later one only claims it. */
+/**
+ * Like `leads`, but starts at the genesis committee with this cluster ID. A later committee is not
+ * accepted, because it only claims the ID.
+ */
 export function leadsFromCluster(handovers: readonly Uint8Array[], cluster: Uint8Array, to: Uint8Array): Promise<boolean> {
   return leadsFrom(handovers, (committee) => areEqual(decodeCommittee(committee).digest, cluster), to);
 }
