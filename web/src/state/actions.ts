@@ -1,4 +1,7 @@
-/** What people do to messages: all of it is written into the room, and agreed on like a message. */
+/**
+ * User actions on messages, such as sending, editing and reacting. Each is an entry in the room and
+ * goes through consensus like a message.
+ */
 
 import { fromHex, wellFormed } from '../lib/bytes.ts';
 import { encodeContent } from '../lib/chat/content.ts';
@@ -23,24 +26,24 @@ function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>
   return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
 }
 
-/** Whom a text names, but for the author. */
+/** Returns the keys of the users that a text mentions, excluding its author. */
 function mentioned(chat: Chat, text: string): string[] {
   const keys = AT.test(text) ? mentionsIn(text, chat.people.all) : [];
   return keys.filter((key) => key !== chat.me).slice(0, MOST_MENTIONS);
 }
 
-/** Until the outbox has a message, a reload would lose it. */
+/** Keeps the text in the stored draft until the outbox has it, so that a reload cannot lose it. */
 function keep(room: Room, written: Written, sending: Sending): void {
   room.writing.hold(written);
   void sending.kept.then(() => room.writing.letGo(written));
 }
 
-/** Says this, whatever is being written. */
+/** Sends a text message without touching the current draft. */
 export function sayLine(chat: Chat, room: Room, text: string): void {
   write(chat, room, { kind: 'text', text, reply: null, saidUs: null });
 }
 
-/** Sends what was written: a message, an answer, or another text for an earlier one. */
+/** Sends the composer's text as a new message, a reply or an edit. */
 export function say(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
   const { reply, editing } = room.writing;
@@ -48,7 +51,7 @@ export function say(chat: Chat, room: Room, written: string): void {
     const after = room.isLoaded ? room.lines.newest : null;
     keep(room, { text, reply }, chat.sender.send({ kind: 'post', room: room.name, text }, after));
   } else if (editing !== null) {
-    // Nobody is told twice.
+    // An edit notifies only the users that the message did not already mention.
     const before = room.lines.item(editing);
     const told = before?.kind === 'message' ? mentioned(chat, before.text) : [];
     const named = mentioned(chat, text).filter((key) => !told.includes(key));
@@ -59,7 +62,10 @@ export function say(chat: Chat, room: Room, written: string): void {
   room.writing.sent();
 }
 
-/** Sends files, each as soon as all of it is there. What was written goes with the first. */
+/**
+ * Sends a message for each file once its upload is complete. The typed text goes with the first
+ * file.
+ */
 export async function show(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
   const { writing } = room;
   files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), writing.reply]));
@@ -85,15 +91,15 @@ export async function show(chat: Chat, room: Room, files: readonly Upload[], wri
   }
 }
 
-/** Adds the visitor's reaction, or takes it back. */
+/** Toggles the user's reaction to a message. */
 export function react(chat: Chat, room: Room, { index, reactions }: MessageItem, symbol: string): void {
   const isOn = reactions.find((one) => isSameEmoji(one.symbol, symbol))?.keys.includes(chat.me) !== true;
   write(chat, room, { kind: 'reaction', index, symbol, isOn });
 }
 
 /**
- * The room in which the two write to each other alone, made if there is none; `null` if that
- * failed.
+ * Returns the direct message room with this person and creates it if necessary, or returns `null`
+ * on failure.
  */
 export async function directWith(chat: Chat, person: string): Promise<string | null> {
   const key = fromHex(person);
@@ -104,24 +110,30 @@ export async function directWith(chat: Chat, person: string): Promise<string | n
   return chat.rooms.info(directRoom(chat.me, person))?.name ?? null;
 }
 
-/** Replicas of before know one owner, whom the room names. */
+/**
+ * Returns a person's role. Rules version 1 has no roles, only the single owner that the room
+ * records.
+ */
 export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Person): Role {
   return chat.version === 1 && key === room?.owner ? 'owner' : role;
 }
 
-/** Where replicas speak to people at a terminal, or say more than is needed here. */
+/**
+ * Replacement texts for rejections whose original wording is too long or is meant for the command
+ * line.
+ */
 const REASONS: Record<string, string> = {
   'last-owner': 'Name another owner first.',
   'room-exists': 'There is a room with this name already.',
   'bad-name': 'This is no name: it is too long, or has signs that nobody sees.',
 };
 
-/** Why something was not done, as a sentence; `''` if it was. */
+/** Returns a sentence that explains why a request failed, or `''` if it did not fail. */
 export function whyNot(end: SendingState): string {
   return end.kind === 'rejected' ? (REASONS[end.code] ?? sentence(end.reason)) : end.kind === 'unsent' ? sentence(end.why) : '';
 }
 
-/** Does something that is no message, and says why it was refused; `''` if it was done. */
+/** Submits an operation other than a message. Returns an error message, or `''` on success. */
 export async function act(chat: Chat, operation: Operation): Promise<string> {
   const end = await chat.sender.send(operation).end;
   void chat.rooms.refresh();

@@ -1,6 +1,6 @@
 /**
- * Somebody comes by an invitation link. Its secret stands in the address until it has served, so
- * that the page can be loaded anew meanwhile.
+ * Handles a user who opens an invitation link. The link's secret stays in the URL until it has been
+ * used, so that the flow survives a reload.
  */
 
 import { toHex } from '../lib/bytes.ts';
@@ -13,33 +13,36 @@ import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 
-/** A sealed room may get its next key while somebody comes: so often they try again. */
+/**
+ * The maximum number of attempts to join. An attempt fails if an encrypted room rotates its key at
+ * the same time.
+ */
 const MOST_TRIES = 5;
 
 export class Arrival {
   invitation = $state.raw<Secret | null>(null);
-  /** The key of who invites, and the room; `''` before they are proven. */
+  /** The inviter's key and the room's name. Each is `''` until a verified response provides it. */
   inviter = $state('');
   room = $state('');
   look = $state.raw<Look | undefined>();
-  /** Whether only the room's people can read there. */
+  /** Whether the room is end-to-end encrypted. */
   isSealed = $state(false);
-  /** Whether it is a machine's link for its owner. */
+  /** Whether this is the link that a replica issued for its owner. */
   isSeat = $state(false);
-  /** The request to go in, once it is on its way. */
+  /** The request to join, once it has been sent. */
   sending = $state.raw<Sending | null>(null);
   #claims = { inviter: '', title: '' };
-  /** Whether somebody who has a name is asked before they go in. */
+  /** Whether an already registered user is being asked to confirm joining. */
   isAsking = $state(false);
-  /** Why a link lets nobody in. */
+  /** The error message if the link cannot be used. */
   trouble = $state('');
 
-  /** Whether a link has let the visitor in, and the rooms are on their way. */
+  /** True once the invitation has been redeemed, while the rooms are loading. */
   get isEntering(): boolean {
     return this.sending?.state.kind === 'agreed';
   }
 
-  /** Says whether the address is an invitation to this chat. */
+  /** Reads an invitation from the URL. Returns true if it contains a complete one. */
   read(cluster: Uint8Array): boolean {
     const text = location.hash.slice(1);
     if (!isInvitation(text, cluster)) {
@@ -53,15 +56,18 @@ export class Arrival {
     return this.invitation !== null;
   }
 
-  /** It has served, or serves nobody: then this is why. */
+  /**
+   * Ends the flow and removes the secret from the URL. `trouble` is the error message, if it
+   * failed.
+   */
   end(trouble = ''): void {
     [this.invitation, this.isAsking, this.trouble] = [null, false, trouble];
     history.replaceState(history.state, '', location.pathname + location.search);
   }
 
   /**
-   * Learns who invites, and where. Ends an invitation that is for another chat, or that lets nobody
-   * in.
+   * Looks up the inviter and the room. Ends the flow if the invitation is for another chat or
+   * cannot be used.
    */
   async check({ description, source, people, rooms, sealed }: Chat, isNew: boolean): Promise<void> {
     const { invitation } = this;
@@ -79,7 +85,7 @@ export class Arrival {
     source.guest = isNew ? ticket : null;
     const { state, room, by } = await source.invitation(ticket).catch(() => ({ state: '', room: '', by: null }));
     const looks = room === '' ? null : await source.titles([room], ticket).catch(() => null);
-    // A name may have been taken with it meanwhile.
+    // The invitation may have been redeemed while the queries were in flight.
     if (this.invitation !== invitation) {
       return;
     }
@@ -88,7 +94,7 @@ export class Arrival {
       this.end(why);
     }
     const { title } = this.#claims;
-    // No replica knows the title of a sealed room.
+    // Replicas do not know an encrypted room's title, so it is taken from the link.
     this.isSealed = title !== '' && (await sealed.sealFor(ticket, room).catch(() => undefined)) !== undefined;
     if (this.invitation !== invitation) {
       return;
@@ -98,19 +104,23 @@ export class Arrival {
     if (by !== null) {
       people.hear(by.key, by.name);
     }
-    // Who is in the room already is led there, also by a link that is over.
+    // Do not ask existing members. They are taken to the room even if the link has expired.
     this.isAsking = !isNew && why === '' && (this.isSeat || (rooms.info(room)?.role ?? null) === null);
   }
 
-  /** Goes in, under this name if the visitor has none yet. A machine's link leads into no room. */
+  /**
+   * Redeems the invitation, and registers `name` if the user has none yet. `room` is `null` on
+   * failure and for a replica owner's link.
+   */
   async redeem(chat: Chat, invitation: Secret, name: string): Promise<{ end: SendingState; room: string | null }> {
     const ticket = ticketOf(invitation.seed);
     let room: string | null;
     let end: SendingState;
     try {
-      // The answer names no room.
+      // Look up the room first, because the operation's result does not include it.
       const opens = await chat.source.invitation(ticket);
-      // A link that is over names none either, and still leads there whoever came by it.
+      // An expired link does not reveal its room either, so remember the room for users who open
+      // the link again.
       const place = `outvote.came-by.${toHex(chat.committee.cluster)}.${toHex(ticket.publicKey)}`;
       room = opens.by === null ? (readKept(place) as string | null) : opens.room;
       keep(place, room);
@@ -124,11 +134,11 @@ export class Arrival {
         tries += 1;
       } while (end.kind === 'rejected' && end.code === 'roster-changed' && tries < MOST_TRIES);
     } catch (error) {
-      // The link is as good as before.
+      // The link was not used, so it stays valid for another attempt.
       return { end: { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }, room: null };
     }
     const why = end.kind === 'rejected' ? end.reason : end.kind === 'unsent' ? end.why : '';
-    // Another name may do.
+    // Keep the invitation if only the name was rejected, so that the user can try another.
     const isAboutName = end.kind === 'rejected' && ['name-taken', 'bad-name'].includes(end.code);
     if (!isAboutName) {
       this.end(sentence(why));

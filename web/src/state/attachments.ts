@@ -1,6 +1,6 @@
 /**
- * Files that stand in messages: fetched when they are in sight, and believed when their bytes are
- * what the message names.
+ * Downloads attachments when they become visible, and accepts them only if they match the digest in
+ * their message.
  */
 
 import { bytesOf } from '../lib/bytes.ts';
@@ -11,7 +11,7 @@ import type { Chat } from './chat.svelte.ts';
 
 const MOST_KEPT = 60;
 
-/** What it is known by. */
+/** The fields of a message that identify and decrypt its file. */
 type Named = Pick<File, 'file' | 'media' | 'size' | 'key'>;
 
 export class Attachments {
@@ -22,7 +22,7 @@ export class Attachments {
     this.#chat = chat;
   }
 
-  /** The picture's address, the same for all who show it. */
+  /** Returns a picture's `data:` URL, which is cached for all components that show it. */
   picture(room: string, author: string, file: Named): Promise<string> {
     const known = this.#pictures.get(file.file);
     if (known !== undefined) {
@@ -34,7 +34,7 @@ export class Attachments {
     return made;
   }
 
-  /** The visitor's own pictures are here already. */
+  /** Adds a picture to the cache. Uploads use this to avoid downloading the user's own pictures. */
   keep(file: string, address: string | Promise<string>): void {
     const [oldest] = this.#pictures.keys();
     if (this.#pictures.size >= MOST_KEPT && oldest !== undefined) {

@@ -1,15 +1,17 @@
-/** Telling a demonstration's replica what to do. */
+/** Sets the behaviour of a demo replica, for example to make it lie. */
 
 import { within } from '../lib/machine-names.ts';
 import { Refusal } from '../lib/replicas.ts';
 import { capital, number } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 
-/** A link to the replica may only just be coming up. */
+/** How long to retry, because the connection to the target replica may still be opening. */
 const PATIENCE_MS = 3_000;
 const PAUSE_MS = 300;
 
-/** Why this one may not fail or lie beside those that do already; `''` if it may. */
+/**
+ * Returns an error message if one more faulty replica would leave no quorum, and `''` otherwise.
+ */
 function whyTooMany(chat: Chat, replica: number): string {
   const { cluster } = chat;
   const others = cluster.broken.filter(({ id }) => id !== replica);
@@ -25,10 +27,14 @@ function whyTooMany(chat: Chat, replica: number): string {
   return n - 1 - others.length < quorum ? `${bearable}, and ${within(cluster.nameOf(first.id))} ${does}` : '';
 }
 
-/** Any replica passes it on. Says why it was not done; `''` if it was. */
+/**
+ * Sets a replica's behaviour through any replica, which forwards it. Returns an error message, or
+ * `''` on success.
+ */
 export async function tellReplica(chat: Chat, replica: number, behaviour: string): Promise<string> {
   if (behaviour !== 'honest') {
-    // Replicas refuse it, too, but wait for a silent one before they do.
+    // Replicas check this too, but they first wait for any silent replica, so checking here is
+    // faster.
     await chat.refreshSelves();
     const tooMany = whyTooMany(chat, replica);
     if (tooMany !== '') {

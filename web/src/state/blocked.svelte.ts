@@ -1,4 +1,7 @@
-/** Whom the visitor does not want to read. This browser alone knows it: nobody is told. */
+/**
+ * The users that this user has blocked. The list is stored only in this browser and is never sent
+ * anywhere.
+ */
 
 import { keep, readKept } from '../lib/kept.ts';
 import { scoped } from '../lib/scope.ts';
@@ -12,7 +15,7 @@ export class Blocked {
     this.read();
   }
 
-  /** Takes what is kept, which another tab may have changed. */
+  /** Reloads the list from storage, because another tab may have changed it. */
   read(): void {
     const kept = readKept(PLACE);
     const keys = Array.isArray(kept) ? kept.filter((key) => typeof key === 'string') : [];

@@ -1,6 +1,6 @@
 /**
- * The open membership changes, for people who run a machine. Changes and approvals are verified
- * against their signatures, and an approval is requested from the machine that serves this page.
+ * The pending membership changes, shown to users who run a replica. The signatures on changes and
+ * approvals are verified. New approvals are requested from the replica that serves the web app.
  */
 
 import { awayIn, signWish, type Wish } from '../lib/changes.ts';
@@ -25,13 +25,16 @@ const REFUSALS = new Map([
   ],
 ]);
 
-/** Why the machine did not sign, as full sentences. */
+/** Returns a message for the user that explains why their replica did not sign. */
 export function whyNotSigned(error: unknown): string {
   const advice = error instanceof Refusal ? REFUSALS.get(error.code) : undefined;
   return `Your machine did not sign. ${advice ?? 'Check that it is running, and try again.'}`;
 }
 
-/** The machine is asked so often while somebody looks, and else at every fifth time. */
+/**
+ * The polling interval while the user is viewing the replicas. Otherwise polling is five times
+ * slower.
+ */
 const LOOK_MS = 1_000;
 const PATIENCE_MS = 5_000;
 
@@ -59,7 +62,7 @@ class Changes {
     }, LOOK_MS);
   }
 
-  /** Whether the visitor is the person whom the link of this page's machine let in. */
+  /** True if the user joined through the owner's link of the replica that serves the web app. */
   get isOwner(): boolean {
     const { sealed, cluster, me } = this.#chat;
     return sealed.hosts.ownerOf(cluster.me)?.key === me;
@@ -69,7 +72,10 @@ class Changes {
     return !this.#chat.committee.demo && (this.isOwner || this.#chat.ownMachine !== null);
   }
 
-  /** Numbers of another epoch may be other machines'. */
+  /**
+   * True if the loaded changes are from the current epoch. Replica IDs from another epoch may refer
+   * to other replicas.
+   */
   get #isPresent(): boolean {
     return BigInt(this.#told.epoch) === this.#chat.committee.epoch;
   }
@@ -78,7 +84,7 @@ class Changes {
     return this.#isPresent ? this.#told.open : [];
   }
 
-  /** One that waits for the yes of this page's machine. */
+  /** A change that still needs approvals and that the serving replica has not approved. */
   get asked(): OpenChange | undefined {
     const { committee, cluster } = this.#chat;
     return this.open.find(({ approvedBy }) => approvedBy.length < committee.quorum && !approvedBy.includes(cluster.me));
@@ -111,7 +117,10 @@ class Changes {
     }
   }
 
-  /** Has the own machine sign. Gives the change, or throws why not. */
+  /**
+   * Asks the user's replica to sign a proposal or an approval. Returns the change's ID, or throws
+   * on failure.
+   */
   async wish(wanted: Wish): Promise<string> {
     const { replicas, cluster, committee, key, source } = this.#chat;
     const signed = await signWish(wanted, key, { ...committee }, cluster.me);

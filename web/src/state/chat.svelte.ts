@@ -1,4 +1,7 @@
-/** A chat that is ready: the visitor, the rooms, and what talks to the replicas. */
+/**
+ * The root of the application state after startup: the user, the rooms and the connections to the
+ * replicas.
+ */
 
 import { lookOf, meant } from '../lib/alike.ts';
 import { Asker } from '../lib/asker.ts';
@@ -38,22 +41,22 @@ import { Sender } from './sender.svelte.ts';
 import type { Sending, SendingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
 
-/** People that a replica names for the beginning of a name. */
+/** The maximum number of users requested for a name prefix. */
 const MOST_FOUND = 10;
-/** People with whose names a new one is compared. */
+/** The maximum number of user names that are searched for lookalikes. */
 const MOST_COMPARED = 500;
-/** How long the start waits for the visitor's name, which decides what is in sight. */
+/** How long startup waits for the user's name, which decides which screen is shown. */
 const NAME_MS = 1_500;
 
 /** The visitor's most recent name at this address. */
 const CALLED = scoped('outvote.called');
 
 export class Chat {
-  /** The present one, also behind a border. */
+  /** The current committee. This object reflects membership changes as they happen. */
   readonly committee: Committee;
   readonly following: Following;
   readonly key: OwnKey;
-  /** The visitor's person, and the key of this device, in hexadecimal. */
+  /** The user's ID, followed by this device's key, both in hexadecimal. */
   readonly me: string;
   readonly device: string;
   readonly replicas: Replicas;
@@ -69,15 +72,15 @@ export class Chat {
   readonly attachments = new Attachments(this);
   readonly notifications = new Notifications(({ room, index }) => room !== '' && this.goTo(room, index));
   readonly notifier = new Notifier(this, this.notifications);
-  /** Whether the demonstration that this browser knew was begun again meanwhile. */
+  /** Whether the demo was reset since this browser's last visit. */
   readonly isAnew: boolean;
-  /** Whether the visitor came just now, and is to write at once. */
+  /** Whether the user has just registered and should be able to start typing immediately. */
   isNew = false;
-  /** The visitor's name; `null` before one is taken. */
+  /** The user's name, or `null` before registration. */
   name = $state.raw<string | null>(null);
-  /** Which rules hold among the replicas: with 1 there are plain texts alone. */
+  /** The chat's rules version. Version 1 supports only plain text messages. */
   version = $state(1);
-  /** The visitor's latest message of this visit that was agreed, and how long that took. */
+  /** The user's most recently committed message in this visit, and how long the commit took. */
   agreed = $state.raw<{ room: string; index: number; tookMs: number; by: number; isFirst: boolean } | null>(null);
   readonly #statements: Statements;
   readonly #live: Live;
@@ -122,18 +125,22 @@ export class Chat {
     this.#live = new Live(this, this.#statements, asker);
   }
 
-  /** Resolves once it is known whether the visitor has a name. The rooms follow. */
+  /**
+   * Opens the chat. Resolves once it is known whether the user has a name, while the rooms load in
+   * the background.
+   */
   static async open(description: Json, committee: Committee, isAnew: boolean): Promise<Chat> {
     const chat = new Chat(description, committee, await ownKey(toHex(committee.cluster)), isAnew);
     void chat.#live.survey();
     void chat.following.profiles.refresh();
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
-    // Who is new takes a name with it.
+    // Read the invitation now, because a new user needs it to register.
     chat.arrival.read(committee.cluster);
     chat.devices.begin();
     chat.#live.start();
     dropKeptTexts();
-    // No room waits for what an earlier visit has sent: one silent replica would keep it closed.
+    // Resend earlier requests in the background. Awaiting them would let one silent replica keep
+    // the rooms from opening.
     void chat.sender.resume().catch(() => undefined);
     void (chat.isOutside ? Promise.resolve() : chat.rooms.refresh()).then(() => chat.follow());
     return chat;
@@ -153,7 +160,7 @@ export class Chat {
 
   async #learnName(): Promise<void> {
     this.name = localStorage.getItem(this.#nameSlot);
-    // Nobody knows a key that was made just now.
+    // A newly created key cannot have a name, so skip the query.
     const asked = this.key.isNew ? Promise.resolve(null) : this.source.nameOf(this.me);
     const named = asked.then((name) => this.#named(this.people.verifiedName(this.me) ?? name ?? this.name));
     if (this.name === null) {
@@ -161,12 +168,15 @@ export class Chat {
     }
   }
 
-  /** Whether replicas tell this browser nothing: it has no name behind the door, or was removed. */
+  /**
+   * True if this browser may not read the chat: the device was revoked, or it is unregistered and
+   * an invitation is required.
+   */
   get isOutside(): boolean {
     return this.devices.isStruckOff || (this.name === null && this.isShut);
   }
 
-  /** Whether people come by invitation alone. */
+  /** True if joining the chat requires an invitation. */
   get isShut(): boolean {
     return this.version > 1 && this.source.isShut;
   }
@@ -175,14 +185,17 @@ export class Chat {
     return this.version > 1 && this.source.hasDevices;
   }
 
-  /** Another tab may have taken a name, or become somebody's device: this one follows it. */
+  /** Reloads this tab if another tab has registered a name or linked this browser to a user. */
   followOtherTabs(): void {
     if (this.devices.isReplaced || (this.name === null && this.isShut && localStorage.getItem(this.#nameSlot) !== null)) {
       location.reload();
     }
   }
 
-  /** Says whether it is known which rules hold. New ones begin also while pages are open. */
+  /**
+   * Refreshes the rules version, which can change while the web app is open. Returns true on
+   * success.
+   */
   async learnVersion(): Promise<boolean> {
     const isKnown = await this.source.learnVersion().then(
       () => true,
@@ -192,12 +205,12 @@ export class Chat {
     return isKnown;
   }
 
-  /** The name that the visitor had before, for a demonstration that was begun again. */
+  /** The user's name from before the demo was reset, or `''`. */
   get nameBefore(): string {
     return this.isAnew ? (localStorage.getItem(CALLED) ?? '') : '';
   }
 
-  /** Where the browser keeps what a person of its own is called. */
+  /** Returns the `localStorage` key for the name of a user of this browser. */
   nameSlotOf(person: string): string {
     return `outvote.name.${toHex(this.committee.cluster)}.${person}`;
   }
@@ -215,17 +228,18 @@ export class Chat {
         localStorage.setItem(this.#nameSlot, name);
         localStorage.setItem(CALLED, name);
       } catch {
-        // It is asked for at the next visit.
+        // The name could not be stored, so the next visit queries it again.
       }
     }
   }
 
   /**
-   * A name was taken: the lobby is where everybody begins who was not invited elsewhere, and the
-   * first one who comes makes it where the replicas do not.
+   * Completes registration and opens the room of the invitation, or else the lobby. The first user
+   * creates the lobby if the replicas have not.
    */
   async welcome(name: string, room: string | null = null): Promise<void> {
-    // The key is here alone: a browser that runs out of room would else throw it away.
+    // Request persistent storage. The key exists only here, and the browser could otherwise evict
+    // it.
     void navigator.storage?.persist().catch(() => false);
     [this.arrival.trouble, this.source.guest] = ['', null];
     await this.learnVersion();
@@ -244,7 +258,7 @@ export class Chat {
     await this.rooms.refresh();
   }
 
-  /** S1: hands in an operation with its author's own signature, and waits until it has an end. */
+  /** S1: submits an operation with its author's own signature, and waits for its outcome. */
   order(operation: Operation, author: Signer = this.key): Promise<SendingState> {
     return this.sender.send(operation, null, author).end;
   }
@@ -261,7 +275,7 @@ export class Chat {
     view.target = { room, index };
   }
 
-  /** Follows the address: another device's code, an invitation, or a room. */
+  /** Acts on the URL fragment, which may hold a device link code, an invitation or a room name. */
   follow(): void {
     if (this.devices.readAddress()) {
       return;
@@ -273,7 +287,7 @@ export class Chat {
     }
   }
 
-  /** Somebody comes by an invitation. Who is new picks a name before. */
+  /** Handles an invitation link. An unregistered user must choose a name before joining. */
   async #arrive(): Promise<void> {
     const { arrival } = this;
     const { invitation } = arrival;
@@ -289,7 +303,7 @@ export class Chat {
     }
   }
 
-  /** Goes into the room that the invitation opens. */
+  /** Joins the invitation's room as an already registered user. */
   async join(): Promise<void> {
     const { name, arrival } = this;
     if (name === null || arrival.invitation === null) {
@@ -306,12 +320,15 @@ export class Chat {
     }
   }
 
-  /** Whatever is asked from now on shows what the visitor did. */
+  /** Raises the freshness mark to this block, so that later queries see the user's own write. */
   reached({ sequence }: { sequence: bigint }): void {
     this.#statements.reached(Number(sequence));
   }
 
-  /** A proven agreement: a message shows at its place at once, proof included. */
+  /**
+   * Handles a committed request. A message is shown in its room immediately, together with its
+   * receipt.
+   */
   async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): Promise<void> {
     const { rooms } = this;
     this.reached(verdict);
@@ -331,7 +348,8 @@ export class Chat {
     entries.forEach((opened) => room.addOwn(opened, { kind: 'checked', verdict, receipt }));
     if (sending.room !== null) {
       const isFirst = this.agreed === null && localStorage.getItem(scoped('outvote.wrote')) === null;
-      // The proof names as many as decide. The others came a moment later, if they could.
+      // The receipt lists only a quorum, so also count the other healthy replicas, which commit
+      // moments later.
       const by = Math.max(verdict.committers.length, this.cluster.sides.filter((side) => side === 'agrees').length);
       this.agreed = { room: entry.room, index: entry.index, tookMs: sending.tookMs, by, isFirst };
       localStorage.setItem(scoped('outvote.wrote'), 'yes');
@@ -341,35 +359,41 @@ export class Chat {
     }
   }
 
-  /** How many blocks earlier committees ordered: the chat numbers its own on. */
+  /**
+   * The number of blocks that earlier clusters ordered. The chat's block numbers continue from
+   * there.
+   */
   get blocksBefore(): number {
     return blocksBefore(this.following.description, this.committee);
   }
 
-  /** The machine that the visitor runs, if any. Guests hear less of machines. */
+  /** The replica that the user runs, if any. Other users see fewer notices about replicas. */
   get ownMachine(): number | null {
     return ownMachine(this.description, isLocal(), this.name);
   }
 
-  /** The Stage shows how liars are outvoted, in a demonstration where they are. */
+  /**
+   * True if the Stage is available. It shows liars being outvoted, so it needs a demo in Byzantine
+   * mode.
+   */
   get hasStage(): boolean {
     return this.committee.demo && this.committee.mode === 'byzantine';
   }
 
-  /** Asks every replica what it says of itself. */
+  /** Requests a fresh status statement from every replica. */
   async refreshSelves(): Promise<void> {
     await this.#live.survey();
   }
 
-  /** Asks for people whose names begin so, also for those who never wrote here. */
+  /** Loads the users whose names start with this prefix, including those who have never posted. */
   async findPeople(startsWith: string): Promise<void> {
-    // Replicas compare capitals, and people type none.
+    // Replicas compare names case-sensitively, and users often type in lower case.
     const spellings = new Set([startsWith, startsWith.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));
     const found = await Promise.all([...spellings].map((start) => this.source.directory(start, MOST_FOUND).catch(() => [])));
     found.flat().forEach(({ key, name }) => this.people.hear(key, name));
   }
 
-  /** Other people's names that look like this one. */
+  /** Returns other users' names that look like this one. */
   async findAlike(name: string): Promise<string[]> {
     const found = await this.source.directory('', MOST_COMPARED).catch(() => []);
     return found
@@ -377,7 +401,7 @@ export class Chat {
       .map((other) => other.name);
   }
 
-  /** The key of whom a text means: a key, or a name that is theirs. */
+  /** Resolves a hexadecimal key or a user name, optionally with a key tag, to the user's key. */
   async memberKey(text: string): Promise<Uint8Array | null> {
     const { name, tag } = meant(text);
     const key = /^[0-9a-f]{64}$/.test(name) ? name : await this.people.keyOf(name);

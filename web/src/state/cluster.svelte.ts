@@ -1,4 +1,7 @@
-/** The members as their own statements show them, the evidence, and whom this page has caught. */
+/**
+ * The cluster's state as shown to the user: the replicas' signed statuses, the evidence, and the
+ * lies that this tab has detected.
+ */
 
 import { SvelteMap } from 'svelte/reactivity';
 import { fromHex, toHex } from '../lib/bytes.ts';
@@ -31,30 +34,34 @@ function numberedIn(committee: Committee, evidence: ShownEvidence): ShownEvidenc
   return accused < 0 ? [] : [{ ...evidence, said: { ...evidence.said, accused }, check: { ...evidence.check, accused } }];
 }
 
-/** A response that no honest replica sends. Only `isSigned` ties it to a member by itself. */
+/**
+ * A response that no honest replica would send. Unless `isSigned` is set, it identifies an address
+ * and not a member.
+ */
 type Fault = { replica: number; why: string; isSigned: boolean };
 
-/** Pieces of evidence kept against one member, which can make any number of them. */
+/** The maximum pieces of evidence kept per member, because a liar can generate any number. */
 const MOST_EVIDENCE = 8;
 /** Reasons kept per replica, so that a persistent liar cannot fill the page. */
 const MOST_REASONS = 5;
-/** Lines on what happened. */
+/** The maximum number of entries in the list of recent cluster events. */
 const MOST_HAPPENINGS = 8;
-/** Trouble that is over sooner is not worth a word. */
+/** Problems that last less than this are not shown. */
 const TROUBLE_MS = 2_000;
 
 export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean };
 
 export class Cluster {
   status = $state.raw<Status | null>(null);
-  /** Members that say they hold evidence which the page has not seen. */
+  /** The members that claim to have evidence that this tab has not seen. */
   witnesses: readonly number[] = [];
-  /** The replica that the page listens to. */
+  /** The replica that provides the event stream. */
   reporter = $state.raw<Origin | null>(null);
-  /** Whether live updates flow. */
+  /** Whether the event stream is connected. */
   isLive = $state(false);
   /**
-   * Whether the page's own replica sends them. One that does not is not called honest meanwhile.
+   * True if the event stream comes from a replica other than the serving one. The serving replica
+   * is then not shown as healthy.
    */
   isOwnSilent = $state(false);
   /** The member that the server of this page claims to be. Use `serving` for anything shown. */
@@ -63,7 +70,7 @@ export class Cluster {
   isAtOwnAddress = (_replica: number): boolean => false;
   /** Resolves to a block that current responses must have reached. */
   currentBlock = (): Promise<number> => Promise.resolve(0);
-  /** What is shown of all this: calm, and a little late. */
+  /** The status to display. It is debounced, so that brief problems do not make it flicker. */
   shown = $state.raw<Shown | null>(null);
   #next: Shown | null = null;
   #troubleTimer: ReturnType<typeof setTimeout> | undefined;
@@ -71,20 +78,23 @@ export class Cluster {
   committee: Committee | null = null;
   nameOf = replicaName;
   #faults = $state.raw<readonly Fault[]>([]);
-  /** What happened while the page watched, the latest last. */
+  /** The cluster events seen since the tab was opened, oldest first. */
   happened = $state.raw<readonly (Happening & { atMs: number })[]>([]);
-  /** The latest lie that was proven while the page watched. */
+  /** The most recent lie that was proven while this tab was open. */
   noticed = $state.raw<{ accused: number; id: string } | null>(null);
-  /** What this page told replicas to do, until they do something else. */
+  /**
+   * The demo behaviours that this tab assigned. An entry is removed when its replica's behaviour
+   * changes again.
+   */
   readonly told = new SvelteMap<number, string>();
-  /** Since when a replica has been away, by the visitor's clock. */
+  /** The local time at which each offline replica was seen to go offline. */
   readonly #awayFromMs = new Map<number, number>();
-  /** Whether it is known how things stood when the page came: what changes from then on is news. */
+  /** True once the initial status is known. Only later changes are reported as events. */
   #isWatching = false;
-  /** Members that were accused by then. */
+  /** The members that were already accused in the initial status. */
   #accusedBefore: readonly number[] = [];
 
-  /** The date that new messages carry, where it is ahead of the clocks. */
+  /** The timestamp that new messages get, if it is ahead of the replicas' clocks. */
   get datedUs(): number | null {
     return this.status?.dated_us ?? null;
   }
@@ -114,29 +124,31 @@ export class Cluster {
     return replica.id === this.serving && this.isOwnSilent && sideOf(replica) !== 'lies' ? 'away' : sideOf(replica);
   }
 
-  /** Since when it has been away, if the page saw it go. */
+  /** Returns when a replica went offline, or `null` if this tab did not see that happen. */
   awaySince(id: number): number | null {
     return this.#awayFromMs.get(id) ?? null;
   }
 
-  /** Whether its vote is lost for good: it told two stories, and that is proven. */
+  /**
+   * Returns true if the replica has permanently lost its vote, for example for proven equivocation.
+   */
   isLost({ observer }: ReplicaStatus): boolean {
     return observer;
   }
 
-  /** Who was told to fail or lie, by its own latest word, or has lost its vote. */
+  /** The replicas that report a faulty demo behaviour or have lost their vote. */
   get broken(): ReplicaStatus[] {
     return (this.status?.replicas ?? []).filter((replica) => isLying(replica) || this.isLost(replica));
   }
 
-  /** On which side each replica is, by its number. */
+  /** Each replica's state, indexed by replica ID. */
   get sides(): Side[] {
     return (this.status?.replicas ?? []).map((replica) => this.side(replica));
   }
 
   /**
-   * Shows how things stand: what is better at once, and trouble only if it lasts. What was so
-   * before the page came is no news.
+   * Updates the displayed status. A full recovery is shown at once, but a problem only if it lasts.
+   * The initial status is shown immediately.
    */
   look(): void {
     const { sides, committee, isLive, isOwnSilent } = this;
@@ -151,7 +163,8 @@ export class Cluster {
         this.#awayFromMs.set(id, Date.now());
       }
     });
-    // A stream alone says nothing: it takes somebody's fresh statement to be there.
+    // An open stream is not enough to count as online. At least one replica must have a fresh
+    // statement.
     const here = this.status?.replicas.filter(({ reachable }) => reachable).length ?? 0;
     const isOnline = isLive && navigator.onLine && here > 0;
     const next = {
@@ -174,7 +187,10 @@ export class Cluster {
     }
   }
 
-  /** Takes the members' newest statements, once it is known of each whether it is here. */
+  /**
+   * Updates the status from the members' newest statements. Does nothing until each member is known
+   * to be online or offline.
+   */
   take(members: Statements['all']): void {
     const { committee, status: before } = this;
     if (members === null || committee === null) {
@@ -187,7 +203,7 @@ export class Cluster {
     if (before === null) {
       this.#accusedBefore = accusations.flat();
     }
-    // An idle cluster says the same twice a second.
+    // Skip unchanged statuses, which an idle cluster sends twice a second.
     if (JSON.stringify(now) !== JSON.stringify(before)) {
       for (const { id, behaviour } of before?.replicas ?? []) {
         if (this.told.get(id) === behaviour && now.replicas.find((one) => one.id === id)?.behaviour !== behaviour) {
@@ -245,12 +261,12 @@ export class Cluster {
     }
   }
 
-  /** Decides whether, and when, a replica is accused. */
+  /** A hook that decides whether and when to call `accuse` for a suspected replica. */
   doubt = (_replica: number, _why: string, accuse: () => void): void => accuse();
 
   /**
-   * The members have changed from the committee `before`, and may have new numbers. Signed proof of
-   * a lie is kept for as long as the liar is a member.
+   * Updates replica IDs after a membership change from the committee `before`. Signed proof of a
+   * lie is kept for as long as the liar is a member.
    */
   renumber(before: Committee, now: Committee): void {
     const [old, keys] = [keysOf(before), keysOf(now)];
@@ -278,8 +294,8 @@ export class Cluster {
   }
 
   /**
-   * How many blocks a replica is behind the furthest one whose word counts: `f` liars may claim any
-   * number.
+   * Returns how many blocks a replica is behind. The `f` highest reported positions are ignored,
+   * because liars can claim any number.
    */
   lag(replica: ReplicaStatus): number {
     const stated = (this.status?.replicas ?? []).map((other) => other.committed).sort((a, b) => b - a);

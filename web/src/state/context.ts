@@ -1,4 +1,4 @@
-/** `ChatPage` hands the ready chat to all components below it. */
+/** The Svelte context through which `ChatPage` provides the `Chat` to its descendants. */
 
 import { createContext } from 'svelte';
 import type { Chat } from './chat.svelte.ts';

@@ -1,31 +1,37 @@
-/** What a demonstration has to tell in the chat's status line. */
+/** The demo's notices in the status line: an upcoming reset and an available replay. */
 
 import { count, parseJson } from '../lib/json.ts';
 import { field } from '../lib/replicas.ts';
 
-/** Replicas repeat an announcement twice a second. Without that it is over after so long. */
+/**
+ * A reset announcement expires after this long unless it is repeated. Replicas repeat it twice a
+ * second.
+ */
 const REPEAT_MS = 5_000;
-/** How long the replicas may take to begin again. */
+/** How long the replicas may take to restart after a reset. */
 const BEGINNING_MS = 15_000;
 /** How long a replay is offered. */
 const OFFER_MS = 60_000;
 
 class Demo {
-  /** Who starts over, and in how many seconds; 0 once it is under way. */
+  /**
+   * The user who is resetting the demo, and the seconds remaining, which are 0 once the reset has
+   * begun.
+   */
   restart = $state.raw<{ by: string; inS: number } | null>(null);
-  /** What happened while the Stage was closed. */
+  /** A summary of an event that happened while the Stage was closed. */
   news = $state.raw<string | null>(null);
   #restartEnds: ReturnType<typeof setTimeout> | undefined;
   #offerEnds: ReturnType<typeof setTimeout> | undefined;
 
-  /** Takes an event `start-over`. All replicas send it, each at its own moment. */
+  /** Handles a `start-over` event. Every replica sends it, at slightly different times. */
   hearRestart(data: string): void {
     const [said, before] = [parseJson(data), this.restart];
     const inS = count(field(said, 'in_s'));
-    // An announcement that ends in its last second was carried out.
+    // If an announcement ends in its last second, the reset was carried out and not cancelled.
     const isDue = before !== null && before.inS <= 1;
     if (inS !== null) {
-      // One that is only a moment older does not count up again.
+      // Do not let a slightly older event move the countdown back up.
       this.restart = { by: String(field(said, 'by') ?? ''), inS: inS === (before?.inS ?? -2) + 1 ? inS - 1 : inS };
     } else {
       this.restart = isDue ? { ...before, inS: 0 } : null;

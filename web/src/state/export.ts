@@ -1,6 +1,6 @@
 /**
- * A whole room as the folder that `outvote chat export --receipts` writes: its text as people read
- * it, the messages as programs do, its files, and a receipt for each message.
+ * Exports a room as a ZIP file with the same contents as `outvote chat export --receipts`: a
+ * readable transcript, the messages as JSON, the attachments, and a receipt for each message.
  */
 
 import { toHex } from '../lib/bytes.ts';
@@ -14,10 +14,13 @@ import { zip, type ZipEntry } from '../lib/zip.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
 
-/** Messages whose files and receipts are fetched at once. */
+/** The number of messages whose files and receipts are fetched concurrently. */
 const AT_ONCE = 8;
 
-/** Saves it, and says what is left out; `''` if nothing. `tell` hears how far it has come. */
+/**
+ * Exports a room, and returns a message about anything that was omitted, or `''`. `tell` receives
+ * progress text.
+ */
 export async function exportRoom(chat: Chat, name: string, title: string, tell: (words: string) => void): Promise<string> {
   const room = chat.rooms.copyOf(name);
   await room.refresh();
@@ -28,7 +31,10 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
   const messages = items.filter((item) => item.kind === 'message');
   const standing = messages.filter(({ isDeleted }) => !isDeleted);
   const [files, receipts]: [(ZipEntry | null)[], (ZipEntry | null)[]] = [[], []];
-  /** By index, the digest of a file as it is saved: that of a sealed one is another in the room. */
+  /**
+   * The digest of each saved file, by message index. For an encrypted file it differs from the
+   * digest in the room.
+   */
   const saved = new Map<number, string>();
   for (let start = 0; start < standing.length; start += AT_ONCE) {
     tell(`${start} of ${plural(standing.length, 'message')}`);
@@ -46,7 +52,7 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
   const entries = [
     { name: 'messages.txt', content: transcript(items) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
-    // Several messages may show one file.
+    // Remove duplicates, because several messages can refer to the same file.
     ...new Map([...files, ...receipts].flatMap((entry) => (entry === null ? [] : [[entry.name, entry] as const]))).values(),
   ];
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');

@@ -1,15 +1,15 @@
-/** A finger on the messages of a room. */
+/** Handles long presses and swipes on a room's messages. */
 
 import { ignoreRelease } from '../lib/fields.ts';
 import { ENOUGH_PULL, Swipe } from '../lib/swipe.ts';
 import type { Room } from './room.svelte.ts';
 import { view } from './view.svelte.ts';
 
-/** A finger that rests so long asks for more. */
+/** The duration of a long press, which opens the message's actions. */
 const LONG_MS = 450;
 
 export class Finger {
-  /** The message that follows it, and by how many pixels. */
+  /** The message that is being swiped, and its offset in pixels. */
   pulled = $state.raw<{ index: number; by: number; isEnough: boolean } | null>(null);
   readonly #room: Room;
   #on: { swipe: Swipe; index: number; mayAnswer: boolean } | null = null;

@@ -1,6 +1,7 @@
 /**
- * An open page goes along when the members change. It notices a border by signatures that do not
- * hold, so nobody is called a liar before the replicas were asked for their committees.
+ * Follows membership changes while the web app is open. A change first shows up as signatures that
+ * fail to verify, so no replica is accused of lying until the replicas have been asked for their
+ * committees.
  */
 
 import { latestOf, NO_PLACE, placeIn, provenIn } from '../lib/borders.ts';
@@ -16,25 +17,33 @@ import type { Fork } from '../lib/verify/lineage.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { KnownProfiles } from './profiles.svelte.ts';
 
-/** How long a replica may take to show its committee, and the pause before it is asked again. */
+/** The timeout for a replica's committee response, and the pause between rounds of requests. */
 const [PATIENCE_MS, PAUSE_MS] = [1_500, 250];
-/** For so long behind a border, what was signed before it may still be on its way. */
+/**
+ * The grace period after a membership change, in which messages signed before it may still arrive.
+ */
 const BORDER_MS = 10_000;
-/** Accusations that wait at most. */
+/** The maximum number of accusations that can be waiting for a decision. */
 const MOST_DOUBTS = 64;
 
 type Doubt = { origin: Origin; accuse: () => void };
 type Shown = { origin: Origin; description: Json; committee: Committee };
 
 export class Following {
-  /** Always the present one: each field changes at a border. A copy stays what it is. */
+  /**
+   * A live view of the current committee, whose fields change with each membership change. Copy it
+   * to get a snapshot.
+   */
   readonly committee: Committee;
   /** A replica's description of the current committee. Its names and addresses are unsigned. */
   description: Json;
   readonly profiles: KnownProfiles;
   /** The description without the claims that the machines' own signatures do not confirm. */
   readonly confirmed: Json;
-  /** H20: with this the page follows nobody any further. */
+  /**
+   * H20: two conflicting membership changes, if any were seen. The web app then follows no further
+   * change.
+   */
   fork = $state.raw<Fork | null>(null);
   #present: Committee;
   #crossedMs: number;
@@ -61,13 +70,16 @@ export class Following {
     return field(this.confirmed, 'standing') === 'former';
   }
 
-  /** Whether this member signed that the address at which this page asks it is its own. */
+  /**
+   * Returns true if this member has signed that it serves the address at which the web app contacts
+   * it.
+   */
   isAtOwnAddress(id: number): boolean {
     const url = this.#replicas.origins.find((origin) => origin.id === id)?.url ?? '';
     return serves(this.profiles.all[keysOf(this.#present)[id] ?? ''], url);
   }
 
-  /** A replica sent what does not hold. It is accused unless a border explains that. */
+  /** Handles an invalid response. The replica is accused unless a membership change explains it. */
   doubt(replica: number, why: string, accuse: () => void): void {
     const origin = this.#replicas.origins.find(({ id }) => id === replica) ?? { id: replica, url: '' };
     if (this.#doubts.size < MOST_DOUBTS) {
@@ -93,7 +105,10 @@ export class Following {
     this.#isLooking = false;
   }
 
-  /** H22: hears all replicas, follows the latest proofs, and says who has not got that far. */
+  /**
+   * H22: asks all replicas for their committee, switches to the latest verified one, and returns
+   * the replicas that are behind.
+   */
   async #look(): Promise<Origin[]> {
     const [present, shown] = [this.#present, [] as Shown[]];
     const [isPresent, answers] = [toHex(present.bytes), await this.#replicas.getAll('/api/v1/cluster', PATIENCE_MS)];
@@ -117,7 +132,8 @@ export class Following {
   }
 
   #cross({ origin, description, committee }: Shown): void {
-    // A new machine may stand at the address of the one that served this page.
+    // A new replica may have taken over the address that served the web app, so prefer the ID that
+    // it reports.
     const said = origin.url === home() ? count(field(description, 'me')) : null;
     const me = said ?? placeIn(committee, this.#present, Number(field(this.description, 'me')));
     const standing = me === NO_PLACE ? 'former' : 'member';
@@ -130,7 +146,8 @@ export class Following {
       pin(committee, pins);
       keepDescription(this.description, pins);
     } catch {
-      // The next visit follows by the same proofs.
+      // The pin could not be stored. The next visit reaches the same committee through the same
+      // proofs.
     }
     void this.profiles.refresh();
     this.#onBorder(before);

@@ -1,8 +1,8 @@
-/** The parts of the page that are loaded after it: dialogs, details and the list of machines. */
+/** Lazily loads the bundle with the dialogs, the room details and the list of replicas. */
 
 type Parts = typeof import('../components/later.ts');
 
-/** They are fetched by then at the latest, so that they also open offline. */
+/** The longest wait before the bundle is fetched, so that its screens also open offline later. */
 const IDLE_MS = 300;
 
 class Later {

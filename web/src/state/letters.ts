@@ -1,7 +1,7 @@
 /**
- * K8: the one way by which anything is written into a room that may be sealed. A letter waits on
- * this device as it was written, and is sealed when its turn comes. A room has one letter on its
- * way at a time, for all tabs together, so one that comes back keeps its place.
+ * K8: the send queue for everything written to a room that may be encrypted. Each item (a "letter")
+ * is stored on this device as plaintext and is encrypted when its turn comes. Each room has at most
+ * one letter in flight across all tabs, so a letter that must be retried keeps its position.
  */
 
 import { toHex } from '../lib/bytes.ts';
@@ -15,7 +15,7 @@ import type { Sending, SendingState } from './sending.svelte.ts';
 /** K4: a response about a room's key is fresh for this long after its query was signed. */
 const FRESH_MS = 5_000;
 const AGAIN_MS = 2_000;
-/** Refusals after which a letter is sealed anew. */
+/** The rejection codes after which a letter is encrypted again and resent. */
 const OVERTAKEN = ['key-outdated', 'text-not-sealed', 'nonce-reused'];
 
 /**
@@ -27,21 +27,24 @@ export function freshness(): () => boolean {
   return () => [Date.now() - wall, performance.now() - monotonic].every((ageMs) => ageMs >= 0 && ageMs < FRESH_MS);
 }
 
-/** Waiting would not help. Any other error of a sealer means: later. */
+/** A permanent failure to send. Any other error from a `Sealer` is temporary and is retried. */
 export class Unsendable extends Error {}
 
 export type Sealer = {
-  /** Whether what is written there goes by letter. */
+  /** Returns true if messages to this room must go through the letter queue. */
   mayBeSealed(room: string): boolean;
-  /** Whether this goes before all that waits. */
+  /** Returns true if this letter should go to the front of the queue. */
   isUrgent(written: Written): boolean;
-  /** Returns the content as it may be sent, for as long as `isFresh` is true. */
+  /**
+   * Returns the content to send, encrypted if necessary. It may be sent only while `isFresh`
+   * returns true.
+   */
   seal(written: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }>;
-  /** Whether content that was sealed earlier may still leave. */
+  /** Returns true if content that was encrypted earlier may still be sent. */
   isCurrent(written: Written): Promise<boolean>;
 };
 
-/** What letters need of the sender. */
+/** The parts of `Sender` that the letter queue uses. */
 type Post = {
   begun(): Promise<void>;
   waiting(): readonly Sending[];
@@ -54,13 +57,13 @@ export class Letters {
   readonly #outbox: Outbox;
   readonly #sealer: Sealer | null;
   readonly #post: Post;
-  /** By room, what sends its letters. */
+  /** For each room, the function that works through its queue. */
   readonly #rounds = new Map<string, () => Promise<void>>();
-  /** Rooms whose letters wait for the replicas. */
+  /** The retry timers of rooms whose letters are waiting for the replicas. */
   readonly #stuck = new Map<string, ReturnType<typeof setTimeout>>();
   /** The freshness of each payload that was not submitted yet, by its digest. */
   readonly #looks = new Map<string, () => boolean>();
-  /** What this tab shows and what the outbox holds change in turns. */
+  /** Serializes outbox changes with the updates of what this tab displays. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(outbox: Outbox, sealer: Sealer | null, post: Post) {
@@ -73,7 +76,10 @@ export class Letters {
     return done;
   }
 
-  /** Says whether this payload is a letter, and then sends it. */
+  /**
+   * Queues the payload and returns true if it is a post to a room that may be encrypted. Otherwise
+   * returns false.
+   */
   take(sending: Sending, payload: Uint8Array): boolean {
     const [written, sealer] = [decodeWritten(payload), this.#sealer];
     if (written === null || !sealer?.mayBeSealed(written.room)) {
@@ -88,18 +94,18 @@ export class Letters {
     return true;
   }
 
-  /** Takes up what earlier visits left. */
+  /** Resumes sending the letters that earlier visits left. */
   async resume(): Promise<void> {
     const { waiting, sent } = await this.#outbox.letters();
     [...waiting, ...sent].forEach(({ room }) => this.#send(room));
   }
 
-  /** A request has come to its end, so the next letter may follow. */
+  /** Continues the queues after a request has finished. */
   goOn(): void {
     [...this.#rounds.keys()].filter((room) => !this.#stuck.has(room)).forEach((room) => this.#send(room));
   }
 
-  /** The replicas can be reached again. */
+  /** Retries the stalled queues immediately, because the replicas are reachable again. */
   hurry(): void {
     [...this.#stuck.keys()].forEach((room) => this.#send(room));
   }
@@ -108,25 +114,29 @@ export class Letters {
     void this.#inTurn(async () => (sending.letter === null ? undefined : this.#outbox.endLetter(sending.letter)));
   }
 
-  /** Says whether a letter that was refused for this reason waits again. */
+  /**
+   * Puts a rejected letter back in the queue if this rejection code allows a retry. Returns true if
+   * so.
+   */
   async takeBack(sending: Sending, code: string): Promise<boolean> {
     const { letter, nonce, request, isHidden } = sending;
     const written = request && decodeWritten(request.payload);
     if (letter === null || nonce === null || written === null || isHidden || !OVERTAKEN.includes(code)) {
       return false;
     }
-    // It may be another tab's, in a room for which this one has no round to go on with.
+    // The letter may come from another tab, so make sure that `goOn` knows its room.
     this.#roundOf(written.room);
-    // If that fails the request is still there, and is taken up again.
+    // If this fails, the request stays in the outbox and is resumed later.
     await this.#outbox.putBack(nonce).catch(() => undefined);
     [sending.nonce, sending.request] = [null, null];
     return true;
   }
 
   /**
-   * Hands in a letter's request. Once its look is stale, a new one decides: what was sealed for
-   * somebody who has gone since is shown to no replica. Its nonce is used up by a request that
-   * says nothing. If that finds the nonce taken, the replicas have the letter already.
+   * Submits a letter's request. If the check of the room key has expired, it is repeated, so that
+   * no replica receives a message encrypted for a since-removed member. If the key is outdated, a
+   * no-op request consumes the nonce instead. If that nonce is already used, the replicas already
+   * have the letter.
    */
   async submit(payload: Uint8Array, handIn: () => Promise<Report>, instead: (payload: Uint8Array) => Promise<Report>) {
     const [written, name] = [decodeWritten(payload), toHex(digest(payload))];
@@ -163,7 +173,7 @@ export class Letters {
     try {
       await this.#post.begun();
       while (await this.#step(room)) {
-        // Each step ends a letter, or finds that another one goes first.
+        // Each step advances one letter, or finds that another letter must go first.
       }
     } catch {
       this.#stuck.set(
@@ -179,13 +189,13 @@ export class Letters {
     }
   }
 
-  /** Says whether there is more to do at once. */
+  /** Advances a room's queue by one step. Returns true if another step can follow immediately. */
   async #step(room: string): Promise<boolean> {
     const now = await this.#inTurn(() => this.#follow(room));
     const [sent, letter] = [travelling(now, room), nextLetter(now, room)];
     const written = letter && decodeWritten(letter.payload);
     if (sent !== undefined) {
-      // Its end leads on.
+      // A letter is in flight. The queue continues when its request finishes.
       return !(await this.#takeUp(sent));
     }
     if (letter === undefined || !written || this.#sealer === null) {
@@ -206,13 +216,18 @@ export class Letters {
     return true;
   }
 
-  /** Says whether this tab waits for the letter's end now: another one may have just seen it. */
+  /**
+   * Resumes a letter's request, and returns true if this tab now awaits its outcome. Another tab
+   * may have just completed it.
+   */
   async #takeUp(sent: Letter & { nonce: number }): Promise<boolean> {
     await this.#post.takeUp(sent.nonce);
     return this.#post.waiting().some(({ nonce, letter, request }) => nonce === sent.nonce || (letter === sent.id && request));
   }
 
-  /** Makes this tab show a room's letters as the outbox has them: other tabs change it, too. */
+  /**
+   * Updates this tab's pending messages for a room from the outbox, which other tabs also change.
+   */
   async #follow(room: string): Promise<Kept> {
     const post = this.#post;
     const now = await this.#outbox.letters();
@@ -226,11 +241,11 @@ export class Letters {
       const sending = post.waiting().find((one) => one.letter === letter.id) ?? post.adopt(letter);
       if (letter.refusal !== undefined && !sending.isOver) {
         post.finish(sending, { kind: 'unsent', why: letter.refusal });
-        // Only messages stay in sight.
+        // Only failed messages stay visible. Other failed letters are deleted.
         await (sending.room === null ? this.#outbox.endLetter(letter.id) : undefined);
       }
     }
-    // Another tab has sent it, and this one is to show what comes of that.
+    // Track the letters that another tab has sent, so that this tab shows their outcome too.
     for (const sent of now.sent.filter(({ id }) => post.waiting().some((one) => one.letter === id && one.nonce === null))) {
       if (!(await this.#takeUp(sent))) {
         return this.#follow(room);

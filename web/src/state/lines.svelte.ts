@@ -1,4 +1,4 @@
-/** The entries of one room that this page has, all proven, and the rows that people see. */
+/** The verified entries that are loaded for one room, and the rows that are displayed for them. */
 
 import type { Entry } from '../lib/chat/entries.ts';
 import { type Item, Timeline } from '../lib/chat/timeline.ts';
@@ -7,7 +7,7 @@ import type { Checked } from '../lib/receipts.ts';
 
 export class Line {
   readonly entry: Entry;
-  /** Its receipt; `null` until somebody asked for it. */
+  /** The entry's receipt, or `null` until it has been requested. */
   check = $state.raw<Checked | null>(null);
 
   constructor(entry: Entry) {
@@ -28,14 +28,17 @@ export class Lines {
   /** Whether `items` shows the window. Unlike `window`, this is reactive. */
   isInWindow = $state(false);
   /**
-   * All entries from `first` to `newest` are here. Above them stand only the visitor's own, whose
-   * receipts came before the entries in between.
+   * All entries from `first` to `newest` are loaded. The only later entries are the user's own,
+   * whose receipts arrived ahead of the entries in between.
    */
   first = 0;
   newest = -1;
   #timeline = new Timeline();
   readonly #byIndex = new Map<number, Line>();
-  /** K10: a sealed line that stands twice counts once. By its secret, its lowest index. */
+  /**
+   * K10: an encrypted message that appears twice counts once. This maps each message's secret to
+   * its lowest index.
+   */
   readonly #bySecret = new Map<string, number>();
 
   /** The first index of the displayed range. */
@@ -47,7 +50,7 @@ export class Lines {
     return this.#byIndex.get(index);
   }
 
-  /** The row here. Whoever shows it sees it change. */
+  /** Returns the row at this index. The read is reactive. */
   item(index: number): Item | undefined {
     void [this.items, this.recent];
     return this.#timeline.item(index);
@@ -57,14 +60,14 @@ export class Lines {
     return this.#timeline.editsOf(index);
   }
 
-  /** The entries for which no key was here, as replicas have them. */
+  /** The entries whose key was missing, in their original encrypted form. */
   get locked(): Entry[] {
     return [...this.#byIndex.values()]
       .filter(({ entry }) => entry.locked !== undefined)
       .map(({ entry: { locked = '', ...entry } }) => ({ ...entry, content: locked }));
   }
 
-  /** Forgets everything: the entries that come next begin at this index. */
+  /** Discards all entries, and starts a new loaded range at this index. */
   beginAt(index: number): void {
     this.#byIndex.clear();
     this.#bySecret.clear();
@@ -78,7 +81,10 @@ export class Lines {
     this.window = { from: index, end: index };
   }
 
-  /** Takes entries, each once; one may come with its receipt. Rows change with the next `show`. */
+  /**
+   * Adds entries and ignores duplicates. `check` is the receipt of a single entry. Rows are updated
+   * by the next `show`.
+   */
   add(entries: readonly Entry[], check?: Checked): void {
     for (const entry of entries) {
       const known = this.#byIndex.get(entry.index);
@@ -119,7 +125,9 @@ export class Lines {
     }
   }
 
-  /** Forgets the entries below this index. Edits of and reactions to later messages all stay. */
+  /**
+   * Discards the entries below this index. The edits and reactions of later messages are all kept.
+   */
   trim(index: number): void {
     this.first = Math.max(this.first, Math.min(index, this.newest));
     this.#forgetBelow(this.first);

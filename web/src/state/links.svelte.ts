@@ -1,4 +1,4 @@
-/** Invitation links to a closed room: the one that is shown, and those in use. */
+/** Manages a private room's invitation links: the one being displayed, and those in use. */
 
 import { bytesOf, fromHex, toHex } from '../lib/bytes.ts';
 import { ticketOf, withReplicas, withTitle, writeInvitation } from '../lib/chat/invitation.ts';
@@ -22,7 +22,10 @@ export function inDays(days: number): number {
 
 export const usualTerms = (): Terms => ({ uses: 5, untilUs: inDays(7), label: '', hasHistory: false });
 
-/** Links that were made here, or withdrawn: `null`. A replica that is late does not know it yet. */
+/**
+ * Links that this tab recently created, or withdrew (`made` is `null`). A lagging replica may not
+ * reflect these changes yet.
+ */
 const lately = new Map<string, { room: string; made: IssuedInvitation | null }>();
 
 export class Links {
@@ -32,7 +35,10 @@ export class Links {
   #all = $state.raw<readonly IssuedInvitation[]>([]);
   shown = $state.raw<Shown | null>(null);
   trouble = $state('');
-  /** Until then the usual link may be on its way, and would take the place of a chosen one. */
+  /**
+   * Resolves when `begin` has finished. Until then, the default link could still replace one that
+   * the user configured.
+   */
   #begun: Promise<unknown> = Promise.resolve();
 
   constructor(room: string, chat: Chat) {
@@ -40,7 +46,7 @@ export class Links {
     this.#own = new OwnLinks(toHex(chat.committee.cluster));
   }
 
-  /** Those that somebody may have, the latest last. */
+  /** The links that may have been given to somebody, newest last. */
   get inUse(): IssuedInvitation[] {
     const { shown } = this;
     return this.#all.filter((one) => one.key !== shown?.key || shown.isGiven || one.came.length > 0).reverse();
@@ -55,15 +61,15 @@ export class Links {
     this.#all = [...missing, ...labelled].filter((one) => (one.isOpen || one.isUsedUp) && lately.get(one.key)?.made !== null);
   }
 
-  /** Whether somebody may have a link that lets people in. */
+  /** Returns true if somebody else may have a link that still works. */
   async isOpen(): Promise<boolean> {
     await this.refresh();
     return this.#all.some(({ key, isOpen, came }) => isOpen && (came.length > 0 || this.#own.find(key)?.isGiven !== false));
   }
 
   /**
-   * Shows the latest link that was made here and works, or makes one. Those with a label are for
-   * something else.
+   * Shows the newest working link that this browser created, or creates one. Labelled links are
+   * skipped, because they have a specific purpose.
    */
   begin(): Promise<void> {
     const begun = this.#showOrMake();
@@ -82,7 +88,7 @@ export class Links {
     }
   }
 
-  /** Makes a link. It takes the place of the one that is shown, if nobody can have that yet. */
+  /** Creates a link and shows it. The previously shown link is revoked if it was never shared. */
   async make(terms: Terms): Promise<void> {
     await this.#begun;
     await this.#make(terms);
@@ -103,7 +109,7 @@ export class Links {
       made: { ...terms, key: own.key, by: this.#chat.me, isOpen: true, isUsedUp: false, came: [] },
     });
     this.#show(own, terms);
-    // Another tab may have given it away.
+    // Check the storage too, because another tab may have shared the link.
     const isGiven = (link: OwnLink) => link.isGiven || this.#own.find(link.key)?.isGiven === true;
     const isUsed = ({ key }: OwnLink) => this.#all.some((one) => one.key === key && one.came.length > 0);
     const useless = before === null || isGiven(before) || isUsed(before) ? '' : before.key;
@@ -129,7 +135,7 @@ export class Links {
     this.shown = { ...own, url, uses, untilUs, label, hasHistory };
   }
 
-  /** The link that is shown was copied, or a phone can scan it, and so it is in use. */
+  /** Marks the displayed link as shared, because it was copied or shown for scanning. */
   give(): void {
     const { shown } = this;
     if (shown !== null && !shown.isGiven) {

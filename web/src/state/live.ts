@@ -1,6 +1,7 @@
 /**
- * Keeps an open page up to date. It listens to one replica, which can prove news and cannot invent
- * any. What that replica leaves out shows in the members' statements, and is asked for.
+ * Keeps the web app up to date through one replica's event stream. That replica cannot forge
+ * events, because they are signed. If it withholds some, the members' status statements reveal
+ * that, and the data is queried.
  */
 
 import type { Asker } from '../lib/asker.ts';
@@ -16,17 +17,26 @@ import { Backlog } from '../lib/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
 
 const LOOK_MS = 250;
-/** While something happens, the open room and the list of rooms are asked for so often. */
+/** The intervals at which the open room and the room list are reloaded while they are outdated. */
 const [ROOM_MS, LIST_MS] = [1_000, 2_000];
-/** And the visitor's own devices so often. */
+/** The interval at which the user's own devices are reloaded while they are outdated. */
 const DEVICES_MS = 3_000;
-/** All replicas are asked how the members are: so often in doubt, and while one is away. */
+/**
+ * The intervals at which all replicas are asked for statements: while a member's status is
+ * uncertain, and while one is offline.
+ */
 const [DOUBT_MS, AWAY_MS] = [1_000, 5_000];
-/** And so often while all is well: clocks drift, and old statements would come to look fresh. */
+/**
+ * The interval at which all replicas are asked for statements in a healthy cluster. Otherwise clock
+ * drift could make old statements look fresh.
+ */
 const CALM_MS = 300_000;
 /** How long a new stream may take to bring fresh statements. */
 const GRACE_MS = 1_000;
-/** The page returns to its own replica so soon, and later each time that it has to leave again. */
+/**
+ * The minimum and maximum delay before the stream returns to the serving replica. The delay doubles
+ * after each return.
+ */
 const RETURN_MS = [2_000, 60_000] as const;
 /** A tab becomes idle after it has been hidden for this long, and then uses the idle stream. */
 const IDLE_AFTER_MS = 5_000;
@@ -36,16 +46,18 @@ const IDLE_POLL_MS = 35_000;
 const IDLE_DOUBT_MS = 120_000;
 /** An idle tab repeats a failed query this often. For `AWAKE_MS` after an event it is faster. */
 const [IDLE_RETRY_MS, AWAKE_MS] = [60_000, 5_000];
-/** Under older rules the page looks for newer ones so often, while something happens. */
+/** The interval at which the web app checks for a newer rules version while new blocks arrive. */
 const RULES_MS = 2_000;
-/** A member that says it holds evidence is asked for it so often. */
+/** The interval at which a member that claims to have evidence is asked for it. */
 const EVIDENCE_MS = 30_000;
-/** After so long without news the tab that holds the stream is taken to stand still. */
+/** After this long without events, the tab that holds the stream is assumed to be suspended. */
 const SILENCE_MS = 4_000;
-/** Events that wait to be checked. The page asks for what it drops. */
+/**
+ * The maximum number of events that wait for verification. Dropped events are recovered by queries.
+ */
 const MOST_WAITING = 32;
 
-/** What a replica sent; `null` if it is no JSON. */
+/** Parses an event's data, or returns `null` if it is not JSON. */
 function parsed(data: string): Json {
   try {
     return parseJson(data);
@@ -60,23 +72,23 @@ export class Live {
   readonly #asker: Asker;
   /** Visible tabs share one stream, and idle tabs share another one that sends far less. */
   readonly #streams: Record<'active' | 'idle', SharedStream<News>>;
-  /** The connection, in the tab that holds it. */
+  /** The connection to a replica. It is set only in the tab that holds the stream. */
   #events: Events | null = null;
   /** When the last event arrived, and how many members' statements were fresh then. */
   #heard = { atMs: 0, fresh: Infinity };
-  /** Whether replicas tell this browser nothing: then it holds no stream. */
+  /** Whether this browser is currently denied access to the chat, and so opens no stream. */
   #isOutside = false;
-  /** By member, when the newest statement that the stream brought was signed. */
+  /** For each member, the signing time of its newest statement that arrived through the stream. */
   readonly #carried = new Map<number, number>();
   #openedMs = 0;
   #returnMs: number = RETURN_MS[0];
   #surveys = 0;
-  /** The mark at the last look, and when the rules were last asked for. */
+  /** The freshness mark at the last periodic check, and at the last query for the rules version. */
   readonly #marks = { looked: 0, rules: -1 };
   #isListHinted = false;
-  /** When each recurring question was last asked. */
+  /** The time at which each recurring query was last sent. */
   readonly #askedMs = new Map<string, number>();
-  // Apart, so that no flood of entries makes the members look away.
+  // Statements have their own queue, so that a flood of entries cannot make members appear offline.
   readonly #words = new Backlog<Told>(1, (told) => this.#takeStatements(told));
   readonly #news = new Backlog<Told>(MOST_WAITING, (told) => this.#take(told));
 
@@ -122,7 +134,7 @@ export class Live {
       restIfHidden();
       if (document.visibilityState === 'visible') {
         this.#setIdle(false);
-        // The page's clock stands still while its computer sleeps.
+        // Recalibrate the replicas' clocks, because the local monotonic clock stops during sleep.
         void this.survey();
       }
     });
@@ -132,7 +144,10 @@ export class Live {
     addEventListener('online', () => this.#chat.sender.hurry());
   }
 
-  /** The members have changed: all are asked anew how they are. */
+  /**
+   * Handles a membership change by discarding all statements and reloading the status and the
+   * rooms.
+   */
   crossed(): void {
     this.#statements.forget();
     this.#carried.clear();
@@ -211,14 +226,16 @@ export class Live {
         rooms.hear(page.room, page, page.block);
       }
     } else {
-      // A hint proves nothing, and only makes the page ask.
+      // A hint is unsigned, so it only triggers a query.
       this.#asker.hint(origin, count(field(json, 'sequence')) ?? 0);
       this.#isListHinted = true;
       void rooms.opened.find(({ name }) => name === field(json, 'room'))?.refresh();
     }
   }
 
-  /** Says whether so long has passed since this was last due. */
+  /**
+   * Returns true, and restarts the timer, if the task named `what` has not run within `everyMs`.
+   */
   #isDue(what: string, everyMs: number): boolean {
     const nowMs = performance.now();
     const isResting = this.#isIdle && what !== 'poll' && nowMs - this.#heard.atMs > AWAKE_MS;
@@ -229,7 +246,10 @@ export class Live {
     return isDue;
   }
 
-  /** Shows how the members are, and asks again for whatever is older than the mark. */
+  /**
+   * The periodic check: updates the members' status, and reloads any data older than the freshness
+   * mark.
+   */
   #look(): void {
     const { cluster, committee, rooms, sender, source } = this.#chat;
     const { mark, present, isDoubtful, all } = this.#statements;
@@ -240,7 +260,8 @@ export class Live {
     }
     this.#lookAtDevices(mark);
     if (this.#isOutside) {
-      // Without fresh statements an old answer would pass.
+      // Keep fetching statements without a stream, because otherwise an outdated response would be
+      // accepted.
       if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? CALM_MS : LIST_MS)) {
         void this.survey();
       }
@@ -266,7 +287,7 @@ export class Live {
       this.#isListHinted = false;
       void rooms.refresh();
     }
-    // New rules begin to hold with a block.
+    // The rules version can change only with a new block.
     if (source.version < NEWEST_RULES && this.#marks.rules < mark && this.#isDue('rules', RULES_MS)) {
       void this.#learnVersion(mark);
     }
@@ -277,7 +298,10 @@ export class Live {
     }
   }
 
-  /** Another device, or the recovery code, may have changed the visitor's list. */
+  /**
+   * Reloads the user's device list, because another device or the recovery code may have changed
+   * it.
+   */
   #lookAtDevices(mark: number): void {
     const { devices, source } = this.#chat;
     if (source.hasDevices && devices.block < mark && this.#isDue('devices', DEVICES_MS)) {
@@ -293,7 +317,7 @@ export class Live {
     }
   }
 
-  /** This member says that it holds evidence, and the stream has not shown it. */
+  /** Fetches evidence that a member claims to have but that the stream has not delivered. */
   async #fetchEvidence(id: number): Promise<void> {
     const { replicas, cluster, committee } = this.#chat;
     const origin = replicas.origins.find((one) => one.id === id) ?? cluster.reporter;
@@ -304,7 +328,10 @@ export class Live {
     }
   }
 
-  /** Of how many members the stream brings fresh statements. A new one is given time. */
+  /**
+   * Returns the number of members whose fresh statements arrive through the stream. A new stream
+   * counts as complete during `GRACE_MS`.
+   */
   #carries(): number {
     const isNew = performance.now() - this.#openedMs < GRACE_MS;
     return isNew ? this.#chat.committee.n : this.#isIdle ? this.#heard.fresh : this.#freshCarried();
@@ -314,13 +341,16 @@ export class Live {
     return [...this.#carried.values()].filter((signedMs) => this.#statements.isFresh(signedMs)).length;
   }
 
-  /** Asks all replicas how the members are, and moves to one that knows more than the stream. */
+  /**
+   * Asks all replicas for status statements, and moves the stream to a better-informed replica if
+   * there is one.
+   */
   async survey(): Promise<void> {
     this.#surveys += 1;
     this.#askedMs.set('survey', performance.now());
     await this.#statements.survey((origin, count) => {
       this.#consider(origin, count);
-      // The statements of another cluster count for nothing here.
+      // A replica without any valid statements may now belong to another cluster.
       if (count === 0) {
         void this.#leaveIfReplaced(origin);
       }
@@ -330,7 +360,10 @@ export class Live {
     this.#chat.cluster.take(this.#statements.all);
   }
 
-  /** This replica has just shown fresh statements of so many members. */
+  /**
+   * Decides whether to move the stream to `origin`, which has just relayed fresh statements from
+   * `count` members.
+   */
   #consider(origin: Origin, count: number): void {
     const { cluster, committee, replicas } = this.#chat;
     const { reporter, isLive } = cluster;
@@ -351,8 +384,8 @@ export class Live {
   }
 
   /**
-   * Begins anew if this page's own replica belongs to another cluster, as after "Start over":
-   * nothing here holds for that one. The start asks whether to trust it.
+   * Reloads the web app if the serving replica now belongs to another cluster, as after "Start
+   * over". Startup then decides whether to trust the new cluster.
    */
   async #leaveIfReplaced(origin: Origin): Promise<void> {
     if (origin.id !== this.#chat.cluster.me) {
@@ -362,13 +395,13 @@ export class Live {
       const shown = committeeIn(await this.#chat.replicas.getFrom(origin, '/api/v1/cluster'));
       if (!areEqual(shown.cluster, this.#chat.committee.cluster)) {
         if (shown.demo) {
-          // The room that the address names is gone.
+          // Remove the room from the URL, because it does not exist in the new demo.
           history.replaceState(null, '', location.pathname + location.search);
         }
         location.reload();
       }
     } catch {
-      // A replica that says nothing sound replaces nobody.
+      // An invalid or missing response is no reason to reload.
     }
   }
 }

@@ -1,18 +1,18 @@
-/** The titles and pictures of rooms, which the list of rooms does not carry. */
+/** Loads the titles and icons of rooms, which the room list does not include. */
 
 import type { Look, RoomInfo } from '../lib/chat/rooms.ts';
 import type { Source } from '../lib/chat/source.ts';
 
-/** Rooms in one question: it stands in an address, which has an end. */
+/** The maximum number of rooms per query. The query is sent in a URL, whose length is limited. */
 const AT_ONCE = 30;
 
 export class Looks {
   #all = $state.raw<ReadonlyMap<string, Look>>(new Map());
   readonly #source: Pick<Source, 'titles' | 'version'>;
-  /** By room, the latest question, and up to which entry its answer holds. */
+  /** For each room, the latest query, with the entry index up to which its response is valid. */
   readonly #asked = new Map<string, { nextIndex: number }>();
 
-  /** The title of a sealed room, which no replica knows. */
+  /** Returns an encrypted room's title, which the replicas do not know. */
   sealed: (room: string) => Look | undefined = () => undefined;
 
   constructor(source: Pick<Source, 'titles' | 'version'>) {
@@ -23,7 +23,10 @@ export class Looks {
     return this.sealed(room) ?? this.#all.get(room);
   }
 
-  /** Asks for those that may have been renamed: that writes an entry which is no message. */
+  /**
+   * Reloads the titles of rooms that may have been renamed. A rename shows up as a new entry that
+   * is not a message.
+   */
   async follow(rooms: readonly Pick<RoomInfo, 'name' | 'direct' | 'nextIndex' | 'latest'>[]): Promise<void> {
     if (this.#source.version < 4) {
       return;

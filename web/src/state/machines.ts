@@ -1,4 +1,4 @@
-/** How each machine behind the chat is doing, in a word or two. */
+/** Short display texts for replicas and membership changes. */
 
 import type { OpenChange } from '../lib/open-changes.ts';
 import { escapeName } from '../lib/escape.ts';
@@ -27,13 +27,13 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): 
   }
 }
 
-/** A machine where there is room for one word. */
+/** Returns a short name for a replica, which is its owner's name if that is known. */
 export function ownerName({ cluster, sealed, me }: Chat, id: number): string {
   const owner = sealed.hosts.ownerOf(id);
   return owner === null ? cluster.nameOf(id).replace('’s machine', '') : owner.key === me ? 'You' : escapeName(owner.name);
 }
 
-/** What a change does. */
+/** Returns a one-line description of a membership change. */
 export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<OpenChange, 'leave' | 'come'>): string {
   const gone = leave.map((id) => within(cluster.nameOf(id))).join(' and ');
   const others = come.map(({ name }) => (name === '' ? 'a new machine' : `${escapeName(name)}’s machine`)).join(' and ');
@@ -43,7 +43,10 @@ export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<OpenChang
   return others === '' ? `Go on without ${gone}` : `Replace ${gone} with ${others}`;
 }
 
-/** Who is behind a failure in a demonstration. Replicas do not know who told them. */
+/**
+ * Returns a text that says whether this user or somebody else made a demo replica faulty. Replicas
+ * do not record who did.
+ */
 export function whoBroke({ cluster, committee }: Chat, replica: ReplicaStatus): string {
   if (!committee.demo || !isLying(replica)) {
     return '';

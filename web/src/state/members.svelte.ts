@@ -1,11 +1,14 @@
-/** The people of a room, kept up to date as long as the component that made this is shown. */
+/** A room's member list, which stays up to date while the component that created it is mounted. */
 
 import { inOrder } from '../lib/chat/moderation.ts';
 import type { Person } from '../lib/chat/rooms.ts';
 import { roleIn } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
 
-/** In a sealed room also those who can read, and whom replicas do not list. */
+/**
+ * Loads a room's members. For an encrypted room, this includes everybody on the verified roster,
+ * even if the replicas omit them.
+ */
 async function peopleOf({ people, source, sealed }: Chat, room: string): Promise<Person[]> {
   const listed = await source.people(room);
   const seats =
@@ -30,7 +33,8 @@ export class Members {
 
   constructor(chat: Chat, room: string) {
     $effect(() => {
-      // Whoever comes, goes or changes writes an entry or changes the count, and so the list.
+      // Reading the room's info reruns this effect on membership changes, because they add an entry
+      // or change the member count.
       const info = chat.rooms.info(room);
       let isLatest = true;
       peopleOf(chat, room).then(

@@ -1,4 +1,4 @@
-/** Of which messages the visitor wishes to be notified, and whether the browser allows it. */
+/** The user's notification preferences, and the browser's notification permission. */
 
 import type { Entry } from '../lib/chat/entries.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
@@ -12,14 +12,14 @@ type Room = Pick<RoomInfo, 'name' | 'direct' | 'members' | 'role'>;
 const PLACE = scoped('outvote.notices');
 const SOUND = scoped('outvote.sound');
 const DECLINED = scoped('outvote.notices-declined');
-/** In a room of so many people at most, every message is meant for each of them. */
+/** In a room with at most this many members, every message triggers a notification by default. */
 const FEW = 20;
 
 const permissionNow = () => ('Notification' in globalThis ? Notification.permission : 'impossible');
 
 export class Notices {
   permission = $state<NotificationPermission | 'impossible'>('default');
-  /** Whether the visitor said yes just now, and the browser no. */
+  /** True if the user has just enabled notifications but the browser refused permission. */
   isRefused = $state(false);
   #levels = $state.raw<ReadonlyMap<string, Level>>(new Map());
   #isLoud = $state(false);
@@ -29,7 +29,10 @@ export class Notices {
     this.read();
   }
 
-  /** Takes what another tab, or the browser's settings, may have changed. */
+  /**
+   * Reloads the preferences and the permission, which another tab or the browser's settings may
+   * have changed.
+   */
   read(): void {
     this.permission = permissionNow();
     this.#levels = new Map(Object.entries(readKept(PLACE) ?? {}));
@@ -37,7 +40,7 @@ export class Notices {
     this.#isDeclined = readKept(DECLINED) === true;
   }
 
-  /** Whether they are heard, too, in all rooms. */
+  /** Whether notifications play a sound. This applies to all rooms. */
   get isLoud(): boolean {
     return this.#isLoud;
   }
@@ -59,12 +62,12 @@ export class Notices {
     return !blocked.has(key) && (level === 'always' || (level === 'mentions' && notify.includes(me)));
   }
 
-  /** Whether neither the visitor nor the browser has said yet whether there may be any. */
+  /** True if neither the user nor the browser has decided yet whether to allow notifications. */
   get isUndecided(): boolean {
     return this.permission === 'default' && !this.#isDeclined;
   }
 
-  /** Asks the browser, which listens only after a click. */
+  /** Requests the browser's permission. Browsers allow this only after a click. */
   async allow(): Promise<void> {
     if (permissionNow() === 'default') {
       await Notification.requestPermission();
@@ -78,7 +81,7 @@ export class Notices {
     keep(DECLINED, true);
   }
 
-  /** What the visitor chose for a room; `undefined` where it is as usual. */
+  /** Returns the user's notification level for a room, or `undefined` if the default applies. */
   wish(room: string): Level | undefined {
     return this.#levels.get(room);
   }

@@ -1,4 +1,4 @@
-/** Notifies of messages, and withdraws the notification of one that was deleted or read. */
+/** Shows notifications for new messages, and withdraws them when the message is read or deleted. */
 
 import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
@@ -11,10 +11,12 @@ import type { Chat } from './chat.svelte.ts';
 import { notices } from './notices.svelte.ts';
 import { shownTitle } from './titles.ts';
 
-/** Notifications of one room that stand at a time. */
+/** The maximum number of notifications shown for one room at a time. */
 const MOST_STANDING = 5;
 
-/** The messages of a room that have a notification, and the last entry known to delete none. */
+/**
+ * A room's messages that have a notification, and the last entry that was checked for deletions.
+ */
 type Standing = { indexes: number[]; checked: number };
 
 export class Notifier {
@@ -26,7 +28,7 @@ export class Notifier {
     [this.#chat, this.#system] = [chat, system];
   }
 
-  /** Somebody else has written this. */
+  /** Shows a notification for another user's entry, if the user's preferences call for one. */
   tell(room: RoomInfo, entry: Entry): void {
     const chat = this.#chat;
     notices.read();
@@ -34,7 +36,8 @@ export class Notifier {
       return;
     }
     const content = decodeContent(entry.content);
-    // An edit goes when its message is deleted.
+    // File an edit's notification under the edited message, so that deleting the message withdraws
+    // it.
     const index = content.kind === 'edit' ? content.index : entry.index;
     const body = previewOf(content, room.direct === null ? chat.people.shown(entry.key, entry.author) : '');
     this.#system.show({ room: room.name, index, title: shownTitle(chat, room), body, isLoud: notices.isLoud });
@@ -44,13 +47,16 @@ export class Notifier {
     this.#withdraw(room.name, (other) => all.slice(0, -MOST_STANDING).includes(other));
   }
 
-  /** Looks at what was read, and what was written since: closed rooms bring no entries unasked. */
+  /**
+   * Withdraws the notifications of read or deleted messages. Deletions must be queried, because
+   * entries of private rooms are not pushed.
+   */
   readonly follow = coalesced(async () => {
     const { rooms } = this.#chat;
     for (const room of [...this.#standing.keys()]) {
       const isGone = rooms.info(room) === undefined;
       this.#withdraw(room, (index) => isGone || (isWatched() && index < rooms.reading.next(room)));
-      // It is tried again with the next change.
+      // A failure is retried on the next change.
       await this.#seekDeletions(room).catch(() => undefined);
     }
   });

@@ -1,4 +1,7 @@
-/** What time it is, for words such as "now" and "Today": a page may be open for days. */
+/**
+ * A reactive clock that keeps labels such as "now" and "Today" correct in a tab that stays open for
+ * days.
+ */
 
 const STEP_MS = 20_000;
 

@@ -11,7 +11,10 @@ import { keep, readKept } from '../lib/kept.ts';
 /** Shown for a person to whom the replicas have given somebody else's verified name. */
 const UNVERIFIED = '(unverified)';
 
-/** What there is to a name alone. */
+/**
+ * Cached values derived from a name: its escaped form, its lookalike form, and whether it seems to
+ * have a key tag.
+ */
 type Look = { escaped: string; look: string; isTagged: boolean };
 
 export class People {
@@ -21,13 +24,13 @@ export class People {
   /** The prefix under which verified names are stored, one item per key. */
   #prefix = '';
   readonly #asked = new Set<string>();
-  /** Whose names look alike, by that look. */
+  /** The keys of users with lookalike names, grouped by the result of `lookOf`. */
   readonly #alike = new Map<string, readonly string[]>();
   readonly #looks = new Map<string, Look>();
   readonly #source: Pick<Source, 'nameOf' | 'keyOf'>;
   /**
-   * Another one whenever more is known. Each row of a room reads names: to follow one value costs
-   * it less than to follow those of all maps.
+   * Replaced whenever a name changes, to trigger reactive updates. Every row reads names, and
+   * tracking one value is cheaper than tracking reactive maps.
    */
   #news = $state.raw({});
 
@@ -87,15 +90,15 @@ export class People {
     this.#news = {};
   }
 
-  /** The name of a key, as far as it is known. */
+  /** Returns a key's user name, or `''` if it is not known yet. */
   nameOf(key: string): string {
     void this.#news;
     return this.#names.get(key) ?? '';
   }
 
   /**
-   * What a person is called where people read it; `said` is the name beside their entry. Who could
-   * be taken for somebody else is told apart by the beginning of the key.
+   * Returns a user's display name. `said` is the author name in their entry. A name that could be
+   * confused with another user's gets a key prefix appended.
    */
   shown(key: string, said = ''): string {
     const name = this.nameOf(key) || this.corrected(key, said);
@@ -113,7 +116,7 @@ export class People {
     return look;
   }
 
-  /** A proven answer names this person. Where it has only the key, the name is asked for. */
+  /** Records a user's name from a verified response. If `name` is empty, it is queried. */
   hear(key: string, name: string): void {
     if (this.#names.has(key)) {
       return;
@@ -137,7 +140,7 @@ export class People {
     return (this.#alike.get(lookOf(name)) ?? []).flatMap((key) => this.verifiedName(key) ?? []);
   }
 
-  /** Everybody who was heard of. */
+  /** All users whose names are known. */
   get all(): { key: string; name: string }[] {
     void this.#news;
     return [...this.#names].map(([key, name]) => ({ key, name }));

@@ -1,4 +1,4 @@
-/** What is new in which room, as far as this browser knows what its visitor has seen. */
+/** Tracks the user's read position in each room, as known to this browser. */
 
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { keepSeen, readSeen, type Seen } from '../lib/seen.ts';
@@ -13,7 +13,8 @@ export class Reading {
   }
 
   /**
-   * The rooms were listed. On the first visit nothing is new; later, another tab may have read on.
+   * Reloads the read positions, which another tab may have advanced. On the first visit, marks all
+   * listed rooms as read.
    */
   take(rooms: readonly RoomInfo[]): void {
     const begin = () =>
@@ -25,27 +26,30 @@ export class Reading {
     this.#seen = readSeen(this.#cluster, localStorage) ?? begin();
   }
 
-  /** The index behind the last entry that was in sight. */
+  /** Returns the index after the last entry that the user has seen. */
   next(room: string): number {
     return this.#seen.get(room) ?? 0;
   }
 
-  /** Whether anything of this room was ever in sight. */
+  /** Returns true if the room has a stored read position. */
   knows(room: string): boolean {
     return this.#seen.has(room);
   }
 
-  /** What a replica is told, to count what is new: the rooms that were read last come first. */
+  /**
+   * The read positions to send to the replicas for counting unread messages, most recently read
+   * room first.
+   */
   get places(): [string, number][] {
     return [...this.#seen].reverse();
   }
 
-  /** How many of a room's messages below this index were not seen yet. */
+  /** Returns the number of unseen entries below this index. */
   newIn(room: string, nextIndex: number): number {
     return Math.max(0, nextIndex - (this.#seen.get(room) ?? 0));
   }
 
-  /** Everything below this index was in sight. */
+  /** Marks all entries below this index as read. */
   saw(room: string, nextIndex: number): void {
     if (this.newIn(room, nextIndex) > 0) {
       this.#seen = keepSeen(this.#cluster, localStorage, [[room, nextIndex]]);

@@ -1,4 +1,4 @@
-/** What every room works with. */
+/** The services that every `Room` depends on. */
 
 import type { Source } from '../lib/chat/source.ts';
 import type { Receipts } from '../lib/receipts.ts';

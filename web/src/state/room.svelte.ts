@@ -1,4 +1,4 @@
-/** One room: what stands in it, what is being written, and how far it was read. */
+/** The state of one room: its loaded entries, the user's draft and the read position. */
 
 import type { EntryPage } from '../lib/chat/answers.ts';
 import type { Entry } from '../lib/chat/entries.ts';
@@ -11,19 +11,26 @@ import type { RoomHistory } from './room-history.svelte.ts';
 import type { RoomServices } from './room-services.ts';
 import { Writing } from './writing.svelte.ts';
 
-/** Entries asked for when a room is opened. */
+/** The number of entries requested when a room is opened. */
 const PAGE = 100;
-/** As many as a replica gives at once. */
+/** The maximum number of entries that a replica returns at once. */
 const MOST = 500;
-/** Where fewer rows are known, earlier ones stand behind much that was done to them. */
+/**
+ * With fewer rows than this, larger pages are loaded, because most recent entries are evidently
+ * edits or reactions.
+ */
 const FEW_ROWS = 50;
-/** A long way back does not end at an answer that fails: so often in a row it is tried again. */
+/**
+ * Loading a long history survives this many consecutive failures, with a growing pause between
+ * attempts.
+ */
 const [MOST_FAILURES, PAUSE_MS] = [5, 500];
-/** So many new entries are loaded to begin with the first of them. */
+/** A room opens at its first unread entry only if fewer than this many entries follow it. */
 const FAR = 500;
 /**
- * Rows kept of a room of which the newest are read; once there are more, half as many are left. A
- * page may be open for weeks. No more new entries than this are fetched to catch up.
+ * The maximum number of rows kept while the user is at the newest messages, because a tab may stay
+ * open for weeks. Beyond it, the older half is dropped. It also limits how many entries are fetched
+ * to catch up.
  */
 export const MOST_KEPT = 2_000;
 
@@ -32,30 +39,37 @@ const NO_RECEIPT: Checked = { kind: 'absent', isEarlier: false };
 export class Room {
   readonly name: string;
   readonly lines = new Lines();
-  /** Nothing that happened here up to this block is missing. */
+  /** The block up to which this room's new entries are known to be complete. */
   block = -1;
   /** Whether another page is being loaded at either end of the displayed messages. */
   isLoading = $state(false);
   hasEarlier = $state(false);
   error = $state('');
-  /** Whether there is no such room, or none for this visitor: replicas do not say which. */
+  /** True if the room does not exist or the user may not read it. Replicas do not reveal which. */
   isClosed = $state(false);
-  /** Whether it was open to the visitor before. */
+  /** True if the user had access to the room and has lost it. */
   isLost = $state(false);
-  /** Whether its newest messages were had: before that nobody knows what stands here. */
+  /** True once the room's newest messages have been loaded. */
   isLoaded = $state(false);
-  /** Where the line "New" stands: the first entry that was not read when the room was opened. */
+  /**
+   * The position of the "New" divider: the first entry that was unread when the room was opened.
+   */
   firstNew = $state<number | null>(null);
   /** Exists once the user has jumped to a message that was not loaded. */
   history = $state.raw<RoomHistory | null>(null);
   readonly writing: Writing;
   readonly #services: RoomServices;
   #hasPage = false;
-  /** Below this index nothing is for the visitor, who was given no history. */
+  /**
+   * The lowest index that the user may read. It is above 0 if the user joined without access to the
+   * history.
+   */
   #floor = 0;
-  /** Entries taken since the visitor began to read further up; `null` while they do not. */
+  /**
+   * The number of entries added since the user scrolled up, or `null` while the user is at the end.
+   */
   #takenAside: number | null = null;
-  /** How many wait to be led to an earlier entry: none is forgotten then. */
+  /** The number of running `reach` calls. No entries are discarded while there are any. */
   #reaching = 0;
   #paging: Promise<void> | null = null;
 
@@ -75,8 +89,8 @@ export class Room {
   }
 
   /**
-   * Whether the newest messages are in sight, or none: somebody who reads further up keeps what is
-   * there.
+   * True unless the user has scrolled up from the newest messages. Old entries are discarded only
+   * while this is true.
    */
   get isFollowed(): boolean {
     return this.#takenAside === null;
@@ -90,24 +104,27 @@ export class Room {
     this.#takenAside = isFollowed ? null : (this.#takenAside ?? 0);
   }
 
-  /** Nothing can be forgotten under a reader's eyes, so new entries wait until they are wanted. */
+  /**
+   * True if a scrolled-up user has received `MOST_KEPT` new entries. Entries being read cannot be
+   * discarded, so further ones are not loaded yet.
+   */
   get #isFull(): boolean {
     return (this.#takenAside ?? 0) >= MOST_KEPT;
   }
 
-  /** The newest page, or whatever came after what is known. */
+  /** Loads the newest page of entries, or all entries after the loaded ones. */
   readonly refresh = coalesced(async () => {
     const { mark } = this.#services.source;
     try {
       while (!this.#isFull && !(await this.#loadNewer())) {
-        // A page is short when its messages are long, so more may follow any page.
+        // Keep loading even after a short page, because long messages make pages short.
       }
       [this.error, this.isClosed] = ['', false];
-      // The room begins with what is new, unless that is far away.
+      // Load back to the first unread entry, unless it is too far back.
       if (!this.isLoaded && this.firstNew !== null && this.lines.newest - this.firstNew < FAR) {
         await this.reach(this.firstNew);
       }
-      // Much may have been done to messages since the latest one.
+      // The newest entries may all be edits and reactions, so page back until there is a message.
       while (!this.isLoaded && this.items.length === 0 && this.hasEarlier && this.error === '') {
         await this.loadPage('earlier');
       }
@@ -119,7 +136,7 @@ export class Room {
     }
   });
 
-  /** Says whether the page that came was the last. */
+  /** Loads one page of newer entries. Returns true if it was the last page. */
   async #loadNewer(): Promise<boolean> {
     const { source } = this.#services;
     if (this.#hasPage) {
@@ -128,7 +145,8 @@ export class Room {
         return this.#take(page);
       }
     }
-    // What lies in between would be forgotten as soon as it came.
+    // Skip to the newest page, because the entries in between would be discarded as soon as they
+    // arrived.
     const page = await source.entries(this.name, { limit: PAGE });
     if (this.lines.window !== null) {
       return false; // The user has jumped meanwhile, and the window depends on the loaded entries.
@@ -142,7 +160,7 @@ export class Room {
     return true;
   }
 
-  /** Takes new entries, and says whether they are the last. */
+  /** Adds a page of new entries. Returns true if the room is now up to date. */
   #take({ entries, nextIndex }: EntryPage): boolean {
     const { lines } = this;
     const before = lines.newest;
@@ -157,7 +175,7 @@ export class Room {
     return lines.newest + 1 >= nextIndex;
   }
 
-  /** Keys have come: what was locked may open now. */
+  /** Tries again to decrypt the locked entries, after new room keys have arrived. */
   readonly reopen = coalesced(async () => {
     const { lines } = this;
     const { locked } = lines;
@@ -172,7 +190,7 @@ export class Room {
     void this.history?.scan();
   });
 
-  /** Proven entries that came over the stream, as the room stood after this block. */
+  /** Adds verified entries from the event stream, which show the room as of `block`. */
   hear(page: EntryPage, block: number): void {
     const isNext = this.#hasPage && (page.entries[0]?.index ?? Infinity) <= this.lines.newest + 1;
     if (isNext && !this.#isFull && this.#take(page) && this.isLoaded) {
@@ -271,7 +289,9 @@ export class Room {
     return this.lines.first <= Math.max(index, this.#floor);
   }
 
-  /** The receipt of an entry. Nobody hands out that of a hidden one: it would say the text. */
+  /**
+   * Returns an entry's receipt. Deleted entries have none, because a receipt would reveal the text.
+   */
   async receipt(index: number): Promise<Checked> {
     const { receipts, source } = this.#services;
     const line = this.lines.at(index);
@@ -285,8 +305,8 @@ export class Room {
   }
 
   /**
-   * What the visitor wrote, and its proof. One that was sent long ago and is answered now stands
-   * among earlier entries, and comes with them: all in between would be fetched for it.
+   * Adds the user's own committed entry with its receipt. An entry before the loaded range is
+   * skipped, because showing it would require fetching everything in between.
    */
   addOwn(entry: Entry, check: Checked): void {
     if (this.isLoaded && entry.index >= this.lines.first) {

@@ -1,4 +1,4 @@
-/** The rooms that the visitor sees, latest message first, and which of them is open. */
+/** The user's room list, sorted by latest message, and the room that is currently open. */
 
 import { toHex } from '../lib/bytes.ts';
 import type { EntryPage } from '../lib/chat/answers.ts';
@@ -14,14 +14,20 @@ import { Room } from './room.svelte.ts';
 import type { RoomServices } from './room-services.ts';
 
 /**
- * Rooms whose newest message is asked for one by one, where replicas do not list it, or something
- * was done to it since.
+ * The maximum number of rooms for which extra queries are sent, for example because the list lacks
+ * the newest message or that message may have been edited.
  */
 const MOST_PREVIEWS = 30;
-/** What was done to it is sought among so many entries. */
+/**
+ * The maximum number of entries that are searched for changes to a room's newest message, or for
+ * mentions.
+ */
 const MOST_BEHIND = 100;
 
-/** Of messages that come together, so many are told of, and the latest that names the visitor. */
+/**
+ * Of messages that arrive together, only the last this many trigger notifications, plus the latest
+ * one that mentions the user.
+ */
 const MOST_TOLD = 3;
 
 const isSaid = (content: Content) => ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
@@ -34,9 +40,9 @@ const withoutLatest = (room: RoomInfo): RoomInfo => ({
 export class Rooms {
   list = $state.raw<readonly RoomInfo[]>([]);
   current = $state.raw<Room | null>(null);
-  /** The list shows all that happened up to this block. */
+  /** The block up to which the list is known to be complete. */
   block = -1;
-  /** Whether no replica gave a current list when it was last asked for. */
+  /** True if the last attempt to load a current list failed. */
   isBehind = $state(false);
   readonly reading: Reading;
   readonly looks: Looks;
@@ -44,12 +50,15 @@ export class Rooms {
   readonly #source: Source;
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
-  /** As they were last amended. The list cannot tell: the stream may have left out an edit. */
+  /**
+   * Caches the results of `#amend`. `list` cannot serve as the cache, because the stream may have
+   * omitted an edit.
+   */
   readonly #amended = new Map<string, RoomInfo>();
   /** Unread counts of public rooms that the user has not joined, with the counted range. */
   readonly #counted = new Map<string, Pick<RoomInfo, 'unread' | 'mentions'> & { range: string }>();
   readonly #keyArrivals = new Map<string, number>();
-  /** What somebody else said, as soon as it is heard of. */
+  /** Called when a new message from another user arrives. */
   readonly #onNews: (room: RoomInfo, entry: Entry) => void;
 
   constructor(services: RoomServices, reading: Reading, me: string, onNews: (room: RoomInfo, entry: Entry) => void) {
@@ -65,7 +74,7 @@ export class Rooms {
     return this.list.find((room) => room.name === name);
   }
 
-  /** All that were opened on this visit. */
+  /** All rooms that were opened during this visit. */
   get opened(): Room[] {
     return [...this.#rooms.values()];
   }
@@ -76,7 +85,9 @@ export class Rooms {
     return room;
   }
 
-  /** The room once more, for reading far back: it is not shown, and forgets nothing. */
+  /**
+   * Returns a separate `Room` for reading far back. It is not displayed and never discards entries.
+   */
   copyOf(name: string): Room {
     return Object.assign(new Room(name, this.#services), { isFollowed: false });
   }
@@ -109,7 +120,7 @@ export class Rooms {
   /** Keys of an encrypted room have arrived. */
   reopen(name: string): void {
     this.#keyArrivals.set(name, this.keyArrivals(name) + 1);
-    // Whoever opens the room next asks again.
+    // Ignore failures, because opening the room queries again.
     void this.#rooms
       .get(name)
       ?.reopen()
@@ -165,12 +176,15 @@ export class Rooms {
       this.#take(await whole);
       [this.block, this.isBehind] = [mark, false];
     } catch {
-      // The list stays as it was, and is asked for again.
+      // Keep the old list, and mark it as outdated so that it is requested again.
       [this.block, this.isBehind] = [-1, true];
     }
   });
 
-  /** Devices tell each other things in the notebook. It is listed once somebody writes there. */
+  /**
+   * Hides the user's room with themselves, which carries device synchronisation, until it has a
+   * message or is opened.
+   */
   #isShown({ name, direct, latest }: RoomInfo): boolean {
     return direct?.key !== this.#me || latest !== null || this.#rooms.has(name);
   }
@@ -180,7 +194,7 @@ export class Rooms {
     const now = new Map([...before].filter(([name]) => this.#rooms.has(name)));
     for (const room of listed.filter((one) => this.#isShown(one))) {
       const known = before.get(room.name);
-      // The stream may have told of more while the list was on its way.
+      // The stream may have delivered newer entries while the list was in flight.
       const isOvertaken = known !== undefined && known.nextIndex > room.nextIndex;
       now.set(
         room.name,
@@ -196,14 +210,18 @@ export class Rooms {
       }
     }
     this.list = latestFirst([...now.values()]);
-    // A visitor who was put out of a public room learns why only by asking in their own name.
+    // Reload the open room if the user's role changed. Only a signed query tells a user why they
+    // were removed from a public room.
     const open = this.current?.name ?? '';
     if (before.get(open)?.role !== now.get(open)?.role) {
       void this.current?.refresh();
     }
   }
 
-  /** Replicas list the newest message as it was written. Its author may have changed it since. */
+  /**
+   * Applies later edits and deletions to each room's preview, because replicas list the newest
+   * message as first written.
+   */
   #amend(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
     return Promise.all(
       listed.map(async (room, at): Promise<RoomInfo> => {
@@ -232,7 +250,7 @@ export class Rooms {
     );
   }
 
-  /** Replicas of before do not list the newest messages. */
+  /** Fetches each room's newest message, which rules version 1 does not include in the list. */
   async #preview(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
     return Promise.all(
       listed.map(async (room, at): Promise<RoomInfo> => {
@@ -250,7 +268,7 @@ export class Rooms {
     );
   }
 
-  /** Proven entries that came over the stream, as their room stood after this block. */
+  /** Applies verified entries from the event stream, which show their room as of `block`. */
   hear(name: string, page: EntryPage, block: number): void {
     this.#rooms.get(name)?.hear(page, block);
     const known = this.info(name);
@@ -258,7 +276,8 @@ export class Rooms {
     if (known === undefined || news.length === 0) {
       return;
     }
-    // A count from before the room was read must not come back with the next reaction.
+    // Reset the counts of a room that has been read, or the next reaction would bring the old count
+    // back.
     const current = this.unread(known) === 0 ? { ...known, unread: 0, mentions: 0 } : known;
     const now = news.reduce((room, entry) => this.#after(room, entry), current);
     this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
@@ -268,17 +287,19 @@ export class Rooms {
     said.filter((entry, at) => entry === naming || at >= said.length - MOST_TOLD).forEach((entry) => this.#tell(now, entry));
   }
 
-  /** A message is news, and so is an edit to those whom it names. */
+  /**
+   * Returns true if the entry counts as new for the user: a message, or an edit that mentions them.
+   */
   #isTold(entry: Entry): boolean {
     const content = decodeContent(entry.content);
     return isSaid(content) || (content.kind === 'edit' && entry.notify.includes(this.#me));
   }
 
-  /** The room as it is listed once this entry stands in it. */
+  /** Returns the room's list item, updated for this new entry. */
   #after(room: RoomInfo, entry: Entry): RoomInfo {
     const content = decodeContent(entry.content);
     if (content.kind === 'hidden' && content.index === room.latest?.index) {
-      // Its text goes at once. The message before it comes with the list.
+      // Clear the deleted text now. Reloading the list brings the previous message.
       void this.refresh();
       return { ...withoutLatest(room), nextIndex: entry.index + 1 };
     }
@@ -302,8 +323,9 @@ export class Rooms {
   }
 
   /**
-   * The list shows the latest message alone. One before it, or an edit, may name the visitor. The
-   * count of mentions leaves out what an open room has shown already, maybe to nobody.
+   * Returns true if a new entry other than the listed latest message may mention the user. The
+   * mention count is not enough, because it excludes entries that an open but unattended room
+   * marked as read.
    */
   #mayHideMention({ name, nextIndex, latest, mentions }: RoomInfo, from: number): boolean {
     const unlisted = nextIndex - from - (latest !== null && latest.index >= from ? 1 : 0);
@@ -325,7 +347,7 @@ export class Rooms {
     }
   }
 
-  /** Opens a room, and shows what stands in it. */
+  /** Makes a room the current one and loads its entries. */
   async open(name: string): Promise<void> {
     const room = this.room(name);
     this.current = room;
@@ -335,22 +357,22 @@ export class Rooms {
     await Promise.all([room.refresh(), info === undefined ? this.learn(name) : undefined]);
   }
 
-  /** Details of a room that the list does not show, or that changed. */
+  /** Loads the details of a room that is missing from the list or has changed. */
   async learn(name: string): Promise<void> {
     try {
       const info = await this.#source.room(name, Math.max(this.info(name)?.floor ?? 0, this.reading.next(name)));
       await this.looks.follow([info]);
       if (info.name === name) {
-        // Newer replicas name none where all messages were deleted.
+        // After rules version 1, a missing `latest` means that all messages were deleted.
         const latest = info.latest ?? (this.#source.version === 1 ? (this.info(name)?.latest ?? null) : null);
         this.list = latestFirst([...this.list.filter((room) => room.name !== name), { ...info, latest }]);
       }
     } catch {
-      // A room that does not exist says so where its messages would be.
+      // The room view itself reports a room that does not exist.
     }
   }
 
-  /** The visitor came in: what was said before is no news. */
+  /** Marks the existing messages of a newly joined room as read. */
   enter(name: string): void {
     const info = this.info(name);
     if (info !== undefined && !this.reading.knows(name)) {
@@ -358,7 +380,7 @@ export class Rooms {
     }
   }
 
-  /** The visitor left it. */
+  /** Removes a room that the user has left. */
   forget(name: string): void {
     this.#rooms.delete(name);
     this.list = this.list.filter((room) => room.name !== name);

@@ -1,4 +1,4 @@
-/** What the visitor asked for, from the click to the proven outcome. */
+/** Numbers, signs, submits and retries the user's requests until their outcome is proven. */
 
 import { toHex } from '../lib/bytes.ts';
 import { isPart } from '../lib/chat/invitation.ts';
@@ -14,11 +14,9 @@ import type { Cluster } from './cluster.svelte.ts';
 import { Letters, type Sealer } from './letters.ts';
 import { Sending, type SendingState } from './sending.svelte.ts';
 
-/**
- * When an unanswered request is handed in again by itself: at first soon, then ever more rarely.
- */
+/** The backoff delays between automatic retries of a request that has no outcome. */
 const AGAIN_MS = [3_000, 6_000, 12_000, 30_000, 60_000];
-/** The shortest pause between two attempts, while the replicas get on with their work. */
+/** The minimum pause between two attempts while the replicas are making progress. */
 const SOON_MS = 2_000;
 
 const TOO_MANY = 'too many of your messages are waiting; send this one again after they are delivered';
@@ -27,8 +25,8 @@ type Proven = Outcome & { kind: 'agreed' | 'rejected' };
 
 export class Sender {
   /**
-   * Everything that has no proven agreement yet, oldest first; posts that were refused stay until
-   * they are dismissed.
+   * The requests that are not committed yet, oldest first. Rejected posts stay until they are
+   * dismissed.
    */
   waiting = $state.raw<Sending[]>([]);
   readonly #letters: Letters;
@@ -37,13 +35,16 @@ export class Sender {
   readonly #replicas: Replicas;
   readonly #cluster: Cluster;
   readonly #outbox: Outbox;
-  /** Requests are numbered in the order of the clicks. */
+  /**
+   * Serializes nonce assignment, so that requests are numbered in the order in which they were
+   * made.
+   */
   #numbering: Promise<unknown> = Promise.resolve();
-  /** What was on its way when the chat went on under this committee. */
+  /** The outbox from the previous cluster, with the requests that were pending at the handover. */
   readonly #before: Outbox | null;
-  /** Whether some of that still waits for a number. */
+  /** Whether some requests from the previous cluster still need a nonce. */
   #hasRest = false;
-  /** Until then nothing new gets a number. */
+  /** Resolves once the session's next nonce is known. New requests wait for this. */
   #begun: Promise<void> = Promise.resolve();
   readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown;
 
@@ -73,8 +74,8 @@ export class Sender {
   }
 
   /**
-   * Hands in again what was never answered, once the session's next nonce is known: by this
-   * browser, or as the replicas say.
+   * Determines the session's next nonce, from local storage or from the replicas, and then
+   * resubmits all unconfirmed requests.
    */
   async resume(): Promise<void> {
     this.#begun = this.#findStart();
@@ -84,8 +85,9 @@ export class Sender {
   }
 
   /**
-   * What the committee before never executed is asked of this one. The rest stands in the chat: its
-   * numbers are used up, and which ones are is known once enough replicas say so.
+   * Initialises the session's next nonce, waiting if necessary until enough replicas sign the same
+   * value. Requests of the previous cluster below that nonce were executed, and the rest move to
+   * this cluster.
    */
   async #findStart(): Promise<void> {
     let next = (await this.#outbox.known()) ?? (this.#key.isNew ? 1 : null);
@@ -99,7 +101,7 @@ export class Sender {
     }
   }
 
-  /** What found no number among so many gets one when others have used up theirs. */
+  /** Moves over the previous cluster's remaining requests, for which no nonce was free earlier. */
   async #takeRest(): Promise<void> {
     if (this.#hasRest) {
       await this.#findStart();
@@ -108,8 +110,8 @@ export class Sender {
   }
 
   /**
-   * Hands in what waits from this nonce on and below that one, and is not on its way from here: an
-   * earlier visit or another tab left it.
+   * Submits the outbox's requests with nonces in `from..below` that this tab is not already
+   * tracking. They were left by an earlier visit or another tab.
    */
   async #takeUp(from: number, below: number): Promise<void> {
     const isLeft = (nonce: number) => nonce >= from && nonce < below && !this.waiting.some((sending) => sending.nonce === nonce);
@@ -119,7 +121,7 @@ export class Sender {
       }
       const isSigned = bytes !== null && digest !== null;
       const request = isSigned ? { nonce: BigInt(nonce), digest, payload, bytes } : await this.#signed(nonce, payload);
-      // Another call may have taken it up meanwhile.
+      // A concurrent call may have resumed this request meanwhile.
       const known = this.waiting.find((one) => one.letter === letter?.id);
       if (isLeft(nonce) && (known?.request ?? null) === null) {
         const sending = known ?? this.#show(new Sending(letter?.payload ?? payload), letter?.id);
@@ -129,7 +131,10 @@ export class Sender {
     }
   }
 
-  /** A letter of another tab stands where it will leave: also before one that is yet to be kept. */
+  /**
+   * Adds a request to `waiting`. Another tab's letter is inserted in sending order, ahead of
+   * letters that are not stored yet.
+   */
   #show(sending: Sending, letter: number | null = null): Sending {
     const at = this.waiting.findLastIndex((other) => letter === null || (other.letter ?? Infinity) < letter) + 1;
     sending.letter = letter;
@@ -138,8 +143,8 @@ export class Sender {
   }
 
   /**
-   * E3: a request waits for those before it. One of them may be that of a tab which was closed
-   * before it was answered.
+   * E3: a request executes only after those with lower nonces, so resubmit them. One may belong to
+   * a tab that closed before it got an outcome.
    */
   async #takeUpEarlier(than: SignedRequest): Promise<void> {
     await this.#takeUp((await this.#outbox.known()) ?? 0, Number(than.nonce));
@@ -158,8 +163,8 @@ export class Sender {
   }
 
   /**
-   * Signs and hands in, until an outcome is proven. A post comes `after` what its room shows. An
-   * `author` signs, too, where that is not the visitor.
+   * Signs and submits an operation until its outcome is proven. For a post, `after` is the index of
+   * the room's newest displayed entry. If `author` is given, that key also signs the operation.
    */
   send(operation: Operation, after: number | null = null, author: Signer | null = null): Sending {
     const payload = encodeOperation(operation);
@@ -184,7 +189,10 @@ export class Sender {
     return sending;
   }
 
-  /** The visitor asks once more, with the same bytes: never executed twice. */
+  /**
+   * Resubmits a pending request at the user's demand. The bytes are the same, so it cannot execute
+   * twice.
+   */
   again(sending: Sending): void {
     if (sending.isOpen) {
       sending.state = { kind: 'sending' };
@@ -193,8 +201,8 @@ export class Sender {
   }
 
   /**
-   * The replicas get on with their work: what waits may be agreed on by now, and is not left
-   * waiting for its timer. Its pauses begin anew, since this news may be the last for long.
+   * Retries pending requests early, because the replicas are making progress. Their backoff is
+   * reset too, since there may be no further activity for a long time.
    */
   hurry(): void {
     this.#letters.hurry();
@@ -205,12 +213,12 @@ export class Sender {
   }
 
   /**
-   * Takes it off the page. What has no outcome yet is not asked for any more, and its nonce is free
-   * for the next request, unless later ones were sent.
+   * Removes a request from the display. A pending request is abandoned and its nonce is released,
+   * unless later requests depend on it.
    */
   dismiss(sending: Sending): void {
     const { nonce, request } = sending;
-    // What was never signed may have lost its nonce to another request by now.
+    // An unsigned request may have lost its nonce to another request, so leave the nonce alone.
     if (nonce === null || request === null) {
       this.#letters.drop(sending);
       this.#forget(sending);
@@ -230,8 +238,8 @@ export class Sender {
   }
 
   /**
-   * Posts that were refused stay in sight until they are dismissed, at the next visit, too; of all
-   * else whoever sent it tells.
+   * Returns true if a finished request stays visible. Failed posts stay until they are dismissed,
+   * even across visits. Other failures are reported by their callers.
    */
   #stays(sending: Sending, state: SendingState): boolean {
     return !['agreed', 'elsewhere'].includes(state.kind) && sending.room !== null && !sending.isHidden;
@@ -286,7 +294,7 @@ export class Sender {
     try {
       sending.request = await this.#signed(nonce, payload);
     } catch (error) {
-      // The visitor is told that it was not sent, so no later visit may send it.
+      // The user is told that the request was not sent, so a later visit must not send it.
       sending.nonce = null;
       await this.#outbox.drop(nonce);
       throw error;
@@ -314,11 +322,12 @@ export class Sender {
       await (outcome.code === 'nonce-reused' ? this.#findNonce() : undefined);
       this.#letters.goOn();
     } else if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
-      // What a browser cannot write down is asked for once more at the next visit.
+      // If the outcome cannot be stored, the next visit just submits the request again.
       await this.#settle(request, outcome, this.#stays(sending, outcome)).catch(() => undefined);
       if (outcome.kind === 'agreed') {
         sending.tookMs = Date.now() - sending.sentAtMs;
-        // Its row waits until the line stands opened in its place. Else the room fetches that.
+        // Keep the pending row until the decrypted message is in the room. If this fails, the room
+        // fetches the message itself.
         await Promise.resolve(this.#onAgreed(outcome, sending)).catch(() => undefined);
       }
       this.#finish(sending, outcome);
@@ -344,8 +353,8 @@ export class Sender {
   }
 
   /**
-   * The outcome is proven: the nonce is used up. What `stays` in sight is kept, and asked for anew
-   * by the next visit.
+   * Records that a request's nonce is used. If it `stays` visible, it remains in the outbox, so
+   * that the next visit fetches its outcome again.
    */
   async #settle(request: SignedRequest, outcome: Proven, stays: boolean): Promise<void> {
     await this.#outbox.advance(Number(request.nonce) + 1);
@@ -353,7 +362,7 @@ export class Sender {
       await this.#outbox.drop(Number(request.nonce));
     }
     if (outcome.kind === 'rejected' && outcome.code === 'nonce-reused') {
-      // This browser's data may be an old copy, and many more are used up.
+      // The browser's data may be an old copy, so many more nonces may be used already.
       await this.#findNonce();
     }
   }

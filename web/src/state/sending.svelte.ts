@@ -1,4 +1,4 @@
-/** One thing that the visitor asked for, and how far it has come. */
+/** One outgoing request and its progress. */
 
 import { toHex } from '../lib/bytes.ts';
 import { type Content, decodeContent } from '../lib/chat/content.ts';
@@ -6,10 +6,12 @@ import { decodeWritten } from '../lib/chat/operations.ts';
 import type { SignedRequest } from '../lib/request.ts';
 import type { Outcome } from '../lib/submit.ts';
 
-/** `elsewhere`: another tab has seen it to its end. */
+/** The state of an outgoing request. `elsewhere` means that another tab completed it. */
 export type SendingState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; why: string } | Outcome;
 
-/** What an operation says in a room, as a message of its own; `null` for all else. */
+/**
+ * Returns the room and content if the operation posts a text or file message, and `null` otherwise.
+ */
 function messageIn(payload: Uint8Array): { room: string; content: string } | null {
   const written = decodeWritten(payload);
   const content = written === null ? '' : toHex(written.content);
@@ -17,31 +19,42 @@ function messageIn(payload: Uint8Array): { room: string; content: string } | nul
 }
 
 export class Sending {
-  /** Where its message will stand; `null` if it is none. */
+  /** The room of the message, or `null` if the request is not a message. */
   readonly room: string | null;
-  /** What the message says, in hexadecimal. */
+  /** The message's content in hexadecimal. */
   readonly content: string;
   readonly said: Content;
-  /** The newest message that its room showed when it was sent, if it is a post of this visit. */
+  /**
+   * The index of the room's newest displayed entry at the time of sending. It is set only for posts
+   * from this visit.
+   */
   readonly after: number | null;
   state = $state.raw<SendingState>({ kind: 'sending' });
-  /** Given up by the visitor, and still handed in, since later requests wait for it. */
+  /**
+   * True if the user cancelled the request. It is still submitted if later requests depend on its
+   * nonce.
+   */
   isHidden = $state(false);
-  /** Resolves with the last state: agreed, refused, or never handed in. */
+  /** Resolves with the final state, such as committed, rejected or never sent. */
   readonly end: Promise<SendingState>;
   readonly #resolve: (state: SendingState) => void;
-  /** Its place among the visitor's requests, once it has one. */
+  /** The request's nonce, once one has been assigned. */
   nonce: number | null = null;
   request: SignedRequest | null = null;
-  /** Its id among the letters, if it is one. */
+  /**
+   * The request's ID in the queue for encrypted rooms (`Letters`), if it goes through that queue.
+   */
   letter: number | null = null;
-  /** Resolves once the outbox has it, which survives a reload, or it was never handed in. */
+  /**
+   * Resolves once the request is stored in the outbox and so survives a reload, or once storing it
+   * has failed.
+   */
   kept: Promise<unknown> = Promise.resolve();
   isAsking = false;
   askedAtMs = 0;
   attempts = 0;
   readonly sentAtMs = Date.now();
-  /** How long its agreement took, from the click to the proof. */
+  /** The time from the user's action to the verified receipt. */
   tookMs = 0;
   timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -58,12 +71,12 @@ export class Sending {
     this.#resolve = resolve;
   }
 
-  /** Whether nothing is proven yet; then it is handed in again and again. */
+  /** True while the request has no proven outcome and is still being retried. */
   get isOpen(): boolean {
     return this.state.kind === 'sending' || this.state.kind === 'pending' || this.state.kind === 'unproven';
   }
 
-  /** Refused, or never handed in: nobody will agree on it. */
+  /** True if the request was rejected or never sent, and so will never be committed. */
   get isOver(): boolean {
     return this.state.kind === 'rejected' || this.state.kind === 'unsent';
   }

@@ -1,4 +1,4 @@
-/** From the first look at the committee to a chat that is ready. */
+/** The startup sequence, from fetching and checking the committee to opening the chat. */
 
 import { latestOf, placeIn, provenIn } from '../lib/borders.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
@@ -11,14 +11,19 @@ import { Pins } from '../lib/scope.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Chat } from './chat.svelte.ts';
 
-/** How long the page's own replica may take to show its committee, if no other one is known. */
+/**
+ * The timeout for fetching the committee from the serving replica, if no other replica is known.
+ */
 const START_MS = 20_000;
-/** After so long the replicas that this browser knows from its last visit are asked as well. */
+/** The delay before the replicas known from the last visit are also asked for the committee. */
 const OTHERS_MS = 500;
 const CLUSTER = '/api/v1/cluster';
 const pins = new Pins(localStorage);
 
-/** The description of the last visit, once another replica confirms that its committee holds. */
+/**
+ * Returns the cluster description from the last visit, once another replica confirms that its
+ * committee is still current.
+ */
 async function describedBefore(isWanted: () => boolean): Promise<Json> {
   await new Promise((resolve) => setTimeout(resolve, OTHERS_MS));
   const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
@@ -31,7 +36,10 @@ async function describedBefore(isWanted: () => boolean): Promise<Json> {
   });
 }
 
-/** What the page's own replica says of the cluster, or said before if it is silent now. */
+/**
+ * Returns the serving replica's cluster description, or the stored one if that replica is slow or
+ * offline.
+ */
 async function describe(): Promise<Json> {
   const own: Origin = { id: 0, url: home() };
   let isWanted = true;
@@ -41,7 +49,10 @@ async function describe(): Promise<Json> {
   return description;
 }
 
-/** H22: a browser never goes back. Its own replica may be behind what it knows. */
+/**
+ * H22: returns the later of the served and the pinned committee. The serving replica may be behind,
+ * and a browser never goes back to an earlier committee.
+ */
 async function latest(description: Json): Promise<[Json, Committee]> {
   const shown = await provenIn(description);
   const pinned = pins.getItem(COMMITTEE);
@@ -54,7 +65,7 @@ async function latest(description: Json): Promise<[Json, Committee]> {
         return [{ ...(before as JsonObject), me }, known];
       }
     } catch {
-      // Nothing sound was kept: the pinned committee alone decides.
+      // There is no valid stored description, so only the pinned committee is checked.
     }
   }
   return [description, shown];
@@ -64,7 +75,7 @@ async function enter(description: Json, committee: Committee, isAnew: boolean): 
   try {
     keepDescription(description, pins);
   } catch {
-    // The next visit waits for its own replica.
+    // Without a stored description, the next visit has to wait for the serving replica.
   }
   const signingOut = `outvote.signing-out.${toHex(committee.cluster)}`;
   if (localStorage.getItem(signingOut) !== null) {
@@ -77,7 +88,7 @@ export type Phase =
   | { kind: 'starting' }
   | { kind: 'failed'; why: string }
   | { kind: 'alarm'; change: PinCheck & { kind: 'changed' }; cluster: Json }
-  /** The page's own machine is no member yet. */
+  /** The serving replica has not joined the committee yet. */
   | { kind: 'waiting'; description: Json; committee: Committee }
   | { kind: 'ready'; chat: Chat };
 
@@ -113,9 +124,9 @@ export class Startup {
   }
 
   /**
-   * A visitor who came by another name of this machine goes to the replica's own address: the other
-   * replicas answer only the committee's own pages, and the browser keeps keys and the pinned
-   * committee per address.
+   * Redirects to the replica's own address if the user opened it under another loopback name, and
+   * returns true if so. Other replicas respond only to the committee's own origins, and the browser
+   * stores keys and the pinned committee per origin.
    */
   #moveToOwnAddress(cluster: Json): boolean {
     const me = Number(field(cluster, 'me') ?? -1);
@@ -127,7 +138,7 @@ export class Startup {
     return better !== null;
   }
 
-  /** The visitor trusts the changed committee. */
+  /** Pins the changed committee and opens the chat, after the user has chosen to trust it. */
   async acceptChange(cluster: Json): Promise<void> {
     const committee = await provenIn(cluster);
     trust(cluster, pins);

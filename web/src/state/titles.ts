@@ -1,4 +1,7 @@
-/** What rooms are called on the page: one of two people by the other one, who may have a double. */
+/**
+ * The display titles of rooms. A direct message room is named after the other user, with a key tag
+ * if that name is ambiguous.
+ */
 
 import type { RoomInfo } from '../lib/chat/rooms.ts';
 import { titleOf } from '../lib/chat/titles.ts';
@@ -19,7 +22,7 @@ export function shownTitle({ people, rooms }: Chat, room: Pick<RoomInfo, 'name' 
   return earlier > 0 ? `${title} (${earlier + 1})` : room.role === null && title !== plain ? `${title} (${plain})` : title;
 }
 
-/** The same for a room that may not be listed. */
+/** Returns the display title for a room name, even if the room is not in the list. */
 export function titleByName(chat: Chat, name: string): string {
   return shownTitle(chat, chat.rooms.info(name) ?? { name, direct: null });
 }

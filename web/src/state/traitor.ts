@@ -1,13 +1,16 @@
-/** Starts a demo again, or cancels that. */
+/** Resets the demo, or cancels an announced reset. */
 
 import { Refusal } from '../lib/replicas.ts';
 import type { Chat } from './chat.svelte.ts';
 import { rememberName } from './restart-name.ts';
 
-/** How long everybody in the chat can still keep it. */
+/** The number of seconds in which any user can cancel an announced reset. */
 const NOTICE_S = 20;
 
-/** Asks one replica after the other. Says why it was not done; `''` if it was. */
+/**
+ * Posts to one replica after another until one accepts. Returns an error message, or `''` on
+ * success.
+ */
 async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {
   let why = 'No machine answers';
   for (const origin of replicas.order()) {
@@ -25,13 +28,13 @@ async function postToAny({ replicas }: Chat, path: string, body: unknown): Promi
 }
 
 /**
- * Announces that the demonstration begins again; the visitor keeps the name. Each page is loaded
- * anew once it sees the new chat.
+ * Announces a reset of the demo, and saves the user's name for afterwards. Each tab reloads when it
+ * sees the new chat.
  */
 export async function startOver(chat: Chat): Promise<string> {
   rememberName(chat.name ?? '');
   return postToAny(chat, '/api/v1/start-over', { ...(await chat.source.wishToStartOver()), wait_s: NOTICE_S });
 }
 
-/** Calls that off. */
+/** Cancels an announced reset. */
 export const keepChat = (chat: Chat) => postToAny(chat, '/api/v1/keep-chat', {});

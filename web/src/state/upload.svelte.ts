@@ -1,4 +1,6 @@
-/** A file on its way: its pieces leave while its message is being written. */
+/**
+ * A file upload. Its chunks are sent in the background while the user is still writing the message.
+ */
 
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { asAddress, isPicture, PIECE_BYTES, type Ready } from '../lib/files.ts';
@@ -9,17 +11,24 @@ import type { Chat } from './chat.svelte.ts';
 
 export class Upload {
   readonly name: string;
-  /** What is said with it, and the message that it answers. */
+  /**
+   * The text that accompanies the file, followed by the index of the message that it replies to.
+   */
   text = '';
   reply: number | null = null;
   ready = $state.raw<Ready | null>(null);
   sent = $state(0);
   trouble = $state('');
-  /** Whether it waits for the visitor's word, since it may tell where it was taken. */
+  /**
+   * True while the upload waits for the user's confirmation, because the file may contain location
+   * data.
+   */
   isHeld = $state(false);
   isStopped = false;
   #goOn: () => void = () => undefined;
-  /** Resolves once all of it is there; `null` where that failed. */
+  /**
+   * Resolves once the whole file is uploaded, or with `null` if the upload failed or was stopped.
+   */
   readonly done: Promise<Ready | null>;
 
   constructor(chat: Chat, room: string, file: File) {
@@ -30,7 +39,7 @@ export class Upload {
     });
   }
 
-  /** Whether it will not leave as things are. */
+  /** True if the upload has failed or is waiting for the user's confirmation. */
   get isStuck(): boolean {
     return this.isHeld || this.trouble !== '';
   }

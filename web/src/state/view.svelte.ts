@@ -1,6 +1,6 @@
 /**
- * What is open on the page beside the conversation. On a phone one thing is seen at a time, and the
- * browser's Back leads to the one before.
+ * Tracks which dialog and side panel are open. A phone shows one screen at a time, and the
+ * browser's Back button returns to the previous one.
  */
 
 import type { LineAddress } from '../lib/chat/content.ts';
@@ -18,10 +18,10 @@ export type Dialog =
   | { kind: 'evidence'; id: string };
 export type Panel = 'details' | 'stage';
 
-/** Where one thing is seen at a time. */
+/** The media query for the phone layout, which shows one screen at a time. */
 export const PHONE = '(max-width: 719px)';
 
-/** What an entry of the browser's history remembers. */
+/** The state that is stored in each browser history entry. */
 type HistoryState = { panel: Panel | null; isOpening?: boolean };
 
 const entry = () => history.state as HistoryState | null;
@@ -29,15 +29,20 @@ const entry = () => history.state as HistoryState | null;
 export class View {
   dialog = $state.raw<Dialog | null>(null);
   panel = $state.raw<Panel | null>(null);
-  /** What the Stage is to replay: `agree` (the own last line), `lies` or `news`; else "Now". */
+  /**
+   * The replay that the Stage should open with: `agree` (the user's last message), `lies` or
+   * `news`. Otherwise it opens the live view.
+   */
   scene = $state.raw<string | null>(null);
-  /** The message of which the Stage is to show the votes: its proof led there. */
+  /**
+   * The message whose votes the Stage should replay, when it is opened from that message's receipt.
+   */
   line = $state.raw<LineAddress | null>(null);
-  /** Whether the machines behind the chip are shown. */
+  /** Whether the list of replicas under the status chip is open. */
   isAskingMachines = $state(false);
-  /** The message to which a room is to lead once it is open, as from a search. */
+  /** The message to scroll to once its room is open, for example a search result. */
   target = $state.raw<LineAddress | null>(null);
-  /** On a phone: whether the list of rooms is seen, and not a room. */
+  /** On a phone, whether the room list is shown instead of a room. */
   isAtList = $state(true);
   /**
    * True from a keystroke in the composer until the user clicks, moves the focus or navigates.
@@ -46,12 +51,12 @@ export class View {
   isTyping = false;
   /** A room that became ready while the user was typing. It is offered instead of being opened. */
   offeredRoom = $state<string | null>(null);
-  /** Whether the page itself has asked for the step back that is to come. */
+  /** True while a `history.back()` that the web app called itself is still pending. */
   #isClosing = false;
 
   open(panel: Panel, scene: string | null = null, line: LineAddress | null = null): void {
     [this.panel, this.scene, this.line, this.isAskingMachines] = [panel, scene, line, false];
-    // Back closes it.
+    // Add a history entry, so that Back closes the panel.
     history.pushState({ panel, isOpening: true } satisfies HistoryState, '');
   }
 
@@ -60,19 +65,23 @@ export class View {
       this.#isClosing = true;
       history.back();
     } else {
-      // Another room was opened beside it: Back leads to the room before.
+      // Another room was opened since the panel was, so going back would return to the previous
+      // room.
       history.replaceState(null, '');
     }
     this.panel = null;
   }
 
-  /** Leads to another address of the page. What is open beside the conversation stays open. */
+  /** Navigates to another URL in the web app. The side panel stays open, except on a phone. */
   go(address: string): void {
     this.panel = matchMedia(PHONE).matches ? null : this.panel;
     history.pushState({ panel: this.panel } satisfies HistoryState, '', address);
   }
 
-  /** Closes the dialog as Escape does: the browser gives the keyboard back to what opened it. */
+  /**
+   * Closes the dialog as Escape does, so that the browser returns the focus to the element that
+   * opened it.
+   */
   dismiss(): void {
     document.querySelector('dialog')?.close();
     this.dialog = null;
@@ -88,11 +97,11 @@ export class View {
     }
   }
 
-  /** The browser went back or forth. What lay over the place that was left does not come along. */
+  /** Handles back and forward navigation, which closes any dialog or popover. */
   follow(): void {
     this.panel = entry()?.panel ?? null;
     if (this.#isClosing) {
-      // The step comes a moment after it was asked for: what was opened since then stays.
+      // This is the delayed result of `close`, so keep anything that was opened since then.
       this.#isClosing = false;
       return;
     }

@@ -1,46 +1,48 @@
 /**
- * Which rows of a long list are in the document, and where they stand: those in sight, and some
- * around them. The browser is asked for no height while somebody scrolls. It tells the heights
- * itself once it has laid the rows out, before anybody sees them.
+ * A virtualized list, which decides which rows are in the DOM and where: the visible rows and some
+ * around them. It never reads heights during scrolling. Instead, the browser reports them after
+ * layout and before painting.
  */
 
 import { placeOf, Rows } from '../lib/rows.ts';
 
-/** Rows outside of the view that are ready for who scrolls on. */
+/** The distance in pixels above and below the viewport in which rows are rendered in advance. */
 const MARGIN = 600;
 
 export class Viewport<T extends { index: number }> {
-  /** How high the window is through which the list is seen. */
+  /** The height of the viewport. */
   height = $state(0);
-  /** How far the browser has scrolled. */
+  /** The browser's scroll offset. */
   top = $state(0);
-  /** Whether the end is in sight: then what comes is followed. */
+  /** Whether the end of the list is visible, in which case new rows scroll into view. */
   isAtEnd = $state(true);
-  /** Whether somebody scrolls right now. */
+  /** Whether the user is currently scrolling. */
   isMoving = $state(false);
   readonly #items: () => readonly T[];
   readonly #rows = new Rows();
   /**
-   * The row that keeps its place in sight, and how far it is below the upper edge; `null` where the
-   * end does.
+   * The scroll anchor: the row that keeps its position on screen, and its distance below the top
+   * edge. It is `null` while the list is anchored to its end.
    */
   #anchor = $state.raw<{ index: number; below: number } | null>(null);
-  /** How often a height was learned. */
+  /** Increases whenever a measured row height changes. */
   #version = $state(0);
-  /** What was in the document latest. */
+  /** The range of rows that was last rendered, with the `#version` at that time. */
   #latest = { version: 0, first: 0, last: 0 };
 
   constructor(items: () => readonly T[]) {
     this.#items = items;
   }
 
-  /** Changes whenever a row does. */
+  /** The current layout, which changes whenever a row or a row's height does. */
   #layout = $derived.by(() => {
     const items = this.#items();
     this.#rows.lay(items);
     return { items, version: this.#version };
   });
-  /** Where the window begins among the rows, also before it is scrolled there. */
+  /**
+   * The offset at which the viewport should start, even if the browser has not scrolled there yet.
+   */
   edge = $derived.by(() => {
     const { items } = this.#layout;
     const edge =
@@ -49,13 +51,13 @@ export class Viewport<T extends { index: number }> {
         : this.#rows.top(placeOf(items, this.#anchor.index)) - this.#anchor.below;
     return Math.max(0, edge);
   });
-  /** The places of the rows in the document. */
+  /** The range of row positions to render. */
   #range = $derived.by(() => {
     const { items, version } = this.#layout;
     let first = this.#rows.at(Math.min(this.edge, this.#rows.height - this.height) - MARGIN);
     let last = this.#rows.at(this.edge + this.height + MARGIN);
-    // Heights were learned, and the frame is not over. What is put above only now would be seen to
-    // push away what is in sight, and more below, but for what is in sight, can wait.
+    // Heights changed within the current frame. Rows added above now would visibly push the content
+    // down, and invisible rows below can wait, so add neither.
     if (version !== this.#latest.version) {
       first = Math.max(first, placeOf(items, this.#latest.first));
       last = Math.max(this.#rows.at(this.edge + this.height), Math.min(last, placeOf(items, this.#latest.last)));
@@ -66,15 +68,16 @@ export class Viewport<T extends { index: number }> {
   #first = $derived(this.#range.first);
   #end = $derived(this.#range.end);
   /**
-   * How much lower the rows stand than they should. Rows above may come, or turn out higher than
-   * they were taken for; to scroll by as much would stop the movement of who scrolls right now.
+   * The offset by which rows are temporarily shifted down. Rows above can be added or turn out
+   * taller than estimated, and correcting the scroll position for that would interrupt the user's
+   * scrolling.
    */
   drift = $derived.by(() => {
     const drift = this.top - this.edge;
     const isRoom = this.#first > 0 && this.#rows.top(this.#first) + drift >= 0;
     return this.isMoving && isRoom && Math.abs(drift) > 0.5 ? drift : 0;
   });
-  /** The rows in the document, and the room that those above and below them take. */
+  /** The rows to render, followed by the heights of the spacers above and below them. */
   shown = $derived.by(() => this.#items().slice(this.#first, this.#end));
   above = $derived((void this.#layout, this.#rows.top(this.#first) + this.drift));
   below = $derived((void this.#layout, this.#rows.height - this.#rows.top(this.#end)));
@@ -83,12 +86,12 @@ export class Viewport<T extends { index: number }> {
     return this.#anchor === null;
   }
 
-  /** The lowest row in sight. */
+  /** The lowest visible row. */
   get lowest(): T | undefined {
     return this.#layout.items[this.#rows.at(this.edge + this.height)];
   }
 
-  /** The browser has scrolled, so far. */
+  /** Handles a scroll event with the new scroll offset. */
   scrolled(top: number, isAtEnd: boolean): void {
     if (Math.abs(top - this.top) <= 1) {
       this.isAtEnd ||= isAtEnd; // It did as it was told.
@@ -99,7 +102,10 @@ export class Viewport<T extends { index: number }> {
     this.#anchor = this.#anchorAt(edge);
   }
 
-  /** The same row as before while it is in sight, else one whose height is known. */
+  /**
+   * Chooses the scroll anchor: the previous anchor if it is still visible, and otherwise a row with
+   * a measured height.
+   */
   #anchorAt(edge: number): { index: number; below: number } | null {
     const { items } = this.#layout;
     const isInSight = (place: number) => this.#rows.top(place) >= edge && this.#rows.top(place) < edge + this.height;
@@ -109,17 +115,17 @@ export class Viewport<T extends { index: number }> {
     return item === undefined ? null : { index: item.index, below: this.#rows.top(place) - edge };
   }
 
-  /** The end stays in sight from now on. */
+  /** Anchors the list to its end, so that new rows stay visible. */
   follow(): void {
     [this.isAtEnd, this.isMoving, this.#anchor] = [true, false, null];
   }
 
-  /** This row stays in sight from now on, so far below the upper edge. */
+  /** Anchors this row at `below` pixels from the top edge. */
   keep(index: number, below: number): void {
     [this.isAtEnd, this.isMoving, this.#anchor] = [false, false, { index, below }];
   }
 
-  /** Brings this row into sight, if it is not, by as little as possible. */
+  /** Scrolls as little as necessary to make this row visible. */
   reveal(index: number): void {
     const place = placeOf(this.#layout.items, index);
     const [from, end] = [this.#rows.top(place), this.#rows.top(place + 1)];
@@ -130,7 +136,10 @@ export class Viewport<T extends { index: number }> {
     }
   }
 
-  /** The browser has laid out these rows. One that is not to be seen has no height. */
+  /**
+   * Records the row heights that the browser measured. Hidden rows report a height of 0 and are
+   * ignored.
+   */
   measured(heights: readonly (readonly [index: number, height: number])[]): void {
     const news = heights.filter(([index, height]) => height > 0 && this.#rows.measured(index, height));
     this.#version += news.length > 0 ? 1 : 0;

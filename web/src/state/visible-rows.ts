@@ -1,4 +1,7 @@
-/** Who wrote what stays in sight is known by name. What somebody scrolls past costs nothing. */
+/**
+ * Loads the names of the authors of rows that stay visible. Rows that the user only scrolls past
+ * are skipped.
+ */
 
 import type { Item } from '../lib/chat/timeline.ts';
 import type { People } from './people.svelte.ts';
@@ -11,7 +14,10 @@ export class VisibleRows {
     this.#people = people;
   }
 
-  /** These are in sight now. While somebody scrolls, those count that were so at the last look. */
+  /**
+   * Reports the currently visible rows. During scrolling, only rows that were also visible in the
+   * previous call count.
+   */
   look(items: readonly Item[], isMoving = false): void {
     for (const item of items.filter((one) => !isMoving || this.#before.has(one))) {
       this.#people.hear(item.key, item.author);

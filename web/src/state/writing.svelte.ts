@@ -1,17 +1,20 @@
-/** What is begun in one room: a draft, an answer, an edit, and files. None displaces another. */
+/**
+ * The composer's state for one room: a draft, a reply, an edit and attachments. Starting one does
+ * not discard the others.
+ */
 
 import { type Edit, keepDraft, keepEdit, readDraft, readEdit, type Written } from '../lib/drafts.ts';
 import type { Upload } from './upload.svelte.ts';
 
 export class Writing {
-  /** Files that go with the draft, and those that were sent and are on their way. */
+  /** The files attached to the draft, followed by those that were sent but are still uploading. */
   attached = $state.raw<readonly Upload[]>([]);
   leaving = $state.raw<readonly Upload[]>([]);
   readonly #room: string;
   #draft = $state('');
   #reply = $state<number | null>(null);
   #edit = $state.raw<Edit | null>(null);
-  /** Messages on their way to the outbox. */
+  /** Messages that were sent but are not stored in the outbox yet. */
   #held: readonly Written[] = [];
 
   constructor(room: string) {
@@ -20,7 +23,7 @@ export class Writing {
     this.#edit = readEdit(room, sessionStorage);
   }
 
-  /** What stands in the field: the edit while one is open, otherwise the draft. */
+  /** The text in the input field: the edit if one is open, and otherwise the draft. */
   get text(): string {
     return this.#edit?.isOpen ? this.#edit.text : this.#draft;
   }
@@ -38,29 +41,32 @@ export class Writing {
     return this.#draft;
   }
 
-  /** The message that the field's text answers. */
+  /** The index of the message that the input field's text replies to. */
   get reply(): number | null {
     return this.#edit?.isOpen ? null : this.#reply;
   }
 
-  /** The message that the field's text changes. */
+  /** The index of the message that is being edited. */
   get editing(): number | null {
     return this.#edit?.isOpen ? this.#edit.index : null;
   }
 
-  /** The draft answers this message. A begun edit waits until its message is edited again. */
+  /**
+   * Makes the draft a reply to this message. An unfinished edit is kept until the user edits that
+   * message again.
+   */
   answer(index: number): void {
     [this.#reply, this.#edit] = [index, this.#edit && { ...this.#edit, isOpen: false }];
     this.#keep();
   }
 
-  /** Another text for one's own message is written next. */
+  /** Starts or resumes editing one of the user's messages. */
   change(index: number, text: string): void {
     this.#edit = { index, text: this.#edit?.index === index ? this.#edit.text : text, isOpen: true };
     this.#keep();
   }
 
-  /** Gives up the open edit, or else the answer. The draft stays. */
+  /** Cancels the open edit, or otherwise the reply. The draft's text is kept. */
   cancel(): void {
     if (this.#edit?.isOpen) {
       this.#edit = null;
@@ -70,13 +76,13 @@ export class Writing {
     this.#keep();
   }
 
-  /** What stood in the field is on its way. */
+  /** Clears the input field after its text has been sent. */
   sent(): void {
     this.#draft = this.#edit?.isOpen ? this.#draft : '';
     this.cancel();
   }
 
-  /** No edit outlives its message: it would keep the deleted text. */
+  /** Discards the edit if its message was deleted, because it would retain the deleted text. */
   dropEditIf(isDeleted: (index: number) => boolean): void {
     if (this.#edit !== null && isDeleted(this.#edit.index)) {
       this.#edit = null;
@@ -84,19 +90,22 @@ export class Writing {
     }
   }
 
-  /** A message that was refused is a draft again, before what was begun since. */
+  /** Restores a rejected message to the draft, in front of any text typed since. */
   putBack(text: string): void {
     this.#draft = [text, this.#draft].filter(Boolean).join('\n');
     this.#keep();
   }
 
-  /** The draft as another device of the visitor has it. */
+  /** Replaces the draft with one from another of the user's devices. */
   takeDraft({ text, reply }: Written): void {
     [this.#draft, this.#reply] = [text, reply];
     this.#keep();
   }
 
-  /** Keeps this for a reload, beside the draft. */
+  /**
+   * Stores a sent message together with the draft until `letGo` is called, so that it survives a
+   * reload.
+   */
   hold(written: Written): void {
     this.#held = [...this.#held, written];
     this.#keep();
@@ -107,7 +116,7 @@ export class Writing {
     this.#keep();
   }
 
-  /** This file is not sent after all, or is there. */
+  /** Removes a file that was cancelled or has been sent. */
   detach(file: Upload): void {
     file.stop();
     const isOther = (one: Upload) => one !== file;
@@ -115,7 +124,10 @@ export class Writing {
     this.#keep();
   }
 
-  /** After a reload all that was not sent by then is being written again. */
+  /**
+   * Stores the draft together with all unsent text, so that a reload restores all of it to the
+   * composer.
+   */
   #keep(): void {
     const all = [...this.#held, ...this.leaving, { text: this.#draft, reply: this.#reply }];
     const text = all

@@ -1,4 +1,7 @@
-/** What a listed device does to its person's list. Each says why it was not done; else `''`. */
+/**
+ * Changes to the user's device list, made from a listed device. Each action returns an error
+ * message, or `''` on success.
+ */
 
 import { toHex } from '../../lib/bytes.ts';
 import { listedCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
@@ -12,7 +15,7 @@ import { whyNot } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { SendingState } from '../sending.svelte.ts';
 
-/** How often a list is made anew because another one came first. */
+/** The maximum number of attempts when a concurrent change to the list gets in first. */
 const MOST_TRIES = 4;
 
 export const TOO_MANY = `You have reached the limit of ${MOST_DEVICES} devices. Remove one first.`;
@@ -21,7 +24,10 @@ export const NO_CODE = 'That is not your code. Compare it with your paper.';
 
 export const troubleOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
 
-/** Hands in what `plan` makes of the present lists; `null` if nothing is left to do. */
+/**
+ * Submits the list that `plan` derives from the current lists, and retries on a conflict. `plan`
+ * returns `null` if there is nothing to change.
+ */
 export async function setDevices(
   fetch: () => Promise<Lists>,
   plan: (lists: Lists) => DeviceList | null,
@@ -53,7 +59,7 @@ export async function changeList(chat: Chat, plan: (lists: Lists) => DeviceList 
   return trouble;
 }
 
-/** The first device has no label until it signs a list. */
+/** Returns this device's label, because a user's first device has none until it signs a list. */
 const name = (chat: Chat) => ({ key: chat.device, label: labelOf(navigator) });
 
 export function addDevice(chat: Chat, device: Listed): Promise<string> {
@@ -68,7 +74,10 @@ function keepOnly(chat: Chat, staying: (lists: Lists) => Known[]): Promise<strin
   );
 }
 
-/** Strikes off a lost device and these keys, and whatever it has let in that is not `shown`. */
+/**
+ * Revokes a lost device and `keys`. Also revokes every key that the lost device added and that the
+ * user was not `shown`.
+ */
 export function strikeOff(chat: Chat, lost: string, keys: readonly string[], shown: readonly string[]): Promise<string> {
   return keepOnly(chat, (lists) => {
     const unseen = letInBy(lists, lost)
@@ -78,12 +87,15 @@ export function strikeOff(chat: Chat, lost: string, keys: readonly string[], sho
   });
 }
 
-/** Gives a key that was just listed the keys of all rooms. */
+/** Shares the keys of all encrypted rooms with a newly listed device or recovery code. */
 export function shareWith(chat: Chat, key: string): Promise<string> {
   return chat.sealed.shareWith(key).then(() => '', troubleOf);
 }
 
-/** A code cannot ask for room keys. If the page is closed too early, the next visit goes on. */
+/**
+ * Shares all room keys with a recovery code, which cannot request them itself. If the tab closes
+ * first, the next visit finishes the job.
+ */
 export async function supplyCode(chat: Chat, key: string): Promise<string> {
   const place = chat.devices.place('code-to-supply');
   keep(place, key);
@@ -94,7 +106,7 @@ export async function supplyCode(chat: Chat, key: string): Promise<string> {
   return trouble;
 }
 
-/** Lists a recovery code in place of earlier ones, and gives it the keys of all rooms. */
+/** Replaces the user's recovery codes with this one, and shares all room keys with it. */
 export async function listCode(chat: Chat, code: string): Promise<string> {
   const listed = await listedCode(code, chat.me);
   const devices = (lists: Lists) => lists.keys.filter(({ isCode }) => !isCode);
@@ -104,7 +116,10 @@ export async function listCode(chat: Chat, code: string): Promise<string> {
   return trouble || supplyCode(chat, listed.key);
 }
 
-/** The other device that, with this one, outvotes a code: both have votes, and are not younger. */
+/**
+ * Returns another device that can override a recovery code together with this one. Both must be
+ * allowed to sign overrides and be at least as old as the code.
+ */
 export function secondAgainst(chat: Chat, lists: Lists, code: string): Known | undefined {
   const age = lists.ever.get(code)?.age ?? 0;
   const able = lists.keys.filter((one) => !one.isCode && one.age <= age && lists.hasVote(one.key, chat.source.nowUs));
@@ -112,8 +127,9 @@ export function secondAgainst(chat: Chat, lists: Lists, code: string): Known | u
 }
 
 /**
- * Strikes off a code and all that came by it. That leaves it its vote, so the same list follows as
- * a ballot, which a second device makes a vote by doing the same.
+ * Revokes a recovery code and every key that it added. A revoked code can still sign an override,
+ * so the same list is then submitted again as a ballot. It becomes an override when a second device
+ * does the same.
  */
 export async function stopCode(chat: Chat, use: CodeUse): Promise<string> {
   const isOpen = (lists: Lists) =>
@@ -124,7 +140,10 @@ export async function stopCode(chat: Chat, use: CodeUse): Promise<string> {
   );
 }
 
-/** A code that signs a list without itself has voted against itself, and ties lose: it is dead. */
+/**
+ * Permanently disables a recovery code by having it sign a list without itself. The code cannot
+ * undo that override, because a later override of the same age loses.
+ */
 export async function endCode(chat: Chat, code: string, typed: string): Promise<string> {
   const letters = readRecoveryCode(typed);
   const signer = letters === null ? null : recoveryKeys(letters).signer;

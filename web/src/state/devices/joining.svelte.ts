@@ -1,6 +1,7 @@
 /**
- * Makes this browser a device of an existing name, with another device's link code or with the
- * recovery code. It uses a new key, and keeps its present identity until that key is listed.
+ * Links this browser to an existing user, with another device's link code or with the recovery
+ * code. The browser creates a new key, and keeps its current identity until that key is on the
+ * user's device list.
  */
 
 import { Refused } from '../../lib/asker.ts';
@@ -32,7 +33,10 @@ const UNPROVEN =
 const NOT_ADDED = 'Your other device did not say yes. Let it show a new code.';
 const FORGED_OWNER =
   'The machines claim that this code belongs to a person who did not make it. Too many of them are lying, so nothing was changed. Tell the people who run them.';
-/** How often in a row both offers must be missing: a slow replica may not know the second. */
+/**
+ * How many consecutive polls must find neither offer before giving up, because a slow replica may
+ * not know the second offer yet.
+ */
 const MOST_MISSES = 3;
 
 /** The devices that a recovery may remove: one of them by its key, or all. */
@@ -52,7 +56,7 @@ async function senderOf(chat: Chat, key: OwnKey): Promise<Sender> {
   return sender;
 }
 
-/** Returns `null` for a key that belongs to nobody. */
+/** Looks up the user who owns a key. Returns `null` if the key belongs to nobody. */
 async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
   try {
     return readMyDevices(await chat.source.ask({ kind: 'my-devices' }, key));
@@ -76,7 +80,8 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
     return false;
   }
   await settleNextKey(clusterOf(chat), device, true);
-  // Another device tells how far its person has read. After a loss nobody does, and all is old.
+  // A linking device will send its read positions. After a recovery none will arrive, so everything
+  // counts as read.
   clearSeen(clusterOf(chat), localStorage, came?.by === 'device');
   if (key.person !== chat.me) {
     sessionStorage.clear();
@@ -93,8 +98,8 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
 }
 
 /**
- * At the start: adopts a key that was listed while the page was closed, or takes the room keys of
- * the code that listed this one. The code's secret for that is kept no longer.
+ * Resumes linking at startup. Adopts a key that was listed while the tab was closed, or fetches the
+ * room keys of the recovery code that added this device. The code's secret is then deleted.
  */
 export async function finishJoining(chat: Chat, next: OwnKey | null): Promise<void> {
   if (next !== null && (await adopt(chat, next))) {
@@ -108,9 +113,9 @@ export async function finishJoining(chat: Chat, next: OwnKey | null): Promise<vo
 }
 
 export class Joining {
-  /** Whose device this browser is to become, while the visitor is asked whether it is to. */
+  /** The name of the user to link to, while the user is being asked to confirm. */
   asking = $state('');
-  /** What both devices show, and the name that it is about. */
+  /** The confirmation digits that both devices show, and the name of the user being linked to. */
   shown = $state.raw<{ digits: string; name: string } | null>(null);
   /** The devices that a recovery would remove, all or one of them, while the user is asked. */
   removing = $state.raw<{ devices: (Known & { usedUs: number })[]; isAll: boolean } | null>(null);
@@ -143,7 +148,10 @@ export class Joining {
     }
   }
 
-  /** Why this browser is not to go on for that person yet: `''` if it asks first, else `null`. */
+  /**
+   * Checks whether linking to this person may proceed. Returns `null` if so, `''` if the user must
+   * confirm first, or an error message.
+   */
   #hesitate({ person, name }: { person: string; name: string }, isSure: boolean): string | null {
     const chat = this.#chat;
     if (chat.name === null || chat.devices.isStruckOff) {
@@ -174,7 +182,10 @@ export class Joining {
     return why;
   }
 
-  /** Answers another device's offer. A browser that has a name asks first, unless it `isSure`. */
+  /**
+   * Links this browser with another device's link code. If the browser already has a name, it asks
+   * for confirmation unless `isSure` is set.
+   */
   byDevice(typed: string, isSure = false): Promise<void> {
     const chat = this.#chat;
     return this.#attempt(async (isWanted) => {

@@ -1,4 +1,7 @@
-/** Everybody's checked lists of devices. Those that are wanted at one moment share a question. */
+/**
+ * Fetches, verifies and caches all users' device lists. Concurrent requests are batched into one
+ * query.
+ */
 
 import type { Source } from '../../lib/chat/source.ts';
 import { readDevices } from '../../lib/devices/answers.ts';
@@ -7,7 +10,7 @@ import { Pins } from '../../lib/devices/pins.ts';
 import type { Signer } from '../../lib/request.ts';
 import { coalesced } from '../../lib/tasks.ts';
 
-/** The question stands in an address, which has an end. */
+/** The maximum number of users per query. The query is sent in a URL, whose length is limited. */
 const MOST_PEOPLE = 50;
 
 type Wish = { person: string; resolve: (lists: Lists) => void; reject: (error: unknown) => void };
@@ -19,24 +22,24 @@ export class CheckedLists {
   readonly #pins: Pins;
   #wishes: Wish[] = [];
 
-  /** `clusters` are this one and those from which it went on. */
+  /** `clusters` are the IDs of this cluster and its predecessors. */
   constructor(source: Pick<Source, 'ask'>, clusters: readonly string[]) {
     [this.#source, this.#clusters] = [source, clusters];
     this.#pins = new Pins(clusters[0] ?? '');
   }
 
-  /** As far as they were checked, without a question. */
+  /** Returns a user's cached lists without sending a query. */
   known(person: string): Lists | undefined {
     return this.#known.get(person);
   }
 
-  /** As they are known, unless that is not up to this number. Throws like `fresh`. */
+  /** Returns the cached lists if they reach number `atLeast`, and otherwise calls `fresh`. */
   async of(person: string, atLeast = 0): Promise<Lists> {
     const known = this.#known.get(person);
     return known !== undefined && known.number >= atLeast ? known : this.fresh(person);
   }
 
-  /** As they are now. Throws `ListsBroken`, or why there is no answer. */
+  /** Fetches a user's current lists. Throws `ListsBroken`, or the error of the failed query. */
   fresh(person: string): Promise<Lists> {
     return new Promise((resolve, reject) => {
       this.#wishes.push({ person, resolve, reject });
@@ -44,7 +47,10 @@ export class CheckedLists {
     });
   }
 
-  /** The same for a key that is not this browser's: a recovery code, or a device to be. */
+  /**
+   * Like `fresh`, but signs the query with another key, such as a recovery code or a device that is
+   * being linked.
+   */
   async freshAs(signer: Signer, person: string): Promise<Lists> {
     const [lists] = await this.#fetch([person], signer);
     if (!(lists instanceof Lists)) {
@@ -53,7 +59,7 @@ export class CheckedLists {
     return lists;
   }
 
-  /** Whether any list of this person had the key. */
+  /** Returns true if the key was ever on one of this user's lists. */
   async vouches(person: string, key: string): Promise<boolean> {
     return key === person || this.#known.get(person)?.ever.has(key) === true || (await this.fresh(person)).ever.has(key);
   }
@@ -73,14 +79,17 @@ export class CheckedLists {
     }
   });
 
-  /** One person's broken lists are that person's outcome alone. */
+  /**
+   * Returns each user's `Lists` or error, so that one user's invalid lists do not affect the
+   * others.
+   */
   async #fetch(people: readonly string[], signer?: Signer): Promise<unknown[]> {
     const outcomes = new Map<string, unknown>();
     const known = (person: string) => this.#known.get(person) ?? new Lists(person);
-    /** What is checked of answers that were cut. */
+    /** The lists verified so far from truncated responses. */
     const begun = new Map<string, Lists>();
     people.forEach((person) => this.#pins.recall(person));
-    // A long answer is cut, and the rest is asked for.
+    // Long responses are truncated, so keep querying until every user is complete.
     for (let rest = people; rest.length > 0; rest = people.filter((person) => !outcomes.has(person))) {
       const before = rest.map((person) => begun.get(person) ?? known(person));
       const asked = before.map(({ person, number }) => ({ person, after: number }));

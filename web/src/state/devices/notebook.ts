@@ -1,6 +1,7 @@
 /**
- * Read marks, wishes for notifications and drafts travel between the visitor's devices as sealed
- * lines of the room with oneself. What was changed here and is not told yet is never overwritten.
+ * Synchronises read positions, notification preferences and drafts between the user's devices. They
+ * are sent as encrypted messages in the user's direct message room with themselves (the
+ * "notebook"). Local changes that have not been sent yet are never overwritten.
  */
 
 import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
@@ -12,12 +13,18 @@ import type { Chat } from '../chat.svelte.ts';
 import { notices } from '../notices.svelte.ts';
 
 const LOOK_MS = 2_000;
-/** A line is written once nothing changed for so long, and so long after the last one. */
+/**
+ * An update is sent after `CALM_MS` without changes, and at least `PAUSE_MS` after the previous
+ * one.
+ */
 const [CALM_MS, PAUSE_MS] = [10_000, 30_000];
 const LEVELS = [undefined, 'always', 'mentions', 'never'] as const;
 const NO_DRAFT: Written = { text: '', reply: null };
 
-/** The last note of each kind about each room, and the index up to which lines were read. */
+/**
+ * The synchronised state: the latest note of each kind for each room, and the index of the last
+ * notebook entry read.
+ */
 type Told = { last: number; notes: Map<string, Note> };
 
 const nameOf = (kind: Note['kind'], room: string) => `${kind} ${room}`;
@@ -31,7 +38,10 @@ function valueOf({ notes }: Told, kind: 'read' | 'wish', room: string): number {
 
 export class Notebook {
   readonly #chat: Chat;
-  /** How things stood when the notebook was last read. */
+  /**
+   * The freshness mark and key count at the last read of the notebook, used to skip redundant
+   * reads.
+   */
   #read = '';
   #waiting = { notes: '', sinceMs: 0 };
   #wroteMs = -Infinity;
@@ -39,14 +49,14 @@ export class Notebook {
   constructor(chat: Chat) {
     this.#chat = chat;
     setInterval(() => void this.#look(), LOOK_MS);
-    // Who turns away may turn to another device.
+    // Send updates when the tab loses focus, because the user may be switching to another device.
     const leave = () => this.#write(this.#untold());
     addEventListener('blur', leave);
     document.addEventListener('visibilitychange', () => document.visibilityState === 'hidden' && leave());
     void this.#look();
   }
 
-  /** All tabs share it. */
+  /** Loads the synchronised state from `localStorage`, which all tabs share. */
   #load(): Told {
     const kept = readKept(this.#chat.devices.place('notebook')) as { last: number; notes: Note[] } | null;
     return { last: kept?.last ?? -1, notes: new Map(kept?.notes.map((note) => [nameOf(note.kind, note.room), note])) };
@@ -56,7 +66,10 @@ export class Notebook {
     keep(this.#chat.devices.place('notebook'), { last, notes: [...notes.values()] });
   }
 
-  /** Where this tab keeps the draft that it has last told or taken: each tab has its own drafts. */
+  /**
+   * Returns the `sessionStorage` key for the draft that this tab last sent or received. Each tab
+   * has its own drafts.
+   */
   #agreedPlace(room: string): string {
     return scoped(`outvote.draft-told.${room}`);
   }
@@ -84,7 +97,7 @@ export class Notebook {
     if (JSON.stringify(notes) !== this.#waiting.notes) {
       this.#waiting = { notes: JSON.stringify(notes), sinceMs: nowMs };
     }
-    // A draft that was sent must not be sent again from elsewhere.
+    // Report a cleared draft at once, so that the user does not send it again from another device.
     const isUrgent = notes.some((note) => note.kind === 'draft' && note.text === '');
     if (isUrgent || (nowMs - this.#waiting.sinceMs >= CALM_MS && nowMs - this.#wroteMs >= PAUSE_MS)) {
       this.#write(notes);
@@ -93,7 +106,7 @@ export class Notebook {
 
   #take(notes: readonly Note[], last: number): void {
     const [told, { rooms }] = [this.#load(), this.#chat];
-    // Another tab may have been faster.
+    // Another tab may have processed these notes already.
     if (last <= told.last) {
       return;
     }
@@ -112,7 +125,7 @@ export class Notebook {
       }
     }
     this.#save({ ...told, last });
-    // Replicas count what is unread.
+    // Reload the room list, because the replicas compute the unread counts.
     void rooms.refresh();
   }
 
@@ -132,13 +145,13 @@ export class Notebook {
     }
   }
 
-  /** What the other devices do not know; or `all` that there is. */
+  /** Returns the notes that the other devices have not received, or every note if `all` is set. */
   #untold(all = false): Note[] {
     const { rooms, sealed } = this.#chat;
     const told = this.#load();
     return rooms.list.flatMap(({ name: room }): Note[] => {
       const [next, level, draft] = [rooms.reading.next(room), wishIn(room), readDraft(room, sessionStorage)];
-      // The notebook's own mark moves with each of these lines.
+      // Skip the notebook's own read position, because every update would move it again.
       const isFurther = room !== sealed.notebook && next > (all ? 0 : valueOf(told, 'read', room));
       return [
         ...(isFurther ? [{ kind: 'read', room, next } as const] : []),
@@ -150,7 +163,10 @@ export class Notebook {
     });
   }
 
-  /** A device has come, which reads only the latest lines. */
+  /**
+   * Sends the complete state for a newly linked device, which reads only the latest notebook
+   * entries.
+   */
   tellAll(): void {
     this.#write(this.#untold(true));
   }

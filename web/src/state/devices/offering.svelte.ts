@@ -56,7 +56,8 @@ export class Offering {
   async #handshake(code: string): Promise<Proposal & { digits: string }> {
     const { me, device, name } = this.#chat;
     const link = new Link(code, { person: me, by: device, name: name ?? '' });
-    // An offer that nobody can answer tells the latest deadline by the replicas' clock.
+    // Make a throwaway offer that nobody can accept, to learn the latest deadline by the replicas'
+    // clock.
     const unused = offerKey(newOfferCode()).publicKey;
     await this.#offer(code, unused, NO_DEADLINE);
     const limitUs = await this.#wait(code, unused, ({ untilUs }) => untilUs);
@@ -89,7 +90,7 @@ export class Offering {
 
   /** Polls an offer until `pick` finds something. Throws once the offer or the attempt ends. */
   async #wait<T>(code: string, key: Uint8Array, pick: (offer: Offer) => T | null): Promise<T> {
-    // The chat's time stands still while nobody writes.
+    // Use a local deadline, because the chat's time does not advance while nobody writes.
     const endMs = Date.now() + OFFER_MS;
     for (;;) {
       const offer = await this.#chat.source.ask({ kind: 'offer', key }).then(readOffer, () => undefined);
@@ -122,7 +123,7 @@ export class Offering {
     return this.trouble === '';
   }
 
-  /** Withdraws the offer, which tells the device that answered it. */
+  /** Withdraws the offer. A device that has answered it sees that as a refusal. */
   end(): void {
     if (this.#attempt !== null) {
       void this.#chat.order({ kind: 'offer-device', key: offerKey(this.#attempt).publicKey, untilUs: 0n });

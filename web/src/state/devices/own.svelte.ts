@@ -1,4 +1,4 @@
-/** The visitor's own devices: how they stand, and what there is to tell of them. */
+/** The state of the user's own devices, and the warnings and prompts about them. */
 
 import { toHex } from '../../lib/bytes.ts';
 import { LOBBY } from '../../lib/chat/rooms.ts';
@@ -13,35 +13,41 @@ import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { Notebook } from './notebook.ts';
 
-/** The others ask about a device that did nothing for so long, and ask again as much later. */
+/**
+ * After a device has been inactive this long, the user is asked about it. The question repeats at
+ * the same interval.
+ */
 const SLEEP_US = 90 * DAY_US;
-/** Who has no recovery code is offered one so often. */
+/** The interval at which a user without a recovery code is offered one. */
 const OFFER_US = 30 * DAY_US;
 /** A link code in the address. Messengers may escape the `=`, or append punctuation. */
 const OFFER_ADDRESS = /^#device(?:=|%3D(?=[0-9a-z]{12}))/i;
-/** A page that stays open looks so often for a recovery code's secret that has grown old. */
+/** The interval at which an open tab deletes expired recovery secrets. */
 const SWEEP_MS = 600_000;
 
 export class OwnDevices {
-  /** How this browser asks for a name that exists, while it does. */
+  /** The method with which this browser is being linked to an existing user, or `null`. */
   way = $state<'device' | 'code' | null>(null);
-  /** Another device's code that the address names. */
+  /** The device link code from the URL, if any. */
   offered = $state('');
   mine = $state.raw<MyDevices | null>(null);
   lists = $state.raw<Lists | null>(null);
-  /** How this browser came, while that is told. */
+  /** How this browser was just linked or recovered, while the notice about that is shown. */
   came = $state.raw<Came | null>(null);
   /** Whether the browser has promised not to delete the key. A private window never does. */
   isPersistent = $state(false);
-  /** What is known holds for this block or a later one. */
+  /** The block as of which the device state is known to be current. */
   block = -1;
   readonly #chat: Chat;
-  /** Lists by a code of which the visitor said who it was, and those put off for this visit. */
+  /**
+   * The list numbers of recovery code uses that the user has responded to, and of those postponed
+   * for this visit.
+   */
   #answered = $state.raw<readonly number[]>([]);
   #putOff = $state.raw<readonly number[]>([]);
-  /** When the visitor last wished to keep each device that sleeps. */
+  /** For each inactive device, the time at which the user last chose to keep it. */
   #keptUs = $state.raw<Record<string, number>>({});
-  /** Whether this is the first visit with a name, or a later one at which a code is offered. */
+  /** The result of `#countVisit`, which decides whether this visit offers a recovery code. */
   #visit: string | null = null;
   #notified = 0;
   #notebook: Promise<Notebook> | null = null;
@@ -50,12 +56,12 @@ export class OwnDevices {
     this.#chat = chat;
   }
 
-  /** Where the browser keeps something about this device. */
+  /** Returns the `localStorage` key for an item that belongs to a device. */
   place(what: string, device = this.#chat.device): string {
     return `outvote.${what}.${toHex(this.#chat.committee.cluster)}.${device}`;
   }
 
-  /** Takes up what the last visit left. */
+  /** Restores the state from the last visit and resumes unfinished work. */
   begin(): void {
     this.read();
     this.readAddress();
@@ -66,8 +72,8 @@ export class OwnDevices {
       () => undefined,
     );
     void this.look();
-    // What fails is left for the next visit. An old secret gets this last try, also where the page
-    // is loaded anew for it.
+    // Failures are retried on the next visit. An expired recovery secret gets this last attempt
+    // before it is deleted, even if the attempt needs a reload.
     void this.#finish()
       .catch(() => undefined)
       .then(() => this.isReplaced || dropOldSecrets(Date.now()));
@@ -85,12 +91,12 @@ export class OwnDevices {
     }
   }
 
-  /** It begins its work when it is first asked for. */
+  /** Returns the synchronisation between devices, and starts it on the first call. */
   notebook(): Promise<Notebook> {
     return (this.#notebook ??= import('../../components/later.ts').then(({ Notebook }) => new Notebook(this.#chat)));
   }
 
-  /** Takes what another tab may have changed. */
+  /** Reloads the stored state, because another tab may have changed it. */
   read(): void {
     if (readKept(this.place('replaced')) === 'signed-out') {
       sessionStorage.clear();
@@ -108,7 +114,7 @@ export class OwnDevices {
     return isOffer;
   }
 
-  /** The visitor turns back, or to the other way. */
+  /** Switches to the other linking method, or cancels linking if `way` is `null`. */
   turn(way: 'device' | 'code' | null): void {
     if (OFFER_ADDRESS.test(location.hash)) {
       history.replaceState(null, '', location.pathname + location.search);
@@ -134,7 +140,7 @@ export class OwnDevices {
     return sessionStorage.getItem(place);
   }
 
-  /** The names for which this browser had a key in this chat, if it has no name now. */
+  /** If this browser has no name now, the names under which it previously used this chat. */
   get lostNames(): string[] {
     const { name, key, me } = this.#chat;
     const isOthers = (slot: string) => slot.startsWith(this.#chat.nameSlotOf('')) && !slot.endsWith(me);
@@ -157,7 +163,7 @@ export class OwnDevices {
         this.notebook().catch(() => (this.#notebook = null));
       }
     } catch {
-      // It is asked again, unless this key has no name.
+      // Retry the query later, unless this key has no name.
       this.block = name === null ? mark : -1;
     }
   });
@@ -176,17 +182,17 @@ export class OwnDevices {
     }
   }
 
-  /** This device. */
+  /** This device's entry in the user's device lists. */
   get own(): Known | undefined {
     return this.lists?.ever.get(this.#chat.device);
   }
 
-  /** By a list that was signed: no replica's word removes a device. */
+  /** True if a signed device list has revoked this device. A replica's claim alone never does. */
   get isStruckOff(): boolean {
     return (this.own?.struck ?? null) !== null;
   }
 
-  /** Whether another tab has made this browser another device. */
+  /** True if another tab has changed this browser's device key or signed out. */
   get isReplaced(): boolean {
     return localStorage.getItem(this.place('replaced')) !== null;
   }
@@ -200,12 +206,14 @@ export class OwnDevices {
     return this.listed.filter(({ key, isCode }) => !isCode && key !== this.#chat.device);
   }
 
-  /** Uses of a code since this device came. */
+  /** The uses of a recovery code since this device was added. */
   get codeUses(): CodeUse[] {
     return this.lists?.codeUses.filter(({ list }) => list > (this.own?.age ?? Infinity)) ?? [];
   }
 
-  /** The first list by a code that the visitor has to be asked about. */
+  /**
+   * The list number of the first recovery code use that the user has not responded to, or `null`.
+   */
   get warning(): number | null {
     return this.codeUses.find(({ list }) => !this.#answered.includes(list) && !this.#putOff.includes(list))?.list ?? null;
   }
@@ -214,7 +222,10 @@ export class OwnDevices {
     return (readKept(this.place('code-uses')) as number[] | null) ?? [];
   }
 
-  /** The visitor said who used the code. The dialog stays until it is put off. */
+  /**
+   * Records that the user has responded to this use of the code. The dialog stays open until
+   * `putOff` is called.
+   */
   answer(list: number): void {
     keep(this.place('code-uses'), [...new Set([...this.#readAnswered(), list])]);
   }
@@ -232,7 +243,7 @@ export class OwnDevices {
     return this.#chat.source.nowUs - this.usedUs(device) >= SLEEP_US;
   }
 
-  /** A device that the visitor is to be asked about: in a drawer it would stay a way in. */
+  /** An inactive device to ask the user about, because a forgotten device still has access. */
   get sleeper(): Known | undefined {
     const { nowUs } = this.#chat.source;
     return this.others.find((one) => this.isAsleep(one) && nowUs - (this.#keptUs[one.key] ?? 0) >= SLEEP_US);

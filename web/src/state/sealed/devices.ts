@@ -1,4 +1,7 @@
-/** What sealed rooms need to know of people's devices. It all comes from checked lists (K2, K6). */
+/**
+ * Provides users' device keys to encrypted rooms. All data comes from verified device lists (K2,
+ * K6).
+ */
 
 import { areEqual } from '../../lib/bytes.ts';
 import { NO_KEY } from '../../lib/devices/list.ts';
@@ -24,7 +27,7 @@ export class Devices {
   }
 
   readonly listOf: ListOf = async (person, number) => {
-    // Nobody signs the list that a person begins with.
+    // A user's initial list is implicit and unsigned.
     const list =
       number === 0
         ? { keys: [person], devices: [person] }
@@ -35,18 +38,20 @@ export class Devices {
     return list;
   };
 
-  /** The number of a person's newest list. */
+  /** Returns the number of a user's newest device list. */
   async newest(person: string): Promise<number> {
     return (await this.#checked(this.#chat.lists.fresh(person))).number;
   }
 
-  /** The keys on a person's newest list for which something can be encrypted. */
+  /** Returns the keys on a user's newest list that have an encryption key. */
   async awake(person: string): Promise<{ key: string; encryptionKey: Uint8Array }[]> {
     const { keys } = await this.#checked(this.#chat.lists.fresh(person));
     return keys.flatMap(({ key, encryptionKey }) => (encryptionKey === null ? [] : { key, encryptionKey }));
   }
 
-  /** K10: whether this is a device on one of the person's lists, from this one on. */
+  /**
+   * K10: returns true if the key is a device on the user's list number `from` or on a later list.
+   */
   async vouches(person: string, from: number, device: string): Promise<boolean> {
     const { lists } = this.#chat;
     const has = (known: Lists | undefined) =>
@@ -59,18 +64,27 @@ export class Devices {
     return (from === 0 && device === person) || has(lists.known(person)) || has(await fresh());
   }
 
-  /** Once a visit: what earlier ones knew of these people is known again, or this throws. */
+  /**
+   * Loads these members' device lists once per visit. Throws if they are older than, or conflict
+   * with, those seen on earlier visits.
+   */
   async recall(seats: readonly Seat[]): Promise<void> {
     await Promise.all(seats.map(({ person }) => this.#checked(this.#chat.lists.of(person))));
   }
 
-  /** Whether a key of this seat is known to be struck off. No answer takes that back. */
+  /**
+   * Returns true if a key of this roster entry is known to be revoked. No later response can undo
+   * that.
+   */
   hasLostOne({ person, list, keys }: Seat): boolean {
     const known = this.#chat.lists.known(person);
     return known !== undefined && known.number > list && keys.some((key) => !known.at(known.number)?.has(key));
   }
 
-  /** K6: throws unless these are the newest lists, with the keys that their devices set. */
+  /**
+   * K6: throws unless the roster uses each member's newest device list, and each encryption key was
+   * set by its own device.
+   */
   async checkReaders(seats: readonly Seat[], readers: readonly Uint8Array[]): Promise<void> {
     const all = await Promise.all(seats.map(({ person }) => this.#checked(this.#chat.lists.fresh(person))));
     const vouched = seats.flatMap(({ keys }, at) => keys.map((key) => all[at]?.ever.get(key)?.encryptionKey ?? NO_KEY));

@@ -1,4 +1,7 @@
-/** Whose machines keep the chat. That chooses words about who could read, and gives no right. */
+/**
+ * Tracks which users run the replicas. This only affects the wording about who could read a room,
+ * and grants no permissions.
+ */
 
 import { Reader } from '../../lib/borsh.ts';
 import { toHex } from '../../lib/bytes.ts';
@@ -9,7 +12,9 @@ import type { Chat } from '../chat.svelte.ts';
 
 const MOST = 1 << 16;
 
-/** The answer to `Seats`: by machine, who came in by the link that it gave its owner. */
+/**
+ * Decodes the response to `Seats`: for each replica, the user who joined through its owner's link.
+ */
 function readOwners(answer: Uint8Array): Map<number, Named | null> {
   const owner = (reader: Reader) => ({ key: toHex(reader.fixed(32)), name: reader.string(MOST) });
   return new Map(new Reader(answer.subarray(1)).list(MOST, (reader) => [reader.u16(), reader.option(owner)] as const));
@@ -29,12 +34,12 @@ export class Hosts {
     }
   }
 
-  /** Whom this machine's own link let in, as far as is known. */
+  /** Returns the user who joined through this replica's owner link, if known. */
   ownerOf(machine: number): Named | null {
     return this.#owners?.get(machine) ?? null;
   }
 
-  /** The members have changed. */
+  /** Reloads the owners after a membership change. */
   forget(): void {
     if (this.#owners !== null) {
       this.#owners = null;
@@ -42,7 +47,9 @@ export class Hosts {
     }
   }
 
-  /** What a machine's owner is called, unless it is one of these people, or the visitor. */
+  /**
+   * Returns the name of a replica's owner, or `null` if the owner is the user or one of `people`.
+   */
   #outsider(machine: number, people: readonly Named[]): string | null {
     const { description, ownMachine, me } = this.#chat;
     const members = field(description, 'members');
@@ -53,7 +60,10 @@ export class Hosts {
     return isInside ? null : escapeName(name) || `the owner of machine ${machine}`;
   }
 
-  /** Who keeps a room without being in it. In a demonstration all machines are the visitor's. */
+  /**
+   * Returns the names of the replica owners who are not among `people`. It is empty in a demo,
+   * where the user runs all replicas.
+   */
   outsiders(people: readonly Named[]): string[] {
     const machines = Array.from({ length: this.#owners === null ? 0 : this.#chat.committee.n }, (_, id) => id);
     return [...new Set(machines.flatMap((machine) => this.#outsider(machine, people) ?? []))];

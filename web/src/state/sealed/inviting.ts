@@ -1,4 +1,7 @@
-/** Making a sealed room, naming it, and letting people in. Each says why not; else `''`. */
+/**
+ * Creates and renames encrypted rooms, and admits members. Each action returns an error message, or
+ * `''` on success.
+ */
 
 import { meant } from '../../lib/alike.ts';
 import { Refused } from '../../lib/asker.ts';
@@ -26,7 +29,10 @@ async function attempt(chat: Chat, work: () => Promise<string>): Promise<string>
   return trouble;
 }
 
-/** Says the room's name in the log, which tells nothing of it. */
+/**
+ * Creates an encrypted room and returns its name. The name is random, so that the log reveals
+ * nothing about the room.
+ */
 export async function createSealed(chat: Chat, look: Look): Promise<{ room: string; trouble: string }> {
   const { marks, sealing } = chat.sealed;
   const room = toHex(random(16));
@@ -35,11 +41,14 @@ export async function createSealed(chat: Chat, look: Look): Promise<{ room: stri
   }
   marks.set(room, { origin: 'own', title: { ...look, number: 1, index: -1, rotation: 0 } });
   const trouble = await act(chat, { kind: 'create-room', room, access: 'invite-only' });
-  // The first line makes the first key.
+  // Sending the title as the first message also creates the room's first key.
   return { room, trouble: trouble || whyNot(await sealing.sayTitle(chat.sealed.room(room), { ...look, number: 1 }).end) };
 }
 
-/** A title stands right behind a rotation, where readers look for it. Seals a room that is not. */
+/**
+ * Sets a room's title, and turns on encryption if necessary. The key is rotated first, because
+ * readers look for the title directly after a rotation.
+ */
 export function nameSealed(chat: Chat, name: string, look?: Look): Promise<string> {
   const { sealed, rooms } = chat;
   const room = sealed.room(name);
@@ -55,7 +64,10 @@ export function nameSealed(chat: Chat, name: string, look?: Look): Promise<strin
   });
 }
 
-/** S3: an invitation names the newest rotation. Throws `Behind` if that is another one by now. */
+/**
+ * S3: submits an invitation, which must refer to the newest key rotation. Throws `Behind` if there
+ * is a newer one by now.
+ */
 async function signed(chat: Chat, room: SealedRoom, operation: Operation): Promise<SendingState> {
   const end = await chat.order(operation);
   if (end.kind === 'rejected' && end.code === 'key-outdated') {
@@ -67,7 +79,10 @@ async function signed(chat: Chat, room: SealedRoom, operation: Operation): Promi
   return end;
 }
 
-/** The newest rotation's id; `null` where the room is not sealed, and need not be. */
+/**
+ * Returns the ID of the newest key rotation, or `null` if the room is not encrypted and does not
+ * have to be.
+ */
 async function newest({ sealed }: Chat, room: SealedRoom): Promise<string | null> {
   const told = sealed.mayBeSealed(room.name) ? await sealed.sealing.look(room) : null;
   if (told === null && sealed.mustBeSealed(room.name)) {

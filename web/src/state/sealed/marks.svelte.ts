@@ -1,18 +1,21 @@
 /**
- * What this browser knows of sealed rooms before it asks. A room that has a mark stays sealed,
- * whatever replicas say later.
+ * The locally stored record (a "mark") of each encrypted room. A marked room is always treated as
+ * encrypted, so replicas cannot downgrade it.
  */
 
 import { keep, readKept } from '../../lib/kept.ts';
 import type { Title } from '../../lib/sealed/title.ts';
 
-/** A title, its line's index, and the number of the rotation under which that stands. */
+/** A title, with the index of its message and the number of the key rotation that encrypted it. */
 export type Said = Title & { index: number; rotation: number };
 export type Mark = {
   title?: Said;
-  /** The lowest index at which a sealed line has counted. No plain line counts behind it. */
+  /** The lowest index of a valid encrypted message. Plaintext messages after it are ignored. */
   since?: number;
-  /** K3: the visitor made the room, or came by this link, and the roster is yet to show that. */
+  /**
+   * K3: how the user got the room, by creating it or through this link. It is cleared once the
+   * roster confirms that.
+   */
   origin?: 'own' | { link: string; inviter: string } | undefined;
   /** K3: the verified founder of an ID-named room. */
   founder?: string;
@@ -23,7 +26,7 @@ const isNewer = (title: Said, known?: Said) =>
 
 export class Marks {
   readonly #prefix: string;
-  /** Another one whenever a mark changes. */
+  /** Replaced whenever a mark changes, to trigger reactive updates. */
   #news = $state.raw({});
   readonly #known = new Map<string, Mark | null>();
 

@@ -1,4 +1,4 @@
-/** The one place where what is read in a sealed room is opened. */
+/** Decrypts the entries of encrypted rooms. All reads pass through this module. */
 
 import { Writer } from '../../lib/borsh.ts';
 import { bytesOf, toHex } from '../../lib/bytes.ts';
@@ -13,11 +13,16 @@ import type { People } from '../people.svelte.ts';
 import type { Sealed } from './sealed.svelte.ts';
 import type { SealedRoom } from './room.svelte.ts';
 
-/** Lines that are opened in one task. Without WebCrypto a signature takes 4 ms. */
+/**
+ * The number of messages to decrypt per task. Without WebCrypto, each signature takes 4 ms to
+ * verify.
+ */
 const atOnce = () => (globalThis.crypto.subtle === undefined ? 3 : 40);
-/** The content of what does not count: a note that no page knows, which has no row. */
+/**
+ * The content that replaces an invalid entry. It is an unknown system note, which is not displayed.
+ */
 const NOTHING = 'ff';
-/** The kind of a replica's note about a person. */
+/** The content kind of a system note about a member. */
 const CHANGED = FIRST_NOTE + 1;
 
 const kindOf = ({ content }: Entry) => Number.parseInt(content.slice(0, 2) || '0', 16);
@@ -25,7 +30,7 @@ const idOf = ({ content }: Entry) => content.slice(2, 66);
 const isSealedLine = (entry: Entry) => [SEALED, SEALED_ASIDE].includes(kindOf(entry));
 const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden: false });
 
-/** Whether only a sealed room has such an entry. */
+/** Returns true for an entry that can only occur in an encrypted room. */
 export const tellsOfSeal = (entry: Entry) => isSealedLine(entry) || kindOf(entry) === SEALING;
 
 /** K13: returns the entries with false names replaced. A false name halts an encrypted room. */
@@ -55,7 +60,7 @@ export function withVerifiedNames(people: People, entries: readonly Entry[], roo
   });
 }
 
-/** The same entries, with what they say in place of what is sealed. */
+/** Returns the entries with their encrypted content replaced by plaintext where possible. */
 export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonly Entry[]): Promise<Entry[]> {
   const numbers = () => new Map(room.checked.rotations.map(({ id }, at) => [id, at + 1]));
   let known = numbers();
@@ -71,7 +76,8 @@ export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonl
       const some = entries.slice(opened.length, opened.length + atOnce());
       opened.push(...(await Promise.all(some.map((entry) => openOne(sealed, room, entry, known.get(idOf(entry)))))));
     }
-    // Keys that came meanwhile were told to a room that did not have these lines yet.
+    // Repeat if keys arrived meanwhile, because the room was notified of them before it had these
+    // entries.
     if (room.keys.size === count || opened.every((entry) => entry.locked === undefined)) {
       return withoutForged(sealed, room, opened);
     }
@@ -79,8 +85,9 @@ export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonl
 }
 
 /**
- * K10: replicas take no plain line in a sealed room, so no member has written one. Nobody signs
- * where the first rotation stands, but a sealed line shows that the room was sealed by then.
+ * K10: ignores plaintext messages after encryption began. Honest replicas reject those, so they
+ * must be forged. The first rotation's position is unsigned, but a valid encrypted message also
+ * proves that encryption had begun.
  */
 function withoutForged({ marks }: Sealed, { name, checked }: SealedRoom, opened: readonly Entry[]): Entry[] {
   const before = isDrawn(name) ? 0 : (marks.of(name)?.since ?? Infinity);
@@ -97,11 +104,11 @@ function withoutForged({ marks }: Sealed, { name, checked }: SealedRoom, opened:
 async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
   const kind = kindOf(entry);
   if (kind >= FIRST_NOTE) {
-    // A room that was sealed from its start does not speak of it.
+    // Hide the "room is now encrypted" note if the room was encrypted from the start.
     return (kind === SEALING && entry.index === 0) || entry.index < room.floor ? ignored(entry) : entry;
   }
   if (entry.isHidden || !isSealedLine(entry)) {
-    // Nobody signs a deleted message, so only its kind is kept.
+    // A deleted message has no signature, so only its kind is kept.
     return entry.index < room.floor ? ignored(entry) : entry.isHidden ? { ...entry, content: entry.content.slice(0, 2) } : entry;
   }
   const line = readSealed(bytesOf(entry.content));
@@ -115,7 +122,7 @@ async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: n
   if (opened === null && key === undefined) {
     return { ...(number < room.firstKey ? ignored(entry) : entry), locked: entry.content };
   }
-  // K10
+  // K10: the signing device must be on the author's device list.
   if (opened === null || secret === undefined || !(await sealed.devices.vouches(entry.key, list, toHex(opened.device)))) {
     return ignored(entry);
   }

@@ -1,4 +1,4 @@
-/** K11: this device's encryption key is set at its first visit, and replaced each week. */
+/** K11: publishes this device's encryption key on the first visit, and replaces it every week. */
 
 import { areEqual, toHex } from '../../lib/bytes.ts';
 import { keep, readKept } from '../../lib/kept.ts';
@@ -7,11 +7,16 @@ import { dropSecretsBefore, type Secret, secretAfter, secretsOf } from '../../li
 import type { Chat } from '../chat.svelte.ts';
 
 const WEEK_MS = 7 * 24 * 3_600_000;
-/** A page may be open for weeks. */
+/**
+ * The interval after which the key's age is checked again, because a tab may stay open for weeks.
+ */
 const LOOK_MS = 3_600_000;
 const MOST_FORMER = 60;
 
-/** The chat has a key for this device that is not here: first that is asked about, then told. */
+/**
+ * Set if the chat has an encryption key for this device that this browser does not know. The user
+ * is first `asked` about it, and then warned that the device was `copied`.
+ */
 type Doubt = 'asked' | 'copied' | null;
 
 export class OwnKey {
@@ -31,7 +36,10 @@ export class OwnKey {
     keep(this.#place, doubt);
   }
 
-  /** Resolves once the chat has a key of this device whose secret is here, or takes no more. */
+  /**
+   * Ensures that the chat has a current encryption key whose secret this device holds. Also
+   * resolves if the rate limit prevents a new key.
+   */
   publish(): Promise<void> {
     if (this.#published === null || Math.abs(Date.now() - this.#published.atMs) > LOOK_MS) {
       const done = this.#publish();
@@ -51,16 +59,18 @@ export class OwnKey {
       secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey)),
     ];
     const isUnknown = encryptionKey !== null && told === undefined;
-    // Another tab may have replaced it just now, or the chat goes on from an earlier snapshot.
+    // A former key is no cause for alarm: another tab may have just replaced it, or the chat may
+    // have continued from an earlier snapshot.
     if (isUnknown && !this.#former.includes(toHex(encryptionKey))) {
       this.answer('asked');
     }
-    // A copy of this device has all the secrets that are here.
+    // An unknown key forces a new one, because a copy of this device would have all existing
+    // secrets.
     const isKept = newest !== undefined && !isUnknown && Date.now() - newest.madeMs < WEEK_MS;
     const own = isKept ? newest : await secretAfter(key.publicKey, newest);
     if (own !== told) {
       const end = await this.#chat.order({ kind: 'set-encryption-key', key: own.publicKey, version: version + 1 });
-      // After too many changes in a day the old key serves on.
+      // If the daily limit on key changes is reached, keep using the old key.
       if (end.kind !== 'agreed' && (end.kind !== 'rejected' || end.code !== 'too-many')) {
         throw new Error('this device’s key is not set yet');
       } else if (end.kind !== 'agreed') {
@@ -72,12 +82,15 @@ export class OwnKey {
     }
   }
 
-  /** The public halves of the secrets that were deleted here. */
+  /** The public keys of the secrets that this browser has deleted. */
   get #former(): string[] {
     return (readKept(`outvote.former-keys.${this.#chat.device}`) as string[] | null) ?? [];
   }
 
-  /** Nothing is wrapped for an older key any more. Its secret goes once all of that is open. */
+  /**
+   * Deletes the secrets older than `own`, once all room keys encrypted for them have been
+   * decrypted. No new room keys are encrypted for them.
+   */
   async #dropOlder(own: Secret): Promise<void> {
     const { rooms, isWhole } = await this.#chat.sealed.follow();
     if (isWhole && rooms.every(({ number, seal, isHalted }) => isHalted || number === seal?.number)) {

@@ -1,4 +1,7 @@
-/** One sealed room: its rotations as far as they are checked, and the keys that this device has. */
+/**
+ * The state of one encrypted room: its verified key rotations, and the room keys that this device
+ * has.
+ */
 
 import { areEqual, bytesOf, toHex } from '../../lib/bytes.ts';
 import { isDrawn } from '../../lib/chat/rooms.ts';
@@ -19,26 +22,28 @@ import { secretsOf } from '../../lib/sealed/secrets.ts';
 import { breathe } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 
-/** An answer is older than what this page knows. That is no lie: it is asked for again. */
+/**
+ * A response is older than what this tab already knows. This is not a lie, so the query is retried.
+ */
 export class Behind extends Error {}
 
 export class SealedRoom {
   readonly name: string;
   checked: Checked;
-  /** By the ids of their rotations. */
+  /** The room keys, by rotation ID. */
   keys: RoomKeys = new Map();
-  /** What replicas said last. */
+  /** The room's encryption state as last reported by the replicas. */
   seal: Seal | null = null;
   /** The code of the lie that the replicas have told about this room, if any. */
   lie = $state('');
-  /** What opens single lines, by their indexes, as reports have told. */
+  /** The secrets that decrypt individual reported messages, by message index. */
   readonly reported = new Map<number, Uint8Array>();
   readonly #chat: Chat;
   readonly #keyring: Keyring;
   readonly #onKeys: () => void;
   #turn: Promise<unknown> = Promise.resolve();
   #isRead = false;
-  /** The newest share that was opened, and the room's count of shares at the last look. */
+  /** The number of the newest decrypted key share, and the room's share count at the last check. */
   readonly #shares = { opened: 0, count: 0 };
 
   constructor(chat: Chat, name: string, onKeys: () => void) {
@@ -47,17 +52,20 @@ export class SealedRoom {
     this.#keyring = new Keyring(toHex(chat.committee.cluster), chat.device, name);
   }
 
-  /** Nothing is written or shared then. */
+  /**
+   * True if the replicas have lied about this room. No messages are sent and no keys are shared
+   * after that.
+   */
   get isHalted(): boolean {
     return this.lie !== '';
   }
 
-  /** That of the newest rotation; 0 before the first. */
+  /** The number of the newest key rotation, or 0 before the first. */
   get number(): number {
     return this.checked.rotations.length;
   }
 
-  /** The number of the oldest key that the visitor may have. */
+  /** The number of the oldest room key to which the user is entitled. */
   get firstKey(): number {
     return this.seal?.firstKey ?? 1;
   }
@@ -77,7 +85,7 @@ export class SealedRoom {
     return rotation > 1 ? (this.checked.rotations[rotation - 1]?.index ?? Infinity) : 0;
   }
 
-  /** The numbers of the keys that the visitor may have, and this device has not. */
+  /** The numbers of the room keys to which the user is entitled but which this device lacks. */
   get missing(): number[] {
     return this.checked.rotations.flatMap(({ id }, at) => (at + 1 >= this.firstKey && !this.keys.has(id) ? at + 1 : []));
   }
@@ -89,7 +97,10 @@ export class SealedRoom {
     });
   }
 
-  /** K4: asks how the room stands now, and follows that. `null`: it is not sealed. */
+  /**
+   * K4: fetches the room's current encryption state with a fresh query and catches up to it.
+   * Returns `null` if the room is not encrypted.
+   */
   async look(): Promise<Seal | null> {
     const answer = await this.#chat.source.askFresh({ kind: 'seals', rooms: [this.name] });
     const seal = readSeals(answer).find(({ room }) => room === this.name) ?? null;
@@ -97,11 +108,14 @@ export class SealedRoom {
     return seal;
   }
 
-  /** Takes the rotations up to this one, and what was shared with this device. */
+  /**
+   * Verifies the key rotations up to `seal`, and decrypts the keys that were shared with this
+   * device.
+   */
   follow(seal: Seal | null): Promise<void> {
     const done = this.#turn.then(() => this.#halting(() => this.#follow(seal)));
     this.#turn = done.catch(() => undefined);
-    // What was accepted before a lie is read on.
+    // A lie is not an error here, because everything verified before it stays readable.
     return done.catch((error: unknown) => (error instanceof Lie ? undefined : Promise.reject(error)));
   }
 
@@ -220,7 +234,7 @@ export class SealedRoom {
     }
   }
 
-  /** K9: a key counts if it matches the commitment of an accepted rotation. */
+  /** K9: stores the keys that match the commitment of a verified rotation, and ignores the rest. */
   async #add(found: readonly Numbered[], checked = this.checked): Promise<void> {
     const more = new Map<string, Uint8Array>();
     for (const { number, key } of found) {
@@ -239,12 +253,14 @@ export class SealedRoom {
     }
   }
 
-  /** A key that this device made, once its rotation is accepted (K5). */
+  /** Stores a room key that this device created, once its rotation has been accepted (K5). */
   keepOwn(made: Numbered): Promise<void> {
     return this.#add([made]);
   }
 
-  /** Takes all that was wrapped for a recovery code, or shared with it. */
+  /**
+   * Decrypts and stores all room keys that were encrypted for a recovery code or shared with it.
+   */
   async takeFrom(code: string, pair: Pair): Promise<void> {
     for (let number = this.firstKey - 1; number < this.number;) {
       const found: Numbered[] = [];
@@ -258,7 +274,10 @@ export class SealedRoom {
     await this.#takeShares(code, [pair], 0);
   }
 
-  /** The roster of the next rotation, checked, with the encryption keys that replicas name. */
+  /**
+   * Returns the verified roster for the next rotation. Its `readers`, the encryption keys, come
+   * from the replicas and are not verified yet.
+   */
   next(): Promise<Roster & { before: Checked; readers: Uint8Array[] }> {
     return this.#halting(async () => {
       const { people, source, sealed } = this.#chat;
@@ -275,13 +294,19 @@ export class SealedRoom {
     });
   }
 
-  /** Who can read what is written next, by signatures: replicas could leave out a reader. */
+  /**
+   * Returns the members who can read the next message. The list is derived from signatures, because
+   * replicas could omit a reader.
+   */
   async readers(): Promise<readonly Seat[]> {
     const seal = await this.look();
     return (seal?.isOutdated && !this.isHalted ? await this.next() : this.checked).seats;
   }
 
-  /** K3: the visitor made this room, or whoever the link named has made that link. */
+  /**
+   * K3: verifies that the user created this room, or that the inviter named in the user's link
+   * really created that link.
+   */
   checkOrigin(): Promise<void> {
     return this.#halting(async () => {
       const { me, sealed } = this.#chat;
@@ -296,7 +321,8 @@ export class SealedRoom {
       if (!isSo) {
         throw new Lie('inviter');
       }
-      // A link that no rotation has yet proves less: replicas could still choose another one.
+      // Keep checking until a rotation includes the link, because replicas could still substitute
+      // another one.
       if (origin === 'own' || this.checked.made.has(origin.link)) {
         sealed.marks.set(this.name, { origin: undefined });
       }

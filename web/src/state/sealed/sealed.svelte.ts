@@ -1,4 +1,4 @@
-/** Sealed rooms, as the rest of the page meets them. */
+/** The interface between encrypted rooms and the rest of the web app. */
 
 import { Refused } from '../../lib/asker.ts';
 import { bytesOf, toHex } from '../../lib/bytes.ts';
@@ -21,11 +21,13 @@ import { SealedRoom } from './room.svelte.ts';
 import { Sealing } from './sealing.ts';
 import { Sharing } from './sharing.ts';
 
-/** The rules from which on rooms are sealed. */
+/** The rules version that introduced encrypted rooms. */
 export const SEALING_RULES = 5;
-/** A title is sought behind so many of the newest rotations, among so many entries each. */
+/**
+ * How many of the newest key rotations are searched for a title, and how many entries after each.
+ */
 const [TITLE_ROTATIONS, TITLE_WITHIN] = [8, 20];
-/** Entries of the notebook that a device reads which knows nothing. */
+/** How many of the latest synchronisation entries a newly linked device reads. */
 const FIRST_NOTES = 1_000;
 const ROOMS_AT_ONCE = 8;
 
@@ -36,11 +38,11 @@ export class Sealed implements Opener {
   readonly ownKey: OwnKey;
   readonly sealing: Sealing;
   readonly sharing: Sharing;
-  /** Whether replicas have said which rooms are sealed. */
+  /** True once the replicas have reported which rooms are encrypted. */
   isKnown = $state(false);
   readonly #chat: Chat;
   #rooms = $state.raw<ReadonlyMap<string, SealedRoom>>(new Map());
-  /** By room, its newest message as it was opened, and how things stood then. */
+  /** Caches each room's decrypted newest message, with the room state for which it is valid. */
   readonly #previews = new Map<string, { state: string; latest: Entry | null }>();
 
   constructor(chat: Chat) {
@@ -66,18 +68,23 @@ export class Sealed implements Opener {
     return this.isSealed(room) || (this.isPossible && (isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public'));
   }
 
-  /** No plain line leaves for such a room, whatever replicas say of it. */
+  /** Returns true if plaintext must never be sent to this room, whatever the replicas claim. */
   mustBeSealed(room: string): boolean {
     return this.isSealed(room) || (this.mayBeSealed(room) && (isDirect(room) || isDrawn(room)));
   }
 
-  /** Whether it is a closed room of before, which the visitor may seal. */
+  /**
+   * Returns true if this is an older, unencrypted private room that the user owns and can encrypt.
+   */
   canSeal(room: string): boolean {
     const info = this.#chat.rooms.info(room);
     return this.isKnown && info?.access === 'invite-only' && info.role === 'owner' && !this.mustBeSealed(room);
   }
 
-  /** Whether a file is encrypted before it leaves. In doubt it is. */
+  /**
+   * Returns true if files for this room must be encrypted before upload. If the check fails, they
+   * are.
+   */
   async sealsFiles(room: string): Promise<boolean> {
     return (
       this.mustBeSealed(room) ||
@@ -94,7 +101,7 @@ export class Sealed implements Opener {
     return room;
   }
 
-  /** The same without making one, for what is drawn. */
+  /** Returns an encrypted room's state without creating it, for use during rendering. */
   known(name: string): SealedRoom | undefined {
     return this.isSealed(name) ? this.#rooms.get(name) : undefined;
   }
@@ -108,16 +115,22 @@ export class Sealed implements Opener {
     return { ...page, entries, floor: Math.min(room.floor, page.nextIndex) };
   }
 
-  /** Follows all of the visitor's sealed rooms, or these. Says those that are up to date. */
+  /**
+   * Updates the named encrypted rooms, or all of the user's if none are named. Returns the rooms
+   * that were updated, and whether that is all of them.
+   */
   async follow(names: readonly string[] = []): Promise<{ rooms: SealedRoom[]; isWhole: boolean }> {
     const seals = readSeals(await this.#chat.source.ask({ kind: 'seals', rooms: names }));
-    // One room's trouble keeps no other one from being listed.
+    // A failure in one room must not keep the other rooms from being listed.
     const ends = await Promise.allSettled(seals.map((seal) => this.room(seal.room).follow(seal)));
     const rooms = seals.filter((_, at) => ends[at]?.status === 'fulfilled').map(({ room }) => this.room(room));
     return { rooms, isWhole: rooms.length === seals.length };
   }
 
-  /** From now on room keys are wrapped for this device. What fails is tried with the next list. */
+  /**
+   * Publishes this device's encryption key, so that future room keys are encrypted for it. A
+   * failure is retried with the next room list.
+   */
   wake(): void {
     const { isOutside, me, name, people } = this.#chat;
     if (this.isPossible && name !== null && !isOutside) {
@@ -131,7 +144,8 @@ export class Sealed implements Opener {
 
   async list(told: readonly RoomInfo[]): Promise<RoomInfo[]> {
     this.wake();
-    // K3: whose a direct room is, its name says. Replicas could name anybody.
+    // K3: a direct message room's name is derived from its two users, so check it. Replicas could
+    // claim any partner.
     const listed = told.filter(({ name, direct }) => direct === null || name === directRoom(this.#chat.me, direct.key));
     const closed = listed.filter(({ access }) => access !== 'public').map(({ name }) => name);
     if (this.isPossible && closed.length > 0) {
@@ -143,7 +157,9 @@ export class Sealed implements Opener {
     return Promise.all(listed.map(async (info) => (this.isSealed(info.name) ? this.#listed(info) : info)));
   }
 
-  /** A sealed room as it is listed: with its title known, and its newest message opened. */
+  /**
+   * Returns an encrypted room's list item with its newest message decrypted, and loads its title.
+   */
   async #listed(told: RoomInfo): Promise<RoomInfo> {
     const room = this.room(told.name);
     // Moderators get reported messages, so the replicas must not be able to name an outsider.
@@ -168,7 +184,7 @@ export class Sealed implements Opener {
     if (latest === null) {
       return null;
     }
-    // Of a long line replicas list the first byte.
+    // For a long encrypted message, the list contains only the first byte.
     const isCut = latest.content.length === 2 && !latest.isHidden;
     const { entries } = await (isCut
       ? this.#chat.source.entries(name, { after: latest.index - 1, limit: 1 })
@@ -176,12 +192,15 @@ export class Sealed implements Opener {
     return entries.find(({ content }) => content !== 'ff') ?? null;
   }
 
-  /** Opening a title's line is enough to learn it. */
+  /**
+   * Finds the room's title by reading the entries after recent rotations. Decrypting a title
+   * message stores the title as a side effect.
+   */
   async #seekTitle(room: SealedRoom): Promise<void> {
     const oldest = isDirect(room.name) ? Infinity : Math.max(1, room.number - TITLE_ROTATIONS + 1);
     for (let number = room.number; number >= oldest; number -= 1) {
       const [title, rotation] = [this.marks.of(room.name)?.title, room.checked.rotations[number - 1]];
-      // A guest repeats the title of a link, with the number 0: there may be a better one.
+      // Title number 0 is a guest's copy of the title in a link, so keep looking for a better one.
       if (title !== undefined && title.number > 0 && title.rotation >= number) {
         return;
       } else if (rotation !== undefined && room.keys.has(rotation.id)) {
@@ -190,7 +209,10 @@ export class Sealed implements Opener {
     }
   }
 
-  /** A report opens its line also to a moderator who has no key for that. */
+  /**
+   * Stores the secret from a report, which lets a moderator decrypt that message without the room
+   * key.
+   */
   hearReport({ room: name, index }: LineAddress, secret: Uint8Array): void {
     if (this.isSealed(name) && !this.room(name).reported.has(index)) {
       this.room(name).reported.set(index, secret);
@@ -198,7 +220,10 @@ export class Sealed implements Opener {
     }
   }
 
-  /** How the room stands into which a link leads, if that is sealed and the link works. */
+  /**
+   * Returns the encryption state of an invitation's room, or `undefined` if the room is not
+   * encrypted or the link no longer works.
+   */
   async sealFor(ticket: Signer, room: string): Promise<Seal | undefined> {
     try {
       return this.isPossible && room !== ''
@@ -210,8 +235,8 @@ export class Sealed implements Opener {
   }
 
   /**
-   * What `RedeemTicket` says of the room. Notes the title in the link, and whom it names as its
-   * inviter (K3). `maker` is who replicas say has made it.
+   * Returns the `previous` field for `RedeemTicket`, and records the link's title and claimed
+   * inviter (K3). `maker` is the link's creator according to the replicas.
    */
   async redeeming(
     ticket: Signer,
@@ -222,7 +247,8 @@ export class Sealed implements Opener {
     const { inviter, title, maker } = link;
     const seal = await this.sealFor(ticket, room);
     if (seal === undefined) {
-      // Only a sealed room's link has a title. A link that is over leads only where one has been.
+      // Only links to encrypted rooms have a title, so this may be a downgrade. An expired link may
+      // still lead to a room that is already known.
       if (title !== '' && room !== '' && !this.isSealed(room)) {
         throw new Error('the machines do not show the private room that this invitation is for. Try again');
       }
@@ -237,12 +263,15 @@ export class Sealed implements Opener {
     return { previous: guestMark(seal.id, me, name === null ? 0 : await this.devices.newest(me)) };
   }
 
-  /** Gives all room keys to a device or recovery code that was listed just now. Throws if not. */
+  /** Shares all room keys with a newly listed device or recovery code. Throws on failure. */
   async shareWith(device: string): Promise<void> {
     await this.#forAll((room) => this.sharing.give(room, { person: this.#chat.me, firstKey: room.firstKey }, [device]));
   }
 
-  /** Takes all that was wrapped for a recovery code. Throws if not all could be had. */
+  /**
+   * Obtains all room keys that were encrypted for a recovery code. Throws if any room could not be
+   * loaded.
+   */
   async takeFromCode(code: string, pair: Pair): Promise<void> {
     await this.#forAll((room) => room.takeFrom(code, pair));
     await this.#chat.rooms.refresh();
@@ -262,7 +291,7 @@ export class Sealed implements Opener {
     return directRoom(this.#chat.me, this.#chat.me);
   }
 
-  /** Writes a line for one's own devices. */
+  /** Sends a synchronisation message to the user's other devices. */
   async note(content: Uint8Array): Promise<void> {
     const { sender, me } = this.#chat;
     if (!this.isSealed(this.notebook)) {
@@ -271,7 +300,10 @@ export class Sealed implements Opener {
     await sender.send({ kind: 'post-content', room: this.notebook, notify: [], content }).end;
   }
 
-  /** The lines of one's own devices behind this index. `last` stops before one that is locked. */
+  /**
+   * Returns the synchronisation messages after this index. `last` stops before the first one that
+   * cannot be decrypted yet.
+   */
   async notes(after: number): Promise<{ contents: Uint8Array[]; last: number }> {
     const found = { contents: [] as Uint8Array[], last: after };
     const read = (range: { after?: number; limit: number }) => this.#chat.source.entries(this.notebook, range);

@@ -1,4 +1,4 @@
-/** The one place where what is written is sealed, and where a room gets its next key. */
+/** Encrypts outgoing messages and rotates room keys. No other module does either. */
 
 import { Refused } from '../../lib/asker.ts';
 import { areEqual, bytesOf, concat, toHex } from '../../lib/bytes.ts';
@@ -18,18 +18,24 @@ import { freshness, type Sealer, Unsendable } from '../letters.ts';
 import type { Sending } from '../sending.svelte.ts';
 import { Behind, type SealedRoom } from './room.svelte.ts';
 
-/** So often in a row others may be faster, before there is a pause. */
+/** The maximum number of immediate attempts when concurrent changes by others get in first. */
 const MOST_TRIES = 6;
-/** Who made a key has so long to say the title under it. Then any writer does. */
+/**
+ * How long a key's creator has to repeat the title under the new key. After that, any member who
+ * writes does so.
+ */
 const TITLE_US = 10_000_000;
 const ASLEEP = new Uint8Array(32);
 const HALTED = 'the machines are lying about who is in this room';
 
 export class Sealing implements Sealer {
   readonly #chat: Chat;
-  /** The ids of keys that this tab has made. A clock that is wrong does not outdate these. */
+  /**
+   * The IDs of the room keys that this tab created. They are exempt from the expiry check, in case
+   * the local clock is wrong.
+   */
   readonly #made = new Set<string>();
-  /** The ids of keys under which this tab has said the title. */
+  /** The IDs of the room keys under which this tab has sent the title. */
   readonly #titled = new Set<string>();
 
   constructor(chat: Chat) {
@@ -82,7 +88,10 @@ export class Sealing implements Sealer {
     }
   }
 
-  /** Does this again while others are faster. What no waiting mends becomes `Unsendable`. */
+  /**
+   * Runs `work`, and retries it while it throws `Behind`. Lies and rejections are permanent, so
+   * they become `Unsendable`.
+   */
   async trying<T>(work: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries += 1) {
       try {
@@ -99,14 +108,14 @@ export class Sealing implements Sealer {
     }
   }
 
-  /** K4: a fresh look, on which something may be written. */
+  /** K4: fetches the room's current encryption state, and throws unless it is safe to write. */
   async look(room: SealedRoom): Promise<Seal | null> {
     const told = await room.look();
     if (room.isHalted) {
       throw new Lie(HALTED);
     }
     if (told === null && room.number > 0) {
-      // Replicas leave out a room that the visitor is not in. This question says why.
+      // Replicas omit rooms of which the user is not a member. This query throws with the reason.
       await this.#chat.source.room(room.name, 0);
     }
     if ((told?.number ?? 0) !== room.number) {
@@ -122,7 +131,7 @@ export class Sealing implements Sealer {
     return isOutdated || isOld || room.checked.seats.some((seat) => this.#chat.sealed.devices.hasLostOne(seat));
   }
 
-  /** Makes the room's next key. Throws `Behind` if somebody else was faster. */
+  /** Creates and publishes the room's next key. Throws `Behind` if another change got in first. */
   async rotate(room: SealedRoom): Promise<void> {
     const { device, key: signer, sealed, sender } = this.#chat;
     await sealed.ownKey.publish();
@@ -139,7 +148,7 @@ export class Sealing implements Sealer {
     if (end.kind === 'rejected' && !['roster-changed', 'nonce-reused'].includes(end.code)) {
       throw new Refused({ code: end.code, message: end.code === 'muted' ? 'you may not write here for now' : end.reason });
     } else if (end.kind !== 'agreed') {
-      // K5: this key is forgotten here, and nothing was sealed with it.
+      // K5: the new key is discarded, and nothing has been encrypted with it.
       throw new Behind('somebody else was faster');
     }
     this.#made.add(id);
@@ -152,7 +161,10 @@ export class Sealing implements Sealer {
     return this.#chat.sender.send({ kind: 'post-content', room: room.name, notify: [], content: encodeTitle(title, isRenaming) });
   }
 
-  /** Who came reads no line of before, so the title is said under each key, before this. */
+  /**
+   * Queues the room's title ahead of this message if it has not been sent under the current key,
+   * because new members cannot read older messages.
+   */
   async #sayTitleAgain(room: SealedRoom, { id, number }: Seal, content: Uint8Array): Promise<void> {
     const title = this.#chat.sealed.marks.of(room.name)?.title;
     const isDue = this.#made.has(id) || Date.now() * 1_000 > (room.checked.rotations.at(-1)?.timeUs ?? 0) + TITLE_US;

@@ -1,4 +1,7 @@
-/** K7: room keys that a device lacks are asked for, and given, without anybody noticing. */
+/**
+ * K7: requests the room keys that this device lacks and answers other devices' requests, in the
+ * background.
+ */
 
 import { bytesOf, utf8 } from '../../lib/bytes.ts';
 import { type KeyRequest, readKeyRequests, type Seat } from '../../lib/sealed/answers.ts';
@@ -7,12 +10,15 @@ import { digest } from '../../lib/verify/digest.ts';
 import type { Chat } from '../chat.svelte.ts';
 import type { SealedRoom } from './room.svelte.ts';
 
-/** A visit asks so often for the keys of a room: some may open for nobody. */
+/**
+ * The maximum number of key requests per room and visit, because some keys may be unavailable to
+ * everybody.
+ */
 const MOST_REQUESTS = 3;
 
 export class Sharing {
   readonly #chat: Chat;
-  /** By room, how things stood when its requests were last looked at. */
+  /** Each room's state at the time when its key requests were last processed. */
   readonly #looked = new Map<string, string>();
   readonly #busy = new Set<string>();
   readonly #requests = new Map<string, number>();
@@ -22,7 +28,10 @@ export class Sharing {
     this.#chat = chat;
   }
 
-  /** Asks and answers, if anything has changed. What fails is tried with the next change. */
+  /**
+   * Requests and shares keys if the room's state has changed. A failure is retried on the next
+   * change.
+   */
   async follow(room: SealedRoom): Promise<void> {
     const { name, seal, missing } = room;
     const state = () =>
@@ -55,7 +64,8 @@ export class Sharing {
     if (room.missing.length === 0) {
       return;
     }
-    // The share that ended a request may have come since the last look.
+    // Refresh first, because the share that fulfilled an earlier request may have arrived since the
+    // last check.
     await Promise.all([room.look(), sealed.ownKey.publish()]);
     const [first, last, count] = [room.missing[0], room.missing.at(-1), this.#requests.get(room.name) ?? 0];
     if (first === undefined || last === undefined || count >= MOST_REQUESTS) {
@@ -76,7 +86,8 @@ export class Sharing {
     if (oldest === undefined) {
       return;
     }
-    // Of many who are here one answers, and the others find that done.
+    // Wait for a pseudo-random time, so that one online device answers and the others find the
+    // request fulfilled.
     const place = (digest(utf8(`${oldest.device} ${oldest.timeUs} ${device}`))[0] ?? 0) / 255;
     const others = room.checked.seats.filter(({ person }) => person !== oldest.person).length;
     const isAtOnce = others <= 1 || open.some((one) => isDue(one) && one.person === me);
@@ -84,7 +95,8 @@ export class Sharing {
     if (!(await this.#open(room)).some(isDue)) {
       return;
     }
-    // Answers are of this operation's block or a later one, so no old roster passes for today's.
+    // Commit a harmless operation to raise the freshness mark, so that replicas cannot present an
+    // old roster as the current one.
     const direct = rooms.info(room.name)?.direct?.key ?? (room.name.startsWith('@') ? me : undefined);
     const end = await sender.send(
       direct === undefined ? { kind: 'join', room: room.name } : { kind: 'open-direct', person: bytesOf(direct) },
