@@ -1,4 +1,4 @@
-//! What a program needs to change the members of its cluster.
+//! Re-exports the types that a program needs to change its cluster's membership.
 
 pub use outvote_client::LatestCommittee;
 pub use outvote_crypto::Lineage;

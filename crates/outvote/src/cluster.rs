@@ -1,4 +1,4 @@
-//! A whole cluster in this process, for trying out and for users' own tests.
+//! An in-process cluster for experiments and for users' tests.
 
 pub(crate) mod ports;
 
@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// Why a cluster could not be started or used.
+/// An error in starting or using a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
     /// A replica failed.
@@ -26,33 +26,34 @@ pub enum ClusterError {
     /// The client failed.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// The committee cannot be, or cannot run here.
+    /// The committee is invalid or cannot run here, or a replica refused a requested behaviour.
     #[error("{0}")]
     Committee(String),
-    /// A socket or a temporary folder could not be made.
+    /// A socket or a temporary directory could not be created.
     #[error("cannot prepare the cluster: {0}; check free ports and the space for temporary files")]
     Io(#[from] std::io::Error),
-    /// The system gives no random bytes.
+    /// The operating system's random number generator failed.
     #[error("no random bytes from the system: {0}")]
     Randomness(String),
-    /// There is no such replica, or it does not run.
+    /// The replica does not exist or is not running.
     #[error("no replica {0} runs here: they are numbered from 0, and `start_replica` starts one again")]
     NoSuchReplica(ReplicaId),
 }
 
-/// Makes a replica's application; called once per start of a replica.
+/// Creates a replica's application. Called each time a replica starts.
 type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
-/// Makes its HTTP routes, as often.
+/// Creates a replica's HTTP routes. Called each time a replica starts.
 type MakeRoutes = Arc<dyn Fn(&NodeHandle) -> AppRoutes + Send + Sync>;
 
-/// Changes a replica's configuration. Behind a lock, so that a cluster can be shared.
+/// A callback that adjusts a replica's configuration. The mutex makes `Cluster` `Sync`.
 type Configure = Mutex<Box<dyn Fn(&mut NodeConfig) + Send>>;
 
-/// Replicas in this process, each with its own keys, ports, database and threads. Their homes are
-/// deleted at the end.
+/// A cluster of replicas that run in this process, each with its own keys, ports, database and
+/// threads. The replica directories are deleted when the cluster is dropped.
 ///
-/// Methods name a replica by the number of its machine. That is its place in the committee until
-/// the members change; [`NodeHandle::place`] tells it afterwards.
+/// Methods identify a replica by the order in which it was created, starting at 0. This number
+/// equals the replica's index in the committee until the membership changes. After that,
+/// [`NodeHandle::place`] returns the committee index.
 #[must_use = "the replicas stop when this is dropped"]
 pub struct Cluster {
     committee: CommitteeFile,
@@ -71,7 +72,7 @@ struct LocalReplica {
 }
 
 impl LocalReplica {
-    /// A new home on free ports.
+    /// Reserves free ports and creates a new replica directory that uses them.
     fn new(
         folder: &TempDir,
         index: usize,
@@ -87,7 +88,7 @@ impl LocalReplica {
     }
 }
 
-/// How a cluster is made.
+/// Configures and starts a `Cluster`.
 pub struct ClusterBuilder {
     mode: Mode,
     count: usize,
@@ -105,29 +106,32 @@ impl std::fmt::Debug for ClusterBuilder {
 }
 
 impl ClusterBuilder {
-    /// How far the replicas trust each other: [`Mode::Byzantine`] unless told otherwise. In
-    /// [`Mode::Federated`] one is enough, and each is believed.
+    /// Sets the fault tolerance mode. The default is [`Mode::Byzantine`]. In [`Mode::Federated`],
+    /// which tolerates only crashes, every replica is trusted and a cluster may have just one
+    /// replica.
     #[must_use]
     pub fn mode(mut self, mode: Mode) -> Self {
         self.mode = mode;
         self
     }
 
-    /// A checkpoint every so many blocks.
+    /// Sets the number of blocks between checkpoints.
     #[must_use]
     pub fn checkpoint_interval(mut self, blocks: u64) -> Self {
         self.parameters.checkpoint_interval = blocks;
         self
     }
 
-    /// A checkpoint in between wherever so many bytes of blocks come together.
+    /// Sets how many bytes of blocks trigger an additional checkpoint before the interval has
+    /// ended.
     #[must_use]
     pub fn checkpoint_bytes(mut self, bytes: u64) -> Self {
         self.parameters.checkpoint_bytes = bytes;
         self
     }
 
-    /// Leaders take turns after so many blocks, or so long after their first work; 0 for never.
+    /// Rotates the leader after it has proposed `blocks` blocks, or `time` after its first work. A
+    /// value of zero disables that limit.
     #[must_use]
     pub fn tenure(mut self, blocks: u64, time: Duration) -> Self {
         self.parameters.tenure_blocks = blocks;
@@ -135,41 +139,44 @@ impl ClusterBuilder {
         self
     }
 
-    /// This replica is a member that does not start.
+    /// Leaves replica `id` offline. It is still a member of the committee.
     #[must_use]
     pub fn without(mut self, id: ReplicaId) -> Self {
         self.absent.push(id);
         self
     }
 
-    /// Changes every replica's local configuration, but not its addresses.
+    /// Applies `change` to every replica's local configuration. Changes to the listen addresses are
+    /// ignored.
     #[must_use]
     pub fn configure(mut self, change: impl Fn(&mut NodeConfig) + Send + 'static) -> Self {
         self.configure = Mutex::new(Box::new(change));
         self
     }
 
-    /// Every replica serves the application's own HTTP routes, as with [`Node::routes`].
+    /// Makes every replica serve the application's own HTTP routes, as [`Node::routes`] does.
     #[must_use]
     pub fn routes(mut self, make: impl Fn(&NodeHandle) -> AppRoutes + Send + Sync + 'static) -> Self {
         self.routes = Arc::new(make);
         self
     }
 
-    /// The cluster begins with these rules instead of the newest, for tests of an upgrade.
+    /// Starts the cluster with this rules version instead of the newest one, so that you can test
+    /// an upgrade.
     #[must_use]
     pub fn initial_rules(mut self, rules: u16) -> Self {
         self.initial_rules = Some(rules);
         self
     }
 
-    /// Starts the replicas of an application on free ports of the loopback interface. `make` is
-    /// called once for each replica, in order, and again whenever one is started again. The cluster
-    /// begins with the [newest rules](Application::newest_rules) that all of them know.
+    /// Starts the replicas on free ports of the loopback interface. `make` creates the application.
+    /// It is called once for each replica, in order, and again whenever a replica restarts. The
+    /// cluster starts with the [newest rules version](Application::newest_rules) that all replicas
+    /// support.
     ///
     /// # Errors
-    /// When there are fewer than 4 replicas (than 1 in the federated mode), or ports, keys or
-    /// temporary files cannot be had.
+    /// Fails if there are fewer than 4 replicas (fewer than 1 in crash-tolerant mode), or if ports,
+    /// keys or temporary files cannot be created.
     pub async fn start<A: Application>(
         self,
         make: impl Fn() -> A + Send + Sync + 'static,
@@ -210,7 +217,7 @@ impl Cluster {
     /// Starts `count` replicas of an application on free ports of the loopback interface.
     ///
     /// # Errors
-    /// When `count` is below 4, or ports, keys or temporary files cannot be had.
+    /// Fails if `count` is less than 4, or if ports, keys or temporary files cannot be created.
     pub async fn start<A: Application>(
         count: usize,
         make: impl Fn() -> A + Send + Sync + 'static,
@@ -218,7 +225,7 @@ impl Cluster {
         Self::of(count).start(make).await
     }
 
-    /// A cluster of so many replicas that is still to be configured.
+    /// Returns a builder for a cluster of `count` replicas.
     #[must_use]
     pub fn of(count: usize) -> ClusterBuilder {
         let configure: Configure = Mutex::new(Box::new(|_| ()));
@@ -232,7 +239,8 @@ impl Cluster {
         let routes = Arc::clone(&self.routes);
         let mut node = Node::with_boxed(place.home.clone(), place.config.clone(), application)
             .routes(move |handle| routes(handle));
-        // Where somebody listens there all the same, the node says so, and names the setting.
+        // If listening fails, the node tries to bind the ports itself and reports an error that
+        // names the setting.
         if let Ok(listeners) = place.ports.listen() {
             node = node.listeners(listeners);
         }
@@ -240,7 +248,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// The committee, as clients and receipts know it: the latest that a running replica has.
+    /// Returns the latest committee that any running replica knows. Clients need it to connect and
+    /// to verify receipts.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
         let known = self.handles().map(NodeHandle::committee);
@@ -251,17 +260,18 @@ impl Cluster {
         self.places.iter().filter_map(|place| Some(place.running.as_ref()?.handle()))
     }
 
-    /// A running replica's handle, with which it proposes and approves changes of the members.
+    /// Returns a running replica's handle, which can propose and approve membership changes.
     #[must_use]
     pub fn handle(&self, id: ReplicaId) -> Option<&NodeHandle> {
         Some(self.places.get(id.index())?.running.as_ref()?.handle())
     }
 
-    /// Starts another machine with the present committee's file. It is no member until a change
-    /// brings it. Tells its number, and what a [`Wish`](crate::Wish) needs of it.
+    /// Starts an additional replica with the current committee file. The replica does not vote
+    /// until a membership change adds it. Returns its number, and the description to put in the
+    /// membership change request ([`Wish`](crate::Wish)).
     ///
     /// # Errors
-    /// When ports, keys or temporary files cannot be had.
+    /// Fails if ports, keys or temporary files cannot be created.
     pub async fn add_machine(&mut self) -> Result<(ReplicaId, Newcomer), ClusterError> {
         let index = self.places.len();
         let id =
@@ -279,10 +289,10 @@ impl Cluster {
         Ok((id, newcomer))
     }
 
-    /// A client with a fresh key.
+    /// Connects a new client with a newly generated key.
     ///
     /// # Errors
-    /// When fewer than a quorum of replicas can be reached.
+    /// Fails if fewer than a quorum of replicas are reachable.
     pub async fn client(&self) -> Result<Client, ClusterError> {
         let keys = KeyPair::generate().map_err(|error| ClusterError::Randomness(error.to_string()))?;
         let signer: SessionKey = Arc::new(keys);
@@ -292,7 +302,7 @@ impl Cluster {
     /// Stops one replica cleanly.
     ///
     /// # Errors
-    /// When there is no such replica.
+    /// Fails if the replica does not exist.
     pub async fn stop_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
         let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
         if let Some(running) = place.running.take() {
@@ -302,10 +312,10 @@ impl Cluster {
         Ok(())
     }
 
-    /// Ends one replica at whatever it is doing, without a farewell.
+    /// Stops one replica abruptly, without a graceful shutdown, to simulate a crash.
     ///
     /// # Errors
-    /// When there is no such replica.
+    /// Fails if the replica does not exist.
     pub async fn kill_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
         let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
         if let Some(running) = place.running.take() {
@@ -315,11 +325,11 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts a stopped replica again, from its own disk. One that failed by itself is to be
-    /// stopped first.
+    /// Restarts a stopped replica from its data on disk. If the replica has failed, call
+    /// `stop_replica` first.
     ///
     /// # Errors
-    /// When there is no such replica, or its home cannot be used.
+    /// Fails if the replica does not exist or its directory is unusable.
     pub async fn start_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
         let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
         if place.running.is_none() {
@@ -329,42 +339,43 @@ impl Cluster {
         Ok(())
     }
 
-    /// Makes a replica lie in one of the ways of `outvote traitor`, such as `mute`, `equivocate` or
-    /// `corrupt-answers`, or `honest` again; the error at any other word lists them all. Needs the
-    /// feature `demo`.
+    /// Makes a replica lie. `behaviour` is a name that `outvote traitor` accepts, such as `mute`,
+    /// `equivocate` or `corrupt-answers`, or `honest` to stop lying. The error for an unknown name
+    /// lists all valid names. Requires the `demo` feature.
     ///
     /// # Errors
-    /// When the replica is not running or refuses.
+    /// Fails if the replica is not running or refuses the behaviour.
     pub fn behave(&self, id: ReplicaId, behaviour: &str) -> Result<(), ClusterError> {
         let place = self.places.get(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
         let running = place.running.as_ref().ok_or(ClusterError::NoSuchReplica(id))?;
         running.behave(behaviour).map_err(ClusterError::Committee)
     }
 
-    /// The cluster as one running replica sees it.
+    /// Returns one running replica's report on the cluster's status.
     #[must_use]
     pub fn report(&self, id: ReplicaId) -> Option<Report> {
         Some(self.handle(id)?.report())
     }
 
-    /// Where a replica serves HTTP.
+    /// Returns the address of a replica's HTTP server.
     #[must_use]
     pub fn http(&self, id: ReplicaId) -> Option<SocketAddr> {
         self.places.get(id.index()).map(|place| place.config.network.http)
     }
 
-    /// Waits until a replica fails by itself. `None` if it is not running.
+    /// Waits until a replica fails and returns the error. Returns `None` if the replica is not
+    /// running.
     pub async fn failure(&mut self, id: ReplicaId) -> Option<NodeError> {
         Some(self.places.get_mut(id.index())?.running.as_mut()?.failure().await)
     }
 
-    /// A replica's home folder, for tests that damage it.
+    /// Returns the path of a replica's directory, for example so that a test can corrupt its files.
     #[must_use]
     pub fn home(&self, id: ReplicaId) -> Option<PathBuf> {
         self.places.get(id.index()).map(|place| place.home.root().to_path_buf())
     }
 
-    /// Stops all replicas cleanly and deletes their homes.
+    /// Stops all replicas cleanly and deletes their directories.
     pub async fn stop(mut self) {
         for place in &mut self.places {
             if let Some(running) = place.running.take() {
@@ -374,7 +385,7 @@ impl Cluster {
     }
 }
 
-/// Random bytes that make a new cluster differ from every other.
+/// Generates the random salt that gives a new cluster a unique ID.
 pub(crate) fn salt() -> Result<[u8; 32], NodeError> {
     let mut salt = [0; 32];
     getrandom::fill(&mut salt).map_err(|error| NodeError::Randomness(error.to_string()))?;

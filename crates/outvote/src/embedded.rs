@@ -1,4 +1,5 @@
-//! One replica inside a program, in a folder, as an embedded database is.
+//! A single replica that runs inside your program and stores its data in one directory, like an
+//! embedded database.
 
 use crate::cluster::ports::{Ports, bound};
 use crate::cluster::{ClusterError, entry, salt};
@@ -14,33 +15,35 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
 
-/// A replica that is a whole cluster: no other machine, and nothing to set up.
+/// A cluster of one replica that runs inside your program and needs no setup.
 ///
-/// What was answered stands, also when the program is killed or the power fails. Each operation has
-/// its receipt, and the log, the status and the metrics are those of any replica. Nobody outvotes
-/// it: whoever controls the folder can write another history.
+/// An acknowledged operation is durable, even if the program is killed or the power fails. Every
+/// operation has a receipt, and the log, status and metrics work as on any other replica. There is
+/// no Byzantine fault tolerance: anyone who controls the directory can rewrite the history.
 ///
-/// Nobody else has what the folder holds. To have a copy, stop the replica and copy all of it, or
-/// save a [`Snapshot`]. Where its state is damaged or gone, it is built again from the log if that
-/// has all blocks; if not, nothing is begun over what is left, and the error says what to do.
+/// The directory holds the only copy of the data. To back it up, stop the replica and copy the
+/// whole directory, or save a [`Snapshot`]. If the state database is damaged or missing, it is
+/// rebuilt from the log, provided that the log still has every block. Otherwise the replica refuses
+/// to start over on the remaining data, and the error explains how to recover.
 ///
-/// It listens on free ports of this machine. `network.http` in `config/config.toml` gives its page
-/// a lasting address.
+/// The replica listens on free local ports. To give its HTTP server a fixed address, set
+/// `network.http` in `config/config.toml`.
 #[derive(Debug)]
 #[must_use = "the replica stops when this is dropped"]
 pub struct Embedded {
     node: RunningNode,
     http: SocketAddr,
-    /// Keeps everybody else out of the folder.
+    /// Holds an exclusive lock on the directory.
     _held: File,
 }
 
 impl Embedded {
-    /// Runs an application on what this folder holds. Where there is nothing yet, keys, committee
-    /// and configuration are made first.
+    /// Runs an application on the data in `folder`. On first use, creates the keys, the committee
+    /// file and the configuration.
     ///
     /// # Errors
-    /// When the folder is in use, holds something else, or has lost what the replica promised.
+    /// Fails if the directory is in use, contains something other than a single-replica cluster, or
+    /// has lost the replica's persisted voting state.
     pub async fn open<A: Application>(
         folder: impl AsRef<Path>,
         application: A,
@@ -48,8 +51,7 @@ impl Embedded {
         Self::open_with(folder, |home| Node::open(home, application)).await
     }
 
-    /// The same for a node that you make yourself, such as one with [routes](Node::routes) of its
-    /// own.
+    /// Like `open`, but `make` builds the node, for example to add your own [routes](Node::routes).
     ///
     /// # Errors
     /// See [`Embedded::open`].
@@ -74,7 +76,8 @@ impl Embedded {
             Ports::at(network.listen, network.http).map_err(|source| not_bound(network, source))?;
         let (address, http) = (ports.links.to_string(), ports.http);
         if committee.addresses != [address.as_str()] || committee.http != [http.to_string()] {
-            // For the `outvote` program, which looks there.
+            // Record the actual addresses in the committee file, where the `outvote` program looks
+            // for them.
             committee.addresses = vec![address];
             home.install(&committee.with_http([http.to_string()]))?;
         }
@@ -82,10 +85,12 @@ impl Embedded {
         Self { node, http, _held: held }.checked(&home).await
     }
 
-    /// Makes a folder for [`Embedded::open`] that goes on from a snapshot, with keys of its own.
+    /// Creates a directory for [`Embedded::open`] that has new keys and continues from a snapshot's
+    /// state.
     ///
     /// # Errors
-    /// When something is there already, or the snapshot is not whole; then nothing is left there.
+    /// Fails if the directory already has contents, or if the snapshot is incomplete or corrupt. A
+    /// failed call leaves no files behind.
     pub fn create_from(folder: impl AsRef<Path>, snapshot: &Snapshot) -> Result<(), SnapshotError> {
         let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         let (_, _, made) = Home::make_with(folder.as_ref(), any, any, |home, keys| {
@@ -100,7 +105,8 @@ impl Embedded {
         Ok(())
     }
 
-    /// Where its promises are lost a replica may only follow, and here it would follow nobody.
+    /// Stops the replica and fails if it has lost its persisted voting state. Such a replica may
+    /// only follow other replicas, and this cluster has no others.
     async fn checked(mut self, home: &Home) -> Result<Self, ClusterError> {
         let mut reports = self.node.handle().reports();
         let has_lost = tokio::select! {
@@ -111,7 +117,7 @@ impl Embedded {
         };
         let error = match has_lost {
             Ok(false) => return Ok(self),
-            // Nobody else remembers them.
+            // There is no other replica from which the lost data could be recovered.
             Ok(true) => ClusterError::Committee(format!(
                 "{} has lost what its replica promised, so it agrees on nothing more, and nothing new was begun over what is left: put the \
                  latest copy of its folder data/ back. `Node::open` still serves what there is to read",
@@ -123,41 +129,41 @@ impl Embedded {
         Err(error)
     }
 
-    /// A client with a fresh key. One that is to be the same person tomorrow keeps its key, and is
-    /// made with [`Client::builder`] of `self.handle().committee()`.
+    /// Connects a new client with a newly generated key. To keep the same identity across runs,
+    /// store a key and pass `self.handle().committee()` to [`Client::builder`] instead.
     ///
     /// # Errors
-    /// When the replica does not answer.
+    /// Fails if the replica does not respond.
     pub async fn client(&self) -> Result<Client, ClusterError> {
         let keys = KeyPair::generate().map_err(|error| ClusterError::Randomness(error.to_string()))?;
         let signer: SessionKey = Arc::new(keys);
         Ok(Client::builder(self.handle().committee().clone()).identity(signer).connect().await?)
     }
 
-    /// What routes and programs may ask the replica.
+    /// Returns the handle through which HTTP routes and your program access the replica.
     #[must_use]
     pub fn handle(&self) -> &NodeHandle {
         self.node.handle()
     }
 
-    /// Where the page, the API and the metrics are.
+    /// Returns the address of the HTTP server, which serves the web app, the API and the metrics.
     #[must_use]
     pub const fn http(&self) -> SocketAddr {
         self.http
     }
 
-    /// Waits until the replica fails by itself, for instance when its disk is full.
+    /// Waits until the replica fails, for example because its disk is full, and returns the error.
     pub async fn failure(&mut self) -> NodeError {
         self.node.failure().await
     }
 
-    /// Stops in order.
+    /// Shuts the replica down gracefully.
     pub async fn stop(self) {
         self.node.stop().await;
     }
 }
 
-/// Names the address that cannot be had, and its key.
+/// Builds an error that names the address that could not be bound and its configuration key.
 fn not_bound(network: &Network, source: io::Error) -> NodeError {
     let is_http = bound(network.listen).is_ok();
     let (address, key) =
@@ -165,7 +171,7 @@ fn not_bound(network: &Network, source: io::Error) -> NodeError {
     NodeError::Listen { address, key, source }
 }
 
-/// Makes the home of a committee of one, whole or not at all.
+/// Atomically creates the replica directory for a committee with one member, and returns its lock.
 fn create_home(folder: &Path) -> Result<File, ClusterError> {
     let (salt, any) = (salt()?, SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let (_, _, made) = Home::make_with(folder, any, any, |home, keys| {
@@ -179,7 +185,7 @@ fn create_home(folder: &Path) -> Result<File, ClusterError> {
     }
 }
 
-/// Keeps the folder for this replica until the file is dropped.
+/// Locks the directory exclusively until the returned file is dropped.
 fn lock_folder(folder: &Path) -> Result<File, ClusterError> {
     let held = File::open(folder)?;
     match held.try_lock() {
@@ -187,7 +193,8 @@ fn lock_folder(folder: &Path) -> Result<File, ClusterError> {
             "{} is open already: one program at a time runs what is in it",
             folder.display()
         ))),
-        // Where the file system knows no locks, the replica's own still keeps its data.
+        // If the file system cannot lock the directory, the replica's own lock still protects its
+        // data.
         Err(TryLockError::Error(_)) | Ok(()) => Ok(held),
     }
 }

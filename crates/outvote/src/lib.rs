@@ -1,8 +1,8 @@
-//! Byzantine fault tolerant replication that you add in an afternoon.
+//! Byzantine fault tolerant (BFT) replication: a service that stays correct when a server lies.
 //!
-//! Write an [`Application`]: a function from operations to state and answers. Run it on four
-//! machines as a [`Node`] each; one of them may lie, and the others outvote it. Talk to it with a
-//! [`Client`], which trusts no single replica.
+//! Write an [`Application`], a deterministic state machine that applies operations to its state.
+//! Run it on four machines, with one [`Node`] (a replica) on each. One replica may crash or lie,
+//! and the other three outvote it. Send requests with a [`Client`], which trusts no single replica.
 //!
 //! ```no_run
 //! use outvote::{Answer, Application, Cluster, Context, Outcome, StateReader, StateWriter};
@@ -25,17 +25,17 @@
 //! }
 //!
 //! # async fn run() -> Result<(), Box<dyn std::error::Error>> {
-//! // Four real replicas in this process, for trying out and for tests.
+//! // Four real replicas in this process, for experiments and tests.
 //! let cluster = Cluster::start(4, || Counter).await?;
 //! let client = cluster.client().await?;
 //! let finished = client.submit_bytes("up").await?;
 //! match finished.outcome {
 //!     Outcome::Committed(done) => println!("it stands in block {}", done.sequence),
 //!     Outcome::Rejected(why) => println!("{}: {}", why.code, why.reason),
-//!     // Nobody can say yet. Asking again never executes twice.
+//!     // The outcome is still unknown. A retry never executes the request twice.
 //!     Outcome::Pending => println!("{:?}", client.ask_again(finished.ticket).await?.outcome),
 //! }
-//! // Two equal answers do, with no block. `query_latest` also sees what others were just told.
+//! // A query needs only two matching responses. `query_latest` also sees others' latest writes.
 //! if let Answer::Done(count) = client.query("").await?.answer {
 //!     println!("the count is {}", number(Some(count.to_vec())));
 //! }
@@ -43,32 +43,31 @@
 //! # Ok(()) }
 //! ```
 //!
-//! [`Embedded`] is one replica in a folder of your program, and [`Mode::Federated`] takes three
-//! machines that you trust. A [`Snapshot`] takes the state along from one to the other.
+//! [`Embedded`] runs a single replica inside your program. [`Mode::Federated`] needs only three
+//! machines, but tolerates only crashes. A [`Snapshot`] moves the state between these setups.
 //!
-//! `examples/counter.rs` is the whole of a first replica, `examples/chat.rs` a group chat that
-//! shows what is said as it comes, and `examples/machines.rs` a replica on a machine of its own.
-//! [`Cluster`] is the harness for your own tests: keys, TLS, disks and votes are the real ones;
-//! only the four machines are one process. With the feature `demo` its replicas lie when they are
-//! told to ([`Cluster::behave`]). [`Sandbox`] tries an application without any of that, and finds
-//! out where it is not deterministic.
+//! `examples/counter.rs` is a complete first application, `examples/chat.rs` is a group chat, and
+//! `examples/machines.rs` runs one replica per machine. Use [`Cluster`] in your tests: it runs real
+//! replicas, with keys, TLS, disks and votes, in one process. With the `demo` feature,
+//! [`Cluster::behave`] makes a replica lie. [`Sandbox`] runs an application without replicas and
+//! detects nondeterminism.
 //!
-//! Before others depend on it, read what [`Application`] says of new versions,
-//! [`ClientBuilder::identity`] of keys, and [`RunningNode`] of replicas that stop by themselves.
+//! Before you deploy, read about upgrades in [`Application`], about client keys in
+//! [`ClientBuilder::identity`], and about replicas that stop after a failure in [`RunningNode`].
 //!
 //! # In a program that has users and a database
 //!
-//! Operations, questions and answers are bytes of your choice: text, JSON, or `borsh` (version 1)
-//! with [`encode`] and [`decode`]. Requests that must survive a crash go through an [`Outbox`].
+//! Operations, queries and results are bytes in any format: text, JSON, or `borsh` (version 1) with
+//! [`encode`] and [`decode`]. Use an [`Outbox`] for requests that must survive a client crash.
 //!
-//! The program of a member is both at once: a [`Node`], and a [`Client`] of
-//! `node.handle().committee().clone()` with a key of its own, which waits with
-//! [`patience`](ClientBuilder::patience) until enough others are there.
+//! One program can be both a [`Node`] and a [`Client`]. Build the client from
+//! `node.handle().committee().clone()` and a separate key, and raise its connection timeout
+//! ([`patience`](ClientBuilder::patience)) so that it waits until enough other replicas are online.
 //!
-//! Replicas have a database of their own, and [`Application::apply`] must not touch yours. Copy
-//! what was agreed into it, each block in one transaction with its number. After a crash it goes on
-//! with the next one: nothing is missing, and nothing there twice. Some blocks are empty, since
-//! each new leader begins with one: their numbers count as well.
+//! Replicas have their own database, and [`Application::apply`] must not access yours. To copy
+//! committed results into your database, write each block and its sequence number in one
+//! transaction. After a crash, resume from the next number, so that every block is copied exactly
+//! once. Record the numbers of empty blocks too (each new leader starts with one).
 //!
 //! ```no_run
 //! use outvote::{Answer, Client, Sequence};
@@ -80,14 +79,14 @@
 //! #     fn commit(self, _: u64) -> io::Result<()> { Ok(()) } }
 //!
 //! # async fn copy(client: Client, mut database: Database) -> Result<(), Box<dyn Error>> {
-//! // The first of all blocks is 1.
+//! // Sequence numbers start at 1.
 //! let mut blocks = client.follow(Sequence(database.last_block()? + 1)).await?;
 //! while let Some(block) = blocks.next().await {
 //!     let block = block?;
 //!     let mut transaction = database.begin()?;
 //!     for operation in block.applied() {
-//!         // Go by what `apply` answered. A question that had to be ordered is among these: let
-//!         // its answer look different.
+//!         // Use the result of `apply`. Queries that were ordered through consensus also appear
+//!         // here, so make their responses distinguishable.
 //!         if let Answer::Done(change) = &operation.answer {
 //!             transaction.write(change)?;
 //!         }
@@ -97,24 +96,24 @@
 //! # Ok(()) }
 //! ```
 //!
-//! Members need no `outvote init` and `outvote committee create` where your program does the same:
+//! Your program can do the work of `outvote init` and `outvote committee create` itself:
 //!
 //! ```no_run
 //! use outvote::{CommitteeFile, Home, Member, MemberEntry, Parameters};
 //!
 //! # type Done = Result<(), Box<dyn std::error::Error>>;
 //! # fn run(mut entries: Vec<MemberEntry>, salt: [u8; 32]) -> Done {
-//! // Each member, once: where it listens, and its own page. The secret keys stay in this new
-//! // folder, and the others get the entry.
+//! // Each member creates a directory with its listen and HTTP addresses. The secret keys stay in
+//! // that directory. Only the entry is sent to the other members.
 //! let (home, keys) = Home::init("ada", "[::]:4100".parse()?, "127.0.0.1:4000".parse()?)?;
 //! let (consensus_key, link_key) = (keys.consensus.public_key(), keys.link.public_key());
 //! let member = Member { consensus_key, link_key };
 //! let entry = MemberEntry { member, address: "ada.example.org:4100".into() };
 //! # entries.push(entry);
-//! // One of them, for all: the entries of four or more, 32 random bytes, and no leave to make
-//! // replicas lie.
+//! // One member creates the committee file from four or more entries and 32 random bytes.
+//! // `false` disables demo mode, in which replicas can be made to lie.
 //! let text = CommitteeFile::create(entries, salt, false, Parameters::default())?.to_toml();
-//! // Each member, once all have compared its line `cluster`. Then: `Node::open(home, ...)`.
+//! // All members compare the file's `cluster` line, save the file, and call `Node::open`.
 //! std::fs::write(home.committee(), text)?;
 //! # Ok(()) }
 //! ```

@@ -1,15 +1,15 @@
-//! Ports of replicas in this process.
+//! Reserves TCP ports for in-process replicas.
 
 use outvote_node::Listeners;
 use std::net::SocketAddr;
 use tokio::net::TcpSocket;
 
-/// Connections that may wait to be taken.
+/// The listen backlog: the maximum number of connections that wait to be accepted.
 const BACKLOG: u32 = 1024;
 
-/// The ports of a replica, for as long as the cluster lasts. They are bound here and nobody listens
-/// on these sockets: while the replica does not run, also where it stopped by itself, connections
-/// are refused, as they should be, and the system gives the ports to nobody else.
+/// Reserves a replica's two ports for the lifetime of the cluster, using sockets that are bound but
+/// do not listen. While the replica is stopped or has failed, connections are refused, and the
+/// operating system does not assign the ports to another process.
 pub(crate) struct Ports {
     pub(crate) links: SocketAddr,
     pub(crate) http: SocketAddr,
@@ -17,27 +17,27 @@ pub(crate) struct Ports {
 }
 
 impl Ports {
-    /// Two that are free.
+    /// Reserves two free loopback ports.
     pub(crate) fn take() -> Result<Self, std::io::Error> {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         Self::at(any, any)
     }
 
-    /// These two, where port 0 is any that is free.
+    /// Reserves the given addresses. Port 0 selects any free port.
     pub(crate) fn at(links: SocketAddr, http: SocketAddr) -> Result<Self, std::io::Error> {
         let (links, http) = both(links, http)?;
         Ok(Self { links: links.local_addr()?, http: http.local_addr()?, held: Some((links, http)) })
     }
 
-    /// Holds them again where that ended, as far as that can be done.
+    /// Tries to reserve the ports again if the reservation was released.
     pub(crate) fn hold(&mut self) {
         if self.held.is_none() {
             self.held = both(self.links, self.http).ok();
         }
     }
 
-    /// Listens on both, beside the sockets that hold them, or on these where the system lets no two
-    /// share a port.
+    /// Listens on both ports with new sockets, keeping the reservation. If the operating system
+    /// does not let two sockets share a port, listens on the reserving sockets instead.
     pub(crate) fn listen(&mut self) -> Result<Listeners, std::io::Error> {
         let (links, http) = match (both(self.links, self.http), self.held.take()) {
             (Ok(beside), held) => {
@@ -57,8 +57,7 @@ fn both(links: SocketAddr, http: SocketAddr) -> Result<(TcpSocket, TcpSocket), s
 
 pub(crate) fn bound(address: SocketAddr) -> Result<TcpSocket, std::io::Error> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // Neither connections that have just ended nor a socket that only holds the port keep it from
-    // being used.
+    // Allow binding despite recently closed connections or a socket that only reserves the port.
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
     Ok(socket)

@@ -1,4 +1,5 @@
-//! Members who sign a snapshot each on their own machine, so that no secret key leaves its home.
+//! Lets each member sign a snapshot on its own machine, so that no secret key leaves its replica
+//! directory.
 
 use super::members::{Signer, nothing_new, unsigned_head};
 use super::saving::check_absent;
@@ -12,18 +13,19 @@ use outvote_types::{
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// What brings the replicas to one block.
+/// Advice for error messages: how to bring all replicas to the same block.
 const LEVEL: &str = "Start the cluster with `outvote start --anyway`, wait until `outvote status` shows all \
                      replicas at the same block, stop the leader last, and sign again";
 
-/// One member's signatures for a snapshot: on the state that its replica stopped with, and that the
-/// holder of a key names the cluster that goes on. Nothing in it is secret.
+/// One member's two signatures for a snapshot. The first certifies the state in which its replica
+/// stopped. The second authorises the holder of the successor key to name the cluster that
+/// continues from that state. A `Consent` contains no secrets.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Consent {
     cluster: Digest,
     replica: ReplicaId,
-    /// The last block, as the application numbers it.
+    /// The sequence number of the last block, as the application sees it.
     block: Sequence,
     successor_key: PublicKey,
     vote: Signature,
@@ -31,11 +33,11 @@ pub struct Consent {
 }
 
 impl Consent {
-    /// Makes `FILE.key` for a snapshot that is not saved yet, and returns the public key that the
-    /// other members sign for. A second call returns the same key.
+    /// Creates the successor key `FILE.key` for a snapshot that is yet to be saved, and returns the
+    /// public key that the other members must authorise. A second call returns the same key.
     ///
     /// # Errors
-    /// When the snapshot is there already, or the key cannot be written.
+    /// Fails if the snapshot already exists or the key cannot be written.
     pub fn request(file: impl AsRef<Path>) -> Result<PublicKey, SnapshotError> {
         check_absent(file.as_ref())?;
         let path = key_of(file.as_ref());
@@ -46,34 +48,36 @@ impl Consent {
         Ok(KeyFile::load(&path, KeyRole::Client)?.public_key())
     }
 
-    /// Signs the state that this replica stopped with.
+    /// Signs the state in which `replica` stopped.
     ///
     /// # Errors
-    /// When a later block may have been agreed on, or the replica signs nothing any more.
+    /// Fails if a later block may have been committed, or if the replica has lost its voting state
+    /// and may no longer sign.
     pub fn give(replica: StoppedReplica, successor_key: PublicKey) -> Result<Self, SnapshotError> {
         let signer = at_rest(replica)?;
         Self::of(&signer.0, &unsigned_head(&signer, successor_key)?.record)
     }
 
-    /// The member who signed.
+    /// Returns the ID of the replica that signed.
     #[must_use]
     pub const fn replica(&self) -> ReplicaId {
         self.replica
     }
 
-    /// The block that its replica stopped at.
+    /// Returns the sequence number of the block at which the signing replica stopped.
     #[must_use]
     pub const fn block(&self) -> Sequence {
         self.block
     }
 
-    /// Its bytes, to send to the member who saves.
+    /// Encodes the consent so that it can be sent to the member who saves the snapshot.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         encode(&(self.cluster, self.replica, self.block, self.successor_key, self.vote, self.approval))
     }
 
-    /// Reads those bytes. The signatures are checked when the snapshot is saved.
+    /// Decodes the output of `to_bytes`. The signatures are verified later, when the snapshot is
+    /// saved.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (cluster, replica, block, successor_key, vote, approval) = decode(bytes).ok()?;
@@ -92,7 +96,7 @@ impl Consent {
         Ok(Self { cluster, replica, block, successor_key: record.successor_key, vote, approval })
     }
 
-    /// Why it does not count for this record, if it does not.
+    /// Returns the reason why this consent is invalid for `record`, or `None` if it is valid.
     fn fault(&self, record: &HandoverRecord, keyring: &Keyring) -> Option<String> {
         let (id, last) = (self.replica, record.origin.sequence);
         let vote = keyring.check(&vote_of(record, id), &self.vote);
@@ -112,8 +116,9 @@ impl Consent {
     }
 }
 
-/// The head of a snapshot, signed by this replica and by the members who consent. Says also which
-/// consents do not count, and why: one liar cannot stop a quorum.
+/// Builds a snapshot's head with the signatures of this replica and of the valid consents. Invalid
+/// consents are skipped, so that one liar cannot block a quorum, and the reasons are returned with
+/// the head.
 pub(super) fn signed_head(
     signer: &Signer,
     successor_key: PublicKey,
@@ -144,8 +149,9 @@ pub(super) fn signed_head(
     Ok((head, faults))
 }
 
-/// A replica with its state, if it is locked on no later request. A quorum is locked on each
-/// block that was agreed on. So a quorum's consents show that no request follows their block.
+/// Returns the replica with its state, provided that it is not locked on a later block that
+/// contains requests. A quorum is locked on every committed block, so consents from a quorum prove
+/// that no request was committed after their block.
 pub(super) fn at_rest(mut replica: StoppedReplica) -> Result<Signer, SnapshotError> {
     let (id, last, lock) = (replica.id(), replica.executed(), replica.certified());
     if last.0 == Sequence(0) {

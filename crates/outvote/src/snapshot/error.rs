@@ -1,32 +1,32 @@
-//! Why a snapshot cannot be saved, read or gone on from.
+//! The error type for snapshots.
 
 use outvote_crypto::KeyFileError;
 use outvote_node::NodeError;
 use std::io;
 use std::path::PathBuf;
 
-/// What stands in the way of a snapshot.
+/// An error in saving, reading or restoring a snapshot.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SnapshotError {
-    /// It cannot be done like this; the words say how it can.
+    /// The operation is not possible with these arguments. The message explains what to do instead.
     #[error("{0}")]
     Refused(String),
-    /// The replicas have not come equally far, or too few of them sign.
+    /// The replicas did not stop at the same block, or too few of them signed.
     #[error("{0}")]
     NotLevel(String),
-    /// A replica's home cannot be used.
+    /// A replica directory is unusable.
     #[error(transparent)]
     Home(#[from] NodeError),
-    /// The key beside the snapshot cannot be used, or written.
+    /// The key file next to the snapshot cannot be read or written.
     #[error(transparent)]
     Key(#[from] KeyFileError),
-    /// The file is no whole snapshot.
+    /// The file is not a complete, valid snapshot.
     #[error("cannot use {path}: {error}")]
     File {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The defect that was found in the file.
         error: outvote_ledger::SnapshotError,
     },
     /// The file cannot be written.
@@ -34,9 +34,9 @@ pub enum SnapshotError {
         "cannot write {path}: {source}: check that the folder exists, its permissions and the free space"
     )]
     Write {
-        /// Which.
+        /// The path of the file.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }

@@ -1,4 +1,5 @@
-//! The stopped members of a committee: who came how far, and what they sign together.
+//! Finds the last block on which a committee's stopped replicas agree, and collects their
+//! signatures for a snapshot.
 
 use super::SnapshotError;
 use super::consent::vote_of;
@@ -11,25 +12,27 @@ use outvote_types::{
 };
 use std::sync::Arc;
 
-/// A block's place and identity.
+/// A block's sequence number and ID.
 type Block = (Sequence, Digest);
 
-/// One that signs, with its state.
+/// A replica that signs the snapshot, together with its state.
 pub(super) type Signer = (StoppedReplica, Arc<CheckpointState>);
 
-/// The replicas that ended on the same block with the same state, and are a quorum.
+/// A quorum of replicas that stopped at the same block with the same state.
 pub(super) struct Members {
     signers: Vec<Signer>,
     quorum: Quorum,
 }
 
 impl Members {
-    /// Of these homes.
+    /// Brings the stopped replicas to the last committed block where possible, and selects those
+    /// that agree on its state. Fails if they are fewer than a quorum.
     pub(super) fn agreed(mut all: Vec<StoppedReplica>) -> Result<Self, SnapshotError> {
         all.sort_by_key(StoppedReplica::id);
         let quorum = check_homes(&all)?;
         let (executed, last) = last_agreed(&all, quorum);
-        // Those who only voted for a block may have it no more.
+        // A replica that only voted for a block may no longer have it, so take the blocks from any
+        // replica that does.
         let blocks = all.iter().find_map(|one| one.blocks(executed.1, last.1)).unwrap_or_default();
         for replica in &mut all {
             replica.learn(&blocks);
@@ -50,7 +53,7 @@ impl Members {
                 None => apart.push(format!("replica {id} has no whole state")),
             }
         }
-        // Of those that came as far, a quorum has the same state.
+        // Among the replicas that reached the last block, a quorum must have the same state root.
         let roots: Vec<Digest> = level.iter().map(|(_, state)| state.state_root()).collect();
         let holders = |root: &Digest| roots.iter().filter(|other| *other == root).count();
         let agreed = roots.iter().find(|root| holders(root) >= quorum.quorum()).copied();
@@ -65,13 +68,13 @@ impl Members {
         Ok(Self { signers, quorum })
     }
 
-    /// Those who sign: each has the whole state.
+    /// Returns the signing replicas. Each of them has the complete state.
     pub(super) fn signers(&self) -> &[Signer] {
         &self.signers
     }
 
-    /// What they sign: the state, and that whoever has this key names who goes on from it. The rest
-    /// is as this one has it.
+    /// Builds a snapshot's head from `teller`'s data, and has the members sign it. They certify the
+    /// state, and they authorise the holder of `successor_key` to name the successor cluster.
     pub(super) fn sign(
         &self,
         teller: &Signer,
@@ -84,7 +87,8 @@ impl Members {
         Ok(head)
     }
 
-    /// A quorum's signatures. A key whose promises are lost signs nothing any more.
+    /// Collects signatures from at least a quorum. A replica that has lost its persisted voting
+    /// state no longer signs.
     fn votes<const MAX: usize>(
         &self,
         sign: impl Fn(&StoppedReplica) -> Option<Signature>,
@@ -108,7 +112,7 @@ impl Members {
     }
 }
 
-/// What a snapshot of this replica's state begins with, before any member has signed.
+/// Builds the head of a snapshot of this replica's state, without any signatures.
 pub(super) fn unsigned_head(
     (teller, state): &Signer,
     successor_key: PublicKey,
@@ -129,7 +133,7 @@ pub(super) fn unsigned_head(
     Ok(SnapshotHead { application, record, header, buckets, earlier })
 }
 
-/// They must be different members of one committee, and enough to decide.
+/// Checks that the replicas are distinct members of the same committee and form a quorum.
 fn check_homes(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
     let Some(first) = all.first() else { return Err(refused("no replica's home is named")) };
     if all.iter().any(|other| other.committee() != first.committee()) {
@@ -153,9 +157,12 @@ fn check_homes(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
     )))
 }
 
-/// The last block that was executed, and the last one that is final. A quorum's votes prove the
-/// first, or as many homes have it as one honest one is among. On the other so many are locked that
-/// each quorum has one of them: every later leader would go on from there.
+/// Returns the last executed block and the last final block.
+///
+/// A block counts as executed if a quorum's votes prove it, or if a weak quorum of replicas (so at
+/// least one honest replica) has executed it. A block is also final if so many replicas are locked
+/// on it that every quorum includes one of them, because every later leader would then continue
+/// from it.
 fn last_agreed(all: &[StoppedReplica], quorum: Quorum) -> (Block, Block) {
     let at = |block: Block| all.iter().filter(|one| one.executed() == block).count();
     let executed = all.iter().filter(|one| one.is_proven() || at(one.executed()) >= quorum.weak());
@@ -168,8 +175,8 @@ fn last_agreed(all: &[StoppedReplica], quorum: Quorum) -> (Block, Block) {
     (executed, certified.max().unwrap_or_default().max(executed))
 }
 
-/// Whether more requests may be agreed on, as those could know who are absent, lie, or have
-/// forgotten.
+/// Returns true if requests may have been committed after `last`, given that absent replicas, liars
+/// and replicas that lost their voting state could also have voted for them.
 fn may_be_more(all: &[StoppedReplica], last: Block, quorum: Quorum) -> bool {
     let witnesses = || all.iter().filter(|one| one.votes());
     let holders = witnesses().filter(|one| one.certified().0 >= last.0 && !one.is_idle_since(last.1)).count();
@@ -188,7 +195,7 @@ fn not_level(how: &str) -> SnapshotError {
     ))
 }
 
-/// A cluster that has ordered nothing.
+/// Returns the error for a cluster that has not committed any block.
 pub(super) fn nothing_new(all: &[StoppedReplica]) -> SnapshotError {
     refused(if all.iter().all(|one| one.handovers().is_empty()) {
         "this cluster has agreed on nothing yet: there is no state to save"

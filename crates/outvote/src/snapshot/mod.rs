@@ -1,5 +1,5 @@
-//! The state of a stopped cluster in a file, for another cluster to go on from. `docs/members.md`
-//! has the format.
+//! Saves a stopped cluster's state to a file from which another cluster can continue. See
+//! `docs/members.md`.
 
 mod consent;
 mod error;
@@ -23,12 +23,12 @@ use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
-/// A stopped cluster's state in a file, which its replicas signed: a copy to keep, or the beginning
-/// of another cluster, of more members or fewer, in either [mode](Mode). History and clients'
-/// counters go along, so no request runs twice.
+/// A file with the state of a stopped cluster, signed by its replicas. Use it as a backup, or to
+/// start a new cluster of any size in either [mode](Mode). It includes the history and the clients'
+/// nonces, so no request is executed twice.
 ///
-/// Beside the file lies `FILE.key`. Whoever has both can have those follow a new cluster who
-/// trusted the old one.
+/// A secret key is saved next to it as `FILE.key`. Anyone who has both files can create a new
+/// cluster that the old cluster's clients will trust.
 ///
 /// ```no_run
 /// use outvote::{Embedded, Snapshot};
@@ -42,13 +42,13 @@ use std::path::{Path, PathBuf};
 /// # }
 ///
 /// # async fn run() -> Result<(), Box<dyn std::error::Error>> {
-/// // Where there are several members, the homes of a quorum.
+/// // For a cluster with several members, pass the directories of a quorum.
 /// Snapshot::save(["notes"], || Notes, "notes.snapshot")?;
-/// // At any time, on any machine.
+/// // A snapshot can be verified at any time, on any machine.
 /// let saved = Snapshot::open("notes.snapshot")?;
 /// saved.verify()?;
-/// // In a new folder. Members of a larger cluster take the committee file that `successor` gives,
-/// // and call `restore`.
+/// // Restore into a new directory. Members of a larger cluster instead install the committee file
+/// // from `successor` and call `restore`.
 /// Embedded::create_from("notes-2", &saved)?;
 /// let notes = Embedded::open("notes-2", Notes).await?;
 /// # Ok(()) }
@@ -60,12 +60,13 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// Saves the state of replicas that are stopped: of an [`Embedded`](crate::Embedded) one, or of
-    /// a quorum of members. `make` is called once for each, and nothing is sent. Nothing is left of
-    /// what fails.
+    /// Saves the state of stopped replicas: either one [`Embedded`](crate::Embedded) replica or a
+    /// quorum of a cluster's members. `make` creates the application and is called once per
+    /// replica. The network is not used, and a failed call leaves no files behind.
     ///
     /// # Errors
-    /// When one of them runs, they have not come equally far, or there is such a file already.
+    /// Fails if a replica is still running, the replicas did not stop at the same block, or the
+    /// file already exists.
     pub fn save<A: Application>(
         homes: impl IntoIterator<Item = impl AsRef<Path>>,
         make: impl Fn() -> A,
@@ -77,54 +78,56 @@ impl Snapshot {
         Ok(saving.run(replicas, |_| ())?.0)
     }
 
-    /// Reads what a snapshot begins with, and checks all that the old members signed of it.
+    /// Reads a snapshot's head and verifies the old committee's signatures on it.
     ///
     /// # Errors
-    /// When the file cannot be read, or is no sound snapshot.
+    /// Fails if the file cannot be read or is not a valid snapshot.
     pub fn open(file: impl AsRef<Path>) -> Result<Self, SnapshotError> {
         let path = file.as_ref();
         Ok(Self { path: path.into(), head: read(path, path)?.head().clone() })
     }
 
-    /// Reads it to its end: whether each pair of the state is what was signed.
+    /// Reads the whole file and verifies every key-value pair against the signed state root.
     ///
     /// # Errors
-    /// When one is not, or is missing.
+    /// Fails if a pair was modified or is missing.
     pub fn verify(&self) -> Result<(), SnapshotError> {
         read_all(&self.path, &self.path).map(drop)
     }
 
-    /// The [name](Application::application_name) of the application whose state it is; empty if it
-    /// has none.
+    /// Returns the [name](Application::application_name) of the application that the state belongs
+    /// to, or an empty string if it has no name.
     #[must_use]
     pub fn application(&self) -> String {
         String::from_utf8_lossy(&self.head.application).into_owned()
     }
 
-    /// The committee that stopped.
+    /// Returns the committee of the stopped cluster.
     #[must_use]
     pub const fn committee(&self) -> &Committee {
         &self.head.record.committee
     }
 
-    /// The number of the last block, as the application knows it, and its agreed time.
+    /// Returns the last block's sequence number, as the application sees it, and its timestamp.
     #[must_use]
     pub const fn last_block(&self) -> (Sequence, WallTime) {
         (self.head.record.origin.sequence, self.head.record.origin.time)
     }
 
-    /// The file with the key that names the successor. Without it people who trusted the old
-    /// cluster are asked whether they trust the new one.
+    /// Returns the path of the key file that authorises a successor cluster. Without that key,
+    /// users of the old cluster are asked whether they trust the new one.
     #[must_use]
     pub fn key_file(&self) -> PathBuf {
         key_of(&self.path)
     }
 
-    /// The text of `committee.toml` for a new cluster of these members that goes on from here. Each
-    /// of them installs it as it is, and then has [`Snapshot::restore`] fill its home.
+    /// Returns the text of `committee.toml` for a new cluster of `members` that continues from this
+    /// snapshot. Each member installs the file unchanged and then calls [`Snapshot::restore`] on
+    /// its replica directory.
     ///
     /// # Errors
-    /// When these members cannot be a committee, or the key belongs to another snapshot.
+    /// Fails if the members do not form a valid committee, or if the key file belongs to another
+    /// snapshot.
     pub fn successor(
         &self,
         mode: Mode,
@@ -142,16 +145,17 @@ impl Snapshot {
         Ok(with_handovers(&committee.to_toml(), &handovers))
     }
 
-    /// Puts the state into a member's home: a new one, or one that has lost the state with which
-    /// its cluster began.
+    /// Writes the snapshot's state into a replica directory. The directory must be new, or must
+    /// have lost the state from which its cluster started.
     ///
     /// # Errors
-    /// When its cluster did not begin with this snapshot, or it has a state.
+    /// Fails if the directory's cluster did not start from this snapshot, or if the directory
+    /// already has a state.
     pub fn restore(&self, home: &Home) -> Result<(), SnapshotError> {
         self.restore_telling(home, |_| ())
     }
 
-    /// The same, and tells now and then how many bytes are there.
+    /// Like `restore`, but periodically calls `progress` with the number of bytes restored.
     ///
     /// # Errors
     /// See [`Snapshot::restore`].
@@ -168,11 +172,11 @@ impl Snapshot {
         self.fill(std::slice::from_ref(home), &committee, &handovers, progress)
     }
 
-    /// Puts the state into homes of a committee that goes on from here and have none, and gives
-    /// them to its application.
+    /// Writes the state into replica directories of a successor committee that have no state yet,
+    /// and marks them as belonging to the snapshot's application.
     ///
     /// # Errors
-    /// When the snapshot is not whole, or a home cannot be written.
+    /// Fails if the snapshot is incomplete or corrupt, or if a directory cannot be written.
     #[doc(hidden)]
     pub fn fill(
         &self,
@@ -198,14 +202,14 @@ impl Snapshot {
         })
     }
 
-    /// Whether a cluster with these handovers went on from this very snapshot.
+    /// Returns true if a cluster with these handovers started directly from this snapshot.
     #[doc(hidden)]
     #[must_use]
     pub fn led_to(&self, handovers: &[Handover]) -> bool {
         handovers.first().is_some_and(|latest| latest.record.successor_key == self.head.record.successor_key)
     }
 
-    /// All that it begins with.
+    /// Returns the snapshot's head, which precedes the key-value pairs in the file.
     #[doc(hidden)]
     #[must_use]
     pub const fn head(&self) -> &SnapshotHead {
@@ -228,15 +232,15 @@ impl Snapshot {
     }
 }
 
-/// Where the key lies that names who goes on from a snapshot.
+/// Returns the path of a snapshot's successor key, `FILE.key`.
 fn key_of(snapshot: &Path) -> PathBuf {
     let mut path = snapshot.as_os_str().to_os_string();
     path.push(".key");
     path.into()
 }
 
-/// Opens a snapshot that lies at `place`, and checks all that its committee signed; `path` is for
-/// people.
+/// Opens the snapshot file at `place` and verifies its committee's signatures. `path` is the name
+/// to show in error messages.
 fn read(place: &Path, path: &Path) -> Result<SnapshotReader<BufReader<File>>, SnapshotError> {
     let unsound = |error| SnapshotError::File { path: path.into(), error };
     let file = File::open(place).map_err(|error| {
@@ -249,7 +253,7 @@ fn read(place: &Path, path: &Path) -> Result<SnapshotReader<BufReader<File>>, Sn
     }
 }
 
-/// The same to its end.
+/// Like `read`, but also verifies all key-value pairs.
 fn read_all(place: &Path, path: &Path) -> Result<SnapshotHead, SnapshotError> {
     let mut snapshot = read(place, path)?;
     let unsound = |error| SnapshotError::File { path: path.into(), error };

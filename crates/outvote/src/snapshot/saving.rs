@@ -1,4 +1,4 @@
-//! Writes a snapshot, whole or not at all.
+//! Writes a snapshot file atomically.
 
 use super::consent::{Consent, at_rest, signed_head};
 use super::members::{Members, Signer};
@@ -12,7 +12,7 @@ use std::fs;
 use std::io::{self, BufWriter, Seek as _};
 use std::path::{Path, PathBuf};
 
-/// A snapshot while it is being saved. If this is dropped before the end, nothing is left of it.
+/// A snapshot writer. Dropping it before the snapshot is complete deletes the partial file.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct Saving {
@@ -21,10 +21,10 @@ pub struct Saving {
 }
 
 impl Saving {
-    /// Begins to save to a file that is not there yet.
+    /// Starts saving a snapshot to a new file.
     ///
     /// # Errors
-    /// When it is there, or nothing can be written beside it.
+    /// Fails if the file or its key file already exists, or if the directory is not writable.
     pub fn begin(path: &Path) -> Result<Self, SnapshotError> {
         check_absent(path)?;
         check_absent(&key_of(path))?;
@@ -34,7 +34,7 @@ impl Saving {
     /// The same for a snapshot whose key was [requested](Consent::request).
     ///
     /// # Errors
-    /// When it is there, its key is not, or nothing can be written beside it.
+    /// Fails if the file already exists, its key file is missing, or the directory is not writable.
     pub fn begin_requested(path: &Path) -> Result<Self, SnapshotError> {
         check_absent(path)?;
         let key = key_of(path);
@@ -53,11 +53,13 @@ impl Saving {
         Ok(Self { path: path.into(), draft })
     }
 
-    /// Saves what these replicas agreed on last, and tells now and then how many bytes there are.
-    /// Says also whose states are not what all signed: their disks are rotten, or lie.
+    /// Saves the latest state on which these replicas agree, and periodically calls `progress` with
+    /// the number of bytes written. Also returns the replicas whose stored state turned out to
+    /// differ from the signed state, because of disk corruption or tampering.
     ///
     /// # Errors
-    /// When they have not come equally far, too few of them sign, or the file cannot be written.
+    /// Fails if the replicas did not stop at the same block, too few of them sign, or the file
+    /// cannot be written.
     pub fn run(
         &self,
         replicas: Vec<StoppedReplica>,
@@ -80,11 +82,11 @@ impl Saving {
         Err(last.unwrap_or_else(|| SnapshotError::NotLevel("nobody signs".into())))
     }
 
-    /// Saves the state of this replica with the signatures that other members gave at home. Says
-    /// also which of them do not count, and why.
+    /// Saves this replica's state with the signatures that other members made on their own
+    /// machines. Also returns an explanation for each invalid consent.
     ///
     /// # Errors
-    /// When too few count, or the file cannot be written.
+    /// Fails if too few consents are valid or the file cannot be written.
     pub fn run_with(
         &self,
         replica: StoppedReplica,
@@ -99,7 +101,7 @@ impl Saving {
         Ok((Snapshot { path: self.path.clone(), head }, faults))
     }
 
-    /// Takes away what there is of it, whoever still writes it.
+    /// Deletes the partial file, even if another thread is still writing it.
     pub fn discard(&self) {
         self.draft.discard();
     }
@@ -117,13 +119,14 @@ impl Saving {
             outvote_ledger::SnapshotError::File(source) => self.unwritten(source),
             error => SnapshotError::File { path: self.path.clone(), error },
         })?;
-        // Those who save a state may delete the homes that it came from.
+        // Read the file back to verify it, because the user may delete the replica directories
+        // afterwards.
         read_all(self.draft.place(), &self.path)
     }
 
     fn keep(&self, key: &KeyPair) -> Result<(), SnapshotError> {
         let key_file = key_of(&self.path);
-        // Who gives it up meanwhile leaves either both files or none.
+        // If the save is cancelled concurrently, either both files remain or neither does.
         let finished = self.draft.finish().map_err(|error| self.unwritten(error))?;
         KeyFile::save(&key_file, KeyRole::Client, key)?;
         finished.keep().map_err(|error| {
