@@ -1,4 +1,4 @@
-//! Connecting.
+//! Configures and connects a client.
 
 use crate::client::Client;
 use crate::driver::Driver;
@@ -13,10 +13,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// Thirty years: as good as for ever, and a moment that every clock can name.
+/// The upper limit for the connection timeout. Thirty years is effectively forever, but does not
+/// overflow any platform's clock.
 const LONGEST_PATIENCE: Duration = Duration::from_secs(30 * 365 * 24 * 60 * 60);
 
-/// Collects what a client needs to connect.
+/// Configures a client before it connects.
 pub struct ClientBuilder {
     committee: CommitteeFile,
     identity: Option<(SessionKey, Option<Nonce>)>,
@@ -34,70 +35,75 @@ impl ClientBuilder {
         Self { committee, identity: None, tunables, patience, seen, follows_changes: true, keeper }
     }
 
-    /// The key that signs this client's requests. The replicas are asked for the nonce at which its
-    /// session stands.
+    /// Sets the key that signs this client's requests. When the client connects, it asks the
+    /// replicas for the session's next nonce.
     ///
-    /// A key is for one client at a time. Two of them, in one program or in several, give their
-    /// requests the same numbers: what differs is rejected as `nonce-reused`, and **what is equal
-    /// is executed once, and both are told that it was theirs**.
+    /// Only one client may use a key at a time. Two clients with the same key, in one program or in
+    /// several, assign the same nonces to their requests. If the requests differ, one is rejected
+    /// as `nonce-reused`. **If they are identical, only one is executed, and both clients report
+    /// success.**
     #[must_use]
     pub fn identity(mut self, signer: SessionKey) -> Self {
         self.identity = Some((signer, None));
         self
     }
 
-    /// The same with a known next nonce; a fresh key stands at 1.
+    /// Like `identity`, for a session whose next nonce is already known. A new key starts at 1.
     #[must_use]
     pub fn identity_at(mut self, signer: SessionKey, next: Nonce) -> Self {
         self.identity = Some((signer, Some(next)));
         self
     }
 
-    /// Deadlines, retries and the seed of their jitter.
+    /// Sets the deadlines, the retry intervals and the random seed for retry jitter.
     #[must_use]
     pub fn tunables(mut self, tunables: Tunables) -> Self {
         self.tunables = tunables;
         self
     }
 
-    /// How long [`ClientBuilder::connect`] and [`Client::open`] try; 10 s unless told otherwise.
-    /// [`Duration::MAX`] is as long as it takes.
+    /// Sets the timeout for [`ClientBuilder::connect`] and [`Client::open`]. The default is 10 s.
+    /// Use [`Duration::MAX`] to wait indefinitely.
     #[must_use]
     pub fn patience(mut self, patience: Duration) -> Self {
         self.patience = patience.min(LONGEST_PATIENCE);
         self
     }
 
-    /// How far another client has seen the cluster: this one is given no answer from before that
-    /// block. So a program finds what it did in an earlier run.
+    /// Sets the latest block that an earlier client has seen. This client then accepts no query
+    /// response from before that block, so a program can read its own writes from an earlier run.
     #[must_use]
     pub fn seen(mut self, sequence: Sequence) -> Self {
         self.seen = sequence;
         self
     }
 
-    /// Whether the client follows proven changes of the members by itself, as it does unless told
-    /// otherwise. Say no for a file that was not used for half a year, until a person has compared
-    /// the present committee: keys of machines that were thrown away could lead it anywhere (H23).
+    /// Sets whether the client automatically follows proven membership changes. The default is
+    /// true. Disable this for a committee file that has not been used for half a year, until a
+    /// person has verified the current committee. Otherwise, the keys of discarded machines could
+    /// lead the client to a forged committee (H23).
     #[must_use]
     pub fn follow_changes(mut self, follows: bool) -> Self {
         self.follows_changes = follows;
         self
     }
 
-    /// Is told what the client has found before it goes on with that: a later committee, or new
-    /// addresses. A program that stores it finds its cluster also when all that it knew are gone.
+    /// Sets a callback that runs before the client switches to a later committee or to new
+    /// addresses. If your program stores the new committee, it can find its cluster even after all
+    /// the original members have left.
     #[must_use]
     pub fn on_change(mut self, keep: impl Fn(&LatestCommittee) + Send + Sync + 'static) -> Self {
         self.keeper = Keeper(Some(Arc::new(keep)));
         self
     }
 
-    /// Connects: with an identity, until the session is ready; without one, until a replica is
-    /// reached. As many replicas may be dead as a decision can do without.
+    /// Connects to the cluster. With an identity, waits until the session is ready. Without one,
+    /// waits until one replica is reachable. Connecting succeeds if no more replicas are offline
+    /// than the cluster tolerates.
     ///
     /// # Errors
-    /// When too few replicas can be reached in time, each with its reason.
+    /// Fails if too few replicas are reachable before the timeout. The error gives the reason for
+    /// each unreachable replica.
     pub async fn connect(self) -> Result<Client, ClientError> {
         let client = self.start()?;
         client.client.wait_until_usable(client.identity).await
@@ -117,7 +123,7 @@ impl ClientBuilder {
     }
 }
 
-/// A client whose tasks run and whose session is not ready yet.
+/// A client whose tasks are running but whose session is not ready yet.
 struct Starting {
     client: Client,
     identity: Option<(SessionKey, Option<Nonce>)>,

@@ -1,4 +1,4 @@
-//! The handle that programs hold.
+//! `Client`, the public handle to a connected client.
 
 use crate::builder::ClientBuilder;
 use crate::command::{Answer, Command, Work};
@@ -12,42 +12,42 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 
-/// How long a single replica's report is waited for.
+/// The timeout for a report from a single replica.
 const REPORT_PATIENCE: Duration = Duration::from_secs(3);
-/// Links that are only just being made get so long before their replica counts as away.
+/// How long a new client waits for a connection before it reports the replica as unreachable.
 const GRACE: Duration = Duration::from_millis(700);
-/// How often a starting client looks at its links.
+/// How often a starting client polls the state of its connections.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// A link as the client sees it.
+/// The state of the client's connection to one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkState {
-    /// To which replica.
+    /// The replica at the other end.
     pub replica: ReplicaId,
-    /// Whether it is up.
+    /// True if the connection is established.
     pub up: bool,
-    /// Why it was down last.
+    /// The most recent reason why the connection failed.
     pub last_error: Option<String>,
 }
 
-/// A handle to a connected client: one session, on links that all handles share. Cheap to clone.
-/// The links close when the last handle is dropped.
+/// A handle to a connected client. Each handle has at most one session, and all handles share the
+/// same connections. Cloning is cheap. The connections close when the last handle is dropped.
 ///
-/// A program needs one, and a clone of it wherever something is submitted: not one for each request
-/// that a server of yours gets.
+/// Create one client per program and clone it wherever you submit requests. Do not connect a new
+/// client for each request that your server handles.
 #[derive(Clone, Debug)]
 pub struct Client {
     files: Arc<Files>,
     commands: mpsc::UnboundedSender<Command>,
     session: Option<PublicKey>,
-    /// How long a session may take to open.
+    /// The timeout for opening a session.
     patience: Duration,
-    /// Since when it connects.
+    /// When the client started to connect.
     since: Instant,
 }
 
 impl Client {
-    /// Begins to connect to a committee.
+    /// Returns a builder for a client that connects to `committee`.
     #[must_use]
     pub fn builder(committee: CommitteeFile) -> ClientBuilder {
         ClientBuilder::new(committee)
@@ -67,7 +67,8 @@ impl Client {
         identity: Option<(SessionKey, Option<Nonce>)>,
     ) -> Result<Self, ClientError> {
         let until = Instant::now() + self.patience;
-        // The committee may change meanwhile.
+        // Recompute the quorum each time, because the committee may change while the client
+        // connects.
         let quorum = || self.committee().committee.quorum();
         let needed = || quorum().map(|quorum| if identity.is_some() { quorum.weak() } else { 1 });
         let mut links = self.links().await?;
@@ -94,43 +95,44 @@ impl Client {
         Ok(self)
     }
 
-    /// The committee and its addresses.
+    /// Returns the latest known committee and its members' addresses.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
         self.files.latest()
     }
 
-    /// This handle's session key, if it has an identity.
+    /// Returns this handle's session key, or `None` if it has no identity.
     #[must_use]
     pub const fn session(&self) -> Option<PublicKey> {
         self.session
     }
 
-    /// The nonce that this session's next request gets.
+    /// Returns the nonce that this session's next request will use.
     ///
-    /// For a program that keeps its requests on disk: it signs one under this nonce with
-    /// `sign_request`, writes it down, and only then sends it with [`Client::start_signed`]. After
-    /// a crash it sends the same request again, and that is executed once.
+    /// Use this if your program stores its requests on disk. Sign a request with this nonce using
+    /// `sign_request`, store it, and only then send it with [`Client::start_signed`]. After a
+    /// crash, send the same request again. It is executed only once.
     ///
     /// # Errors
-    /// When this handle has no identity, or the client was shut down.
+    /// Fails if this handle has no identity or the client has shut down.
     pub async fn next_nonce(&self) -> Result<Nonce, ClientError> {
         let session = self.session.ok_or(ClientError::NoIdentity)?;
         self.ask(|answer| Command::NextNonce { session, answer }).await
     }
 
-    /// Opens another session on the same links. With `next` it is ready at once; a fresh key stands
-    /// at 1. A session that is open already learns from `next` that all nonces below it are used
-    /// up.
+    /// Opens another session on the same connections. If you pass the session's `next` nonce (1 for
+    /// a new key), the session is ready immediately. If the session is already open, `next` informs
+    /// it that all lower nonces are used.
     ///
     /// # Errors
-    /// When too few replicas say in time where it stands, or the client was shut down.
+    /// Fails if too few replicas report the session's next nonce in time, or if the client has shut
+    /// down.
     pub async fn open(&self, signer: SessionKey, next: Option<Nonce>) -> Result<Self, ClientError> {
         let opened = self.open_many(vec![signer], next).await?;
         opened.into_iter().next().ok_or(ClientError::Closed)
     }
 
-    /// Opens many sessions at once, all with the same `next`.
+    /// Opens several sessions concurrently, all with the same `next` nonce.
     ///
     /// # Errors
     /// See [`Client::open`].
@@ -156,24 +158,24 @@ impl Client {
         Ok(clients)
     }
 
-    /// Forgets this handle's session. No outcome of its requests in flight is reported any more.
+    /// Closes this handle's session. The outcomes of its requests in flight are no longer reported.
     pub fn close(self) {
         if let Some(session) = self.session {
-            // A failure means that the client is shut down already.
+            // Sending fails only if the client has already shut down.
             let _ = self.commands.send(Command::Close { session });
         }
     }
 
-    /// Submits one operation and waits for its outcome, or until the deadline of
+    /// Submits one operation and waits for its outcome, or until the deadline in
     /// [`Tunables`](crate::Tunables) has passed.
     ///
-    /// A shorter timeout of your own leaves you without the ticket, and the operation may be
-    /// executed all the same: submitted anew it would be executed twice. Set `deadline_ms`, and ask
-    /// again for what is pending.
+    /// Do not wrap this call in a shorter timeout. You would lose the request's ticket although the
+    /// operation may still be executed, and submitting it again would execute it twice. Instead,
+    /// set `deadline_ms` and call `ask_again` if the outcome is pending.
     ///
     /// # Errors
-    /// When the request was not taken, or replicas contradict each other about it. Rejected and
-    /// pending are outcomes, not errors.
+    /// Fails if the request could not be submitted, or if replicas disagree on its result. A
+    /// rejected or pending request is reported as an outcome, not as an error.
     pub async fn submit(&self, operation: Operation) -> Result<Finished, ClientError> {
         self.start(vec![operation]).finished().await
     }
@@ -187,7 +189,8 @@ impl Client {
         self.submit(Operation { author: None, query: false, payload }).await
     }
 
-    /// Submits each envelope, all of them in flight together, and gives their outcomes in order.
+    /// Submits each list of operations as one request. All requests are in flight concurrently, and
+    /// their outcomes are returned in order.
     pub async fn submit_many(&self, envelopes: Vec<Vec<Operation>>) -> Vec<Result<Finished, ClientError>> {
         let started: Vec<Submission> =
             envelopes.into_iter().map(|operations| self.start(operations)).collect();
@@ -198,22 +201,22 @@ impl Client {
         finished
     }
 
-    /// Starts the submission of an envelope, all of these operations under one signature, without
-    /// waiting for it.
+    /// Submits the operations as one request with a single signature, without waiting for the
+    /// outcome.
     #[must_use]
     pub fn start(&self, operations: Vec<Operation>) -> Submission {
         self.begin(Work::Operations(operations))
     }
 
-    /// Starts a submission whose operations depend on the nonce that the envelope gets, as authors'
-    /// signatures do.
+    /// Like `start`, but `make` builds the operations once the request's nonce is known. Use this
+    /// for operations with an author's signature, which covers the nonce.
     #[must_use]
     pub fn start_with(&self, make: impl FnOnce(Nonce) -> Vec<Operation> + Send + 'static) -> Submission {
         self.begin(Work::Make(Box::new(make)))
     }
 
-    /// Starts the submission of a request that this session's key signed elsewhere, or in an
-    /// earlier life of the program.
+    /// Submits a request that was already signed with this session's key, for example on another
+    /// device or in an earlier run of the program. Does not wait for the outcome.
     #[must_use]
     pub fn start_signed(&self, request: Request) -> Submission {
         self.begin(Work::Signed(Box::new(request)))
@@ -222,34 +225,36 @@ impl Client {
     pub(crate) fn begin(&self, work: Work) -> Submission {
         let (answer, finished) = oneshot::channel();
         match self.session {
-            // A failed sending drops the answer, which the submission reports as closed.
+            // If sending fails, `answer` is dropped, and the submission reports
+            // `ClientError::Closed`.
             Some(session) => drop(self.commands.send(Command::Submit { session, work, answer })),
             None => drop(answer.send(Err(ClientError::NoIdentity))),
         }
         Submission(finished)
     }
 
-    /// Asks again for a request that was pending: same nonce, same bytes, never executed twice.
+    /// Retries a pending request with the same nonce and bytes. The request is never executed
+    /// twice.
     ///
     /// # Errors
-    /// When nothing is known under the ticket.
+    /// Fails if the client does not know the ticket.
     pub async fn ask_again(&self, ticket: Ticket) -> Result<Finished, ClientError> {
         self.ask(|answer| Command::AskAgain { ticket, answer }).await
     }
 
-    /// The receipt of the `index`-th operation of a request, already verified.
+    /// Fetches and verifies the receipt for operation number `index` of a request.
     ///
     /// # Errors
-    /// When too few replicas handed out matching parts before the deadline.
+    /// Fails if too few replicas return matching parts of the receipt before the deadline.
     pub async fn receipt(&self, ticket: Ticket, index: u32) -> Result<Receipt, ClientError> {
         self.receipt_knowing(ticket, index, Vec::new()).await
     }
 
-    /// The same for an operation that an application keeps from strangers, and that this client may
-    /// not have submitted itself: one of `payloads` is what it says.
+    /// Like `receipt`, for an operation whose bytes the application conceals and that this client
+    /// may not have submitted itself. One of `payloads` must be the operation's payload.
     ///
     /// # Errors
-    /// As [`Client::receipt`].
+    /// See [`Client::receipt`].
     pub async fn receipt_knowing(
         &self,
         ticket: Ticket,
@@ -259,19 +264,20 @@ impl Client {
         self.ask(|answer| Command::Receipt { ticket, index, payloads, answer }).await
     }
 
-    /// The receipt of the `position`-th result of a block, already verified.
+    /// Fetches and verifies the receipt for the result at `position` in block `sequence`.
     ///
     /// # Errors
-    /// When too few replicas handed out matching parts before the deadline.
+    /// Fails if too few replicas return matching parts of the receipt before the deadline.
     pub async fn receipt_at(&self, sequence: Sequence, position: u32) -> Result<Receipt, ClientError> {
         self.receipt_of(sequence, position, Vec::new()).await
     }
 
-    /// The same for an operation that an application keeps from strangers, and of which replicas
-    /// prove the place but do not hand out the bytes: one of `payloads` is what it says.
+    /// Like `receipt_at`, for an operation whose bytes the application conceals. Replicas prove the
+    /// position of such an operation but do not return its bytes, so one of `payloads` must be its
+    /// payload.
     ///
     /// # Errors
-    /// As [`Client::receipt_at`], and when it says something else.
+    /// Fails like [`Client::receipt_at`], and also if none of `payloads` matches the operation.
     pub async fn receipt_of(
         &self,
         sequence: Sequence,
@@ -281,21 +287,22 @@ impl Client {
         self.ask(|answer| Command::ReceiptAt { sequence, position, payloads, answer }).await
     }
 
-    /// The committed blocks from this place on (the first of all is 1), and then as they come. Some
-    /// are empty: each new leader begins with one.
+    /// Streams the committed blocks starting at `from` (the first block is 1), and then new blocks
+    /// as they commit. Some blocks are empty, because each new leader starts with an empty block.
     ///
     /// # Errors
-    /// When the client was shut down.
+    /// Fails if the client has shut down or already has a block stream.
     pub async fn follow(&self, from: Sequence) -> Result<Follow, ClientError> {
         let (sender, blocks) = mpsc::unbounded_channel();
         let id = self.ask(|answer| Command::Follow { from, blocks: sender, answer }).await?;
         Ok(Follow { id, blocks, commands: self.commands.downgrade() })
     }
 
-    /// One replica's own report as JSON: `status` or `evidence`. One replica's word is no proof.
+    /// Fetches one replica's `status` or `evidence` report as JSON. The report is not verified, so
+    /// a lying replica can falsify it.
     ///
     /// # Errors
-    /// When that replica does not answer.
+    /// Fails if the replica does not respond.
     pub async fn inspect(&self, replica: ReplicaId, what: &str) -> Result<String, ClientError> {
         self.report(replica, |answer| Command::Inspect { replica, what: what.into(), answer }).await
     }
@@ -303,17 +310,17 @@ impl Client {
     /// Makes a replica of a demo cluster lie, or stop lying with `honest`.
     ///
     /// # Errors
-    /// When that replica does not answer, or refuses.
+    /// Fails if the replica does not respond or refuses.
     pub async fn behave(&self, replica: ReplicaId, behaviour: &str) -> Result<(), ClientError> {
         let command = |answer| Command::Behave { replica, behaviour: behaviour.to_owned(), answer };
         let refusal = self.report(replica, command).await?;
         if refusal.is_empty() { Ok(()) } else { Err(ClientError::Refused { replica, reason: refusal }) }
     }
 
-    /// The state of every link.
+    /// Returns the state of the connection to each replica.
     ///
     /// # Errors
-    /// When the client was shut down.
+    /// Fails if the client has shut down.
     pub async fn links(&self) -> Result<Vec<LinkState>, ClientError> {
         self.ask(|answer| Command::Links { answer }).await
     }
@@ -342,7 +349,7 @@ impl Client {
         command: impl FnOnce(Answer<T>) -> Command,
     ) -> oneshot::Receiver<Result<T, ClientError>> {
         let (answer, receiver) = oneshot::channel();
-        // A failed sending drops the answer, which the receiver sees.
+        // If sending fails, `answer` is dropped, which the receiver sees as a closed channel.
         drop(self.commands.send(command(answer)));
         receiver
     }

@@ -1,4 +1,4 @@
-//! What handles ask of the task that owns the pool.
+//! The commands that `Client` handles send to the driver task.
 
 use crate::client::LinkState;
 use crate::error::ClientError;
@@ -8,24 +8,26 @@ use outvote_types::{Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::time::SystemTime;
 use tokio::sync::{mpsc, oneshot};
 
-/// Makes an envelope once its nonce is known, for operations that their authors sign.
+/// Builds a request's operations once its nonce is known. Operations that carry an author's
+/// signature need this, because that signature covers the nonce.
 pub(crate) type MakeOperations = Box<dyn FnOnce(Nonce) -> Vec<Operation> + Send>;
 
-/// What is to be submitted.
+/// The content of a submission.
 pub(crate) enum Work {
-    /// These operations.
+    /// Operations that the session has yet to sign.
     Operations(Vec<Operation>),
     /// Operations that depend on the nonce.
     Make(MakeOperations),
-    /// A request that is signed already.
+    /// A request that is already signed.
     Signed(Box<Request>),
-    /// The same in the place of any other under its nonce, and until when it may be sent.
+    /// A signed request that replaces any other request with the same nonce, and the time after
+    /// which it must no longer be sent.
     Replacing(Box<Request>, Option<SystemTime>),
 }
 
 impl Work {
-    /// The bytes that it holds, about. How long operations are that are still to be made is not
-    /// known.
+    /// Returns the approximate memory use in bytes. Operations that have not been built yet count
+    /// as zero.
     pub(crate) fn bytes(&self) -> usize {
         let operations: &[Operation] = match self {
             Self::Operations(operations) => operations,
@@ -36,12 +38,13 @@ impl Work {
     }
 }
 
-/// A place for a result.
+/// The channel on which the driver returns a command's result.
 pub(crate) type Answer<T> = oneshot::Sender<Result<T, ClientError>>;
-/// Blocks on their way to a follower's owner. The stream's window bounds how many there are.
+/// The channel that carries blocks to a `Follow` stream. The stream's flow control window bounds
+/// its length.
 pub(crate) type Blocks = mpsc::UnboundedSender<Result<CommittedBlock, ClientError>>;
 
-/// Everything that a handle can ask.
+/// A command from a `Client` handle to the driver.
 pub(crate) enum Command {
     Open {
         signer: SessionKey,
@@ -84,14 +87,14 @@ pub(crate) enum Command {
     Receipt {
         ticket: Ticket,
         index: u32,
-        /// What the operation may say, if that is known already.
+        /// Candidates for the operation's payload, if the caller knows any.
         payloads: Vec<Vec<u8>>,
         answer: Answer<Receipt>,
     },
     ReceiptAt {
         sequence: Sequence,
         position: u32,
-        /// As above.
+        /// Candidates for the operation's payload, if the caller knows any.
         payloads: Vec<Vec<u8>>,
         answer: Answer<Receipt>,
     },

@@ -1,4 +1,4 @@
-//! The one task that owns the pool.
+//! The driver: the single task that owns the session pool and connects it to callers and sockets.
 
 use crate::client::LinkState;
 use crate::command::{Answer, Blocks, Command, Work};
@@ -20,23 +20,25 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use tokio::sync::mpsc;
 
-/// Commands or events taken at once, so that what belongs together is sent together.
+/// The maximum number of commands, and of events, handled per iteration. Batching them lets
+/// concurrent requests share a message.
 const MAX_TOGETHER: usize = 256;
-/// Tickets under way from which on there are neighbours to wait for.
+/// The number of requests in flight at which the driver starts to delay sending in order to batch.
 const COMPANY: usize = 64;
-/// With so much company requests leave at most so often. Each by itself costs a replica more to
-/// receive than to execute, and its signature twice what it costs among others; and where so many
-/// are under way, nobody is answered sooner than in several of these.
+/// The minimum interval between sends while at least `COMPANY` requests are in flight. Receiving a
+/// single request costs a replica more than executing it, and verifying its signature alone costs
+/// twice as much as in a batch. At this load, latency is several times this interval anyway.
 const GATHERS: Duration = Duration::from_millis(2);
-/// How long the task sleeps at most when nothing is due.
+/// The maximum time that the driver sleeps when no timer is due.
 const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
 
-/// A replica's link.
+/// The driver's state for the connection to one replica.
 #[derive(Default)]
 pub(crate) struct LinkSlot {
     pub(crate) queue: Option<SendQueue>,
     pub(crate) last_error: Option<String>,
-    /// Whether it found no room for word of whose results are to be sent.
+    /// True if a `Watch` message, which subscribes to sessions' results, was dropped because the
+    /// send queue was full.
     pub(crate) is_watch_lost: bool,
 }
 
@@ -48,7 +50,7 @@ pub(crate) struct Driver {
     waiting: BTreeMap<PublicKey, WaitingSubmissions>,
     pub(crate) opening: BTreeMap<PublicKey, Vec<Answer<()>>>,
     pub(crate) finishing: BTreeMap<Ticket, Vec<Answer<Finished>>>,
-    /// Until when those requests may be sent that expire.
+    /// The time after which each expiring request must no longer be sent.
     pub(crate) expiries: BTreeMap<Ticket, SystemTime>,
     pub(crate) answering: BTreeMap<QueryId, Answer<Answered>>,
     pub(crate) receipts: BTreeMap<ReceiptId, Answer<Receipt>>,
@@ -77,7 +79,7 @@ impl Driver {
         }
     }
 
-    /// Runs until the last handle is dropped.
+    /// Runs the event loop until the last `Client` handle is dropped.
     pub(crate) async fn run(
         mut self,
         mut commands: mpsc::UnboundedReceiver<Command>,
@@ -88,14 +90,14 @@ impl Driver {
         let mut alarm = pin!(tokio::time::sleep(LONGEST_SLEEP));
         let (mut turn, mut is_full) = (self.started, false);
         loop {
-            // What is asked here waits without a bound, so nothing rests while more of it waits
-            // than a turn takes.
+            // Pause to batch requests, unless the previous iteration was full. The command channel
+            // is unbounded, so the driver must not pause while it has a backlog.
             if self.finishing.len() >= COMPANY && !is_full {
                 tokio::time::sleep_until(turn + GATHERS).await;
             }
             let due = self.wake_at();
-            // An alarm that rings for nothing now and then costs less than one that is set anew for
-            // each request: an earlier one wakes the thread that watches the clock.
+            // Reset the timer only if it has fired or must fire earlier. An occasional spurious
+            // wakeup is cheaper than a reset per request, which can wake the timer thread.
             if due < alarm.deadline() || alarm.is_elapsed() {
                 alarm.as_mut().reset(due);
             }
@@ -110,12 +112,12 @@ impl Driver {
                 () = alarm.as_mut() => {}
             }
             if !asked.is_empty() {
-                // Callers that were answered together have more to say together, as a rule. Those
-                // who are ready have their turn first, so that it travels in one message.
+                // Callers that received results together usually submit their next requests
+                // together. Yield so that they can do so, and their requests can share one message.
                 tokio::task::yield_now().await;
             }
-            // Whichever of them ended the wait, the other's turn is now, too: it would be put off
-            // by lot, for a rest each time.
+            // Drain both channels, whichever ended the wait. Otherwise `select!`'s random choice
+            // could postpone one of them by a batching pause each time.
             while asked.len() < MAX_TOGETHER
                 && let Ok(command) = commands.try_recv()
             {
@@ -133,7 +135,7 @@ impl Driver {
             for command in asked.drain(..) {
                 self.on_command(now, command);
             }
-            // Before a link that has come up, or a timer, sends anything again.
+            // Withdraw expired requests before a reconnection or a timer can resend them.
             self.expire();
             for event in happened.drain(..) {
                 self.on_event(now, event);
@@ -157,7 +159,7 @@ impl Driver {
         Instant(u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX))
     }
 
-    /// When something is due, or the longest sleep from now.
+    /// Returns the time of the next timer, at most `LONGEST_SLEEP` from now.
     fn wake_at(&self) -> tokio::time::Instant {
         let followers = self.followers.values().filter_map(|(follower, _)| follower.wake_at());
         let due = self.pool.wake_at().into_iter().chain(followers).min();
@@ -239,7 +241,7 @@ impl Driver {
 
     fn on_submit(&mut self, now: Instant, session: PublicKey, work: Work, answer: Answer<Finished>) {
         if self.pool.has_room(&session) && !self.waiting.contains_key(&session) {
-            // As a rule nothing waits before it.
+            // Fast path: the nonce window has room and no earlier submission is queued.
             return self.begin(now, session, work, answer);
         }
         let waiting = self.waiting.entry(session).or_default();
@@ -253,7 +255,7 @@ impl Driver {
         self.pump(now, session);
     }
 
-    /// Submits what waits for the session's window, in order, as far as there is room.
+    /// Submits the session's queued work in order, while its nonce window has room.
     pub(crate) fn pump(&mut self, now: Instant, session: PublicKey) {
         loop {
             let Some(waiting) = self.waiting.get_mut(&session) else { return };
@@ -270,7 +272,7 @@ impl Driver {
         }
     }
 
-    /// Submits this now. Its caller hears of the outcome.
+    /// Submits `work` immediately and registers the caller to receive the outcome.
     fn begin(&mut self, now: Instant, session: PublicKey, work: Work, answer: Answer<Finished>) {
         match self.submit(now, session, work) {
             Ok(ticket) => self.finishing.entry(ticket).or_default().push(answer),
@@ -278,8 +280,8 @@ impl Driver {
         }
     }
 
-    /// Ends what waits behind a window that requests without an outcome fill: nobody may wait for
-    /// ever.
+    /// Fails the session's queued submissions. Called when unresolved requests fill the nonce
+    /// window, so that callers do not wait forever.
     fn refuse_waiting(&mut self, session: &PublicKey) {
         for answer in self.waiting.remove(session).unwrap_or_default().into_answers() {
             respond(answer, Err(SubmitError::WindowFull.into()));
@@ -299,7 +301,8 @@ impl Driver {
     }
 
     fn on_follow(&mut self, now: Instant, from: Sequence, blocks: Blocks, answer: Answer<u64>) {
-        // The wire has no names for streams: two on one connection would restart each other.
+        // The wire protocol has no stream IDs, so two streams on one connection would keep
+        // restarting each other.
         if !self.followers.is_empty() {
             return respond(answer, Err(ClientError::AlreadyFollowing));
         }
@@ -330,16 +333,17 @@ impl Driver {
             .collect()
     }
 
-    /// Reports what the pool reports.
+    /// Delivers one output of the pool to the callers that wait for it.
     pub(crate) fn on_output(&mut self, now: Instant, output: Output) {
         if !matches!(output, Output::Distrust { .. }) {
             self.scout.progress_at = now;
         }
         match output {
-            // The caller sends these.
+            // `carry_out` sends these messages itself.
             Output::Send { .. } => {}
             Output::Finished { ticket, outcome } => {
-                // It would be pending for ever, and nobody would know why.
+                // If replicas disagree on the outcome or have discarded it, report an error.
+                // Otherwise the request would stay pending forever without an explanation.
                 let is_pending = outcome == Outcome::Pending;
                 if !is_pending {
                     self.expiries.remove(&ticket);
@@ -347,7 +351,8 @@ impl Driver {
                 let is_lost = is_pending
                     && (self.pool.is_contradicted(&ticket) || self.pool.is_outcome_gone(now, &ticket));
                 let answers = self.finishing.remove(&ticket).unwrap_or_default();
-                // The last one gets the outcome itself and no copy, and as a rule there is one.
+                // `repeat_n` moves the outcome into the last item, so the usual single caller needs
+                // no clone.
                 for (outcome, answer) in std::iter::repeat_n(outcome, answers.len()).zip(answers) {
                     let told = match is_lost {
                         true => Err(ClientError::Contradicted { ticket }),
@@ -390,7 +395,7 @@ impl Driver {
     }
 }
 
-/// Answers the caller, if it still waits.
+/// Sends the result to the caller, unless the caller has stopped waiting.
 pub(crate) fn respond<T>(answer: Answer<T>, result: Result<T, ClientError>) {
     drop(answer.send(result));
 }

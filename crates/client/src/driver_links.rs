@@ -1,4 +1,4 @@
-//! What the pool's task does with its links.
+//! The driver's handling of connection events and outgoing messages.
 
 use crate::command::Answer;
 use crate::driver::{Driver, respond};
@@ -59,7 +59,7 @@ impl Driver {
     }
 
     fn on_report(&mut self, replica: ReplicaId, id: u64, text: &[u8]) {
-        // Only the replica that was asked may answer.
+        // Accept the report only from the replica that was asked.
         if self.reports.get(&id).is_some_and(|(asked, _)| *asked == replica)
             && let Some((_, answer)) = self.reports.remove(&id)
         {
@@ -93,7 +93,7 @@ impl Driver {
         answer: Answer<String>,
         message: impl FnOnce(u64) -> Option<ToReplica>,
     ) {
-        // A caller that stopped waiting needs no place any more.
+        // Remove the entries of callers that have stopped waiting.
         self.reports.retain(|_, (_, waiting)| !waiting.is_closed());
         let id = self.pool.fresh_id();
         let Some(message) = message(id) else {
@@ -113,7 +113,7 @@ impl Driver {
         }
     }
 
-    /// Carries out all that pool and followers ask for.
+    /// Performs all actions that the pool and the block streams have requested.
     pub(crate) fn carry_out(&mut self, now: Instant) {
         self.watch_again();
         let mut encoder = Encoder::default();
@@ -162,8 +162,9 @@ impl Driver {
         }
     }
 
-    /// R1: a replica that is never told whose results to send would have each of them asked for,
-    /// until its link ends.
+    /// R1: resends subscriptions (`Watch` messages) that were dropped. Without its subscription, a
+    /// replica would not push results, and the client would have to request each one until it
+    /// reconnects.
     fn watch_again(&mut self) {
         for (slot, id) in self.links.iter_mut().zip((0..).map(ReplicaId)) {
             if slot.is_watch_lost && slot.queue.as_ref().is_some_and(SendQueue::has_room) {
@@ -178,14 +179,14 @@ impl Driver {
         let Some(queue) = &slot.queue else { return };
         let is_watch = matches!(message, ToReplica::Watch(_));
         if !queue.push(encoder.frame(message)) {
-            // The session sends again by its own clocks, but for this.
+            // The session's timers resend every dropped message except `Watch`.
             slot.is_watch_lost |= is_watch;
             tracing::debug!(replica = to.0, "too much waits for the link; a message was dropped");
         }
     }
 }
 
-/// Encodes a message that goes to several replicas once.
+/// Caches the last encoded message, so that a message for several replicas is encoded only once.
 #[derive(Default)]
 struct Encoder(Option<(ToReplica, Frame)>);
 

@@ -1,7 +1,8 @@
-//! A client follows its cluster from one committee to the next (H22).
+//! Keeps a client connected to its cluster across membership changes (H22).
 //!
-//! Members hang up at a border, and what they sign afterwards fails the old keys. So a client looks
-//! for a later committee when a link breaks, a signature is bad, or nothing comes of its work.
+//! Replicas close their client connections when an epoch ends, and their later signatures do not
+//! verify against the old committee. The client therefore searches for a later committee when a
+//! connection breaks, a signature is invalid, or its requests make no progress.
 
 use crate::driver::{Driver, LinkSlot};
 use crate::latest::LatestCommittee;
@@ -13,16 +14,19 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// A doubt leads to a search at most so often, and work waits so long before it is one.
+/// The minimum interval between searches that a suspected committee change triggers, in
+/// microseconds. Requests that make no progress for this long also trigger a search.
 const DOUBT_US: u64 = 1_000_000;
-/// A liar gives reason to doubt for ever, so the pauses between searches double up to 16 s.
+/// A liar can trigger searches indefinitely, so the interval between them doubles, up to 16 s.
 const MOST_DOUBLINGS: u32 = 4;
 
-/// A new address renews all links, and a liar could announce one after the other. One that
-/// is found sooner after the last is dropped, and no timer brings it back: it takes a later search.
+/// The minimum interval between address changes. Each change reopens all connections, and a liar
+/// could announce new addresses continuously. A change that is found too soon is ignored until a
+/// later search finds it again. No timer retries it.
 const MOVES_APART: Duration = Duration::from_secs(60);
 
-/// A client's committees, from the one that it was made with. Each stays, since callers borrow it.
+/// An append-only list of the committees that a client has used. Old entries are kept because
+/// callers may still borrow them.
 #[derive(Debug)]
 pub(crate) struct Files {
     file: CommitteeFile,
@@ -45,7 +49,7 @@ impl Files {
 
 type Keep = dyn Fn(&LatestCommittee) + Send + Sync;
 
-/// Who is told what a search has found.
+/// The optional callback that is notified when a search finds a new committee or new addresses.
 #[derive(Clone, Default)]
 pub(crate) struct Keeper(pub(crate) Option<Arc<Keep>>);
 
@@ -55,20 +59,21 @@ impl std::fmt::Debug for Keeper {
     }
 }
 
-/// The driver's end of the task that searches.
+/// The driver's handle to the committee discovery task.
 pub(crate) struct Scout {
-    /// The last of them.
+    /// The latest entry in the list of committees.
     pub(crate) files: Arc<Files>,
-    /// Asks for a search, and says whether a link has just broken.
+    /// Requests a search. The value is true if a connection has just broken.
     wishes: mpsc::Sender<bool>,
-    /// When something last came of the client's work, or it had none.
+    /// When the client last made progress or had no outstanding requests.
     pub(crate) progress_at: Instant,
     quiet_until: Instant,
     in_vain: u32,
 }
 
 impl Scout {
-    /// One that does not `follow` only fetches the proofs of its own committee, for receipts.
+    /// Starts the discovery task. If `follows` is false, the task only fetches the proofs for the
+    /// client's own committee, which receipts need.
     pub(crate) fn start(
         files: Arc<Files>,
         follows: bool,
@@ -83,7 +88,7 @@ impl Scout {
     }
 
     pub(crate) fn on_broken_link(&self) {
-        // If the queue is full, a search is still to come.
+        // If the channel is full, a search is already pending.
         let _ = self.wishes.try_send(true);
     }
 
@@ -139,7 +144,8 @@ async fn search(
 }
 
 impl Driver {
-    /// Goes on with what was found. New links take the place of all old ones, if any differs.
+    /// Switches to the committee that a search has found. If the committee or any address has
+    /// changed, replaces all connections.
     pub(crate) fn on_latest(
         &mut self,
         now: Instant,
@@ -150,7 +156,7 @@ impl Driver {
         if file == *self.scout.files.latest() {
             return self.pool.know_lineage(lineage);
         }
-        // A proven committee has a size that works.
+        // This should not fail, because a proven committee always has a valid size.
         if self.pool.enter(now, lineage).is_err() {
             return;
         }
@@ -164,7 +170,7 @@ impl Driver {
         self.links = file.committee.members.iter().map(|_| LinkSlot::default()).collect();
         *events = link::serve_all(&file);
         let files = Files::new(file);
-        // Only this task sets it, and only once.
+        // This cannot fail, because only this task sets `next`, and only once per entry.
         let _ = self.scout.files.next.set(Arc::clone(&files));
         (self.scout.files, self.scout.quiet_until, self.scout.in_vain) = (files, now, 0);
     }

@@ -1,4 +1,5 @@
-//! Requests that replicas must not get late. The pool would repeat them until they have an outcome.
+//! Withdraws requests that must not reach the replicas after a deadline. Otherwise the pool would
+//! resend them until they have an outcome.
 
 use crate::driver::{Driver, respond};
 use crate::submission::Finished;
@@ -7,7 +8,8 @@ use outvote_types::{Instant, Request};
 use std::time::SystemTime;
 
 impl Driver {
-    /// Sends a request in the place of any other under its nonce: until that time, if it has one.
+    /// Submits a request, replacing any other request with the same nonce. If `until` is set, the
+    /// request is withdrawn at that time.
     pub(crate) fn replace(
         &mut self,
         now: Instant,
@@ -26,13 +28,15 @@ impl Driver {
             self.expiries.insert(ticket, until);
         } else {
             self.expiries.remove(&ticket);
-            // Its nonce may have been used so long ago that no replica says by what.
+            // The nonce may have been used so long ago that no replica still reports a result for
+            // it, so also ask for the session's next nonce.
             self.pool.check_standing(now, ticket);
         }
         Ok(ticket)
     }
 
-    /// Takes back what has expired. The wall clock counts: it goes on while a laptop sleeps.
+    /// Withdraws all expired requests. Uses the wall clock, which keeps running while a laptop
+    /// sleeps.
     pub(crate) fn expire(&mut self) {
         let expired: Vec<_> = self.expiries.extract_if(.., |_, until| *until <= SystemTime::now()).collect();
         for (ticket, _) in expired {

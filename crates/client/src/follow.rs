@@ -5,13 +5,14 @@ use crate::error::ClientError;
 use outvote_session::CommittedBlock;
 use tokio::sync::mpsc;
 
-/// Committed blocks in order, each accepted on the equal signed words of `f + 1` replicas. Some are
-/// empty: each new leader begins with one.
+/// A stream of committed blocks, in order. A block is accepted once `f + 1` replicas have signed
+/// matching replies for it. Some blocks are empty, because each new leader starts with an empty
+/// block.
 ///
-/// To resume exactly once after a restart, store the block's sequence in the same transaction as
-/// its effects and follow from the next one.
+/// To process each block exactly once across restarts, store its sequence number in the same
+/// transaction as its effects, and resume from the next number.
 ///
-/// The stream ends with the last handle of its client: keep one as long as you follow.
+/// The stream ends when the last clone of its `Client` is dropped, so keep one while you read.
 #[derive(Debug)]
 pub struct Follow {
     pub(crate) id: u64,
@@ -20,16 +21,16 @@ pub struct Follow {
 }
 
 impl Follow {
-    /// The next block. May be cancelled and called again without losing one. `None` after the
-    /// client was shut down.
+    /// Waits for the next block. Returns `None` after the client has shut down. This method is
+    /// cancel safe: cancelling it loses no block.
     ///
     /// # Errors
-    /// [`ClientError::StreamGone`] when the replicas no longer keep the next block; the stream ends
-    /// with it.
+    /// Returns [`ClientError::StreamGone`] and ends the stream if the replicas no longer store the
+    /// next block.
     pub async fn next(&mut self) -> Option<Result<CommittedBlock, ClientError>> {
         let item = self.blocks.recv().await?;
         if let (Ok(block), Some(commands)) = (&item, self.commands.upgrade()) {
-            // A failure means that the client is gone, which the next call reports.
+            // Sending fails only if the client has shut down, which the next call reports.
             let _ = commands.send(Command::Taken { follow: self.id, upto: block.header.sequence });
         }
         Some(item)

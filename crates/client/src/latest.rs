@@ -1,4 +1,4 @@
-//! Finds a cluster's present committee, from one that is known (H22).
+//! Discovers a cluster's current committee, starting from a known one (H22).
 
 use crate::error::ClientError;
 use outvote_crypto::{Check, Lineage, Verifier};
@@ -12,41 +12,44 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
-/// H22: how long all members are waited for. Former keys may tell another past, which only a
-/// second answer shows.
+/// H22: how long to wait for all members to respond. Keys of former members could prove a different
+/// history, and only a second response would reveal the conflict.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The same from the first proof on, for a client that was connected until the border.
+/// How long to keep waiting after the first proof has arrived, for a client that was connected
+/// until the epoch ended.
 const HASTE: Duration = Duration::from_millis(50);
-/// Messages with proofs that one machine may send in one search: 1,024 changes.
+/// The maximum number of proof messages accepted from one replica per search. This is enough for
+/// 1,024 membership changes.
 const MOST_PAGES: usize = 64;
 
 /// The latest committee that was found, and its proofs.
 #[derive(Clone, Debug)]
 pub struct LatestCommittee {
-    /// The committee, and where its members are.
+    /// The committee and its members' addresses.
     pub file: CommitteeFile,
-    /// What the members call their machines, in their order; empty where one has not said.
+    /// The name that each member gave its machine, in committee order. A name is empty if the
+    /// member has not announced one.
     pub names: Vec<String>,
-    /// All committees from the first one on.
+    /// The proven chain of committees, starting with the genesis.
     pub lineage: Lineage,
 }
 
-/// What the holder of a link key has told.
+/// A responding replica's link key and the messages that it sent.
 type Heard = (PublicKey, Vec<News>);
 
 impl LatestCommittee {
-    /// Asks the members of a known committee, and whoever is at the `also` addresses, and follows
-    /// their proofs. It never goes back behind `known`. If none answers and `known` is the
-    /// cluster's first committee, the result is `known`.
+    /// Asks the members of `known`, and any replicas at the `also` addresses, for proofs of
+    /// membership changes, and follows these proofs. The result is never older than `known`. If no
+    /// replica responds and `known` is the cluster's first committee, the result is `known`.
     ///
     /// # Errors
-    /// When two proofs contradict each other, or when `known` is a later committee and no machine
-    /// shows how the cluster came to it.
+    /// Fails if two proofs conflict, or if `known` is a later committee and no replica proves that
+    /// it descends from the genesis.
     pub async fn find(known: &CommitteeFile, also: &[String]) -> Result<Self, ClientError> {
         Self::search(known, None, also, false).await
     }
 
-    /// The text of its `committee.toml`.
+    /// Returns the text of `committee.toml` for this committee, including its proofs.
     #[must_use]
     pub fn to_toml(&self) -> String {
         with_lineage(&self.file.to_toml_with_names(&self.names), &self.lineage)
@@ -66,14 +69,16 @@ impl LatestCommittee {
             let lineage =
                 proven.or_else(|| heard.iter().find_map(|(_, pages)| way_to(&known.committee, pages)));
             let mut lineage = lineage.ok_or(ClientError::NoProofs)?;
-            // What former keys say of epochs that are over must not hold this client up.
+            // Ignore proofs about past epochs, so that the keys of former members cannot block this
+            // client.
             let (now, news) = (lineage.epoch(), heard.iter().flat_map(|(_, pages)| pages));
             let proofs = news.clone().flat_map(|news| news.tidings.borders.iter());
             lineage.follow(&verifier, proofs.filter(|proof| proof.epoch() >= Some(now)).cloned())?;
             said.extend(news.flat_map(|news| news.tidings.addresses.iter().cloned()));
             let latest = Self::placed(lineage, &file, &said, &heard);
-            // The next members may know of a further change. A hasty client hears of that when they
-            // hang up.
+            // Repeat the search unless the committee is unchanged, because the new members may know
+            // of a further change. With `is_hasty`, the client instead finds out when they close
+            // the connection.
             if is_hasty || latest.file.committee == file.committee {
                 return Ok(latest);
             }
@@ -81,7 +86,8 @@ impl LatestCommittee {
         }
     }
 
-    /// H25: a member stays where it has just answered. Otherwise its newest address counts.
+    /// H25: chooses each member's address. A member that has just responded keeps its known
+    /// address. Otherwise, its most recently announced address is used.
     fn placed(lineage: Lineage, old: &CommitteeFile, said: &[SignedAddress], heard: &[Heard]) -> Self {
         let committee = lineage.present().clone();
         let mut file = CommitteeFile { committee, addresses: Vec::new(), http: Vec::new() };
@@ -106,7 +112,7 @@ impl LatestCommittee {
     }
 }
 
-/// H12: the proofs of one machine, if they lead from the first committee to this one.
+/// H12: builds a lineage from one replica's proofs, if they lead from the genesis to `known`.
 fn way_to(known: &Committee, pages: &[News]) -> Option<Lineage> {
     let proofs = pages.iter().flat_map(|news| news.tidings.borders.iter().cloned());
     let proofs = proofs.take(usize::try_from(known.epoch.0).ok()?);
@@ -142,8 +148,9 @@ async fn ask_all(addresses: impl Iterator<Item = &String>, from: Epoch, is_hasty
     heard
 }
 
-/// On a connection of its own: an older program hangs up at this question. Any key may answer, for
-/// a newcomer may have a former member's address.
+/// Fetches proofs of membership changes from one address. Uses a separate connection, because older
+/// replicas disconnect when they receive this request. Accepts any link key, because a new member
+/// may have taken over a former member's address.
 async fn ask(address: String, mut from: Epoch) -> Option<Heard> {
     let (mut reader, mut writer, key) = connect_anybody(&address, &Limits::default()).await.ok()?;
     let mut pages = Vec::new();

@@ -1,9 +1,11 @@
-//! The client on tokio and TLS.
+//! The asynchronous client, built on Tokio and TLS. This crate is internal to Outvote: use its
+//! re-exports in the `outvote` crate.
 //!
-//! [`Client::builder`] connects to a committee; every clone and every further session of a
-//! [`Client`] shares the same links. One task owns the sans-I/O pool of `outvote-session`, one task
-//! serves each link, and nothing is behind a lock. Up to `f` replicas may be dead or lie from the
-//! start.
+//! [`Client::builder`] connects to a committee. All clones and all sessions of a [`Client`] share
+//! the same connections. One task, the driver, owns the sans-I/O session pool from
+//! `outvote-session`, and one further task serves each connection. They communicate through
+//! channels instead of locks. The client works even if up to `f` replicas are offline or lying from
+//! the start.
 
 mod epochs;
 mod error;
@@ -42,6 +44,6 @@ pub use outvote_session::{
 };
 pub use submission::{Finished, Submission};
 
-// The name that released programs know.
+// The former name, kept for compatibility with programs that use a released version.
 #[doc(hidden)]
 pub use ProvenOperation as Verdict;

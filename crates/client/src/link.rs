@@ -1,4 +1,5 @@
-//! One link: connect, move frames both ways, connect again.
+//! Maintains the connection to one replica: connects, transfers frames in both directions, and
+//! reconnects with backoff.
 
 use crate::send_queue::{Queued, SendQueue, queue};
 use outvote_session::CommitteeFile;
@@ -9,38 +10,40 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-/// Messages and link changes that wait for the pool's task at most; beyond it the links stop
+/// The maximum number of events queued for the driver. When the queue is full, the connections stop
 /// reading.
 const MAX_QUEUED_EVENTS: usize = 1024;
-/// Bytes of a replica's messages that the pool's task has yet to deal with at most; beyond it the
-/// link is not read. All links share its queue, and what has some hundred kilobytes may take it
-/// tens of milliseconds to judge: the others' answers would wait for half a minute behind a
-/// thousand of a liar's.
+/// The maximum number of bytes from one replica that may wait for the driver. At this limit, the
+/// connection stops reading. All connections share the driver's queue, and verifying a message of a
+/// few hundred kilobytes can take tens of milliseconds. Without the limit, a thousand messages from
+/// a liar could delay the other replicas' responses by half a minute.
 const MAX_UNHEARD_BYTES: u32 = 1 << 20;
-/// What a message counts of them at least: short ones may have signatures to be judged, too.
+/// The minimum size that a message counts against `MAX_UNHEARD_BYTES`, because short messages can
+/// also contain signatures to verify.
 const MIN_MESSAGE_BYTES: u32 = 4096;
-/// Frames written together at most.
+/// The maximum number of frames per write.
 const MAX_FRAMES_PER_WRITE: usize = 64;
-/// The first pause before connecting again.
+/// The initial delay before reconnecting.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
-/// The longest pause before connecting again.
+/// The maximum delay before reconnecting.
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
-/// A link that lived this long was a good one: the next pause before connecting starts small again.
-/// One that a liar ends at once must not cost this client a handshake at every turn.
+/// The reconnection backoff is reset only if the connection lasted this long. Otherwise, a liar
+/// that disconnects immediately could make the client perform handshakes continuously.
 const GOOD_LINK: Duration = Duration::from_secs(1);
 
-/// What a link tells the task that owns the pool.
+/// An event that a connection's task sends to the driver.
 pub(crate) enum LinkEvent {
-    /// It is up; frames go in here until it is down.
+    /// The connection is established. The queue accepts outgoing frames until it closes.
     Up(ReplicaId, SendQueue),
-    /// It is down, or could not be made.
+    /// The connection closed or could not be established.
     Down(ReplicaId, String),
-    /// A message came. It counts against its link's bound until its permit is dropped.
+    /// A message arrived. It counts against the connection's byte limit until the permit is
+    /// dropped.
     Message(ReplicaId, Box<ToClient>, OwnedSemaphorePermit),
 }
 
-/// Keeps a link to each member up, for as long as somebody listens.
+/// Spawns one task per member that keeps a connection open until the returned receiver is dropped.
 pub(crate) fn serve_all(file: &CommitteeFile) -> mpsc::Receiver<LinkEvent> {
     let (events, happened) = mpsc::channel(MAX_QUEUED_EVENTS);
     for (id, (member, address)) in
@@ -102,7 +105,8 @@ async fn read(replica: ReplicaId, mut reader: FrameReader, events: &mpsc::Sender
             Ok(message) => Box::new(message),
             Err(error) => return format!("the replica sent bytes that are no message: {error}"),
         };
-        // B3: replicas are served in turn, so that one that says much slows only itself.
+        // B3: each replica has its own byte limit, so a replica that floods the client delays only
+        // its own messages.
         let bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
         let counted = bytes.clamp(MIN_MESSAGE_BYTES, MAX_UNHEARD_BYTES);
         let is_heard = match Arc::clone(&room).acquire_many_owned(counted).await {

@@ -1,4 +1,5 @@
-//! What a client reads without a place in the order: answers, and what replicas say of themselves.
+//! Reads that normally bypass consensus: application queries and replicas' signed status
+//! statements.
 
 use crate::client::Client;
 use crate::command::Command;
@@ -8,24 +9,26 @@ use outvote_session::{Answered, SignedStatement};
 use outvote_types::{Challenge, ReplicaId, Sequence};
 
 impl Client {
-    /// Asks the application a question. The answer is one that `f + 1` replicas give alike, not
-    /// older than anything this client has seen committed, nor than an answer that it had before;
-    /// if they do not agree in time, the question is ordered like an operation.
-    /// [`Answered::signed`] is the answer as a third party can check it.
+    /// Sends a query to the application and returns a response on which `f + 1` replicas agree. The
+    /// response is at least as recent as every commit and every response that this client has seen.
+    /// If the replicas do not agree in time, the query is ordered through consensus like an
+    /// operation. [`Answered::signed`] returns the response in a form that a third party can
+    /// verify.
     ///
-    /// It may lack what *another* client was told a moment ago: [`Client::query_latest`] does not.
+    /// The response may miss *another* client's most recent writes. Use [`Client::query_latest`] if
+    /// you need to see them.
     ///
     /// # Errors
-    /// When no such answer came before the deadline.
+    /// Fails if no such response arrives before the deadline.
     pub async fn query(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
         self.ask(|answer| Command::Query { via, question, min_sequence: None, answer }).await
     }
 
-    /// The same with a demand of its own how new the answer must be.
+    /// Like `query`, but requires a response from block `min_sequence` or later.
     ///
     /// # Errors
-    /// When no such answer came before the deadline.
+    /// Fails if no such response arrives before the deadline.
     pub async fn query_at(
         &self,
         question: impl Into<Vec<u8>>,
@@ -35,45 +38,47 @@ impl Client {
         self.ask(|answer| Command::Query { via, question, min_sequence, answer }).await
     }
 
-    /// The same with an answer that shows all that anybody was told before this call: the read is
-    /// linearizable. It takes one more round trip and a quorum within reach, but no block.
+    /// Like `query`, but linearizable: the response reflects every result that any client received
+    /// before this call. It needs one more round trip and a reachable quorum, but no block.
     ///
-    /// While fewer than a quorum run a version that knows it, the question is ordered, which takes
-    /// an identity.
+    /// If fewer than a quorum of replicas run a version that supports this, the query is ordered
+    /// through consensus instead, which requires a client with an identity.
     ///
     /// # Errors
-    /// When no such answer came before the deadline.
+    /// Fails if no such response arrives before the deadline.
     pub async fn query_latest(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
         self.ask(|answer| Command::QueryLatest { via, question, answer }).await
     }
 
-    /// [`Client::query`] for an answer that is not handed on: it is as new, and checked against as
-    /// many replicas' signatures, but each of these covers all answers to questions that left
-    /// together. With many under way that takes a fraction of the work. [`Answered::proof`] is
-    /// empty.
+    /// A cheaper [`Client::query`] for responses that you do not need to prove to a third party.
+    /// The response is equally recent and is verified against as many replicas, but each replica
+    /// signs once for all queries that were sent together. This saves most of the work when many
+    /// queries are in flight. [`Answered::proof`] is empty.
     ///
     /// # Errors
-    /// When no such answer came before the deadline.
+    /// Fails if no such response arrives before the deadline.
     pub async fn read(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
         self.ask(|answer| Command::Read { via, question, is_latest: false, answer }).await
     }
 
-    /// [`Client::query_latest`] for an answer that is not handed on. See [`Client::read`].
+    /// A cheaper [`Client::query_latest`] for responses that you do not need to prove to a third
+    /// party. See [`Client::read`].
     ///
     /// # Errors
-    /// When no such answer came before the deadline.
+    /// Fails if no such response arrives before the deadline.
     pub async fn read_latest(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
         self.ask(|answer| Command::Read { via, question, is_latest: true, answer }).await
     }
 
-    /// What one replica says of itself now, already checked to have its signature and this
-    /// challenge. It can be handed on, and tells how old an answer is.
+    /// Fetches a replica's signed status statement and verifies its signature and challenge. A
+    /// third party can use the statement to determine how old a query response is.
     ///
     /// # Errors
-    /// When that replica does not answer, or with no such statement, as older versions do.
+    /// Fails if the replica does not respond, or does not return a valid statement. Older versions
+    /// do not sign statements.
     pub async fn statement(
         &self,
         replica: ReplicaId,

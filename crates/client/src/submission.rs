@@ -1,23 +1,23 @@
-//! A submission on its way, and how it ended.
+//! A submitted request and its outcome.
 
 use crate::error::ClientError;
 use outvote_session::{Outcome, Ticket};
 use tokio::sync::oneshot;
 
-/// How a submission ended, and the ticket under which to ask again or to get a receipt.
+/// The outcome of a submission, with the ticket that you need to retry it or to fetch its receipt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finished {
-    /// Names the request.
+    /// Identifies the request.
     pub ticket: Ticket,
     /// Committed, rejected or pending.
     pub outcome: Outcome,
 }
 
-/// A submission on its way. Those of one session are executed in the order in which they were
-/// started.
+/// A submitted request whose outcome can be awaited. A session's submissions are executed in the
+/// order in which they were started.
 ///
-/// Dropping it takes nothing back, and a handle of its client has to be there until it has
-/// finished.
+/// Dropping a submission does not cancel the request. Keep a clone of the `Client` until the
+/// submission has finished.
 #[derive(Debug)]
 pub struct Submission(pub(crate) oneshot::Receiver<Result<Finished, ClientError>>);
 
@@ -25,8 +25,8 @@ impl Submission {
     /// Waits for the outcome.
     ///
     /// # Errors
-    /// When the request was not taken, replicas contradict each other about it, or the client was
-    /// shut down.
+    /// Fails if the request could not be submitted, replicas disagree on its result, or the client
+    /// has shut down.
     pub async fn finished(self) -> Result<Finished, ClientError> {
         self.0.await.unwrap_or(Err(ClientError::Closed))
     }

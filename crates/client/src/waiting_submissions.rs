@@ -1,16 +1,16 @@
-//! Submissions of one session that wait for its window.
+//! Queues a session's submissions while its nonce window is full.
 
 use crate::command::{Answer, Work};
 use crate::error::ClientError;
 use crate::submission::Finished;
 use std::collections::VecDeque;
 
-/// How many of them wait at most.
+/// The maximum number of queued submissions per session.
 const MAX_SUBMISSIONS: usize = 65_536;
-/// Bytes that they hold, from which on no other may wait.
+/// New submissions are refused once the queued ones hold this many bytes.
 const MAX_BYTES: usize = 64 << 20;
 
-/// In the order in which they were started.
+/// A bounded queue of submissions, in the order in which they were started.
 #[derive(Default)]
 pub(crate) struct WaitingSubmissions {
     queue: VecDeque<(Work, Answer<Finished>)>,
@@ -18,7 +18,7 @@ pub(crate) struct WaitingSubmissions {
 }
 
 impl WaitingSubmissions {
-    /// B1: whether another one may wait, too.
+    /// B1: fails if the queue has reached its limit on submissions or bytes.
     pub(crate) fn check_room(&self) -> Result<(), ClientError> {
         if self.queue.len() >= MAX_SUBMISSIONS {
             return Err(ClientError::TooManyWaiting { limit: MAX_SUBMISSIONS });
@@ -34,7 +34,7 @@ impl WaitingSubmissions {
         self.queue.push_back((work, answer));
     }
 
-    /// The one whose turn comes next.
+    /// Returns the oldest queued submission.
     pub(crate) fn first(&self) -> Option<&Work> {
         self.queue.front().map(|(work, _)| work)
     }
@@ -45,7 +45,8 @@ impl WaitingSubmissions {
         Some((work, answer))
     }
 
-    /// Who waits, when nothing comes of it.
+    /// Discards the queued work and returns the callers' result channels, so that the driver can
+    /// report an error.
     pub(crate) fn into_answers(self) -> impl Iterator<Item = Answer<Finished>> {
         self.queue.into_iter().map(|(_, answer)| answer)
     }

@@ -1,50 +1,53 @@
-//! What an outbox holds, and which request gets which nonce. `vectors/outbox.json` holds this and
-//! the page's outbox to the same rules.
+//! The contents of an outbox and the assignment of nonces to its requests. The test vectors in
+//! `vectors/outbox.json` ensure that the web app's outbox follows the same rules.
 
 use outvote_types::limits::NONCE_WINDOW;
 use serde::{Deserialize, Serialize};
 
-/// For so long after an outcome, slow replicas may not know yet that its nonce is used up.
+/// For this many seconds after a request's outcome, slow replicas may not know yet that its nonce
+/// is used.
 const SETTLING_S: u64 = 60;
 
 /// One operation that has no outcome yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct WaitingRequest {
-    /// Names it in this outbox.
+    /// Identifies the request within this outbox.
     pub(crate) id: u64,
-    /// None until the replicas have said where the session stands, and while its window is full.
+    /// `None` until the replicas have reported the session's next nonce, and while the nonce window
+    /// is full.
     pub(crate) nonce: Option<u64>,
-    /// When it was kept, seconds since the Unix epoch.
+    /// When the request was stored, in seconds since the Unix epoch.
     pub(crate) since_s: u64,
-    /// The secret key of its author, if that is not the session's key.
+    /// The secret key of the operation's author. Empty if the session's key is the author.
     #[serde(default, with = "hexadecimal", skip_serializing_if = "Vec::is_empty")]
     pub(crate) author: Vec<u8>,
     #[serde(with = "hexadecimal")]
     pub(crate) operation: Vec<u8>,
 }
 
-/// Where a session stands, as the replicas said.
+/// A session's next nonce, as reported by the replicas.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Standing {
-    /// All nonces below it are used up.
+    /// The next nonce. All lower nonces are used.
     pub(crate) next: u64,
     /// When the replicas were asked, seconds since the Unix epoch.
     pub(crate) asked_s: u64,
 }
 
-/// The file's JSON. Released programs read and write it too, so fields are only ever added.
+/// The JSON contents of the outbox file. Released versions read and write this file too, so fields
+/// may be added but never changed or removed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Contents {
-    /// The session's public key in hexadecimal. Released programs leave it out.
+    /// The session's public key in hexadecimal. Older versions omit it.
     #[serde(default)]
     pub(crate) session: String,
-    /// How many requests were kept so far.
+    /// The total number of requests ever stored.
     pub(crate) entries: u64,
-    /// All nonces below it are used up, as the latest outcome showed.
+    /// The next nonce according to the latest outcome. All lower nonces are used.
     next: u64,
-    /// When that outcome came, seconds since the Unix epoch.
+    /// When the latest outcome arrived, in seconds since the Unix epoch.
     settled_s: u64,
-    /// In the order in which they were kept.
+    /// The requests without an outcome, in the order in which they were stored.
     pub(crate) waiting: Vec<WaitingRequest>,
 }
 
@@ -53,15 +56,16 @@ impl Contents {
         self.waiting.iter().find(|request| request.id == id)
     }
 
-    /// Gives each request without a nonce the lowest free one within the session's window. Returns
-    /// the first nonce that is not used up.
+    /// Assigns the lowest free nonce in the session's window to each request that has none. Returns
+    /// the first unused nonce.
     pub(crate) fn number(&mut self, standing: &Standing) -> u64 {
-        // The replicas may not have known a recent outcome when they were asked. Later their word
-        // counts, also where it is lower: a cluster that was put back from copies would otherwise
-        // wait for ever for what is missing.
+        // The replicas may not have known about a recent outcome when they were asked. After
+        // `SETTLING_S`, trust their nonce even if it is lower. Otherwise, a cluster that was
+        // restored from backups would wait forever for the missing nonces.
         let is_recent = self.settled_s.saturating_add(SETTLING_S) >= standing.asked_s;
         if !is_recent {
-            // For good: the next outcome is recent, and must not bring the higher nonce back.
+            // Store the lower nonce, so that the next outcome, which will count as recent, does not
+            // bring the higher one back.
             self.next = self.next.min(standing.next);
         }
         let next = standing.next.max(self.next);
@@ -75,20 +79,21 @@ impl Contents {
         next
     }
 
-    /// A request has its outcome under this nonce, which it used up or not. Says whether it still
-    /// waited here.
+    /// Removes a request that has received its outcome under `nonce`. `is_used_up` specifies
+    /// whether the outcome consumed the nonce. Returns true if the request was still in the outbox.
     pub(crate) fn settle(&mut self, id: u64, nonce: Option<u64>, is_used_up: bool, now_s: u64) -> bool {
         if let Some(nonce) = nonce.filter(|_| is_used_up) {
             self.used_up_below(nonce.saturating_add(1), now_s);
         }
         let before = self.waiting.len();
-        // One that got another nonce meanwhile is on its way again.
+        // Keep the request if it has since been assigned another nonce, because it is being sent
+        // again.
         self.waiting.retain(|request| request.id != id || request.nonce != nonce);
         self.waiting.len() < before
     }
 
-    /// Another program's request was executed under this one's nonce, so this one gets another.
-    /// None if it does not wait any more.
+    /// Assigns a new nonce to a request whose nonce was used by another program. Returns `None` if
+    /// the request is no longer in the outbox.
     pub(crate) fn renumber(
         &mut self,
         displaced: &WaitingRequest,
@@ -96,7 +101,7 @@ impl Contents {
         now_s: u64,
     ) -> Option<WaitingRequest> {
         self.used_up_below(standing.next, now_s);
-        // Another process may have seen to it already.
+        // Another process may already have renumbered or completed the request.
         let kept = self.waiting.iter_mut().find(|kept| kept.id == displaced.id)?;
         if kept.nonce == displaced.nonce {
             kept.nonce = None;
@@ -105,7 +110,8 @@ impl Contents {
         self.find(displaced.id).cloned()
     }
 
-    /// These contents with the changes that led from `before` to `after`.
+    /// Performs a three-way merge: returns `self` with the changes from `before` to `after`
+    /// applied.
     pub(crate) fn with_changes(&self, before: &Self, after: &Self) -> Self {
         let has = |contents: &Self, request: &WaitingRequest| contents.find(request.id).is_some();
         let kept = self.waiting.iter().filter(|request| !has(before, request) || has(after, request));

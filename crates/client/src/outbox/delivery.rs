@@ -1,4 +1,4 @@
-//! Sends what waits in an outbox, and follows each request to its outcome.
+//! Sends an outbox's stored requests and waits for their outcomes.
 
 use super::contents::{Standing, WaitingRequest};
 use super::{KeptRequest, Outbox, OutboxError, OutboxEvent, now_s};
@@ -12,13 +12,13 @@ use outvote_types::{Blob, BoundedVec, Domain, Nonce, Operation, Request, Request
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::{sleep, timeout};
 
-/// How long replicas are asked what became of a request whose nonce is used up: too few may know it
-/// by now.
+/// The timeout for looking up the outcome of a request whose nonce is already used. Too few
+/// replicas may still know the outcome.
 const LOOKUP: Duration = Duration::from_secs(2);
-/// How often a request looks whether the session's window has room for it.
+/// How often to check whether the session's nonce window has room for a request.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// One call that delivers.
+/// The state of one call to `deliver` or `flush`.
 pub(super) struct Delivery<'a> {
     outbox: &'a Outbox,
     /// A handle for the outbox's session.
@@ -26,24 +26,25 @@ pub(super) struct Delivery<'a> {
     standing: Standing,
 }
 
-/// What is sent under a request's nonce.
+/// The version of a request that is being sent with its nonce.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Form {
-    /// Itself, for as long as it takes.
+    /// The original request, which never expires.
     Lasting,
-    /// Itself, until it expires.
+    /// The original request, which has not expired yet.
     Fresh,
-    /// Its stand-in.
+    /// The substitute for an expired request.
     StandIn,
-    /// Itself although it has expired: the stand-in has found the nonce taken.
+    /// The expired original, resent to learn its outcome because the substitute found the nonce
+    /// already used.
     Taken,
 }
 
-/// A request on its way.
+/// A request that has been sent and has no outcome yet.
 struct InFlight<'a> {
     request: WaitingRequest,
     submission: (Form, Submission),
-    /// None for the caller's own request, which the caller has claimed.
+    /// `None` for the caller's own request, which the caller has already claimed.
     claim: Option<KeptRequest<'a>>,
 }
 
@@ -54,8 +55,8 @@ impl<'a> Delivery<'a> {
         Ok(Self { outbox, client, standing })
     }
 
-    /// Sends all that waits up to the request `own` and gives its outcome. Without one it sends
-    /// all.
+    /// Sends the stored requests up to and including `own`, and returns the outcome of `own`. If
+    /// `own` is `None`, sends all stored requests.
     pub(super) async fn run(&self, own: Option<u64>) -> Result<Option<Finished>, OutboxError> {
         loop {
             let (next, mut waiting) = self.numbered().await?;
@@ -76,14 +77,15 @@ impl<'a> Delivery<'a> {
             }
             match (in_flight.is_empty(), is_crowded) {
                 (true, false) => return Ok(None),
-                // The window is full of requests that other calls see to.
+                // The nonce window is full of requests that other calls are delivering.
                 (true, true) => sleep(LOOK_EVERY).await,
                 (false, _) => {}
             }
             for one in in_flight {
                 let is_own = one.claim.is_none();
                 let finished = self.finish(one, next).await?;
-                // Without an outcome, the next round shows whether it still waits.
+                // If there is no outcome, the next iteration checks whether the request is still in
+                // the outbox.
                 if is_own && finished.is_some() {
                     return Ok(finished);
                 }
@@ -91,16 +93,17 @@ impl<'a> Delivery<'a> {
         }
     }
 
-    /// The first nonce that is not used up, and all that waits.
+    /// Assigns nonces, and returns the first unused nonce and all stored requests.
     async fn numbered(&self) -> Result<(u64, Vec<WaitingRequest>), OutboxError> {
         let (next, waiting) =
             self.outbox.update(|contents| (contents.number(&self.standing), contents.waiting.clone()))?;
-        // Other processes may have used up more than this one has seen.
+        // Update the session, because other processes may have used nonces that this process has
+        // not seen.
         self.client.open(self.outbox.signer.clone(), Some(Nonce(next))).await?;
         Ok((next, waiting))
     }
 
-    /// Sends a request, or its stand-in once it has expired.
+    /// Sends a request, or its substitute if the request has expired.
     fn start(&self, request: &WaitingRequest) -> (Form, Submission) {
         let expiry =
             self.outbox.expiry.and_then(|(life, stand_in)| Some((life, stand_in(&request.operation)?)));
@@ -108,7 +111,7 @@ impl<'a> Delivery<'a> {
             return (Form::Lasting, self.client.start_signed(self.sign(request)));
         };
         let now = SystemTime::now();
-        // A clock that was set back tells no age.
+        // If the clock was set back, the request's age is unknown, so treat the request as expired.
         let since =
             UNIX_EPOCH.checked_add(Duration::from_secs(request.since_s)).filter(|since| *since <= now);
         if since.is_some_and(|since| now.duration_since(since).is_ok_and(|age| age < life)) {
@@ -121,12 +124,12 @@ impl<'a> Delivery<'a> {
         self.client.begin(Work::Replacing(Box::new(self.sign(request)), until))
     }
 
-    /// The same bytes each time.
+    /// Signs a stored request. Signing is deterministic, so every retry sends the same bytes.
     fn sign(&self, request: &WaitingRequest) -> Request {
         let (signer, domain) =
             (&self.outbox.signer, Domain::clients(&self.client.committee().committee.cluster_id()));
         let (session, nonce) = (signer.public_key(), Nonce(request.nonce.unwrap_or_default()));
-        // What is longer is not kept.
+        // The default is never used, because `Outbox::add` refuses operations that are too long.
         let payload = Blob::new(request.operation.clone()).unwrap_or_default();
         let mut operation = Operation { author: None, query: false, payload };
         if let Ok(seed) = request.author.as_slice().try_into() {
@@ -137,19 +140,19 @@ impl<'a> Delivery<'a> {
         sign_request(&**signer, &domain, body)
     }
 
-    /// Waits for a request's outcome and takes it out of the outbox.
+    /// Waits for a request's outcome and removes the request from the outbox.
     async fn finish(&self, one: InFlight<'_>, next: u64) -> Result<Option<Finished>, OutboxError> {
         let InFlight { request, submission, claim } = one;
         let following = self.follow(request.clone(), submission);
         let finished = if request.nonce < Some(next) {
-            // It was executed, or never will be.
+            // The nonce is used, so the request has either been executed or never will be.
             timeout(LOOKUP, following).await.unwrap_or(Ok(None))?
         } else {
             following.await?
         };
         let outcome = finished.as_ref().map(|finished| &finished.outcome);
         let nonce = finished.as_ref().map_or(request.nonce, |finished| Some(finished.ticket.nonce.0));
-        // Replicas give back the nonce of invalid bytes.
+        // A request that is rejected as `invalid` does not consume its nonce.
         let is_used_up = outcome.is_some_and(|outcome| !is_rejected_as(outcome, "invalid"));
         let was_waiting =
             self.outbox.update(|contents| contents.settle(request.id, nonce, is_used_up, now_s()))?;
@@ -160,7 +163,8 @@ impl<'a> Delivery<'a> {
         Ok(finished)
     }
 
-    /// Follows a request to its outcome. None if another process has seen to it.
+    /// Retries a request until it has an outcome. Returns `None` if another process has completed
+    /// it.
     async fn follow(
         &self,
         mut request: WaitingRequest,
@@ -173,8 +177,8 @@ impl<'a> Delivery<'a> {
                     self.start_abandoned(&request).await?;
                     self.client.ask_again(ticket).await
                 }
-                // Its ticket may name another form by now, which another outbox on these links
-                // sends.
+                // Submit the request again instead of retrying by ticket. Another outbox on the
+                // same client may have replaced it with a different `Form` under that ticket.
                 Ok(Finished { outcome: Outcome::Pending, .. }) => {
                     self.start_abandoned(&request).await?;
                     sleep(LOOK_EVERY).await;
@@ -211,8 +215,8 @@ impl<'a> Delivery<'a> {
         }
     }
 
-    /// Sends earlier requests whose callers have given up since: this one is executed behind them.
-    /// They stay in the outbox until a later call has seen their outcomes.
+    /// Sends earlier requests whose callers have stopped waiting, because this request cannot be
+    /// executed before them. They stay in the outbox until a later call sees their outcomes.
     async fn start_abandoned(&self, before: &WaitingRequest) -> Result<(), OutboxError> {
         for request in self.numbered().await?.1 {
             if request.nonce.is_some()
@@ -225,9 +229,10 @@ impl<'a> Delivery<'a> {
         Ok(())
     }
 
-    /// Another program with the same key was quicker: the request gets another nonce.
+    /// Assigns a new nonce to a request after another program with the same key has used its nonce.
     async fn renumber(&self, request: &WaitingRequest) -> Result<Option<WaitingRequest>, OutboxError> {
-        // Only a session that is opened anew asks the replicas where it stands.
+        // Connect a new client, because only a newly opened session asks the replicas for its next
+        // nonce.
         let (asked_s, signer) = (now_s(), &self.outbox.signer);
         let fresh =
             Client::builder(self.client.committee().clone()).identity(signer.clone()).connect().await?;
@@ -243,7 +248,8 @@ impl<'a> Delivery<'a> {
     }
 }
 
-/// Whether a request with this outcome was executed: an application's refusal is that, too.
+/// Returns true if this outcome means that the request was executed. A refusal by the application
+/// counts as execution.
 fn has_got_its_nonce(outcome: &Outcome) -> bool {
     !["nonce-reused", "bad-nonce", "invalid"].iter().any(|code| is_rejected_as(outcome, code))
 }

@@ -1,4 +1,4 @@
-//! An outbox's file. Each change is made under a lock, and is on disk whole or not at all.
+//! Reads and writes the outbox file. Every update is atomic and made under a file lock.
 
 use super::contents::Contents;
 use super::{Outbox, OutboxError, OutboxEvent};
@@ -9,15 +9,17 @@ use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
-/// Bytes of the file at most: a full outbox of the longest operations.
+/// The maximum file size, which is enough for a full outbox of maximum-size operations.
 const BYTES_MAX: u64 = 256 << 20;
-/// How long another process holds the lock as a rule.
+/// How long to wait for the file lock before reporting `OutboxEvent::Locked`. Other processes
+/// normally release it sooner.
 const TURN: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_millis(5);
-/// The file may hold secret keys of authors.
+/// Only the owner may read the file, because it can contain authors' secret keys.
 const OWNER_ONLY: u32 = 0o600;
 
-/// A change that could not be written: what the file said, and what it was to say.
+/// An update that could not be written: the file's contents (`said`) and the intended contents
+/// (`wanted`).
 #[derive(Debug)]
 pub(super) struct Unwritten {
     said: Contents,
@@ -25,7 +27,7 @@ pub(super) struct Unwritten {
 }
 
 impl Outbox {
-    /// Reads the file, changes what it says, and writes that down.
+    /// Locks and reads the file, applies `change`, and writes the result back.
     pub(super) fn update<T>(&self, change: impl FnOnce(&mut Contents) -> T) -> Result<T, OutboxError> {
         let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
         let lock = self.lock()?;
@@ -33,7 +35,8 @@ impl Outbox {
             (Err(_), Some(earlier)) => earlier.said.clone(),
             (said, _) => said?,
         };
-        // Other processes may have written meanwhile: theirs stays.
+        // Merge any unwritten update into the file's contents, preserving what other processes have
+        // written since.
         let mut contents = match &*unwritten {
             Some(earlier) => said.with_changes(&earlier.said, &earlier.wanted),
             None => said.clone(),
@@ -69,9 +72,11 @@ impl Outbox {
         Ok(contents)
     }
 
-    /// Draft, sync, rename, sync.
+    /// Replaces the file atomically: writes and fsyncs a temporary file, renames it, and fsyncs the
+    /// directory.
     fn write(&self, contents: &Contents, is_locked: bool) -> io::Result<()> {
-        // Under the lock, a draft that is there was left by a crash.
+        // While the lock is held, an existing temporary file can only be left over from a crash.
+        // Without the lock, each process needs its own temporary file.
         let writer = if is_locked { String::new() } else { format!("-{}", std::process::id()) };
         let draft = with_ending(&self.path, &format!(".new{writer}"));
         let _ = fs::remove_file(&draft);
@@ -86,7 +91,8 @@ impl Outbox {
         outvote_fsync::sync_directory(folder.unwrap_or(Path::new(".")))
     }
 
-    /// Waits for this process's turn. None where the file system gives no lock.
+    /// Blocks until this process holds the file lock. Returns `None` if the file system does not
+    /// support locks.
     fn lock(&self) -> Result<Option<File>, OutboxError> {
         let own = with_ending(&self.path, ".lock");
         let path = self.lock_file.as_ref().unwrap_or(&own);

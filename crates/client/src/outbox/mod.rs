@@ -1,6 +1,6 @@
-//! Requests that survive a crash.
+//! A persistent queue of requests that survives a client crash.
 //!
-//! `contents` says which request gets which nonce, `file` keeps that on disk, and `delivery` sends.
+//! `contents` assigns nonces to requests, `file` stores them on disk, and `delivery` sends them.
 
 mod contents;
 mod delivery;
@@ -25,17 +25,19 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::OnceCell;
 
-/// Requests that wait at most.
+/// The maximum number of requests in an outbox.
 const WAITING_MAX: usize = 1_000;
 
-/// What is sent in the place of an operation that has expired; none if it never does.
+/// Returns the substitute to send once an operation has expired, or `None` if the operation never
+/// expires.
 type StandIn = fn(&[u8]) -> Option<Vec<u8>>;
 
-/// Requests that survive a crash: they are executed in the order in which they were kept, each
-/// once.
+/// A persistent queue of requests that survives a crash. Each request is executed exactly once, in
+/// the order in which it was stored.
 ///
-/// A request is in a file, with its nonce, before any of it is sent. However the program ends, the
-/// next one sends the same bytes again, and replicas execute a nonce once.
+/// A request and its nonce are written to a file before the request is sent. If the program ends
+/// for any reason, the next run resends the same bytes, and the replicas execute each nonce only
+/// once.
 ///
 /// ```no_run
 /// # use outvote_client::{Client, Outbox, OutboxError, OutboxEvent, SessionKey};
@@ -45,23 +47,25 @@ type StandIn = fn(&[u8]) -> Option<Vec<u8>>;
 ///         println!("left by an earlier run: {operation:?} came to {outcome:?}");
 ///     }
 /// });
-/// // Sends what an earlier run kept before it was killed.
+/// // Send any requests that an earlier run stored but did not finish.
 /// outbox.flush(&client).await?;
-/// // On disk before it leaves, and executed once, however often this program ends.
+/// // The request is stored before it is sent, and executed once even if this program crashes.
 /// let finished = outbox.submit(&client, "one pizza").await?;
 /// println!("{:?}", finished.outcome);
 /// # Ok(()) }
 /// ```
 ///
-/// - A file belongs to one key and one cluster, and holds 1,000 requests at most. Submit nothing
-///   else with that key: the client needs no identity of its own.
-/// - Tasks may share an outbox, and processes a file. They take turns by a lock on `PATH.lock`.
-///   Where the file system has no locks, the file is for one process at a time.
-/// - The calls wait as long as it takes. Put a timeout around them: what was kept stays kept.
-/// - Each request rewrites and syncs the file two or three times, on the caller's thread. For
-///   thousands a second, keep requests in your database: see [`Client::next_nonce`].
-/// - If another program uses the key with a file of its own, a request that it displaces gets a new
-///   nonce, and may be executed behind later ones.
+/// - A file belongs to one key and one cluster, and holds at most 1,000 requests. Do not submit
+///   other requests with that key. The client does not need an identity of its own.
+/// - Tasks may share an outbox, and processes may share its file. A lock on `PATH.lock` serialises
+///   access. If the file system does not support locks, only one process may use the file at a
+///   time.
+/// - Calls wait indefinitely. You can safely wrap them in a timeout, because a stored request stays
+///   in the outbox.
+/// - Each request rewrites and fsyncs the file two or three times, on the caller's thread. For
+///   thousands of requests per second, store them in your own database: see [`Client::next_nonce`].
+/// - If another program uses the same key with a different file and takes a request's nonce, the
+///   request gets a new nonce and may be executed after later requests.
 pub struct Outbox {
     path: PathBuf,
     lock_file: Option<PathBuf>,
@@ -71,31 +75,34 @@ pub struct Outbox {
     expiry: Option<(Duration, StandIn)>,
     standing: OnceCell<Standing>,
     unwritten: Mutex<Option<Unwritten>>,
-    /// Requests that a call of this process sees to.
+    /// The IDs of the requests that a call in this process is responsible for.
     claimed: Mutex<BTreeSet<u64>>,
 }
 
-/// What an outbox tells besides the results of its calls.
+/// A notification that an outbox passes to its `on_event` listener.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum OutboxEvent<'a> {
-    /// A request for which no caller waited any more has left the outbox. It is told once at most.
+    /// A request that no caller was waiting for has finished and left the outbox. Each request is
+    /// reported at most once.
     Delivered {
-        /// What it asked for.
+        /// The request's operation.
         operation: &'a [u8],
-        /// None if its nonce is used up, and too few replicas still say what came of it.
+        /// The outcome, or `None` if the nonce is used but too few replicas still report the
+        /// result.
         outcome: Option<&'a Outcome>,
-        /// Since it was kept, in whole seconds.
+        /// The time since the request was stored, in whole seconds.
         waited: Duration,
     },
-    /// Another process has held the lock for a second. This one waits on.
+    /// Another process has held the file lock for a second. This process keeps waiting.
     Locked,
-    /// The file cannot be written, and [`Outbox::best_effort`] goes on without it.
+    /// The file cannot be written, and the outbox continues without it because
+    /// [`Outbox::best_effort`] is set.
     NotWritten(&'a OutboxError),
 }
 
-/// A request in an outbox whose outcome its holder wants. Dropping it takes nothing back: the next
-/// call that delivers sends it.
+/// A handle to a stored request, through which the caller obtains its outcome. Dropping the handle
+/// does not cancel the request: the next delivery sends it.
 #[derive(Debug)]
 pub struct KeptRequest<'a> {
     outbox: &'a Outbox,
@@ -103,8 +110,8 @@ pub struct KeptRequest<'a> {
 }
 
 impl Outbox {
-    /// The outbox in this file, whose requests this key signs. The file is made with the first
-    /// request; its folder must be there.
+    /// Creates an outbox that stores its requests at `path` and signs them with `signer`. The file
+    /// is created with the first request. Its directory must already exist.
     #[must_use]
     pub fn new(path: impl Into<PathBuf>, signer: SessionKey) -> Self {
         Self {
@@ -120,42 +127,46 @@ impl Outbox {
         }
     }
 
-    /// Tells `listener` what happens. It must not call the outbox.
+    /// Sets a listener for outbox events. The listener must not call the outbox.
     #[must_use]
     pub fn on_event(self, listener: impl Fn(OutboxEvent<'_>) + Send + Sync + 'static) -> Self {
         Self { listener: Box::new(listener), ..self }
     }
 
-    /// Locks this file, which must be there, in place of `PATH.lock`. It is never written.
+    /// Uses `file` as the lock file instead of `PATH.lock`. The file must exist and is never
+    /// written.
     #[must_use]
     pub fn locking(self, file: impl Into<PathBuf>) -> Self {
         Self { lock_file: Some(file.into()), ..self }
     }
 
-    /// Sends also while the file cannot be written, as on a full disk. A crash then loses what has
-    /// no outcome, and may repeat a request that was kept before it had a nonce.
+    /// Keeps sending requests even if the file cannot be written, for example because the disk is
+    /// full. A crash then loses the unwritten requests that have no outcome yet, and may repeat a
+    /// request that was stored before it had a nonce.
     #[must_use]
     pub fn best_effort(self) -> Self {
         Self { is_best_effort: true, ..self }
     }
 
-    /// For operations that replicas must not see late. One for which `stand_in` gives another is
-    /// sent for `life` at most, from the second in which it was kept. Then the other is sent under
-    /// its nonce; that must be the same each time, and change nothing.
+    /// Makes operations expire, for cases in which replicas must not see them late. If `stand_in`
+    /// returns a substitute for an operation, the operation is sent for at most `life`, counted
+    /// from the second in which it was stored. After that, the substitute is sent with the same
+    /// nonce. The substitute must be deterministic and must not change the state.
     ///
-    /// If the stand-in gets the nonce, the outcome is the rejection `expired`. If the nonce is
-    /// taken, the operation is sent once more to learn its outcome: the replicas have it already,
-    /// unless another program uses the key.
+    /// If the substitute is executed, the outcome is a rejection with the code `expired`. If the
+    /// nonce is already used, the original operation is sent once more to learn its outcome. The
+    /// replicas already have it in that case, unless another program uses the same key.
     #[must_use]
     pub fn expiring(self, life: Duration, stand_in: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
         Self { expiry: Some((life, stand_in)), ..self }
     }
 
-    /// Keeps an operation, sends it behind all that waits, and gives its outcome: committed or
-    /// rejected, never pending.
+    /// Stores an operation, sends it after all earlier requests, and returns its outcome. The
+    /// outcome is committed or rejected, never pending.
     ///
     /// # Errors
-    /// As [`Outbox::keep`] and [`KeptRequest::deliver`]. Call those two to know which step failed.
+    /// See [`Outbox::keep`] and [`KeptRequest::deliver`]. Call them separately if you need to know
+    /// which step failed.
     pub async fn submit(
         &self,
         client: &Client,
@@ -164,19 +175,20 @@ impl Outbox {
         self.keep(operation)?.deliver(client).await
     }
 
-    /// Puts an operation on disk. It needs no network.
+    /// Stores an operation on disk without using the network.
     ///
     /// # Errors
-    /// When the operation is too long, the outbox is full, or the file cannot be read or written.
+    /// Fails if the operation is too long, the outbox is full, or the file cannot be read or
+    /// written.
     pub fn keep(&self, operation: impl Into<Vec<u8>>) -> Result<KeptRequest<'_>, OutboxError> {
         self.add(Vec::new(), operation.into())
     }
 
-    /// The same for an operation that another key signs as its author. That key's secret is in the
-    /// file until the outcome has come.
+    /// Like `keep`, for an operation that a different key signs as its author. The author's secret
+    /// key is stored in the file until the outcome is known.
     ///
     /// # Errors
-    /// As [`Outbox::keep`].
+    /// See [`Outbox::keep`].
     pub fn keep_by(
         &self,
         author: &KeyPair,
@@ -185,26 +197,28 @@ impl Outbox {
         self.add(author.seed().to_vec(), operation.into())
     }
 
-    /// Sends all that waits, except what other calls of this process see to.
+    /// Delivers all stored requests, except those that other calls in this process are responsible
+    /// for.
     ///
     /// # Errors
-    /// As [`KeptRequest::deliver`].
+    /// See [`KeptRequest::deliver`].
     pub async fn flush(&self, client: &Client) -> Result<(), OutboxError> {
         Delivery::begin(self, client).await?.run(None).await.map(drop)
     }
 
-    /// Asks the replicas where the session stands, unless that is known. Delivering does it too.
+    /// Asks the replicas for the session's next nonce, unless it is already known. Delivery does
+    /// this automatically.
     ///
     /// # Errors
-    /// As [`Client::open`].
+    /// See [`Client::open`].
     pub async fn connect(&self, client: &Client) -> Result<(), OutboxError> {
         self.standing(client).await.map(drop)
     }
 
-    /// The operations that have no outcome yet, oldest first.
+    /// Returns the operations that have no outcome yet, oldest first.
     ///
     /// # Errors
-    /// When the file cannot be read.
+    /// Fails if the file cannot be read.
     pub fn waiting(&self) -> Result<Vec<Vec<u8>>, OutboxError> {
         self.update(|contents| contents.waiting.iter().map(|request| request.operation.clone()).collect())
     }
@@ -218,20 +232,21 @@ impl Outbox {
                 return None;
             }
             contents.entries = contents.entries.saturating_add(1);
-            // Random, since another process may hold a request that it could not write. JSON keeps
-            // 52 bits.
+            // The ID is random, because another process may hold a request that it could not write
+            // to the file. It has 52 bits so that it fits in a JSON number.
             let id = getrandom::u64().map_or(contents.entries, |random| random >> 12);
             contents.waiting.push(WaitingRequest { id, nonce: None, since_s: now_s(), author, operation });
             if let Some(standing) = self.standing.get() {
                 contents.number(standing);
             }
-            // Within the lock: no other task sees it unclaimed.
+            // Claim the request while holding the lock, so that no other task sees it unclaimed.
             self.claim(id)
         })?;
         kept.ok_or(OutboxError::Full { limit: WAITING_MAX })
     }
 
-    /// None if another call of this process sees to this request.
+    /// Takes responsibility for a request. Returns `None` if another call in this process has
+    /// already claimed it.
     fn claim(&self, id: u64) -> Option<KeptRequest<'_>> {
         let is_free = self.claimed.lock().unwrap_or_else(PoisonError::into_inner).insert(id);
         is_free.then(|| KeptRequest { outbox: self, id })
@@ -248,20 +263,22 @@ impl Outbox {
 }
 
 impl KeptRequest<'_> {
-    /// Sends it behind all that waits, and gives its outcome: committed or rejected, never pending.
+    /// Sends this request after all earlier ones and returns its outcome. The outcome is committed
+    /// or rejected, never pending.
     ///
     /// # Errors
-    /// When the client fails, or the file cannot be read or written. [`KeptRequest::is_waiting`]
-    /// says whether it will be sent later: then do not keep the operation a second time.
+    /// Fails if the client fails or the file cannot be read or written. If
+    /// [`KeptRequest::is_waiting`] then returns true, the request will be sent later, so do not
+    /// store the operation again.
     pub async fn deliver(&self, client: &Client) -> Result<Finished, OutboxError> {
         let finished = Delivery::begin(self.outbox, client).await?.run(Some(self.id)).await?;
         finished.ok_or(OutboxError::OutcomeUnknown)
     }
 
-    /// Whether it is still in the outbox.
+    /// Returns true if the request is still in the outbox.
     ///
     /// # Errors
-    /// When the file cannot be read.
+    /// Fails if the file cannot be read.
     pub fn is_waiting(&self) -> Result<bool, OutboxError> {
         self.outbox.update(|contents| contents.find(self.id).is_some())
     }
