@@ -1,18 +1,20 @@
-//! Ring 3: the process around a replica. It moves bytes between sockets, files, threads and the
-//! sans-I/O rings inside, and decides nothing about the protocol.
+//! The server process around a replica (layer 3). It moves bytes between sockets, files, threads
+//! and the sans-I/O inner layers, and makes no consensus decisions. This crate is internal to
+//! Outvote: use its re-exports in the `outvote` crate.
 //!
-//! Each folder is one room, and its `mod.rs` is the only door. A room may name those below it:
+//! Each directory is a module whose interface is its `mod.rs`. A module may depend only on those
+//! below it in this table:
 //!
-//! | folder | it ... |
+//! | Module | Responsibility |
 //! | --- | --- |
-//! | `start` | starts a replica from its home, takes it from epoch to epoch, and ends it |
-//! | `http` | serves metrics, health and the application's routes |
-//! | `ordering` | runs the replica, its links and its log |
-//! | `serving` | takes clients' requests, and answers them |
-//! | `execution` | drives the ledger, which executes and keeps blocks |
-//! | `process` | is what all of them lean on |
+//! | `start` | Starts a replica from its directory, moves it between epochs, and stops it |
+//! | `http` | Serves metrics, health checks and the application's routes |
+//! | `ordering` | Runs the consensus core, its peer connections and its write-ahead log |
+//! | `serving` | Accepts clients' requests and sends replies |
+//! | `execution` | Drives the ledger, which executes and stores blocks |
+//! | `process` | Provides shared infrastructure: identity, status, clocks and threads |
 //!
-//! `sync` stands beside them, for tests to put another in its place.
+//! The `sync` module re-exports synchronisation primitives, so that tests can replace them.
 
 mod execution;
 mod http;

@@ -1,6 +1,6 @@
-//! What threads share, wait with and start. The files whose schedules are explored take it from
-//! here and from nowhere else: `crates/schedules` puts something in the place of this one under
-//! which it decides who runs next.
+//! Synchronisation and threading primitives. Files that are covered by thread-schedule tests must
+//! import them only from here, because `crates/schedules` replaces this module with a version that
+//! controls which thread runs next.
 
 pub(crate) use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, atomic, mpsc};
 pub(crate) use std::thread;

@@ -1,8 +1,10 @@
-//! Lies on demand: the hook between a replica and the wire, for demonstration clusters only.
+//! A hook between a replica and the network that makes the replica lie on request. Works only in
+//! demo clusters.
 //!
-//! The core and both parts of the gateway hold one each, switched together.
+//! The core and both parts of the gateway each have their own `Lies`, and all three are switched
+//! together.
 
-/// Takes the answer to a wish that this replica behave in some way. It must not wait for anything.
+/// A callback that receives the result of a request to switch behaviour. It must not block.
 pub(crate) type OnBehaved = Box<dyn FnOnce(Result<(), String>) + Send>;
 
 #[cfg(not(feature = "demo"))]
@@ -10,7 +12,7 @@ pub(crate) use honest::Lies;
 #[cfg(feature = "demo")]
 pub(crate) use liar::Lies;
 
-/// A build without the feature `demo`: every replica is as honest as its code.
+/// The implementation without the `demo` feature, which passes every message through unchanged.
 #[cfg(not(feature = "demo"))]
 mod honest {
     use crate::process::Identity;
@@ -35,7 +37,7 @@ mod honest {
         pub(crate) fn wake_at(&self) -> Option<Instant> {
             None
         }
-        /// Whether anybody can make this replica lie.
+        /// Returns an error with the reason if this replica cannot be made to lie.
         pub(crate) fn are_possible(_: &Identity) -> Result<(), String> {
             Err(IMPOSSIBLE.into())
         }
@@ -54,7 +56,8 @@ mod honest {
     }
 }
 
-/// A build with the feature `demo`: the simulator's own liars, on a real wire.
+/// The implementation with the `demo` feature, which applies the simulator's Byzantine behaviours
+/// to real connections.
 #[cfg(feature = "demo")]
 mod liar {
     use crate::process::Identity;
@@ -67,7 +70,8 @@ mod liar {
     const IMPOSSIBLE: &str = "this cluster's genesis does not say demo: its replicas cannot be told to lie";
 
     pub(crate) struct Lies {
-        /// `None` unless the genesis says demo: then nobody can make this replica lie.
+        /// `None` unless the genesis enables demo mode, so that other clusters' replicas can never
+        /// be made to lie.
         adversary: Option<Adversary>,
     }
 
@@ -87,7 +91,7 @@ mod liar {
             self.adversary.as_ref()?.wake_at()
         }
 
-        /// Whether anybody can make this replica lie.
+        /// Returns an error with the reason if this replica cannot be made to lie.
         pub(crate) fn are_possible(identity: &Identity) -> Result<(), String> {
             if identity.committee.committee.demo { Ok(()) } else { Err(IMPOSSIBLE.into()) }
         }

@@ -1,26 +1,27 @@
-//! What the report says of changes of the members.
+//! The parts of the status report that describe membership changes.
 
 use serde::Serialize;
 
-/// A change that is proposed and has not happened yet.
+/// A membership change that has been proposed but has not taken effect yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ChangeReport {
-    /// Its identity, hexadecimal.
+    /// The change's ID in hexadecimal.
     pub id: String,
-    /// The mode after it.
+    /// The fault tolerance mode after the change.
     pub mode: &'static str,
     /// The members that leave.
     pub leave: Vec<u16>,
-    /// Who comes.
+    /// The machines that join.
     pub come: Vec<NewcomerReport>,
-    /// The members whose operators have said yes.
+    /// The members whose operators have approved the change.
     pub approved_by: Vec<u16>,
-    /// How many have to.
+    /// The number of approvals required.
     pub needed: usize,
-    /// When it lapses, microseconds since 1970.
+    /// When the proposal expires, in microseconds since the Unix epoch.
     pub expires_us: u64,
-    /// How far the slowest newcomer has copied; 100 once all have consented.
+    /// The copying progress of the slowest new machine. It is 100 once all new machines have
+    /// consented.
     pub copied_percent: u8,
     /// Why the change waits although a quorum has approved it. Empty until a quorum has approved.
     pub waits_for: String,
@@ -31,23 +32,24 @@ pub struct ChangeReport {
     pub remedy: &'static str,
 }
 
-/// A machine that a change brings.
+/// A machine that joins the committee in a membership change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct NewcomerReport {
-    /// The key that it will vote with, hexadecimal.
+    /// The key with which the machine will vote, in hexadecimal.
     pub consensus_key: String,
-    /// The key of its links, hexadecimal.
+    /// The key that authenticates the machine's connections, in hexadecimal.
     pub link_key: String,
-    /// Twelve signs that stand for both, for its owner to read out.
+    /// A twelve-character fingerprint of both keys, which the machine's owner can read aloud for
+    /// comparison.
     pub code: String,
-    /// Where replicas and clients will connect.
+    /// The address to which replicas and clients will connect.
     pub address: String,
-    /// Where its page is.
+    /// The address of the machine's HTTP server.
     pub http: String,
-    /// Whose machine it is.
+    /// The name of the machine or its owner.
     pub name: String,
-    /// Whether it has the state, and has said so.
+    /// True if the machine has copied the state and signed its consent to join.
     pub consented: bool,
     /// Whether the reporter has reached the machine at `address`.
     pub reached: bool,
@@ -61,12 +63,13 @@ pub struct NewcomerReport {
     pub remedy: &'static str,
 }
 
-/// An epoch of which two borders are proven: more keys lie than can be outvoted.
+/// A fork: an epoch for which two different final blocks have been proven. This means that more
+/// replicas lied than the cluster tolerates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ForkReport {
-    /// Which.
+    /// The epoch that forked.
     pub epoch: u64,
-    /// The members of that epoch that signed both.
+    /// The members of that epoch that signed both final blocks.
     pub signed_both: Vec<u16>,
 }

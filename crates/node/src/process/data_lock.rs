@@ -1,20 +1,20 @@
-//! The data folder with its lock, held by all who have a file in it open.
+//! The lock on the data directory, shared by everything that has a file open in it.
 
 use outvote_storage::{DataFolder, StorageError};
 use std::ops::Deref;
 use std::path::Path;
 use tokio::sync::oneshot;
 
-/// The folder. It is shared, and unlocked when the last holder has let go: a node that stops has
-/// not ended before, and the next one, in this process or another, finds nothing open.
+/// The locked data directory. It is shared, and is unlocked when the last holder drops it. A
+/// stopping node waits for that, so the next node, in this process or another, finds no files open.
 #[derive(Debug)]
 pub(crate) struct DataLock {
     folder: DataFolder,
-    /// Dropped after the lock.
+    /// Signals `Released`. Declared last, so that it is dropped after the lock.
     _held: oneshot::Sender<()>,
 }
 
-/// Ends when the folder is let go of.
+/// Completes when the data directory has been unlocked.
 pub(crate) type Released = oneshot::Receiver<()>;
 
 impl DataLock {

@@ -1,22 +1,22 @@
-//! Whether the disk still finishes what it is given.
+//! Detects a disk that has stopped completing writes.
 //!
-//! A disk that fails says so and stops the node (D20). One that hangs says nothing: the thread that
-//! writes waits inside the kernel, for a minute or for ever, and only somebody else can notice
-//! (D28).
+//! A failing disk returns an error, which stops the node (D20). A hung disk returns nothing: the
+//! writing thread blocks in the kernel, possibly forever, so only another thread can detect the
+//! problem (D28).
 
 use super::Clock;
 use outvote_types::Instant;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// A write or flush that takes longer counts as stuck. Disks that are merely slow or busy answer
-/// within a second or two, and a replica that hangs is to be noticed within ten.
+/// A write or flush that takes longer than this counts as stuck. A slow or busy disk responds
+/// within a second or two, and a hung replica must be detected within ten.
 const STUCK: Duration = Duration::from_secs(4);
 
-/// Who writes.
+/// A component that writes to disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Writer {
-    /// The log.
+    /// The write-ahead log.
     Log = 0,
     /// The state database.
     State = 1,
@@ -25,7 +25,7 @@ pub(crate) enum Writer {
 impl Writer {
     const ALL: [Self; 2] = [Self::Log, Self::State];
 
-    /// What it writes, as people know it.
+    /// Returns the path that this component writes to, for use in messages to the operator.
     pub(crate) const fn file(self) -> &'static str {
         match self {
             Self::Log => "data/log",
@@ -34,11 +34,12 @@ impl Writer {
     }
 }
 
-/// Since when each writer waits for the disk.
+/// Tracks how long each writer has been waiting for the disk.
 #[derive(Debug)]
 pub(crate) struct DiskWatch {
     clock: Clock,
-    /// The clock's microseconds plus one; 0 while it does not wait.
+    /// For each writer, the start of its current wait in microseconds, plus one. 0 means that it is
+    /// not waiting.
     since: [AtomicU64; 2],
 }
 
@@ -47,7 +48,7 @@ impl DiskWatch {
         Self { clock, since: Default::default() }
     }
 
-    /// Does something that may wait for the disk.
+    /// Runs `work`, and records that `writer` is waiting for the disk until it returns.
     pub(crate) fn during<T>(&self, writer: Writer, work: impl FnOnce() -> T) -> T {
         let since = &self.since[writer as usize];
         since.store(self.clock.now().0.saturating_add(1), Ordering::Release);
@@ -56,7 +57,7 @@ impl DiskWatch {
         done
     }
 
-    /// Whose write has been waiting for too long by now, and for how long.
+    /// Returns a writer that has been waiting for at least `STUCK`, and how long it has waited.
     pub(crate) fn stuck(&self) -> Option<(Writer, Duration)> {
         let now = self.clock.now();
         Writer::ALL.into_iter().find_map(|writer| {

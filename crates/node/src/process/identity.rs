@@ -1,4 +1,4 @@
-//! Who this replica is.
+//! This replica's identity: its committee and its position in that committee.
 
 use outvote_crypto::{Lineage, Scheme};
 use outvote_replica::ReplySigner;
@@ -8,44 +8,44 @@ use outvote_types::{Handovers, Origin, PublicKey, ReplicaId};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
-/// The index of a node that is no member: no committee is that large.
+/// The index of a node that is not a member. No committee is large enough to use it.
 pub(crate) const NO_PLACE: ReplicaId = ReplicaId(u16::MAX);
 
-/// In one epoch.
+/// A node's identity in one epoch.
 #[derive(Clone, Debug)]
 pub(crate) struct Identity {
-    /// Its index in the committee, or [`NO_PLACE`].
+    /// The node's index in the committee, or [`NO_PLACE`].
     pub(crate) me: ReplicaId,
     /// The committee and the members' addresses.
     pub(crate) committee: CommitteeFile,
-    /// How that came from the cluster's first one.
+    /// The proofs that lead from the cluster's first committee to this one.
     pub(crate) lineage: Arc<Lineage>,
-    /// The clusters before, and what their members signed of it.
+    /// The signed handovers from the clusters that preceded this one.
     pub(crate) handovers: Handovers,
-    /// Its folder.
+    /// The replica directory.
     pub(crate) home: PathBuf,
 }
 
 impl Identity {
-    /// Where the application's numbering of blocks begins.
+    /// Returns the point from which the application's block numbers continue.
     pub(crate) fn origin(&self) -> Origin {
         origin_of(&self.handovers)
     }
 
-    /// What clients are told in this replica's name, signed with its key.
+    /// Returns the signer for this replica's replies to clients.
     pub(crate) fn word(&self, scheme: &Arc<dyn Scheme>) -> ReplySigner {
         ReplySigner::new(Arc::clone(scheme), &self.committee.committee, self.me)
     }
 
-    /// The member with this consensus key.
+    /// Returns the index of the member with this consensus key.
     pub(crate) fn place_of(&self, key: &PublicKey) -> Option<ReplicaId> {
         let mut members = (0..).map(ReplicaId).zip(self.committee.committee.members.iter());
         members.find(|(_, member)| member.consensus_key == *key).map(|(id, _)| id)
     }
 }
 
-/// All that this process has been. Programs borrow the committee from their handles, so none is
-/// ever let go of.
+/// An append-only list of all identities that this process has had. Old entries are never freed,
+/// because programs borrow the committee from their `NodeHandle`.
 #[derive(Debug)]
 pub(crate) struct Identities {
     first: Arc<Identity>,
@@ -65,14 +65,15 @@ impl Identities {
         &self.last().first
     }
 
-    /// One task alone calls this.
+    /// Appends a new identity. Only one task may call this.
     pub(crate) fn push(&self, next: Arc<Identity>) {
         self.last().later.get_or_init(|| Box::new(Self::new(next)));
     }
 }
 
 impl Drop for Identities {
-    /// One after the other: a long list would overflow the stack.
+    /// Drops the entries iteratively, because recursively dropping a long list would overflow the
+    /// stack.
     fn drop(&mut self) {
         let mut next = self.later.take();
         while let Some(mut later) = next {

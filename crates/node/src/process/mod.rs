@@ -1,5 +1,5 @@
-//! What all threads of a replica's process lean on: who it is, what is said of it, its clocks, and
-//! the threads that watch and work for it. It names no other folder.
+//! Infrastructure that all threads of a replica share: its identity, status report, clocks,
+//! supervisor and worker threads. This module depends on no other module directory of the crate.
 
 mod activity;
 mod behaviour;

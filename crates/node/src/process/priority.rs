@@ -1,12 +1,12 @@
-//! Threads that give way to the protocol's own.
+//! Lowers the priority of background threads, so that they yield to the consensus threads.
 
-/// How much less of a busy processor such a thread gets: about a tenth of an ordinary one's share.
-/// It is never starved.
+/// The nice value of background threads. On a busy processor, they get about a tenth of a normal
+/// thread's share, but are never starved.
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 10;
 
-/// Lowers this thread's priority for good. On Linux a priority belongs to a thread; elsewhere it is
-/// the whole process's, and is left alone.
+/// Permanently lowers the calling thread's priority. Does nothing outside Linux, where the priority
+/// would apply to the whole process.
 pub(crate) fn give_way() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {

@@ -1,81 +1,88 @@
-//! What clients may be told in this replica's name. Ordering decides it, and all others obey.
+//! Controls what this replica may sign and send to clients. The core thread sets the policy, and
+//! the other threads read it.
 
 use outvote_replica::Replica;
 use outvote_types::client::Hint;
 use outvote_types::{Sequence, View};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-/// Flags that are read for each answer.
+/// Shared flags that are checked before each reply or response to a client.
 #[derive(Debug, Default)]
 pub(crate) struct ReplyPolicy {
     is_diverged: AtomicBool,
-    /// Whether clients may be given this replica's word (C4, D17). The core says so, before it
-    /// hands out the first block.
+    /// True if this replica may send signed replies to clients (C4, D17). The core sets this before
+    /// it passes on the first block for execution.
     may_reply: AtomicBool,
-    /// R9: how far its votes may have gone.
+    /// R9: the highest sequence number that this replica's COMMIT votes may have reached.
     locked: AtomicU64,
     view: AtomicU64,
     window_us: AtomicU64,
-    /// Whether clients are told that much waits here (P5).
+    /// True if clients are told that this replica has a large backlog (P5).
     is_crowded: AtomicBool,
 }
 
 impl ReplyPolicy {
-    /// Whether this replica's state was outvoted: then it answers nobody until it is repaired.
+    /// Returns true if this replica's state differs from the quorum's. It then answers no client
+    /// until its state is repaired.
     pub(crate) fn is_diverged(&self) -> bool {
         self.is_diverged.load(Ordering::Acquire)
     }
 
-    /// Whether clients may be given this replica's word on what it executes.
+    /// Returns true if this replica may send clients signed replies for the blocks that it
+    /// executes.
     pub(crate) fn may_reply(&self) -> bool {
         self.may_reply.load(Ordering::Acquire)
     }
 
-    /// The replica may have changed its mind on whom to answer. C4: that counts from its very next
-    /// action on.
+    /// Copies the policy from the replica's current state. C4: any change must apply from the
+    /// replica's very next action.
     pub(crate) fn update_from(&self, replica: &Replica) {
-        // R9: before a COMMIT leaves that rests on it, and before the flags by which it counts.
+        // R9: publish the lock before any COMMIT that depends on it is sent, and before the flags
+        // that let clients rely on it.
         if self.locked() != replica.locked() {
             self.locked.store(replica.locked().0, Ordering::SeqCst);
         }
-        // Next: a thread that finds that this replica no longer gives its word then also finds that
-        // it answers no question.
+        // Set `is_diverged` before `may_reply`, so that a thread that sees replies disabled also
+        // sees that queries are disabled.
         if self.is_diverged() != replica.is_diverged() {
             self.is_diverged.store(replica.is_diverged(), Ordering::Release);
         }
         self.let_reply(replica.may_reply());
     }
 
-    /// The replica has ended with its epoch. Until the next one says otherwise, nobody is given a
-    /// word. How far its votes may have gone stays true.
+    /// Disables replies at the end of an epoch, until the next epoch's core enables them. `locked`
+    /// is kept, because it remains valid.
     pub(crate) fn rest(&self) {
         self.let_reply(false);
         self.is_diverged.store(false, Ordering::Release);
         self.set_hint(View(0), 0, false);
     }
 
-    /// No final block that this replica has voted COMMIT for lies beyond this one.
+    /// Returns an upper bound on the sequence numbers of all final blocks for which this replica
+    /// has voted COMMIT.
     pub(crate) fn locked(&self) -> Sequence {
         Sequence(self.locked.load(Ordering::SeqCst))
     }
 
-    /// From now on they may, or may not.
+    /// Enables or disables signed replies to clients.
     pub(crate) fn let_reply(&self, may: bool) {
-        // It hardly ever changes, and others read what stands beside it all the time.
+        // Write only on a change, to avoid invalidating a cache line that other threads read
+        // constantly.
         if self.may_reply() != may {
             self.may_reply.store(may, Ordering::Release);
         }
     }
 
-    /// The replica's term, and whether much waits here.
+    /// Sets the hint for clients: the current view, the view timeout, and whether there is a large
+    /// backlog.
     pub(crate) fn set_hint(&self, view: View, window_us: u64, is_crowded: bool) {
         self.view.store(view.0, Ordering::Relaxed);
         self.window_us.store(window_us, Ordering::Relaxed);
         self.is_crowded.store(is_crowded, Ordering::Relaxed);
     }
 
-    /// What clients are told of the replica's term. They take it for a hint, so view and window
-    /// need not be of one moment.
+    /// Returns the hint that is sent to clients. It is only advisory, so the fields need not be
+    /// read atomically together.
     pub(crate) fn hint(&self) -> Hint {
         let (view, window_us) = (self.view.load(Ordering::Relaxed), self.window_us.load(Ordering::Relaxed));
         Hint::new(View(view), window_us, self.is_crowded.load(Ordering::Relaxed))

@@ -1,131 +1,141 @@
-//! The cluster as this replica sees it: the `status` of `/status`, of the terminal and of the page.
+//! This replica's view of the cluster, as shown by `/status`, the command-line client and the web
+//! app.
 
 use super::{ChangeReport, ForkReport};
 use outvote_session::CommitteeFile;
 use outvote_types::ReplicaId;
 use serde::Serialize;
 
-/// The whole report.
+/// One replica's report on the status of its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// The cluster's name, hexadecimal.
+    /// The cluster's ID in hexadecimal.
     pub cluster: String,
-    /// `byzantine` or `federated`.
+    /// The fault tolerance mode: `byzantine` or `federated`.
     pub mode: &'static str,
-    /// Whether replicas may be told to lie.
+    /// True in a demo cluster, whose replicas can be made to lie.
     pub demo: bool,
-    /// Replicas.
+    /// The number of replicas in the committee.
     pub n: usize,
-    /// Liars that are outvoted.
+    /// The number of liars that the cluster tolerates.
     pub f: usize,
-    /// Votes that decide.
+    /// The number of votes needed for a decision.
     pub quorum: usize,
-    /// The committee's term.
+    /// The current epoch, which increases with each membership change.
     pub epoch: u64,
-    /// The committee's configuration digest, hexadecimal: its name, to compare by telephone.
+    /// The committee's configuration digest in hexadecimal. Operators can compare it, for example
+    /// by telephone, to confirm that they have the same committee.
     pub committee: String,
-    /// Who reports; 65535 if that is no member.
+    /// The ID of the reporting replica, or 65535 if it is not a member.
     pub me: u16,
-    /// What the reporter is: `member`; `behind`, a member that copies what it lacks of the epochs
-    /// before; `newcomer`, no member yet; `former`, no member any more.
+    /// The reporting replica's role: `member`, `behind` (a member that is still copying data from
+    /// earlier epochs), `newcomer` (not yet a member) or `former` (no longer a member).
     pub standing: &'static str,
     /// The members that are known to have entered this epoch.
     pub entered: Vec<u16>,
-    /// Changes of the members that are open.
+    /// The pending membership changes.
     pub changes: Vec<ChangeReport>,
-    /// An epoch with two borders, if one is known.
+    /// A fork, if one is known: an epoch with two different final blocks.
     pub forks: Vec<ForkReport>,
-    /// The reporter's clock when it made this report, microseconds since 1970.
+    /// The reporting replica's clock when it made this report, in microseconds since the Unix
+    /// epoch.
     pub now_us: u64,
-    /// Whether a majority of the clocks that the reporter knows agrees on the time. Otherwise none
-    /// of them is called wrong.
+    /// True if a majority of the clocks known to the reporting replica agree on the time. If they
+    /// do not, no clock is reported as wrong.
     pub clocks_agree: bool,
-    /// The date that new messages carry, where it lies ahead of the clocks; microseconds since
-    /// 1970. The agreed time never goes back, so after clocks that were wrong it stands still until
-    /// they have caught up.
+    /// The timestamp that new messages receive, in microseconds since the Unix epoch, if it is
+    /// ahead of the replicas' clocks.
+    /// The agreed time never decreases, so after wrong clocks have been corrected, it stands still
+    /// until real time catches up.
     pub dated_us: Option<u64>,
-    /// Each replica; the reporter's own entry is complete, others are what was last heard of them.
+    /// The status of each replica. The reporting replica's own entry is complete. The others
+    /// contain the latest information that it has received.
     pub replicas: Vec<ReplicaReport>,
     /// Proofs of misbehaviour by current members, including proofs from earlier epochs.
     pub evidence: Vec<EvidenceReport>,
 }
 
-/// One replica.
+/// The status of one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ReplicaReport {
-    /// Its index.
+    /// The replica's index in the committee.
     pub id: u16,
-    /// Its process, if it runs on the reporter's machine and said so; 0 if unknown.
+    /// The replica's process ID, if it runs on the reporting replica's machine and has announced
+    /// the ID. Otherwise 0.
     pub pid: u32,
-    /// Where replicas and clients connect.
+    /// The address to which replicas and clients connect.
     pub address: String,
-    /// Where its page is.
+    /// The address of the replica's HTTP server.
     pub http: String,
-    /// Whether it can be reached from the reporter: there is a link, and something came over it in
+    /// True if the reporting replica is connected to this replica and has received data from it in
     /// the last ten seconds.
     pub reachable: bool,
-    /// Since when the reporter has not reached it, microseconds since 1970.
+    /// The time since which the replica has been unreachable, in microseconds since the Unix epoch.
     pub away_since_us: Option<u64>,
-    /// Whether it leads the view that it is in.
+    /// True if the replica is the leader of its current view.
     pub leader: bool,
-    /// The view that it is in.
+    /// The replica's current view.
     pub view: u64,
-    /// Committed up to here.
+    /// The sequence number of the last committed block.
     pub committed: u64,
-    /// Executed up to here.
+    /// The sequence number of the last executed block.
     pub executed: u64,
-    /// Its latest stable checkpoint.
+    /// The sequence number of the latest stable checkpoint.
     pub stable_checkpoint: u64,
-    /// The digest of its state, hexadecimal; empty if unknown.
+    /// The replica's state digest in hexadecimal, or an empty string if unknown.
     pub state_digest: String,
-    /// The sequence at which that digest was taken.
+    /// The sequence number at which `state_digest` was computed.
     pub state_digest_at: u64,
-    /// Whether it may not prepare in this view (restart rule).
+    /// True if the replica abstains from PREPARE votes in this view because it has restarted.
     pub sitting_out: bool,
-    /// Whether it may never vote with its key: its promises are lost.
+    /// True if the replica may never vote with its key again, because its persisted voting state is
+    /// lost.
     pub observer: bool,
-    /// Whether it may vote, as it says itself; nothing where the reporter has not heard it yet.
+    /// Whether the replica may vote, according to the replica itself. `None` if it has not been
+    /// heard from yet.
     pub may_vote: Option<bool>,
-    /// How far its clock is ahead of the majority's, microseconds; negative if it is behind,
-    /// nothing if unknown.
+    /// How far the replica's clock is ahead of the majority's, in microseconds. Negative if it is
+    /// behind, and `None` if unknown.
     pub clock_ahead_us: Option<i64>,
-    /// Whether that is more than the protocol allows: a vote less.
+    /// True if the clock offset exceeds what the protocol allows, which costs the cluster this
+    /// replica's vote.
     pub clock_wrong: bool,
-    /// Whether its state was outvoted and is being repaired.
+    /// True if the replica's state differed from the quorum's and is being repaired.
     pub repairing: bool,
-    /// Whether its disk hangs: a write has not come to its end for seconds, and nothing rests on it
-    /// until it does.
+    /// True if a disk write has been stuck for several seconds. The replica sends nothing that
+    /// depends on the write until it completes.
     pub disk_stuck: bool,
-    /// How often the reporter met a second process with its keys, and told it to end.
+    /// How often the reporting replica has detected a second process with this replica's keys and
+    /// told it to stop.
     pub twins_met: u64,
     /// `honest`, or the behaviour that `outvote traitor` switched on.
     pub behaviour: String,
-    /// Views entered since its start.
+    /// The number of views that the replica has entered since it started.
     pub view_changes: u64,
-    /// Requests waiting for their order.
+    /// The number of requests that wait to be ordered.
     pub pending: usize,
 }
 
-/// One proof.
+/// A proof that a replica has misbehaved.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct EvidenceReport {
-    /// Its identity, hexadecimal.
+    /// The proof's ID in hexadecimal.
     pub id: String,
     /// The current number of the accused replica. Inside a proof from an earlier epoch, it may
     /// have a different number.
     pub accused: u16,
-    /// Of what.
+    /// The protocol rule that the replica broke.
     pub rule: &'static str,
-    /// In which view.
+    /// The view in which the replica broke the rule.
     pub view: u64,
-    /// For which slot.
+    /// The sequence number at which the replica broke the rule.
     pub sequence: u64,
     /// The canonical bytes of the evidence, hexadecimal, for `outvote evidence verify`.
     pub proof: String,
 }
 
 impl Report {
-    /// Before anything is heard of anybody.
+    /// Returns the report for a replica that has not yet heard from any peer.
     pub(crate) fn initial(file: &CommitteeFile, me: ReplicaId) -> Self {
         let committee = &file.committee;
         let quorum = committee.quorum().ok();
@@ -160,7 +170,7 @@ impl Report {
         }
     }
 
-    /// Changes what is said of one replica; whether that is something new.
+    /// Updates one replica's entry, and returns true if the entry changed.
     pub(crate) fn change_entry(
         &mut self,
         replica: ReplicaId,

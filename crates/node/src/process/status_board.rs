@@ -1,18 +1,20 @@
-//! The report on the cluster, kept up to date by all threads.
+//! The shared status report, which all threads keep up to date.
 
 use super::{Clock, Identity, ReplicaReport, Report};
 use outvote_types::{Digest, ReplicaId, Sequence};
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
 
-/// All threads write to it and read from it. Each lock is held for a copy only.
+/// Holds the status report for all threads to read and update. Locks are held only briefly, to copy
+/// data.
 #[derive(Debug)]
 pub(crate) struct StatusBoard {
     report: watch::Sender<Report>,
-    /// The last executed block, at once: the report hears of it later, from the core.
+    /// The last executed block, updated immediately. The core updates the corresponding field in
+    /// `report` later.
     executed: watch::Sender<Sequence>,
-    /// Whether a wrong state is being replaced. The core does not know if an earlier process found
-    /// that out.
+    /// True while a diverged state is being replaced. The core does not know this if the divergence
+    /// was detected before a restart.
     is_repairing: AtomicBool,
 }
 
@@ -22,22 +24,22 @@ impl StatusBoard {
         Self { report, executed: watch::Sender::default(), is_repairing: AtomicBool::new(false) }
     }
 
-    /// The latest report.
+    /// Returns a copy of the latest report, with the current time.
     pub(crate) fn report(&self) -> Report {
         Report { now_us: Clock::wall().0, ..self.report.borrow().clone() }
     }
 
-    /// Wakes when the report changed.
+    /// Returns a receiver that is notified whenever the report changes.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Report> {
         self.report.subscribe()
     }
 
-    /// Looks at the latest report without a copy of it.
+    /// Calls `look` with the latest report, without copying it.
     pub(crate) fn read<T>(&self, look: impl FnOnce(&Report) -> T) -> T {
         look(&self.report.borrow())
     }
 
-    /// The last executed block, and word of the next.
+    /// Returns a receiver that tracks the last executed block.
     pub(crate) fn executed(&self) -> watch::Receiver<Sequence> {
         self.executed.subscribe()
     }
@@ -46,27 +48,28 @@ impl StatusBoard {
         self.executed.send_if_modified(|executed| std::mem::replace(executed, sequence) != sequence);
     }
 
-    /// Whether this member was heard of late.
+    /// Returns true if `peer` has been heard from recently.
     pub(crate) fn reaches(&self, peer: ReplicaId) -> bool {
         self.report.borrow().replicas.get(peer.index()).is_some_and(|entry| entry.reachable)
     }
 
-    /// How far this replica has executed, as last reported.
+    /// Returns this replica's last executed sequence number according to the report.
     pub(crate) fn own_executed(&self) -> u64 {
         self.read(|report| report.replicas.get(usize::from(report.me)).map_or(0, |own| own.executed))
     }
 
-    /// Changes the report; `change` says whether there is anything new.
+    /// Updates the report. `change` must return true if it modified the report, so that subscribers
+    /// are notified.
     pub(crate) fn change(&self, change: impl FnOnce(&mut Report) -> bool) {
         self.report.send_if_modified(change);
     }
 
-    /// Changes what is said of one replica.
+    /// Updates one replica's entry in the report.
     pub(crate) fn change_entry(&self, replica: ReplicaId, change: impl FnOnce(&mut ReplicaReport)) {
         self.change(|report| report.change_entry(replica, change));
     }
 
-    /// The executor's latest state digest.
+    /// Records the executor's latest state digest.
     pub(crate) fn set_digest(&self, at: Sequence, digest: Digest) {
         self.change(|report| {
             report.change_entry(ReplicaId(report.me), |own| {
@@ -76,7 +79,7 @@ impl StatusBoard {
         });
     }
 
-    /// C4: a wrong state is being replaced, or no more.
+    /// C4: records whether a diverged state is currently being replaced.
     pub(crate) fn set_repairing(&self, is_repairing: bool) {
         self.is_repairing.store(is_repairing, Ordering::Relaxed);
     }

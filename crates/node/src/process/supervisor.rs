@@ -1,5 +1,5 @@
-//! Watches the threads and tasks of a replica: when one of them fails or panics, the replica ends.
-//! There is no half-alive state.
+//! Supervises a replica's threads and tasks. If any of them fails or panics, the whole replica
+//! stops instead of running in a degraded state.
 
 use super::NodeError;
 use futures_util::FutureExt as _;
@@ -8,22 +8,23 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use tokio::runtime::Handle;
 
-/// Starts threads and tasks, and hears of the first thing that goes wrong in each.
+/// Spawns threads and tasks, and reports any failure or panic in them.
 #[derive(Clone)]
 pub(crate) struct Supervisor {
     on_failure: Arc<dyn Fn(NodeError) + Send + Sync>,
 }
 
 impl Supervisor {
-    /// Calls this, on the thread or task that failed, with what ended it.
+    /// Creates a supervisor that calls `on_failure` with the error, on the thread or task that
+    /// failed.
     pub(crate) fn new(on_failure: impl Fn(NodeError) + Send + Sync + 'static) -> Self {
         Self { on_failure: Arc::new(on_failure) }
     }
 
-    /// Starts a thread.
+    /// Spawns a supervised thread.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the operating system cannot create a thread.
     pub(crate) fn thread(
         &self,
         name: &str,
@@ -32,11 +33,11 @@ impl Supervisor {
         self.thread_of(name, (), |()| body())
     }
 
-    /// Starts a thread that works on `own`, which is let go of only when its failure has been heard
-    /// of: letting go may have to wait for a disk that never finishes.
+    /// Spawns a supervised thread that owns `own`. A failure is reported before `own` is dropped,
+    /// because dropping it may block forever on a hung disk.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the operating system cannot create a thread.
     pub(crate) fn thread_of<T: Send + 'static>(
         &self,
         name: &str,
@@ -45,7 +46,8 @@ impl Supervisor {
     ) -> Result<JoinHandle<()>, NodeError> {
         let supervisor = self.clone();
         let run = move || {
-            // What the body leaves behind is never looked at again: the replica ends.
+            // Unwind safety does not matter, because the replica stops after a panic and never
+            // reads the data again.
             match catch_unwind(AssertUnwindSafe(|| body(&mut own))) {
                 Ok(Ok(())) => {}
                 // D20: a failed write or flush stops the node.
@@ -57,7 +59,7 @@ impl Supervisor {
         thread::Builder::new().name(name.into()).spawn(run).map_err(NodeError::Thread)
     }
 
-    /// Starts a task on this runtime. To abort it is no failure.
+    /// Spawns a supervised task on `runtime`. Aborting the task does not count as a failure.
     pub(crate) fn task(
         &self,
         runtime: &Handle,

@@ -1,4 +1,5 @@
-//! Signature checks off the protocol's thread, in batches across messages, slots and clients.
+//! A thread pool that verifies signatures off the core thread, in batches that span messages, slots
+//! and clients.
 
 use super::{NodeError, Supervisor};
 use crate::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -8,56 +9,56 @@ use outvote_types::ReplicaId;
 use outvote_types::planted::{self, Bug};
 use std::collections::VecDeque;
 
-/// Signatures that one batch takes at most; beyond it a batch gains little and its verdict comes
-/// late.
+/// A batch stops taking jobs once it has this many signatures. Larger batches gain little
+/// throughput and add latency.
 const BATCH_CHECKS_MAX: usize = 256;
-/// Of one job of a member so many signatures are judged before the next member has its turn: a
-/// frame of one liar may bring tens of thousands (B3).
+/// The maximum number of signatures verified from one member's job before the next member gets a
+/// turn. A single frame from a liar can contain tens of thousands (B3).
 const TURN_CHECKS_MAX: usize = 512;
-/// Of clients' signatures a batch takes at most so many.
+/// A batch of clients' jobs stops taking more once it has this many signatures.
 const CLIENTS_CHECKS_MAX: usize = 128;
 
-/// Takes the verdicts of one job, in the order of its checks.
+/// A callback that receives a job's verification results, in the order of its checks.
 pub(crate) type OnVerdicts = Box<dyn FnOnce(Vec<bool>) + Send>;
 
 struct Job {
-    /// The member that brought them, if they are not a client's.
+    /// The member that sent the signatures, or `None` for a client.
     from: Option<ReplicaId>,
-    /// Which one it is of all that members brought; the earlier ones have lower numbers.
+    /// The job's position in the arrival order of all members' jobs.
     number: u64,
     checks: Vec<Check>,
-    /// On the first of them, as far as they were judged.
+    /// The results so far, for a prefix of `checks`.
     verdicts: Vec<bool>,
-    /// How many are judged at once at most.
+    /// The maximum number of checks to verify in one turn.
     turn: usize,
     on_verdicts: OnVerdicts,
 }
 
 impl Job {
-    /// What is judged next.
+    /// Returns the checks to verify in this job's next turn.
     fn next(&self) -> &[Check] {
         let rest = &self.checks[self.verdicts.len()..];
         &rest[..rest.len().min(self.turn)]
     }
 
-    /// A job without checks, of requests that are known already, costs its callback: it counts,
-    /// too.
+    /// Returns the cost of this job's next turn. A job without checks, such as one for known
+    /// requests, counts as 1 because its callback still has to run.
     fn cost(&self) -> usize {
         self.next().len().max(1)
     }
 }
 
-/// What waits. B3: members' votes never stand behind clients' requests, nor those behind votes:
-/// they take turns. A batch of both would give a proposal its verdicts only with those of as many
-/// clients.
+/// The queued jobs. B3: members' jobs and clients' jobs alternate in separate batches, so that
+/// neither can starve the other. A mixed batch would delay a proposal's results until as many
+/// client signatures had been verified too.
 #[derive(Default)]
 struct Waiting {
-    /// A member that brings many has its turn like all others.
+    /// Members' jobs, served round-robin so that one member cannot crowd out the others.
     members: FairQueue<ReplicaId, Job>,
-    /// How many of those came so far.
+    /// The total number of members' jobs received.
     count: u64,
     clients: VecDeque<Job>,
-    /// Whether it is the clients' turn, if there are any.
+    /// True if the next batch is for clients, provided that any client job is waiting.
     is_clients_turn: bool,
     is_over: bool,
 }
@@ -70,12 +71,13 @@ struct Queue {
 
 impl Queue {
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        // Jobs are put in and taken out whole: a panic elsewhere leaves the queues whole.
+        // Jobs are added and removed in single steps, so the queues are valid even if the mutex is
+        // poisoned.
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for a job and takes along what else waits already, so that load makes batches and
-    /// idleness makes none. Nothing when it is over.
+    /// Waits for a job and returns it with other jobs that are already queued. Batches therefore
+    /// form under load, and add no delay when idle. Returns an empty list after shutdown.
     fn take(&self) -> Vec<Job> {
         let mut waiting = self.waiting();
         while waiting.members.is_empty() && waiting.clients.is_empty() {
@@ -90,7 +92,8 @@ impl Queue {
         let Waiting { members, clients, is_clients_turn, .. } = &mut *waiting;
         let is_clients_turn_now = members.is_empty() || (*is_clients_turn && !clients.is_empty());
         *is_clients_turn = !is_clients_turn_now;
-        // What comes from members meanwhile waits for this and the rest of one job.
+        // Keep clients' batches smaller, because a member's job that arrives now waits for this
+        // limit plus the remainder of one job.
         let most = if is_clients_turn_now { CLIENTS_CHECKS_MAX } else { BATCH_CHECKS_MAX };
         let mut next =
             || if is_clients_turn_now { clients.pop_front() } else { members.pop().map(|(_, job)| job) };
@@ -104,9 +107,9 @@ impl Queue {
         jobs
     }
 
-    /// Puts back a job that was begun. The thread that does so takes the next job itself, and wakes
-    /// no other. Another thread may have put back a later one meanwhile, which would gain nothing
-    /// by being done first: a member's frames count in their order.
+    /// Requeues a partly verified job. No other thread is woken, because the calling thread takes
+    /// the next job itself. The job goes ahead of the same member's later jobs, which another
+    /// thread may have requeued, because a member's frames are processed in order.
     fn put_back(&self, job: Job) {
         let mut waiting = self.waiting();
         if waiting.is_over {
@@ -122,7 +125,7 @@ impl Queue {
     }
 }
 
-/// Ends the threads when the last handle is gone.
+/// Stops the worker threads when the last handle is dropped.
 struct Owner(Arc<Queue>);
 
 impl Owner {
@@ -160,7 +163,7 @@ impl Drop for Owner {
     }
 }
 
-/// A handle to the worker threads; they end when they are told to, or when the last handle is gone.
+/// A handle to the worker threads. They stop when `end` is called or the last handle is dropped.
 #[derive(Clone)]
 pub(crate) struct Workers {
     queue: Arc<Owner>,
@@ -170,7 +173,7 @@ impl Workers {
     /// Starts `count` threads that verify with `scheme`.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the operating system cannot create a thread.
     pub(crate) fn start(
         scheme: &Arc<dyn Scheme>,
         count: usize,
@@ -187,15 +190,15 @@ impl Workers {
         Ok(Self { queue: Arc::new(owner) })
     }
 
-    /// Queues a client's job. Those who hand out jobs bound how much can wait (requests per client,
-    /// bytes in all).
+    /// Queues a client's job. The queue is unbounded, so callers limit the requests per client and
+    /// the total bytes.
     pub(crate) fn verify(&self, checks: Vec<Check>, on_verdicts: OnVerdicts) {
         let job = Job { from: None, number: 0, checks, verdicts: Vec::new(), turn: usize::MAX, on_verdicts };
         self.queue.add(|waiting| waiting.clients.push_back(job));
     }
 
-    /// Queues a job for what this member sent. Those who hand out jobs bound how much can wait
-    /// (jobs per peer).
+    /// Queues a job for signatures that member `from` sent. The queue is unbounded, so callers
+    /// limit the jobs per peer.
     pub(crate) fn verify_of_members(&self, from: ReplicaId, checks: Vec<Check>, on_verdicts: OnVerdicts) {
         let turn = if planted::is_on(Bug::LongJobsUndivided) { usize::MAX } else { TURN_CHECKS_MAX };
         self.queue.add(|waiting| {
@@ -206,16 +209,15 @@ impl Workers {
         });
     }
 
-    /// Ends the threads, without waiting. What waits for a verdict never gets one, and nothing of
-    /// it is kept: a job holds what the answer to a client is looked up in, which is the state
-    /// database.
+    /// Stops the threads without waiting for them. Queued jobs are dropped without a result,
+    /// because their callbacks would otherwise keep the state database open.
     pub(crate) fn end(&self) {
         self.queue.end();
     }
 }
 
-/// The verdicts on what is next of these jobs, in one batch. A proposal's signatures are judged
-/// where they lie.
+/// Verifies the next checks of all `jobs` in one batch. A single job, such as a proposal, is
+/// verified without copying its checks.
 fn judge(scheme: &dyn Scheme, jobs: &[Job]) -> Vec<bool> {
     match jobs {
         [only] => scheme.verify(only.next()),

@@ -1,4 +1,4 @@
-//! Writes files whole or not at all.
+//! Writes files atomically, using a temporary file (a "draft") and a rename.
 
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions, TryLockError};
@@ -7,42 +7,45 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// What the name of a draft ends with, behind the name of its file. Nobody else's file is called
-/// so.
+/// The suffix that is appended to a file's name to name its temporary file. It is chosen not to
+/// collide with users' files.
 pub const DRAFT_ENDING: &str = ".outvote-new";
-/// Programs that write the same file at once at most.
+/// The maximum number of processes that can write the same file concurrently.
 const DRAFTS_MAX: u32 = 1024;
 
-/// Replaces a file's content, durably, and gives it this mode: draft, sync, rename, sync.
+/// Atomically and durably replaces a file, with the permissions `mode`. Writes and fsyncs a
+/// temporary file, renames it, and fsyncs the directory.
 ///
 /// # Errors
-/// When the system refuses any of it; the file is then as it was.
+/// Fails on any I/O error. The file is never left partly written.
 pub fn replace(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
-    // A device or a pipe takes what is written to it, and stays: root could put a file in the place
-    // of `/dev/null`.
+    // Write directly to a device or pipe. Otherwise, a process running as root could replace
+    // `/dev/null` with a regular file.
     if fs::metadata(path).is_ok_and(|there| !there.is_file() && !there.is_dir()) {
         return OpenOptions::new().write(true).open(path)?.write_all(content);
     }
-    // `/dev/stdout` may lead to a file.
+    // `/dev/stdout` may be a link to a regular file.
     let led_to = fs::canonicalize(path).ok().filter(|_| path.starts_with("/dev"));
     let draft = Draft::begin(led_to.as_deref().unwrap_or(path), mode)?;
     draft.file().write_all(content)?;
     draft.keep()
 }
 
-/// A file's next content while it is being written, beside the file. If it is dropped before it was
-/// kept, it goes: half of it is of no use to anybody, and takes room that may be what was missing.
+/// A temporary file, next to its target, that holds the target's new contents while they are being
+/// written. Dropping it without calling `keep` deletes it, because a partial file is useless and
+/// the disk may be full.
 #[derive(Debug)]
 pub struct Draft {
     path: PathBuf,
     place: PathBuf,
-    /// Locked, so that nobody takes it for one that a crash left.
+    /// The file is locked, so that other processes do not mistake it for a leftover from a crash.
     file: File,
-    /// Whether it was kept or given up: what lies in its place then is somebody else's.
+    /// True once the draft was kept or discarded. After that, any file at `place` belongs to
+    /// another writer.
     is_over: Mutex<bool>,
 }
 
-/// A draft that is whole and durable. Nobody gives it up while this is there.
+/// A draft that is complete and fsynced. It cannot be discarded while this value exists.
 #[derive(Debug)]
 pub struct Finished<'a> {
     draft: &'a Draft,
@@ -50,10 +53,10 @@ pub struct Finished<'a> {
 }
 
 impl Finished<'_> {
-    /// It takes the file's place, durably.
+    /// Renames the draft over the target file and fsyncs the directory.
     ///
     /// # Errors
-    /// When the system refuses that.
+    /// Fails on any I/O error.
     pub fn keep(mut self) -> io::Result<()> {
         let Draft { path, place, .. } = self.draft;
         fs::rename(place, path)?;
@@ -64,10 +67,11 @@ impl Finished<'_> {
 }
 
 impl Draft {
-    /// Begins one with this mode. Each program that writes the file has a draft of its own.
+    /// Creates a temporary file for `path` with the permissions `mode`. Concurrent writers of the
+    /// same path each get their own temporary file.
     ///
     /// # Errors
-    /// When nothing can be written there.
+    /// Fails if the temporary file cannot be created.
     pub fn begin(path: &Path, mode: u32) -> io::Result<Self> {
         for number in 0..DRAFTS_MAX {
             let mut place: OsString = path.into();
@@ -83,30 +87,31 @@ impl Draft {
         Err(io::Error::new(ErrorKind::ResourceBusy, "too many programs write it at once"))
     }
 
-    /// Where to write.
+    /// Returns the temporary file to write to.
     #[must_use]
     pub const fn file(&self) -> &File {
         &self.file
     }
 
-    /// Where it lies until it is kept.
+    /// Returns the path of the temporary file.
     #[must_use]
     pub fn place(&self) -> &Path {
         &self.place
     }
 
-    /// All of it was written: it takes the file's place, durably.
+    /// Atomically and durably replaces the target file with the completed draft.
     ///
     /// # Errors
-    /// When the system refuses that, or it was given up.
+    /// Fails on any I/O error, or if the draft was discarded.
     pub fn keep(&self) -> io::Result<()> {
         self.finish()?.keep()
     }
 
-    /// The same in two steps, for who has to write something else in between.
+    /// Performs the first half of `keep`, the fsync, for callers that must write something else
+    /// before the rename.
     ///
     /// # Errors
-    /// As [`Draft::keep`].
+    /// See [`Draft::keep`].
     pub fn finish(&self) -> io::Result<Finished<'_>> {
         outvote_fsync::sync_all(&self.file)?;
         let is_over = self.is_over();
@@ -116,7 +121,7 @@ impl Draft {
         Ok(Finished { draft: self, is_over })
     }
 
-    /// Takes it away if it was not kept, whoever still writes it.
+    /// Deletes the temporary file unless it was kept, even if another thread is still writing it.
     pub fn discard(&self) {
         let mut is_over = self.is_over();
         if !std::mem::replace(&mut *is_over, true) {
@@ -135,8 +140,9 @@ impl Drop for Draft {
     }
 }
 
-/// A new draft at this place, unless somebody else's is there. Only who has locked a draft takes it
-/// away or renames it. What is no file is never written through: a link leads elsewhere.
+/// Creates and locks a temporary file at `place`. Returns `None` if another writer is using that
+/// name. Only the holder of a draft's lock may delete or rename it. Anything that is not a regular
+/// file is left alone, because a symbolic link could redirect the write.
 fn take(place: &Path, mode: u32) -> io::Result<Option<File>> {
     let is_file = fs::symlink_metadata(place).is_ok_and(|there| there.is_file());
     if is_file
@@ -145,14 +151,15 @@ fn take(place: &Path, mode: u32) -> io::Result<Option<File>> {
         && left.try_lock().is_ok()
         && is_at(&left, place)
     {
-        // Nobody writes it: a crash left it.
+        // No process holds the lock, so the file is left over from a crash.
         fs::remove_file(place)?;
     }
     let file = match OpenOptions::new().write(true).create_new(true).mode(mode).open(place) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => return Ok(None),
         made => made?,
     };
-    // Before it was locked, another program may have taken it for one that was left.
+    // Before we locked the file, another process may have mistaken it for a leftover and deleted
+    // it.
     let is_ours = !matches!(file.try_lock(), Err(TryLockError::WouldBlock)) && is_at(&file, place);
     Ok(is_ours.then_some(file))
 }

@@ -1,5 +1,5 @@
-//! `config/config.toml`: every key documented, with a default and a reason; unknown keys are
-//! refused with a suggestion.
+//! The schema of `config/config.toml`. Every key has a default and an explanation. Unknown keys are
+//! rejected with a spelling suggestion.
 
 use super::config_keys::{self, explain};
 use super::environment;
@@ -10,92 +10,97 @@ use std::net::SocketAddr;
 use std::path::Path;
 use toml::Table;
 
-/// A replica's local configuration. No choice in it can break agreement.
+/// A replica's local configuration. None of these settings can compromise the safety of consensus.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NodeConfig {
     /// Addresses to listen on.
     pub network: Network,
-    /// How batches are cut.
+    /// How requests are batched.
     pub batch: BatchConfig,
     /// Timeouts.
     pub timeouts: Timeouts,
-    /// Bounds on memory and connections.
+    /// Limits on memory use and connections.
     pub limits: Limits,
-    /// What is logged.
+    /// Settings for diagnostic logging.
     pub log: LogConfig,
 }
 
-/// `[network]`.
+/// The `[network]` section of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Network {
-    /// Where this replica listens for replicas and clients; `committee.toml` says where they dial.
+    /// The address on which this replica listens for replicas and clients. The address that they
+    /// connect to is in `committee.toml`.
     pub listen: SocketAddr,
-    /// Where the page, the API and the metrics are served.
+    /// The address that serves the web app, the HTTP API and the metrics.
     pub http: SocketAddr,
-    /// Host names, besides the loopback ones, under which the page may be reached.
+    /// The host names that the HTTP server accepts in addition to the loopback names.
     pub http_hosts: Vec<String>,
 }
 
-/// `[batch]`.
+/// The `[batch]` section of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct BatchConfig {
-    /// A batch is cut when it holds this many requests.
+    /// A batch is closed when it contains this many requests.
     pub count_max: usize,
-    /// Under load a batch may hold so many times as much.
+    /// The factor by which a batch may exceed `count_max` under load.
     pub growth: usize,
-    /// Bytes in a batch at most.
+    /// The maximum size of a batch in bytes.
     pub bytes_max: usize,
-    /// How long a batch waits for more while others are under way, microseconds.
+    /// How long a batch waits for more requests while other batches are in flight, in microseconds.
     pub linger_us: u64,
 }
 
-/// `[timeouts]`.
+/// The `[timeouts]` section of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Timeouts {
-    /// The base of the view timeout, milliseconds.
+    /// The base view timeout in milliseconds: how long a replica waits for progress before it
+    /// suspects the leader.
     pub view_ms: u64,
 }
 
-/// `[limits]`.
+/// The `[limits]` section of the configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Limits {
-    /// Client connections at most.
+    /// The maximum number of client connections.
     pub client_connections: usize,
-    /// Signatures that one client connection may bring in a second; beyond it reading pauses. A
-    /// question counts as 4 at most, a lookup as 20.
+    /// The rate limit for one client connection, in signatures per second. Above this rate, the
+    /// replica pauses reading from the connection. A query counts as up to 4 signatures, and a
+    /// lookup as 20.
     pub client_signatures_per_second: u32,
-    /// Requests waiting for their order at most; more are refused as busy.
+    /// The maximum number of requests that wait to be ordered. Further requests are refused as
+    /// busy.
     pub pool_requests: usize,
-    /// The state database's cache, MiB.
+    /// The size of the state database's cache, in MiB.
     pub database_cache_mib: usize,
-    /// Blocks kept for receipts and late followers; 0 keeps all.
+    /// The number of blocks to retain for receipts and for block streams that lag behind. 0 retains
+    /// all blocks.
     pub retain_blocks: u64,
-    /// The length of a file of the log, MiB.
+    /// The size of one segment file of the write-ahead log, in MiB.
     pub log_segment_mib: u64,
 }
 
-/// `[log]`.
+/// The `[log]` section of the configuration, which controls diagnostic logging.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LogConfig {
-    /// A filter as `tracing` understands it, such as `info` or `outvote_node=debug,warn`.
+    /// A `tracing` filter, such as `info` or `outvote_node=debug,warn`.
     pub level: String,
-    /// `text` or `json`.
+    /// The output format: `text` or `json`.
     pub format: LogFormat,
 }
 
-/// How log lines look.
+/// The format of diagnostic log output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Json,
 }
 
@@ -138,33 +143,36 @@ impl Default for LogConfig {
 }
 
 impl NodeConfig {
-    /// The commented file with all defaults, but these two addresses.
+    /// Returns the text of a commented `config.toml` with the given addresses and default values
+    /// for all other keys.
     #[must_use]
     pub fn commented(listen: SocketAddr, http: SocketAddr) -> String {
         let network = Network { listen, http, ..Network::default() };
         config_keys::commented(&Self { network, ..Self::default() }.values())
     }
 
-    /// As a file has it.
+    /// Converts the configuration to a TOML table.
     pub(super) fn values(&self) -> Table {
-        // There is nothing in it that TOML does not know.
+        // This cannot fail, because TOML can represent every field.
         Table::try_from(self).unwrap_or_default()
     }
 
-    /// Reads and checks a file. An environment variable `OUTVOTE_SECTION__KEY`, such as
-    /// `OUTVOTE_TIMEOUTS__VIEW_MS=800`, goes before the file's key, unless it is empty.
+    /// Reads and validates a configuration file. A non-empty environment variable
+    /// `OUTVOTE_SECTION__KEY`, such as `OUTVOTE_TIMEOUTS__VIEW_MS=800`, overrides the corresponding
+    /// key.
     ///
     /// # Errors
-    /// When the file cannot be read, is not TOML, has an unknown key or a value out of its range;
-    /// the error names the file, the line and the cure. The same for the variables.
+    /// Fails if the file cannot be read, is not valid TOML, or has an unknown key or an
+    /// out-of-range value. The error names the file and the line, and suggests a fix. Environment
+    /// variables are validated in the same way.
     pub fn load(path: &Path) -> Result<Self, NodeError> {
         Self::load_with(path, environment::settings()?)
     }
 
-    /// As [`Self::load`], with these variables as the environment.
+    /// Like [`Self::load`], but uses `variables` instead of the process's environment.
     ///
     /// # Errors
-    /// As [`Self::load`].
+    /// See [`Self::load`].
     pub fn load_with(
         path: &Path,
         variables: impl IntoIterator<Item = (String, String)>,
@@ -174,10 +182,10 @@ impl NodeConfig {
         environment::overridden(config, &text, variables)
     }
 
-    /// Parses the text of `path`.
+    /// Parses and validates a configuration. `path` is used only in error messages.
     ///
     /// # Errors
-    /// As [`Self::load`].
+    /// See [`Self::load`].
     pub fn parse(text: &str, path: &Path) -> Result<Self, NodeError> {
         let config: Self = toml::from_str(text).map_err(|error| {
             let line =
@@ -188,7 +196,8 @@ impl NodeConfig {
         Ok(config)
     }
 
-    /// Whether each value lies in its range; if not, which one has to.
+    /// Checks that every value is within its range. The error names the first invalid key and its
+    /// range.
     pub(crate) fn check(&self) -> Result<(), String> {
         let rules: &[(bool, &str)] = &[
             (

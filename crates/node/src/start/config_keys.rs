@@ -1,13 +1,14 @@
-//! What is said of each key of `config.toml`: its reason in the commented file, and the right one
-//! where somebody misspells it.
+//! Documents each key of `config.toml` in the generated file, and suggests corrections for misspelt
+//! keys.
 
 use outvote_session::PARAMETERS;
 use toml::Table;
 
-/// Changes that a misspelt key may take to be understood, at most.
+/// The maximum edit distance at which a known key is suggested for a misspelt one.
 const TYPOS_MAX: usize = 3;
 
-/// Section, key and the reason: what the commented file says, and the suggestions.
+/// The section, name and description of each key. Used for the generated file's comments and for
+/// spelling suggestions.
 const KEYS: &[(&str, &str, &str)] = &[
     ("network", "listen", "Where replicas and clients connect (TLS 1.3, keys pinned)."),
     (
@@ -61,7 +62,7 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("log", "format", "text or json."),
 ];
 
-/// The file that gives these values, each section a table.
+/// Renders `values`, which has one table per section, as a `config.toml` with comments.
 pub(super) fn commented(values: &Table) -> String {
     let mut text = String::from(
         "# Local configuration of one replica. Every key is optional; these are the defaults. A variable in the\n\
@@ -85,7 +86,8 @@ pub(super) fn commented(values: &Table) -> String {
     text
 }
 
-/// Adds the cure to serde's messages: "did you mean", or what a value looks like.
+/// Adds advice to one of serde's error messages: a "did you mean" suggestion, or an example of a
+/// valid value.
 pub(super) fn explain(message: &str) -> String {
     let Some(unknown) = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next())
     else {

@@ -1,13 +1,15 @@
-//! Judges what is copied outside of the protocol: each block by the committee of its epoch (H18).
+//! Verifies data that a node copies outside the consensus protocol. Each block is verified against
+//! the committee of its epoch (H18).
 
 use outvote_crypto::{Keyring, Lineage, Verifier, check_certificate, check_checkpoint, check_header};
 use outvote_types::{Block, Certificate, Digest, Header, Ordered, Phase, Sequence, SignedHeader, Snapshot};
 use std::sync::Arc;
 
-/// Knows all committees so far. Every signature is checked, whatever their modes.
+/// Verifies blocks and checkpoints against all known committees. It checks every signature, even
+/// for committees in crash-tolerant mode.
 pub(super) struct Judge {
     lineage: Arc<Lineage>,
-    /// By epoch.
+    /// The committees' public keys, indexed by epoch.
     keyrings: Vec<Keyring>,
     verifier: Verifier,
 }
@@ -19,7 +21,7 @@ impl Judge {
         Self { lineage, keyrings, verifier: Verifier::default() }
     }
 
-    /// The first border above this block.
+    /// Returns the header of the first block after `sequence` that ends an epoch.
     pub(super) fn border_above(&self, sequence: Sequence) -> Option<&Header> {
         self.lineage
             .proofs()
@@ -28,7 +30,8 @@ impl Judge {
             .find(|border| border.sequence > sequence)
     }
 
-    /// H9: whether this is a border whose proof is not here yet. Nothing above it can be judged.
+    /// H9: returns true if the block ends the latest known epoch. The proof for that membership
+    /// change has not arrived yet, so later blocks cannot be verified.
     pub(super) fn is_open_end(&self, header: &Header) -> bool {
         header.is_change() && header.epoch == self.lineage.epoch()
     }
@@ -37,7 +40,8 @@ impl Judge {
         self.keyrings.get(usize::try_from(self.lineage.committee_of_block(sequence).epoch().0).ok()?)
     }
 
-    /// H9: a place belongs to one epoch, and that of a border to one block.
+    /// H9: verifies a header's signature and position. Each sequence number belongs to one epoch,
+    /// and an epoch's final sequence number belongs to the proven final block.
     fn is_header(&self, header: &SignedHeader) -> bool {
         let body = &header.body;
         let border = self.border_above(Sequence(body.sequence.0.saturating_sub(1)));
@@ -46,7 +50,7 @@ impl Judge {
         is_placed && keyring.is_some_and(|keyring| check_header(&self.verifier, keyring, header))
     }
 
-    /// The block, if it is the one of this identity.
+    /// Returns the block if it is valid and has the ID `id`.
     pub(super) fn block(&self, id: Digest, block: Block) -> Option<Ordered> {
         let holds = block.header.body.id() == id && block.is_consistent() && self.is_header(&block.header);
         let mut own = self.lineage.proofs().iter().map(|proof| &proof.certificate);
@@ -54,7 +58,7 @@ impl Judge {
         holds.then(|| Ordered { id, block: block.into(), certificate })
     }
 
-    /// C5: the blocks, if they are a chain whose last one is committed.
+    /// C5: returns the blocks if they form a valid chain and `certificate` commits the last one.
     pub(super) fn range(&self, blocks: Vec<Block>, certificate: Certificate) -> Option<Vec<Ordered>> {
         let last = &blocks.last()?.header.body;
         let is_final = certificate.phase == Phase::Commit && certificate.rank() == last.rank();
@@ -64,8 +68,9 @@ impl Judge {
         let (mut id, mut chain) = (certificate.id, Vec::<Ordered>::new());
         for block in blocks.into_iter().rev() {
             let ordered = self.block(id, block)?;
-            // Former keys can sign a chain with a gap. H9: an empty block above the border may be
-            // certified, and is never executed.
+            // Reject gaps in the sequence numbers, which former members' keys could sign. H9: also
+            // reject blocks after an epoch's final block. An empty one may be certified, but is
+            // never executed.
             if let Some(child) = chain.last()
                 && (child.sequence().0.checked_sub(1) != Some(ordered.sequence().0)
                     || self.is_open_end(ordered.header()))
@@ -80,8 +85,9 @@ impl Judge {
         Some(chain)
     }
 
-    /// C6, H20: whether the present committee has certified this state. Until it has certified
-    /// any, the one before counts: keys that are older may be anybody's.
+    /// C6, H20: returns true if the current committee has certified this checkpoint. The previous
+    /// committee is accepted only until the current one has certified a checkpoint, and older
+    /// committees never are, because their keys may have leaked.
     pub(super) fn is_manifest(&self, manifest: &Snapshot, is_settled: bool) -> bool {
         let (certificate, header, base) =
             (&manifest.certificate, &manifest.header, self.lineage.base().sequence);

@@ -1,9 +1,9 @@
-//! Copies blocks and states over the clients' port, and executes them outside of the protocol
-//! (H18): for a newcomer, which consents once it has what the members have (H3), and for a member
-//! that lacks the border.
+//! Copies blocks and state through the members' client ports, and executes the blocks outside the
+//! consensus protocol (H18). A new machine uses this to catch up before it consents to join (H3). A
+//! member uses it if it lacks the previous epoch's final block.
 //!
-//! Blocks are taken as far back as anybody has them. So the archive, from which receipts are made,
-//! outlives all of the first members.
+//! Blocks are copied from as far back as any member has them. The archive, from which receipts are
+//! built, therefore survives even if all original members are replaced.
 
 use super::copied::Judge;
 use super::epochs::ledger;
@@ -21,20 +21,23 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-/// After so long without an answer the next member is asked as well. So a liar that keeps silent
-/// does not hold up the newcomer that is to replace it.
+/// If a member has not responded after this long, the next member is asked too. A silent liar
+/// therefore cannot delay the machine that is meant to replace it.
 const ASK_NEXT_AFTER: Duration = Duration::from_millis(100);
-/// The pause when nobody has more, while a border is near or past.
+/// The polling interval when no member has new blocks and a membership change is imminent or has
+/// already happened.
 const PAUSE_SHORT: Duration = Duration::from_millis(10);
-/// And otherwise: a change may wait for its approvals for days.
+/// The polling interval at other times. A change may wait days for its approvals.
 const PAUSE_LONG: Duration = Duration::from_millis(250);
-/// B1: of so many blocks the own digest is kept for members that have yet to answer.
+/// B1: the maximum number of local state digests that are kept for comparison with members that
+/// have not responded yet.
 const DIGESTS_MAX: usize = 4096;
 /// After this many fetched states, the copy is reported as too slow.
 const STATES_EXPECTED_MAX: usize = 3;
 
-/// H13: up to which block the state is durable, once one that stands at this border is. One that
-/// is being replaced, or has come another way, counts for nothing.
+/// H13: returns the block up to which the state is durable, first flushing the state if it is
+/// exactly at the epoch boundary `base`. Returns 0 if a state transfer is incomplete, or if the
+/// state is at a different block with the same sequence number.
 pub(super) fn durable_state(ledger: &mut Ledger<Asker>, base: &Base) -> Result<Sequence, ExecutionError> {
     let executor = ledger.executor();
     let is_at_border = executor.executed() == base.sequence;
@@ -56,19 +59,19 @@ fn flush_state(ledger: &mut Ledger<Asker>) -> Result<bool, ExecutionError> {
     Ok(is_complete)
 }
 
-/// H3: how a member's digest compares with this node's.
+/// H3: the result of comparing a member's state digest with this node's.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shown {
-    /// This node is not as far yet.
+    /// The member reported its digest at a block that this node has not executed yet.
     At(Sequence, Digest),
     Equal,
     Different,
 }
 
-/// What one member has answered.
+/// One member's response.
 struct Visit {
     member: PublicKey,
-    /// Where the ledger stood when it was asked.
+    /// The local ledger's position when the member was asked.
     at: Position,
     digest: Option<(Sequence, Digest)>,
     fetched: Option<Fetched>,
@@ -77,29 +80,31 @@ struct Visit {
 pub(super) struct Copier {
     seat: Arc<Seat>,
     judge: Arc<Judge>,
-    /// The border, for a member: it copies no further.
+    /// For a member, the epoch boundary at which copying stops. `None` for a new machine.
     goal: Option<Base>,
-    /// What the ledger says of a state that it fetches.
+    /// The ledger's state transfer messages.
     told: mpsc::UnboundedReceiver<FromLedger>,
     sources: BTreeMap<PublicKey, Source>,
     visits: JoinSet<Visit>,
-    /// Those whose answers are awaited.
+    /// The members with a request in flight.
     visited: BTreeSet<PublicKey>,
-    /// Members take turns.
+    /// The round-robin position among the members.
     turn: usize,
-    /// Answers without blocks since the last ones came.
+    /// The number of responses without new blocks since blocks last arrived.
     misses: usize,
-    /// A state that was offered since then.
+    /// A checkpoint that a member has offered since blocks last arrived.
     offer: Option<ToLedger>,
     shown: BTreeMap<PublicKey, Shown>,
-    /// Those whose digests are awaited, and where they stood before they were asked.
+    /// The members whose digests have been requested, each with its last known executed block.
     comparing: BTreeMap<PublicKey, Sequence>,
-    /// This node's own, from there on. Otherwise the blocks of the quickest member, who may be a
-    /// liar, would take it past every digest of the others.
+    /// This node's state digests from the lowest block in `comparing` onwards. Without them, the
+    /// fastest member, which may be a liar, could advance this node past every block for which the
+    /// others report a digest.
     digests: BTreeMap<Sequence, Digest>,
     /// How many complete states were fetched since the state was last verified.
     states_fetched: usize,
-    /// Whether the state was replaced for its digest; that is tried once.
+    /// True if the state has been replaced because of a digest mismatch. This repair is tried only
+    /// once.
     has_repaired: bool,
 }
 
@@ -128,7 +133,8 @@ impl Copier {
         }
     }
 
-    /// Until a member has the border. A newcomer goes on until the epoch ends.
+    /// Copies until a member has reached the epoch boundary. A new machine keeps copying until the
+    /// epoch ends.
     pub(super) async fn run(mut self, events: mpsc::UnboundedSender<EpochEvent>) {
         loop {
             let (goal, judge) = (self.goal.clone(), Arc::clone(&self.judge));
@@ -158,7 +164,8 @@ impl Copier {
         }
     }
 
-    /// Those who may have blocks and have answered of late; nobody for a home that is not proposed.
+    /// Returns the members to copy from, which are those that have responded recently. The list is
+    /// empty for a non-member that has not been proposed.
     fn members(&self) -> Vec<Member> {
         let (known, own) = (self.seat.state.changes.known(), self.seat.own());
         let is_newcomer = |member: &Member| known.newcomers().any(|newcomer| newcomer == member);
@@ -175,7 +182,7 @@ impl Copier {
         self.sources.entry(member.consensus_key).or_insert_with(new).clone()
     }
 
-    /// Asks the next member, and takes an answer if one comes soon.
+    /// Asks the next member, and processes a response if one arrives within `ASK_NEXT_AFTER`.
     async fn go_on(&mut self, at: Position) {
         let members = self.members();
         self.turn = self.turn.wrapping_add(1);
@@ -190,7 +197,7 @@ impl Copier {
             Err(_) => return,
         }
         self.consent().await;
-        // A state leaves a hole in the archive, so all have their turn first.
+        // A state transfer leaves a gap in the archive, so first ask every member for blocks.
         if self.misses >= members.len().max(1) {
             self.misses = 0;
             if let Some(offer) = self.offer.take() {
@@ -209,8 +216,9 @@ impl Copier {
             && !self.shown.contains_key(&key)
             && !self.is_shown(Shown::Equal);
         let repair = !self.has_repaired && self.is_shown(Shown::Different) && !self.is_shown(Shown::Equal);
-        // What this node would not keep it need not execute. Once: while a state is fetched the
-        // members go on, and it would be that far behind each time.
+        // Skip blocks that this node would not retain anyway, by fetching a checkpoint. Do this
+        // only at the start, because the members advance during a transfer, and the node could be
+        // just as far behind after each one.
         let retained = self.seat.config.limits.retain_blocks;
         let stable = self.seat.state.changes.known().stable.as_ref().map(|stable| stable.sequence);
         let is_far = retained > 0
@@ -229,7 +237,8 @@ impl Copier {
         });
     }
 
-    /// The ledger stands here now. Others may have been quicker.
+    /// Processes a member's response. `at` is the ledger's current position, which other members'
+    /// responses may have advanced since the request.
     async fn take(&mut self, visit: Visit, at: Position) {
         self.visited.remove(&visit.member);
         self.comparing.remove(&visit.member);
@@ -270,11 +279,12 @@ impl Copier {
     }
 
     fn tell(&self, told: ToLedger) {
-        // The thread is gone only when the node stops.
+        // Sending fails only if the node is stopping.
         let _ = self.seat.execution.send(ExecutionJob::Step(told.into()));
     }
 
-    /// C6: carries the ledger's questions to the members, and their answers back, until it is done.
+    /// C6: relays the ledger's state transfer requests to the members, and their responses to the
+    /// ledger, until the transfer ends.
     async fn fetch_state(&mut self) {
         self.has_repaired |= self.is_shown(Shown::Different);
         self.states_fetched += 1;
@@ -286,7 +296,8 @@ impl Copier {
                     let Some(FromLedger::FetchState { to, fetch }) = told else { return };
                     if let Some(member) = self.seat.state.identity().committee.committee.member(to).copied() {
                         let source = self.source(member);
-                        // B1: the ledger has given up the question before.
+                        // B1: abort the previous request to this member, which the ledger has
+                        // abandoned.
                         let before = awaited.insert(to, asked.spawn(async move { (to, source.data(fetch).await) }));
                         before.iter().for_each(tokio::task::AbortHandle::abort);
                     }
@@ -298,7 +309,8 @@ impl Copier {
         }
     }
 
-    /// Whether so many members are of this verdict that one of them is correct.
+    /// Returns true if a weak quorum of members, and therefore at least one honest member, has this
+    /// comparison result.
     fn is_shown(&self, verdict: Shown) -> bool {
         let weak = self.seat.state.identity().committee.committee.quorum().map_or(usize::MAX, Quorum::weak);
         self.shown.values().filter(|shown| **shown == verdict).count() >= weak
@@ -340,8 +352,8 @@ impl Copier {
         }
     }
 
-    /// Compares what was shown of blocks that are executed, and forgets what cannot be compared any
-    /// more.
+    /// Compares the members' digests for blocks that this node has executed, and discards those
+    /// that can no longer be compared.
     async fn judge_digests(&mut self) {
         let wanted: Vec<Sequence> = self
             .shown

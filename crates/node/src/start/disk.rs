@@ -1,4 +1,4 @@
-//! What a replica finds on its disk.
+//! Opens and recovers a replica's data on disk.
 
 use super::config::NodeConfig;
 use super::home::{Home, HomeKeys};
@@ -14,16 +14,16 @@ use outvote_types::{Committee, Epoch, Sequence};
 use outvote_wal::{Executed, ReplicaLog, is_blank};
 use std::sync::Arc;
 
-/// All of it, and where it goes on.
+/// A replica's recovered logs and ledger.
 pub(super) struct Disk {
     pub(super) logs: Logs,
-    /// The newest of them.
+    /// The log of the newest epoch.
     pub(super) log: OpenLog,
     pub(super) ledger: Ledger<Asker>,
 }
 
 impl Disk {
-    /// D11: all of it is read before anything is sent.
+    /// D11: opens and recovers all data. This must finish before the replica sends any message.
     pub(super) fn open(
         home: &Home,
         config: &NodeConfig,
@@ -65,17 +65,19 @@ impl Disk {
             if is_alone {
                 let is_first_state_lost = state.interrupted_transfer().is_some();
                 only_copy::check_state(&folder, epoch, &log.recovered, is_first_state_lost)?;
-                // H15: the border was certified in the epoch before.
+                // H15: the previous epoch's final block was certified by that epoch's committee, so
+                // do not sign a certificate for it.
                 let proof = only_copy::lost_proof(&log.recovered, committee, &keys.consensus);
                 let proof = proof.filter(|proof| proof.sequence > lineage.base().sequence);
                 log.recovered.records.extend(proof.map(Record::Certificate));
             }
             Ok(log)
         })?;
-        // Only now: a folder that says nothing of its owner is noted for no cluster whose state it
-        // does not hold.
+        // Record the cluster ID only after recovery has succeeded, so that an unlabelled directory
+        // is never labelled with a cluster whose state it does not hold.
         owner.note(&folder)?;
-        // Who made this home may have been killed right after the last of it.
+        // The process that created this directory may have been killed just before it removed the
+        // "unfinished" marker.
         new_folder::confirm(home.root());
         for record in &log.recovered.records {
             if let Record::Stable(certificate) | Record::Installed { certificate, .. } = record {
@@ -86,11 +88,11 @@ impl Disk {
     }
 }
 
-/// Whose data a folder is to hold: what was agreed in one cluster is nothing in another.
+/// The cluster that a data directory must belong to. One cluster's data is meaningless in another.
 struct Owner {
     cluster: String,
-    /// A home that was started with the wrong committee file by mistake, and did nothing there, is
-    /// not lost.
+    /// True if the replica has done nothing yet. Such a directory may switch clusters, so that
+    /// starting it once with the wrong committee file does not ruin it.
     is_blank: bool,
 }
 
@@ -112,8 +114,8 @@ impl Owner {
     }
 }
 
-/// A replica that does not know its cluster's first rules would compute another state than its
-/// peers, from the first block on.
+/// Fails if the application does not support the cluster's initial rules version. Its state would
+/// differ from its peers' from the first block on.
 fn check_rules(home: &Home, committee: &Committee, application: &dyn Application) -> Result<(), NodeError> {
     let rules = committee.initial_rules();
     let Some(known) = application.newest_rules().filter(|known| *known < rules) else { return Ok(()) };

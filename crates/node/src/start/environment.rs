@@ -1,5 +1,5 @@
-//! Settings from the environment: `OUTVOTE_SECTION__KEY` goes before that key in the file. An empty
-//! variable is an unset one.
+//! Reads settings from environment variables. `OUTVOTE_SECTION__KEY` overrides that key in the
+//! configuration file. An empty variable counts as unset.
 
 use super::config::NodeConfig;
 use super::config_keys::explain;
@@ -7,7 +7,7 @@ use crate::process::NodeError;
 use std::collections::BTreeMap;
 use toml::{Table, Value};
 
-/// The prefix of variables, and what stands between section and key.
+/// The prefix of the variables' names. `SEPARATOR` separates the section from the key.
 const PREFIX: &str = "OUTVOTE_";
 const SEPARATOR: &str = "__";
 
@@ -15,9 +15,9 @@ fn is_setting(name: &str) -> bool {
     name.strip_prefix(PREFIX).is_some_and(|rest| rest.contains(SEPARATOR))
 }
 
-/// The settings among this process's variables.
+/// Returns this process's environment variables that are Outvote settings.
 pub(crate) fn settings() -> Result<Vec<(String, String)>, NodeError> {
-    // Names that are no text are none of ours, and no reason to stop.
+    // Ignore names that are not UTF-8, because they cannot be Outvote settings.
     let named = std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));
     let ours = named.filter(|(name, _)| is_setting(name));
     ours.map(|(variable, value)| match value.into_string() {
@@ -30,18 +30,20 @@ pub(crate) fn settings() -> Result<Vec<(String, String)>, NodeError> {
     .collect()
 }
 
-/// The configuration that `text` gives, with the settings among these variables going before it.
+/// Returns `config`, which was parsed from `text`, with the settings in `variables` overriding its
+/// values.
 pub(crate) fn overridden(
     mut config: NodeConfig,
     text: &str,
     variables: impl IntoIterator<Item = (String, String)>,
 ) -> Result<NodeConfig, NodeError> {
-    // A file of variables that another system wrote leaves a carriage return behind each.
+    // Trim the values, because an environment file written on Windows leaves a carriage return
+    // after each.
     let trimmed = variables.into_iter().map(|(name, value)| (name, value.trim().to_string()));
     let wanted = trimmed.filter(|(name, value)| is_setting(name) && !value.is_empty());
     let mut table: Table = toml::from_str(text).unwrap_or_default();
     let defaults = NodeConfig::default().values();
-    // In one order, so that of two mistakes the same one is named each time.
+    // Sort the variables, so that the same error is reported first on every run.
     for (name, value) in wanted.collect::<BTreeMap<_, _>>() {
         let rest = name.strip_prefix(PREFIX).unwrap_or_default().to_lowercase();
         let Some((section, key)) = rest.split_once(SEPARATOR) else { continue };
@@ -50,7 +52,7 @@ pub(crate) fn overridden(
         let default = defaults.get(section).and_then(|section| section.get(key));
         entry.insert(key.to_string(), value_of(&value, default.is_some_and(Value::is_array)));
         let refused = |message| NodeError::Environment { variable: name.clone(), message };
-        // One after the other, so that the error names the variable that is wrong.
+        // Validate after each variable, so that the error names the invalid one.
         config =
             table.clone().try_into().map_err(|error: toml::de::Error| refused(explain(error.message())))?;
         config.check().map_err(refused)?;
@@ -58,8 +60,8 @@ pub(crate) fn overridden(
     Ok(config)
 }
 
-/// A value as the file would spell it. What is no such value is text, and where a list belongs,
-/// texts with commas between them.
+/// Parses a variable's value as TOML. If that fails, treats the value as a string, or as a
+/// comma-separated list of strings if `is_list` is set.
 fn value_of(text: &str, is_list: bool) -> Value {
     let parsed = toml::from_str::<Table>(&format!("value = {text}"));
     let value = parsed.ok().filter(|table| table.len() == 1).and_then(|mut table| table.remove("value"));

@@ -1,5 +1,5 @@
-//! Takes a node from epoch to epoch. A start from disk is the only way into one, with and without a
-//! crash: each time [`entry`] says what the home is to do (H13).
+//! Moves a node from one epoch to the next. A node always enters an epoch by starting from its data
+//! on disk, whether or not it has crashed, and [`entry`] decides what it must do (H13).
 
 use super::copying::{Copier, durable_state};
 use super::evidence_files;
@@ -18,23 +18,24 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// How often what is due by the clock is looked at.
+/// How often time-based maintenance runs.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// The pause behind each look, however much is heard (B3).
+/// The pause after a wakeup by gossip, which limits the work that peers can cause (B3).
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// What a node is to the present committee.
+/// A node's role relative to the current committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Member,
-    /// A member that lacks the border's state, or proofs.
+    /// A member that still lacks the state at the start of its epoch, or the proofs of membership
+    /// changes.
     Behind,
     Newcomer,
     Former,
 }
 
 impl Role {
-    /// As long as no replica runs.
+    /// Returns the role of a node whose consensus core is not running.
     fn outside(seat: &Seat, identity: &Identity) -> Self {
         match identity.me {
             NO_PLACE if identity.lineage.base().former_keys.contains(&seat.own().consensus_key) => {
@@ -55,15 +56,15 @@ impl Role {
     }
 }
 
-/// The task that ends and starts stints.
+/// The task that stops and starts the per-epoch runtimes (stints).
 pub(super) struct Epochs {
     seat: Arc<Seat>,
-    /// The newest log, while no replica has it.
+    /// The newest log, while the log thread does not own it.
     log: Option<OpenLog>,
-    /// What the present stint says.
+    /// Events from the current stint.
     events: mpsc::UnboundedReceiver<EpochEvent>,
     upkeep: Upkeep,
-    /// How a demonstration's replica was told to behave.
+    /// The lying behaviour of a demo replica, which is carried over to the next epoch.
     behaviour: Option<String>,
 }
 
@@ -73,7 +74,7 @@ impl Epochs {
         Self { upkeep: Upkeep::new(&seat, away), seat, log: Some(log), events, behaviour: None }
     }
 
-    /// Runs from the first stint on, until the node ends.
+    /// Supervises each stint and starts the next one, until the node stops.
     pub(super) async fn run(mut self) {
         let error = loop {
             if let Err(error) = self.next_stint().await {
@@ -87,8 +88,8 @@ impl Epochs {
         let later = self.until_stint_ends().await?;
         let seat = Arc::clone(&self.seat);
         if let Some((identity, names)) = later.clone() {
-            // The proof first: it is what the next start goes by. Meanwhile the replica's last
-            // words leave.
+            // Save the proof first, because a restart relies on it. This also gives the replica
+            // time to send its last messages.
             blocking(&seat, move |seat| {
                 seat.logs.folder.raise_version()?;
                 save_present(&seat.home, &identity, &names)
@@ -101,7 +102,8 @@ impl Epochs {
             let standing = Role::outside(&seat, &identity).name();
             let evidence = self.carry_evidence_over(&identity).await?;
             let report = Report { standing, evidence, ..Report::initial(&identity.committee, identity.me) };
-            // Before the report: who is woken by that finds the committee.
+            // Publish the identity before the report, so that a task woken by the report sees the
+            // new committee.
             seat.state.identities.push(identity);
             seat.state.status.change(|old| {
                 *old = report;
@@ -121,8 +123,9 @@ impl Epochs {
         Ok(self.seat.state.past_evidence.against_members(identity))
     }
 
-    /// Looks after the present stint. Tells who this node is next, and the names of the machines,
-    /// unless that stays.
+    /// Runs maintenance until the current stint must end. If a new epoch begins, returns the node's
+    /// next identity and the members' machine names. Returns `None` if the node has caught up
+    /// within the same epoch.
     async fn until_stint_ends(&mut self) -> Result<Option<(Arc<Identity>, Vec<String>)>, NodeError> {
         let seat = Arc::clone(&self.seat);
         let (board, epoch) = (&seat.state.changes, seat.state.identity().lineage.epoch());
@@ -157,7 +160,7 @@ impl Epochs {
         }
     }
 
-    /// H13: nothing of the old epoch leaves after this.
+    /// H13: stops the current stint. No message of the old epoch is sent after this.
     async fn stop_stint(&mut self) -> Result<(), NodeError> {
         let Seat { state, ends, .. } = &*self.seat;
         let log = match ends.take_stint() {
@@ -167,7 +170,7 @@ impl Epochs {
         state.policy.rest();
         state.changes.known().own.entered = None;
         if self.log.is_none() {
-            // Its thread has failed, and the node ends.
+            // Without a log, the log thread has failed and the node is stopping.
             let Some(log) = log else { return std::future::pending().await };
             let (epoch, recovered) = (state.identity().lineage.epoch(), log.legacy()?);
             self.log = Some(OpenLog { epoch, log, recovered });
@@ -191,7 +194,7 @@ impl Epochs {
         self.begin_stint(true).await
     }
 
-    /// Starts what the home is to run.
+    /// Starts the next stint, either as a member or without a consensus core.
     async fn begin_stint(&mut self, is_first: bool) -> Result<(), NodeError> {
         let (seat, Some(log)) = (Arc::clone(&self.seat), self.log.take()) else { return Ok(()) };
         let lineage = Arc::clone(&seat.state.identity().lineage);
@@ -217,7 +220,7 @@ impl Epochs {
                     log =
                         blocking(&seat, move |seat| seat.logs.enter(log, (epoch, promise), executed)).await?;
                 }
-                // Copying has moved the state since the log was read.
+                // Copying has advanced the state since the log was read, so read the log again.
                 Entry::Run { .. }
                     if !is_first && log.recovered.executed != (executed.sequence, executed.id) =>
                 {
@@ -234,7 +237,7 @@ impl Epochs {
                 }
             }
         };
-        // Also what has started only in part is ended with the node.
+        // Register the stint even if it started only partly, so that it stops with the node.
         seat.ends.set_stint(stint);
         started
     }
@@ -258,7 +261,8 @@ impl Epochs {
         Ok(())
     }
 
-    /// Without `events` nothing is copied: the state may be further than the proofs.
+    /// Starts a stint without a consensus core. If `events` is `None`, the node copies nothing,
+    /// because its state may be ahead of the proofs that it has.
     fn stay_outside(
         &mut self,
         stint: &mut Stint,
@@ -306,7 +310,8 @@ impl Epochs {
     }
 }
 
-/// Executes what an old log holds up to the border that ends its epoch.
+/// If the log belongs to an epoch that has ended, executes its remaining blocks up to that epoch's
+/// final block.
 async fn finish_from_log(seat: &Arc<Seat>, log: OpenLog) -> Result<OpenLog, NodeError> {
     let lineage = &seat.state.identity().lineage;
     let Some(proof) = lineage.proofs().iter().find(|proof| proof.epoch() == Some(log.epoch)).cloned() else {
@@ -315,13 +320,14 @@ async fn finish_from_log(seat: &Arc<Seat>, log: OpenLog) -> Result<OpenLog, Node
     let executed = ledger(seat, |ledger| Ok(ledger.executor().executed_id())).await;
     let (blocks, log) = blocking(seat, move |_| Ok((log.blocks_to(&proof, executed), log))).await?;
     for block in blocks.into_iter().flatten() {
-        // The thread is gone only when the node stops.
+        // Sending fails only if the node is stopping.
         let _ = seat.execution.send(ExecutionJob::Step(ToLedger::Ordered(block).into()));
     }
     Ok(log)
 }
 
-/// Has the ledger do this. If that fails the node ends, and the caller with it.
+/// Runs `work` on the execution thread. If it fails, the node stops and this function never
+/// returns.
 pub(super) async fn ledger<T: Send + 'static>(
     seat: &Seat,
     work: impl FnOnce(&mut Ledger<Asker>) -> Result<T, ExecutionError> + Send + 'static,
@@ -332,7 +338,7 @@ pub(super) async fn ledger<T: Send + 'static>(
     }
 }
 
-/// Waits for the disk on a thread that may. The folder stays locked meanwhile.
+/// Runs disk I/O on a blocking thread. The data directory stays locked until `work` has finished.
 pub(super) async fn blocking<T: Send + 'static>(
     seat: &Arc<Seat>,
     work: impl FnOnce(&Seat) -> Result<T, NodeError> + Send + 'static,

@@ -1,4 +1,4 @@
-//! New homes with the state of an earlier cluster.
+//! Initialises new replica directories with the state from an earlier cluster's snapshot.
 
 use super::home::Home;
 use crate::execution::RedbBackend;
@@ -12,29 +12,31 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Why new homes have no state.
+/// An error in writing a snapshot's state to new replica directories.
 #[derive(Debug, thiserror::Error)]
 pub enum FoundingError {
     /// The snapshot cannot be used.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// A home has a state already.
+    /// A replica directory already has a state.
     #[error("{path} is there: if this replica has lost its state, stop it and move this file away first")]
     Taken {
-        /// Where it lies.
+        /// The path of the existing state database.
         path: PathBuf,
     },
-    /// A home cannot be written.
+    /// A replica directory cannot be written.
     #[error(transparent)]
     Home(#[from] NodeError),
 }
 
-/// Puts a snapshot's state into these homes, which have none, and gives them to its application.
-/// Their committee goes on from it. Tells now and then how many bytes there are so far. A home has
-/// all of the state afterwards, or none.
+/// Writes a snapshot's state into replica directories that have no state yet, and assigns them to
+/// the snapshot's application. `committee` is the successor that continues from the snapshot.
+/// Periodically calls `progress` with the number of bytes written. Each directory receives either
+/// the whole state or none of it.
 ///
 /// # Errors
-/// When the snapshot is not whole, or a home has a state or cannot be written.
+/// Fails if the snapshot is incomplete or corrupt, or if a directory already has a state or cannot
+/// be written.
 pub fn found_homes(
     homes: &[Home],
     committee: &Committee,
@@ -48,7 +50,7 @@ pub fn found_homes(
         let store = StateStore::open(path, StateOptions::default()).map_err(NodeError::from)?;
         let watch = Arc::new(DiskWatch::new(Clock::start()));
         let backend = RedbBackend::new(store, PendingBlocks::default(), watch, Duration::ZERO);
-        // The file is whole once nobody has it open.
+        // The database file is complete only after it has been closed.
         let mut backend = backend.map_err(NodeError::Thread)?;
         Ok(found_state(snapshot, &mut backend, (committee.genesis_id(), origin), progress)?)
     })?;
@@ -62,7 +64,8 @@ pub fn found_homes(
     Ok(())
 }
 
-/// Has a state written for this home, which nobody else uses meanwhile.
+/// Locks a replica directory, calls `write` to create a temporary state database, and moves that
+/// database into place.
 fn found(
     home: &Home,
     application: &str,

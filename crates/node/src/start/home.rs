@@ -1,4 +1,4 @@
-//! The files of a home, and how one is made.
+//! The layout of a replica directory (a "home"), and its creation.
 
 use super::atomic_file;
 use super::config::NodeConfig;
@@ -20,47 +20,48 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// A replica's own folder, its home, and where the files in it are.
+/// A replica directory (`--home`), which holds one replica's keys, configuration and data.
 #[derive(Clone, Debug)]
 pub struct Home {
     root: PathBuf,
 }
 
 impl Home {
-    /// A home at this folder; nothing is touched.
+    /// Refers to the replica directory at `root`, without accessing the file system.
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self { root: root.into() }
     }
 
-    /// The folder itself.
+    /// Returns the path of the directory.
     #[must_use]
     pub fn root(&self) -> &Path {
         &self.root
     }
 
-    /// `config/config.toml`.
+    /// Returns the path of `config/config.toml`.
     #[must_use]
     pub fn config(&self) -> PathBuf {
         self.root.join("config/config.toml")
     }
 
-    /// `config/committee.toml`.
+    /// Returns the path of `config/committee.toml`.
     #[must_use]
     pub fn committee(&self) -> PathBuf {
         self.root.join("config/committee.toml")
     }
 
-    /// The file that has the present committee and its proofs: `data/committee.toml` once the
-    /// members or their addresses have changed, and [`Home::committee`] before.
+    /// Returns the path of the file with the current committee and its proofs. This is
+    /// [`Home::committee`] at first, and `data/committee.toml` once the members or their addresses
+    /// have changed.
     #[must_use]
     pub fn present_committee(&self) -> PathBuf {
         Roster::load(self).map_or_else(|_| self.committee(), |roster| roster.path)
     }
 
-    /// The cluster's first committee, and the proofs that lead from there to the present one.
+    /// Returns the cluster's first committee and the proofs that lead from it to the current one.
     ///
     /// # Errors
-    /// When the committee file is missing or unsound.
+    /// Fails if the committee file is missing or invalid.
     pub fn lineage(&self) -> Result<Arc<Lineage>, NodeError> {
         Ok(Arc::clone(&Roster::load(self)?.board.known().lineage))
     }
@@ -69,11 +70,12 @@ impl Home {
         self.root.join("config/address")
     }
 
-    /// H25: notes the address, page and name that this home tells the operators. As a newcomer it
-    /// signs these, whatever a proposer says.
+    /// H25: records the address, HTTP address and name that this replica advertises to other
+    /// operators. When it joins a cluster, it signs these values rather than those that the
+    /// proposer entered.
     ///
     /// # Errors
-    /// When they are other ones than before, and cannot be written.
+    /// Fails if the values have changed and cannot be written.
     pub fn note_address(&self, address: &str, http: &str, name: &str) -> Result<(), NodeError> {
         let (path, text) = (self.address_file(), format!("{address}\n{http}\n{name}\n"));
         if text_file::read_small(&path).is_ok_and(|noted| noted == text) {
@@ -83,7 +85,8 @@ impl Home {
         }
     }
 
-    /// Whether [`Home::note_address`] was called for it. Older programs did not.
+    /// Returns true if [`Home::note_address`] has been called for this directory. Older versions
+    /// did not call it.
     #[must_use]
     pub fn has_address(&self) -> bool {
         self.address_file().exists()
@@ -98,24 +101,24 @@ impl Home {
         Some(NotedPlace { place: Place { address, http, name: lines.next().unwrap_or_default() }, written })
     }
 
-    /// `keys/consensus.key`.
+    /// Returns the path of `keys/consensus.key`.
     #[must_use]
     pub fn consensus_key(&self) -> PathBuf {
         self.root.join("keys/consensus.key")
     }
 
-    /// `keys/link.key`.
+    /// Returns the path of `keys/link.key`.
     #[must_use]
     pub fn link_key(&self) -> PathBuf {
         self.root.join("keys/link.key")
     }
 
-    /// Makes a home: fresh keys, the commented configuration, and the first promise. Nothing is
-    /// ever overwritten, and what fails leaves nothing behind.
+    /// Creates a replica directory with new keys, a commented configuration file and the initial
+    /// voting state. Never overwrites existing files, and leaves no files behind if it fails.
     ///
     /// # Errors
-    /// When the folder is in use or cannot be written, or lies on a disk that shows the keys to
-    /// everybody.
+    /// Fails if the directory is in use or not writable, or if its file system cannot keep the keys
+    /// private.
     pub fn init(
         root: impl Into<PathBuf>,
         listen: SocketAddr,
@@ -126,10 +129,11 @@ impl Home {
         Ok((home, keys))
     }
 
-    /// As [`Home::init`], for who has more to do before the home is kept.
+    /// Like [`Home::init`], but the directory is deleted again unless the caller keeps the returned
+    /// `NewFolder`.
     ///
     /// # Errors
-    /// As [`Home::init`].
+    /// See [`Home::init`].
     #[doc(hidden)]
     pub fn make(
         root: impl Into<PathBuf>,
@@ -139,10 +143,11 @@ impl Home {
         Self::make_with(root, listen, http, |_, _| Ok(()))
     }
 
-    /// The same with something more that must be there before the home is whole.
+    /// Like `make`, but calls `more` to add further files before the directory is marked as
+    /// complete.
     ///
     /// # Errors
-    /// As [`Home::init`], and what is said of the rest.
+    /// Fails like [`Home::init`], or with the error from `more`.
     #[doc(hidden)]
     pub fn make_with<E: From<NodeError>>(
         root: impl Into<PathBuf>,
@@ -167,17 +172,17 @@ impl Home {
         write(&home.config(), &NodeConfig::commented(listen, http))?;
         create_folder_of(&home.link_key())?;
         KeyFile::save(&home.link_key(), KeyRole::Link, &keys.link)?;
-        // D rules: the first promise is written together with the key; a key without one is a lost
-        // disk. The promise goes first, so that a crash in between leaves no key that could ever
-        // vote.
+        // Durability rules: the initial voting state is created together with the key, because a
+        // key without voting state indicates a lost disk. Write the voting state first, so that a
+        // crash in between leaves no key that could vote.
         home.write_first_promise(&keys.consensus.public_key())?;
         KeyFile::save(&home.consensus_key(), KeyRole::Consensus, &keys.consensus)?;
         home.check_disk()?;
         Ok((home, keys, folder))
     }
 
-    /// Some disks (FAT, some on the network) forget who may read a file. No replica would start
-    /// from there.
+    /// Checks that the key files kept their owner and permissions. FAT and some network file
+    /// systems do not preserve them, and a replica would refuse to start there.
     fn check_disk(&self) -> Result<(), NodeError> {
         match self.keys() {
             Err(NodeError::Key(KeyFileError::TooOpen { .. } | KeyFileError::Foreign { .. })) => {
@@ -205,10 +210,10 @@ impl Home {
         Ok(())
     }
 
-    /// Reads the committee that is installed in this home.
+    /// Reads the committee file that is installed in this directory.
     ///
     /// # Errors
-    /// When the file is missing or unsound.
+    /// Fails if the file is missing or invalid.
     pub fn load_committee(&self) -> Result<CommitteeFile, NodeError> {
         load_committee(&self.committee()).map_err(|error| match error {
             NodeError::NoCommittee { path, source } if self.root.join("committee.toml").is_file() => {
@@ -219,13 +224,15 @@ impl Home {
         })
     }
 
-    /// Puts a committee's file in its place, whole and durably. For a committee that followed
-    /// another one, copy the file itself: this type does not hold what it says of that.
+    /// Writes the committee file atomically and durably. For a committee that succeeded another
+    /// one, copy the original file instead, because `CommitteeFile` does not include the proofs of
+    /// succession.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn install(&self, committee: &CommitteeFile) -> Result<(), NodeError> {
-        // What it says of the committees before stays: without that a replica does not go on.
+        // Preserve the existing file's proofs about earlier committees, because the replica cannot
+        // start without them.
         let mut handovers = self.handovers().unwrap_or_default();
         let lineage = committee_text(&self.committee()).ok().and_then(|text| lineage_in(&text).ok());
         let lineage = lineage.filter(|lineage| *lineage.present() == committee.committee);
@@ -240,19 +247,19 @@ impl Home {
         )
     }
 
-    /// The committees before the installed one, and what their members signed of it. A cluster's
-    /// first committee has none.
+    /// Returns the signed handovers from the clusters that preceded the installed committee. The
+    /// list is empty for a cluster that did not start from a snapshot.
     ///
     /// # Errors
-    /// When the committee file cannot be read.
+    /// Fails if the committee file cannot be read.
     pub fn handovers(&self) -> Result<Handovers, NodeError> {
         Ok(handovers_in(&committee_text(&self.committee())?))
     }
 
-    /// Reads the keys.
+    /// Reads the replica's consensus key and link key.
     ///
     /// # Errors
-    /// When a key file is missing, malformed, or readable by others.
+    /// Fails if a key file is missing, malformed, or readable by other users.
     pub fn keys(&self) -> Result<HomeKeys, NodeError> {
         let consensus = KeyFile::load(&self.consensus_key(), KeyRole::Consensus)?;
         let link = KeyFile::load(&self.link_key(), KeyRole::Link)?;
@@ -269,17 +276,18 @@ pub struct HomeKeys {
     pub link: KeyPair,
 }
 
-/// Reads a committee file, or the one in this folder.
+/// Reads the committee file at `path`. If `path` is a directory, reads the `committee.toml` in it.
 ///
 /// # Errors
-/// When the file is missing or unsound.
+/// Fails if the file is missing or invalid.
 pub fn load_committee(path: &Path) -> Result<CommitteeFile, NodeError> {
     let path = if path.is_dir() { &path.join("committee.toml") } else { path };
     CommitteeFile::parse(&committee_text(path)?)
         .map_err(|error| NodeError::Committee { path: path.into(), error })
 }
 
-/// The text of a committee file. One with proofs may be longer than any other file of a home.
+/// Reads the text of a committee file. A file that contains proofs of membership changes may exceed
+/// the usual size limit.
 pub(super) fn committee_text(path: &Path) -> Result<String, NodeError> {
     read_of_home(path, |source| NodeError::NoCommittee { path: path.into(), source }).or_else(|error| {
         let is_long = matches!(error, NodeError::TooLong { .. });
@@ -292,8 +300,8 @@ fn generate() -> Result<KeyPair, NodeError> {
     KeyPair::generate().map_err(|error| NodeError::Randomness(error.to_string()))
 }
 
-/// Writes a new file with its folder, durably: an empty configuration is a sound one, with other
-/// addresses.
+/// Writes a file atomically and durably, creating its directory. This matters because a
+/// configuration file truncated by a crash would be valid, but would use the default addresses.
 fn write(path: &Path, text: &str) -> Result<(), NodeError> {
     create_folder_of(path)?;
     atomic_file::replace(path, text.as_bytes(), 0o644)

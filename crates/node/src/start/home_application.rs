@@ -1,5 +1,5 @@
-//! To which application a home belongs. State of one is noise to another, so a home keeps the name
-//! of the one that ran there.
+//! Records which application a replica directory belongs to, because one application cannot
+//! interpret another's state.
 
 use super::atomic_file;
 use super::home::Home;
@@ -8,23 +8,23 @@ use crate::process::NodeError;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-/// Bytes of an application's name at most.
+/// The maximum length of an application's name in bytes.
 const NAME_BYTES_MAX: usize = 64;
 
 impl Home {
-    /// The file that names the application: in `config/`, of which people keep copies, or in
-    /// `data/` where `config/` was read-only.
+    /// Returns the path of the file that names the application. It is in `config/`, which operators
+    /// back up, or in `data/` if `config/` was read-only.
     #[must_use]
     pub fn application_file(&self) -> PathBuf {
         let [usual, other] = ["config/application", "data/APPLICATION"].map(|name| self.root().join(name));
         if !usual.exists() && other.exists() { other } else { usual }
     }
 
-    /// The name of the application to which this home belongs; `None` if it belongs to none, or to
-    /// one without a name.
+    /// Returns the name of the application that this directory belongs to. Returns `None` if the
+    /// directory is unassigned or its application has no name.
     ///
     /// # Errors
-    /// When there is such a file and it cannot be read.
+    /// Fails if the file exists but cannot be read.
     pub fn application(&self) -> Result<Option<String>, NodeError> {
         let path = self.application_file();
         match read_of_home(&path, |source| NodeError::Read { path: path.clone(), source }) {
@@ -33,10 +33,10 @@ impl Home {
         }
     }
 
-    /// Notes to which application this home belongs from now on.
+    /// Records that this directory belongs to the application `name`.
     ///
     /// # Errors
-    /// When nothing can be written there.
+    /// Fails if the file cannot be written.
     pub fn set_application(&self, name: &str) -> Result<(), NodeError> {
         let note = |path: PathBuf| {
             let written = atomic_file::replace(&path, name.as_bytes(), 0o644);
@@ -52,8 +52,8 @@ impl Home {
         }
     }
 
-    /// Gives this home to an application, or refuses one that it does not belong to. Homes of
-    /// applications without a name go on as they are.
+    /// Assigns an unassigned directory to `application`, or fails if the directory belongs to a
+    /// different application. An application without a name leaves the directory unassigned.
     pub(crate) fn claim(&self, application: Option<&str>) -> Result<(), NodeError> {
         let is_name = |name: &str| {
             (1..=NAME_BYTES_MAX).contains(&name.len())

@@ -1,4 +1,4 @@
-//! Whether one more replica of a demonstration may lie, or would end the chat.
+//! Decides whether a demo cluster can tolerate one more lying replica without halting.
 
 use outvote_types::{Mode, ReplicaId};
 use serde_json::Value;
@@ -6,21 +6,21 @@ use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// How long somebody else's turn is waited for. A browser waits five seconds, and replicas that are
-/// silent may need three of them.
+/// How long to wait for the lock in `liar_turn`. A browser times out after five seconds, and
+/// polling unresponsive replicas can take three of them.
 const TURN_PATIENCE: Duration = Duration::from_secs(1);
 const TURN_TRIED_EVERY: Duration = Duration::from_millis(20);
 
-/// Why a replica is not told to lie, and what to do instead.
+/// The reason for refusing to make a replica lie, with advice for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LiarRefusal {
-    /// What stands in the way.
+    /// The reason for the refusal.
     pub why: String,
-    /// What to do, as a sentence.
+    /// A sentence that tells the user what to do instead.
     pub cure: String,
 }
 
-/// How it stands with one of the others.
+/// The status of one of the other replicas.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Other {
     Honest,
@@ -29,8 +29,8 @@ enum Other {
     Voteless,
 }
 
-/// What is deleted to start a demonstration over: the folder of all its replicas, also if that of
-/// one of them is given.
+/// Returns the directory to delete in order to reset a demo. This is the directory that contains
+/// all replicas, even if `home` is the directory of a single replica.
 #[must_use]
 pub fn demo_folder(home: &Path) -> PathBuf {
     let home = std::path::absolute(home).unwrap_or_else(|_| home.into());
@@ -38,16 +38,17 @@ pub fn demo_folder(home: &Path) -> PathBuf {
     of_all.map_or_else(|| home.clone(), PathBuf::from)
 }
 
-/// Is held from before the look at the others until the replica lies: of two people who want a liar
-/// at the same instant, the second one sees the first one's. `home` is as for [`liar_refusal`].
+/// Takes a lock that the caller holds from checking the other replicas until the replica lies. If
+/// two users request a liar simultaneously, the second therefore sees the first one's liar. `home`
+/// has the same meaning as in [`liar_refusal`].
 ///
 /// # Errors
-/// When somebody else has the turn, and keeps it.
+/// Fails if another caller holds the lock for too long.
 pub async fn liar_turn(home: &Path) -> Result<Option<File>, LiarRefusal> {
-    // The folder itself is locked for as long as the demonstration runs.
+    // Lock the committee file, because the running demo holds the lock on the directory itself.
     let Ok(file) = File::open(demo_folder(home).join("committee.toml")) else { return Ok(None) };
     let until = Instant::now() + TURN_PATIENCE;
-    // Where the file system knows no locks, two at once are not told apart.
+    // If the file system does not support locks, concurrent callers are not serialised.
     while matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
         if Instant::now() >= until {
             let why = "somebody else is making a replica lie at this moment".into();
@@ -58,12 +59,13 @@ pub async fn liar_turn(home: &Path) -> Result<Option<File>, LiarRefusal> {
     Ok(Some(file))
 }
 
-/// Looks at a report in which each replica speaks for itself. `home` is the demonstration's folder,
-/// or that of one of its replicas.
+/// Returns a refusal if too few honest voters would remain once `liar` lies. Each entry in `report`
+/// must come from the replica that it describes. `home` is the demo's directory or the directory of
+/// one of its replicas.
 #[must_use]
 pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<LiarRefusal> {
     let quorum = usize::try_from(report["quorum"].as_u64()?).ok()?;
-    // Where replicas trust each other, the liar's own vote counts with theirs.
+    // In crash-tolerant mode, the other replicas trust the liar, so its vote counts too.
     let is_believed = report["mode"] == Mode::Federated.name();
     let needed = if is_believed { quorum - 1 } else { quorum };
     let list = |name: &str| report[name].as_array().into_iter().flatten();
@@ -73,7 +75,8 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
             let is_caught = || list("evidence").any(|evidence| evidence["accused"] == other["id"]);
             let standing = match &other["behaviour"] {
                 _ if other["reachable"] != true => Other::Away,
-                // Its lies are proven, and cost it its vote as soon as it keeps to the rules.
+                // A replica whose lies were proven loses its vote as soon as it follows the
+                // protocol again.
                 _ if other["observer"] == true || is_caught() => Other::Voteless,
                 behaviour if behaviour == "honest" => Other::Honest,
                 _ => Other::Lies,

@@ -1,4 +1,5 @@
-//! The logs of a home, one for each epoch: how the next one begins, and the last one ends (H13).
+//! Manages a replica's write-ahead logs, one per epoch: creates the next epoch's log and closes the
+//! previous one (H13).
 
 use super::config::NodeConfig;
 use crate::process::{DataLock, NodeError};
@@ -9,7 +10,7 @@ use outvote_wal::{Executed, ReplicaLog};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Where they are, and whose.
+/// The directory, owner key and options needed to open a replica's logs.
 #[derive(Clone)]
 pub(super) struct Logs {
     pub(super) folder: Arc<DataLock>,
@@ -17,12 +18,12 @@ pub(super) struct Logs {
     options: LogOptions,
 }
 
-/// One of them.
+/// The open log of one epoch.
 pub(super) struct OpenLog {
     pub(super) epoch: Epoch,
     pub(super) log: ReplicaLog<RealDisk>,
-    /// What it held when it was opened. Once a replica has written it, what is left of that for
-    /// the next epoch.
+    /// The records that were recovered when the log was opened. After a replica has written to the
+    /// log, this holds only the records that the next epoch needs.
     pub(super) recovered: Recovered,
 }
 
@@ -33,7 +34,8 @@ impl Logs {
         Self { folder: Arc::clone(folder), key, options }
     }
 
-    /// The epoch of the newest one. Where all are gone, an empty one of the first stands for them.
+    /// Returns the epoch of the newest log. If no log exists, returns epoch 0, for which an empty
+    /// log is then created.
     pub(super) fn newest(&self) -> Result<Epoch, NodeError> {
         Ok(Epoch(self.folder.log_epochs()?.last().copied().unwrap_or(0)))
     }
@@ -50,14 +52,15 @@ impl Logs {
         Ok(log)
     }
 
-    /// H13: makes the log of a later epoch, whole or not at all, and then closes the old one.
+    /// H13: atomically creates the log of a later epoch, and then closes the old log.
     pub(super) fn enter(
         &self,
         old: OpenLog,
         (epoch, promise): (Epoch, Option<Promise>),
         executed: Executed,
     ) -> Result<OpenLog, NodeError> {
-        // Also where the proofs came with the committee file.
+        // Raise the data format version here too, because the proofs may have come from an
+        // installed committee file.
         self.folder.raise_version()?;
         self.folder.begin_log(epoch.0, |disk| {
             let (mut log, _) = Log::open(disk, self.key.0, self.options)?;
@@ -67,17 +70,18 @@ impl Logs {
         OpenLog::recover(epoch, self.open(epoch)?, executed)
     }
 
-    /// The same log, for a state that stands elsewhere by now.
+    /// Reopens and recovers a log after the executed state has changed.
     pub(super) fn read_again(&self, log: OpenLog, executed: Executed) -> Result<OpenLog, NodeError> {
         let epoch = log.epoch;
         drop(log);
         OpenLog::recover(epoch, self.open(epoch)?, executed)
     }
 
-    /// H13: a process may have been killed between a new log and the end of the old one.
+    /// H13: closes all logs before `epoch`. The process may have been killed after creating a new
+    /// log but before closing the old one.
     pub(super) fn close_before(&self, epoch: Epoch) -> Result<(), NodeError> {
         for old in self.before(epoch)? {
-            // None of its blocks is of interest.
+            // Pretend that every block was executed, because the old log's blocks are not needed.
             let all = Executed { sequence: Sequence(u64::MAX), id: Digest::ZERO, header: None };
             let (log, recovered, _) = ReplicaLog::recover(self.open(old)?, all)?;
             OpenLog { epoch: old, log, recovered }.close()?;
@@ -85,7 +89,8 @@ impl Logs {
         Ok(())
     }
 
-    /// H17: the next committee has the state that they led to.
+    /// H17: deletes all logs before `epoch`. Call this only once the new committee has the state
+    /// that they produced.
     pub(super) fn delete_before(&self, epoch: Epoch) -> Result<(), NodeError> {
         self.before(epoch)?.into_iter().try_for_each(|old| Ok(self.folder.delete_log(old.0)?))
     }
@@ -96,7 +101,7 @@ impl Logs {
 }
 
 impl OpenLog {
-    /// What a log knows beyond the state. What is damaged or lost there is said.
+    /// Recovers the records that go beyond the executed state, and logs any damage or loss.
     pub(super) fn recover(epoch: Epoch, log: Log<RealDisk>, executed: Executed) -> Result<Self, NodeError> {
         if let Promises::Lost(reason) = log.promises() {
             tracing::error!(%reason, "the promises made with this key are lost: this replica follows and never votes");
@@ -112,14 +117,15 @@ impl OpenLog {
         may_vote(&self.recovered, self.epoch)
     }
 
-    /// D24: it promises to vote no more.
+    /// D24: durably records that this replica will cast no more votes in this log's epoch.
     fn close(mut self) -> Result<(), NodeError> {
         closing(&self.recovered).iter().try_for_each(|record| self.log.append(record))?;
         Ok(self.log.sync()?)
     }
 
-    /// The blocks from behind the executed one to this border, if all of them are here. Each is
-    /// named by its child, so the proof stands for them all. This may be their last copy.
+    /// Returns the blocks after `executed`, up to the epoch's final block, or `None` if any is
+    /// missing. Each block contains its parent's ID, so `proof` authenticates all of them. This log
+    /// may hold their only copy.
     pub(super) fn blocks_to(&self, proof: &BorderProof, executed: Digest) -> Option<Vec<Arc<Ordered>>> {
         let own = self.recovered.records.iter().filter_map(|record| match record {
             Record::Certificate(certificate) if certificate.phase == Phase::Commit => Some(certificate),
@@ -139,7 +145,7 @@ impl OpenLog {
     }
 }
 
-/// How far a state has come.
+/// Returns the executor's last executed block.
 pub(super) fn executed_in(state: &outvote_ledger::Executor) -> Executed {
     Executed { sequence: state.executed(), id: state.executed_id(), header: state.executed_header().cloned() }
 }

@@ -1,5 +1,5 @@
-//! What a replica starts from, the start itself, each further epoch, and the end: configuration,
-//! keys and folders.
+//! A replica's lifecycle: its configuration, keys and directories, startup, epoch transitions and
+//! shutdown.
 
 pub mod atomic_file;
 mod config;

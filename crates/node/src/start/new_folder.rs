@@ -1,85 +1,87 @@
-//! A folder that is filled whole or not at all. What fails leaves nothing behind, no key above all,
-//! and the same command works once the cause is gone. What a killed one left, the next one takes
-//! away.
+//! Populates a new directory atomically. A failure leaves no files behind, and in particular no
+//! keys, so the same command works once the cause is fixed. If the process is killed, the next
+//! attempt removes the leftovers.
 
 use crate::process::NodeError;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
-/// Stands in a folder while it is being filled: what lies beside it is half of something.
+/// A marker file that exists while the directory is being populated, and shows that the other files
+/// are incomplete.
 const MARK: &str = ".outvote-unfinished";
-/// What the names of all our marks begin with.
+/// The common prefix of all Outvote marker files.
 const MARK_PREFIX: &str = ".outvote-";
-/// Tells git to leave a folder alone.
+/// The file that makes Git ignore the directory.
 const IGNORE_FILE: &str = ".gitignore";
 const IGNORE_ALL: &[u8] = b"# Secret keys and a replica's data: not for git.\n*\n";
-/// What systems put into folders by themselves, besides hidden files: a disk that holds nothing
-/// else is empty.
+/// Entries that operating systems create automatically. A directory that contains only these and
+/// hidden files counts as empty.
 const OF_SYSTEMS: [&str; 4] = ["lost+found", "System Volume Information", "$RECYCLE.BIN", "@eaDir"];
 
-/// Marks all that was put into a folder as half of something: the next one who fills it takes it
-/// away first.
+/// Marks a directory's contents as incomplete, so that the next attempt to populate it deletes them
+/// first.
 ///
 /// # Errors
-/// When nothing can be written there.
+/// Fails if the marker file cannot be written.
 pub fn abandon(root: &Path) -> Result<(), NodeError> {
     let path = root.join(MARK);
     File::create(&path).map(drop).map_err(|source| NodeError::Write { path, source })
 }
 
-/// Takes that mark away from what is whole and in use: a process may have been killed between its
-/// last file and this.
+/// Removes the "unfinished" marker from a directory that is complete and in use. The process that
+/// created the directory may have been killed just before removing it.
 pub fn confirm(root: &Path) {
-    // Where it cannot be taken away, nothing else can.
+    // If the marker cannot be removed, the other files cannot be deleted either.
     let _ = fs::remove_file(root.join(MARK)).and_then(|()| outvote_fsync::sync_directory(root));
 }
 
-/// Something in a folder that is neither a part nor nobody's: with it there, no other folder can be
-/// begun in this one's place.
+/// Returns an entry of `root` that is neither expected by `is_part` nor a hidden or system file.
+/// Such an entry prevents a new directory from being created at `root`.
 ///
 /// # Errors
-/// When the folder cannot be read.
+/// Fails if the directory cannot be read.
 pub fn stranger_in(root: &Path, is_part: fn(&str) -> bool) -> Result<Option<PathBuf>, NodeError> {
     let names = names_in(root).map_err(|source| NodeError::Read { path: root.into(), source })?;
     Ok(names.into_iter().find(|name| !is_nobodys(name) && !is_part(name)).map(|name| root.join(name)))
 }
 
-/// A folder that is being filled, by this process alone. If it is dropped and not kept, all that
-/// was put there goes with it.
+/// A directory that this process is populating exclusively. Dropping it without calling `keep`
+/// deletes everything that was added.
 #[derive(Debug)]
 pub struct NewFolder {
     root: PathBuf,
     is_part: fn(&str) -> bool,
-    /// The folders that were not there before, the innermost first.
+    /// The directories that had to be created, innermost first.
     made: Vec<PathBuf>,
     is_kept: bool,
-    /// Whether the parts were empty when this began: then what lies in them now was put there
-    /// since, also behind links.
+    /// True if the expected entries were empty at the start. All their contents were then added by
+    /// this process, so cleanup may follow symbolic links.
     was_empty: bool,
     lock: Option<File>,
 }
 
 impl NewFolder {
-    /// Begins to fill a folder, which is made if it is not there. `is_part` knows the names that
-    /// are to lie in it.
+    /// Starts populating `root`, and creates it if necessary. `is_part` recognises the names of the
+    /// entries that the caller will create.
     ///
     /// # Errors
-    /// When somebody's files are there, another process is filling it, or nothing can be written
-    /// there.
+    /// Fails if the directory already contains other files, another process is populating it, or it
+    /// is not writable.
     pub fn begin(root: &Path, is_part: fn(&str) -> bool) -> Result<Self, NodeError> {
         let failed = |source| NodeError::Write { path: root.into(), source };
         let made = missing(root).map_err(failed)?;
         fs::create_dir_all(root).map_err(failed)?;
         let lock = File::open(root).map_err(failed)?;
-        // Where the file system knows no locks, two at once are not told apart.
+        // If the file system does not support locks, concurrent callers are not detected.
         if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
             let busy = "another outvote is at work there: try again when it has ended";
             return Err(failed(io::Error::new(ErrorKind::ResourceBusy, busy)));
         }
         let names = names_in(root).map_err(failed)?;
         let is_left_over = names.iter().any(|name| name == MARK);
-        // A part may be there already, empty: the place where a disk of its own is mounted.
+        // An expected entry may already exist if it is empty, such as the mount point of a
+        // dedicated disk.
         let is_free =
             |name: &String| is_nobodys(name) || is_part(name) && (is_left_over || is_empty(&root.join(name)));
         if !names.iter().all(is_free) {
@@ -95,15 +97,15 @@ impl NewFolder {
         Ok(folder)
     }
 
-    /// Everything is there. If this process ends now in any way, it stays.
+    /// Marks the directory as complete, so that it survives even if this process is killed.
     ///
     /// # Errors
-    /// When that cannot be made sure.
+    /// Fails if the marker cannot be removed durably.
     pub fn finish(&mut self) -> Result<(), NodeError> {
-        // Durably, before anybody hears of it: if the mark came back, the next one would take the
-        // keys away.
+        // The removal must be durable before the keys are announced. If the marker reappeared after
+        // a crash, the next attempt would delete the keys.
         let unmarked = match fs::remove_file(self.root.join(MARK)) {
-            // Somebody who was told of the keys already has confirmed them.
+            // Another process that already uses the keys has called `confirm`.
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
             done => done,
         };
@@ -111,11 +113,13 @@ impl NewFolder {
         done.map_err(|source| NodeError::Write { path: self.root.clone(), source })
     }
 
-    /// It stays, whatever fails from now on. Others are kept out until the lock is dropped.
+    /// Keeps the directory regardless of later failures. Returns the lock, which excludes other
+    /// processes until it is dropped.
     pub fn keep(mut self) -> Option<File> {
         self.is_kept = true;
-        // In a git checkout `git add -A` would publish the keys, and `git clean -fd` delete them. A
-        // file that is there is its owner's, and the folder works without one.
+        // Inside a Git checkout, `git add -A` would publish the keys and `git clean -fd` would
+        // delete them. An existing `.gitignore` is left alone, and failing to write one is not an
+        // error.
         let _ = File::create_new(self.root.join(IGNORE_FILE)).and_then(|mut file| file.write_all(IGNORE_ALL));
         self.lock.take()
     }
@@ -131,7 +135,7 @@ impl Drop for NewFolder {
         if self.is_kept {
             return;
         }
-        // What cannot be taken away now is marked, and the next one tries again.
+        // If cleanup fails, leave the marker in place so that the next attempt tries again.
         if self.clear().is_ok() {
             let _ = fs::remove_file(self.root.join(MARK));
         }
@@ -141,7 +145,7 @@ impl Drop for NewFolder {
     }
 }
 
-/// The folders on the way to this one that are not there, the innermost first.
+/// Returns `root` and those of its ancestors that do not exist, innermost first.
 fn missing(root: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for place in root.ancestors().filter(|place| !place.as_os_str().is_empty()) {
@@ -157,9 +161,9 @@ fn missing(root: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Takes a file or a folder away, but not a disk that is mounted there, nor what was there when the
-/// folder counted as empty. A link that leads to a folder is followed and stays, or is taken away
-/// itself.
+/// Deletes a file or directory, but leaves a mount point and any pre-existing hidden or system
+/// files in place. If `follows_links` is set, a symbolic link to a directory is kept and its target
+/// is emptied. Otherwise the link itself is deleted.
 fn remove(part: &Path, follows_links: bool) -> io::Result<()> {
     let found = if follows_links { fs::metadata(part) } else { fs::symlink_metadata(part) };
     if !found.is_ok_and(|found| found.is_dir()) {

@@ -1,4 +1,4 @@
-//! Starts a replica's threads from its home.
+//! Starts a replica's threads from its replica directory.
 
 use super::config::NodeConfig;
 use super::disk::Disk;
@@ -22,10 +22,11 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use tokio::net::TcpListener;
 
-/// Executed blocks that wait for a slow route of the application.
+/// The number of executed blocks that are buffered for a slow subscriber, such as an application's
+/// HTTP route.
 const EXECUTED_BLOCKS_KEPT: usize = 256;
 
-/// Makes the application's routes, given a handle to the node.
+/// Creates the application's HTTP routes from a handle to the node.
 type MakeRoutes = Box<dyn FnOnce(&NodeHandle) -> AppRoutes + Send>;
 
 /// A replica that is ready to start.
@@ -37,13 +38,13 @@ pub struct Node {
     listeners: Option<Listeners>,
 }
 
-/// Sockets that listen already, for programs that must know the ports before the committee is made,
-/// such as a test harness.
+/// Sockets that are already listening. Use these if your program, such as a test harness, must know
+/// the ports before it creates the committee.
 #[derive(Debug)]
 pub struct Listeners {
-    /// For replicas and clients.
+    /// The socket for connections from replicas and clients.
     pub links: std::net::TcpListener,
-    /// For the page, the API and the metrics.
+    /// The socket for the web app, the HTTP API and the metrics.
     pub http: TcpListener,
 }
 
@@ -59,29 +60,29 @@ impl Listeners {
 }
 
 impl Node {
-    /// A replica from a home whose `config/config.toml` says how.
+    /// Creates a replica from its directory, using the settings in `config/config.toml`.
     ///
     /// # Errors
-    /// When the configuration is missing or wrong.
+    /// Fails if the configuration is missing or invalid.
     pub fn open(home: Home, application: impl Application) -> Result<Self, NodeError> {
         let config = NodeConfig::load(&home.config())?;
         Ok(Self::with_config(home, config, application))
     }
 
-    /// A replica from a home, configured in code.
+    /// Creates a replica from its directory, using `config` instead of the configuration file.
     #[must_use]
     pub fn with_config(home: Home, config: NodeConfig, application: impl Application) -> Self {
         Self::with_boxed(home, config, Box::new(application))
     }
 
-    /// As [`Node::with_config`], for an application whose type is not known here.
+    /// Like [`Node::with_config`], for an application that is a trait object.
     #[must_use]
     pub fn with_boxed(home: Home, config: NodeConfig, application: Box<dyn Application>) -> Self {
         let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
         Self { home, config, application, routes, listeners: None }
     }
 
-    /// Adds the application's own routes to the HTTP side.
+    /// Adds the application's own routes to the HTTP server.
     #[must_use]
     pub fn routes(mut self, make: impl FnOnce(&NodeHandle) -> AppRoutes + Send + 'static) -> Self {
         self.routes = Box::new(make);
@@ -95,30 +96,31 @@ impl Node {
         self
     }
 
-    /// The configuration.
+    /// Returns the replica's configuration.
     #[must_use]
     pub fn config(&self) -> &NodeConfig {
         &self.config
     }
 
-    /// Starts the threads and tasks. Must be called inside a tokio runtime, which then drives links
-    /// and clients: it has to last as long as the replica, and nothing may block its threads.
+    /// Starts the replica's threads and tasks. Must be called inside a Tokio runtime, which will
+    /// drive the peer and client connections. The runtime must outlive the replica, and its threads
+    /// must not be blocked.
     ///
-    /// A home that its committee does not name starts, too. It waits until a member proposes it,
-    /// copies the state, and is a member once the change has happened.
+    /// A node that is not in its committee also starts. It waits until a member proposes to add it,
+    /// copies the state, and becomes a member when the membership change takes effect.
     ///
-    /// What ails a replica it says through `tracing`, and nowhere else: a program without a
-    /// subscriber, such as `tracing_subscriber::fmt().init()`, keeps it to itself.
+    /// The replica reports problems only through `tracing`. Install a subscriber, such as
+    /// `tracing_subscriber::fmt().init()`, or you will not see them.
     ///
     /// # Errors
-    /// When the configuration, the committee, the keys, the data folder or an address cannot be
-    /// used; nothing is left running then.
+    /// Fails if the configuration, the committee, the keys, the data directory or an address is
+    /// unusable. Nothing is left running after a failure.
     pub async fn start(self) -> Result<RunningNode, NodeError> {
         self.starting().await
     }
 
-    /// Boxed, so that the code of all that runs is built once, with this crate, and not again with
-    /// each program that starts a replica.
+    /// The future is boxed so that the node's code is compiled once, in this crate, instead of in
+    /// every program that starts a replica.
     fn starting(self) -> Pin<Box<dyn Future<Output = Result<RunningNode, NodeError>> + Send>> {
         Box::pin(self.begin())
     }
@@ -130,7 +132,7 @@ impl Node {
         let keys = keys_of(&home, &roster)?;
         let identity = Arc::new(roster.identity(&home, &keys.consensus.public_key()));
         check_link_key(&home, &identity, &keys)?;
-        // The sockets first: a port in use is found before anything is written.
+        // Bind the sockets first, so that a port conflict is detected before anything is written.
         let sockets = Listeners::or_bind(listeners, &config).await?;
         let http_runtime = http::HttpRuntime::new()?;
         let (page, http_socket) = (sockets.http.local_addr().ok(), http_runtime.adopt(sockets.http)?);
@@ -144,7 +146,8 @@ impl Node {
         let executed = ExecutedSender::new(EXECUTED_BLOCKS_KEPT, identity.origin());
         let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
         let (ends, mut failures) = Ends::new(execution.clone(), sockets.links.into());
-        // Also where this is given up, or the application's routes panic.
+        // The guard also stops the node if this future is cancelled or the application's routes
+        // panic.
         let guard = EndOnDrop(ends.clone());
         let (hosts, link) = (config.network.http_hosts.clone(), LinkKey::new(keys.link));
         let (archive, own) = (ledger.archive().clone(), member(&*scheme, &link));
@@ -182,7 +185,8 @@ impl Node {
             Ok(epochs) => ends.add_task(epochs.run()),
             Err(error) => {
                 ends.stop().await;
-                // It ends with an error, which is what is waited for: the folder is free again.
+                // Wait for the directory lock to be released, which closes this channel with an
+                // error.
                 let _ = released.await;
                 return Err(error);
             }
@@ -209,16 +213,16 @@ fn attester(
     Attester { scheme: Arc::clone(scheme), link_key: link.public_key(), http, hosts }
 }
 
-/// What no replica begins with.
+/// Rejects build settings and configurations with which a replica must not start.
 fn check(config: &NodeConfig) -> Result<(), NodeError> {
     if cfg!(panic = "abort") {
         return Err(NodeError::PanicsAbort);
     }
-    // Made in code, it was checked by nobody yet.
+    // A configuration that was built in code has not been validated yet.
     config.check().map_err(NodeError::Unsound)
 }
 
-/// The thread that has the ledger, in all epochs.
+/// Starts the execution thread, which owns the ledger and keeps running across epochs.
 fn start_execution(
     seat: &Seat,
     ledger: Ledger<Asker>,
@@ -236,7 +240,7 @@ fn start_execution(
         leading: LeadingQuestions::default(),
         on_executed: Box::new(move |block| executed.send(block)),
     };
-    // The folder's lock goes last.
+    // The tuple's order releases the directory lock after the ledger has closed.
     let own = (thread, Arc::clone(&seat.logs.folder));
     seat.ends.add_execution(
         seat.ends.supervisor().thread_of("execution", own, move |(thread, _)| thread.run(&jobs))?,
@@ -244,7 +248,8 @@ fn start_execution(
     Ok(())
 }
 
-/// The keys, or that one of them was deleted on purpose (H21).
+/// Loads the node's keys. Returns `NodeError::Left` if the consensus key was deleted because the
+/// node left the committee (H21).
 fn keys_of(home: &Home, roster: &Roster) -> Result<HomeKeys, NodeError> {
     home.keys().map_err(|error| {
         let lineage = Arc::clone(&roster.board.known().lineage);
@@ -255,7 +260,8 @@ fn keys_of(home: &Home, roster: &Roster) -> Result<HomeKeys, NodeError> {
     })
 }
 
-/// A member's two keys belong together.
+/// Checks that the node's consensus key and link key belong to the same member, or both to no
+/// member.
 pub(super) fn check_link_key(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
     let (link, committee) = (keys.link.public_key(), &identity.committee.committee);
     match committee.member(identity.me) {
@@ -268,13 +274,13 @@ pub(super) fn check_link_key(home: &Home, identity: &Identity, keys: &HomeKeys) 
                 committee: home.present_committee(),
             })
         }
-        // Half of a member's keys make no newcomer.
+        // A node that has only a member's link key must not start as a new machine.
         None if committee.keys().any(|key| key == link) => check_member(home, identity, keys),
         _ => Ok(()),
     }
 }
 
-/// For what members alone can do.
+/// Fails unless the node is a member of the committee.
 pub(super) fn check_member(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
     if identity.me == NO_PLACE {
         let key = keys.consensus.public_key().to_hex();
@@ -283,7 +289,8 @@ pub(super) fn check_member(home: &Home, identity: &Identity, keys: &HomeKeys) ->
     Ok(())
 }
 
-/// Half of the cores, since the other threads need theirs too.
+/// Returns the number of signature verification threads: half the cores, between 1 and 8. The
+/// remaining cores are left for the other threads.
 fn verify_threads() -> usize {
     thread::available_parallelism().map_or(1, |cores| (cores.get() / 2).clamp(1, 8))
 }

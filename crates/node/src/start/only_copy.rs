@@ -1,6 +1,6 @@
-//! A replica that is alone: what its disk has lost nobody gives back. So it goes on only where
-//! state and log together lead to the last block on which it may have answered, and else changes
-//! nothing.
+//! Recovery checks for a single-replica cluster, which has no peer from which to fetch lost data.
+//! The replica starts only if its state and log together reach the last block that it may have
+//! acknowledged. Otherwise it fails without modifying anything.
 
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_replica::{Promise, Record, Recovered, Voting};
@@ -10,15 +10,15 @@ use outvote_types::{
 };
 use std::collections::BTreeMap;
 
-/// What is to be done where something is lost for good.
+/// Advice for the case that data is permanently lost.
 const LATEST_COPY: &str = "Put the latest copy of the whole folder data/ back. Or go on in a new folder from \
                            your last snapshot, without what came after it (docs/members.md)";
-/// What is to be done where the log has the rest.
+/// Advice for the case that the log has everything after the cluster's initial snapshot.
 const FIRST_STATE: &str = "The log has all that came after the state with which this cluster began: put that \
                            back with `outvote snapshot restore`, or in your own program with `Snapshot::restore`";
 
-/// Whether a new state may take the place of one that is lost: if the log has all blocks from the
-/// first on, they lead there again. `what` is wrong with the old one.
+/// Checks that a lost state database can be rebuilt, which requires a log with every block from the
+/// first. `what` describes the damage to the old database.
 pub(super) fn check_log(
     folder: &DataFolder,
     from_nothing: &Recovered,
@@ -33,7 +33,7 @@ pub(super) fn check_log(
     Err(StorageError::OnlyCopy { file: folder.state_path().display().to_string(), what: what.into(), cure })
 }
 
-/// Whether the log goes on from the state, and has all that followed.
+/// Checks that the log continues from the state and contains every later block.
 pub(super) fn check_state(
     folder: &DataFolder,
     epoch: Epoch,
@@ -48,17 +48,18 @@ pub(super) fn check_state(
             cure,
         });
     }
-    // D17: one that lost its promises agrees on nothing more, and still shows what it has.
+    // D17: a replica that has lost its voting state commits no more blocks, but it may still serve
+    // the data that it has.
     let gap = gap_in(recovered).filter(|_| !matches!(recovered.voting, Voting::Observer { .. }));
     let file = folder.log_path(epoch.0).display().to_string();
     gap.map_or(Ok(()), |what| Err(StorageError::OnlyCopy { file, what, cure: LATEST_COPY.into() }))
 }
 
-/// The proof of the last block, signed again where the log has lost it.
+/// Signs the last block's COMMIT certificate again if the log has lost it.
 pub(super) fn lost_proof(recovered: &Recovered, committee: &Committee, key: &KeyPair) -> Option<Certificate> {
-    // D23: the promise says that this block was certified and is durable, and no other vote is
-    // needed for a COMMIT certificate. So nothing new is said: the signature is the lost one, bit
-    // for bit.
+    // D23: the persisted voting state shows that this block was certified and is durable, and a
+    // single replica's COMMIT certificate needs no other vote. Signing is deterministic, so this
+    // reproduces the lost signature exactly and makes no new statement.
     let Promise { epoch, high_rank: Rank { view, sequence }, high_id: id, .. } =
         last_promise(recovered).filter(|last| !is_proven(recovered, last))?;
     if epoch != committee.epoch() || sequence == Sequence(0) {
@@ -70,20 +71,21 @@ pub(super) fn lost_proof(recovered: &Recovered, committee: &Committee, key: &Key
     Some(Certificate { phase: vote.phase, view, sequence, id, votes })
 }
 
-/// The promise that names the last block that was agreed on.
+/// Returns the persisted voting state that names the last committed block.
 fn last_promise(recovered: &Recovered) -> Option<Promise> {
     let latest = recovered.records.iter().rev().find_map(|record| match record {
         Record::Promise(promise) => Some(*promise),
         _ => None,
     })?;
     match recovered.voting {
-        // D13: nothing was sent under a write that was never finished.
+        // D13: no message that depends on an unfinished write was sent, so the previous voting
+        // state applies.
         Voting::AllowedAfterGap { before } if !is_proven(recovered, &latest) => Some(before),
         _ => Some(latest),
     }
 }
 
-/// Whether the log has the certificate of the block that a promise names.
+/// Returns true if the log has the certificate for the block on which `promise` is locked.
 fn is_proven(recovered: &Recovered, promise: &Promise) -> bool {
     let named = (promise.high_rank, promise.high_id);
     recovered.records.iter().any(|record| match record {
@@ -92,8 +94,8 @@ fn is_proven(recovered: &Recovered, promise: &Promise) -> bool {
     })
 }
 
-/// What the log lacks between the executed block and the last one that was agreed on, as the rest
-/// of a sentence.
+/// Describes what the log lacks between the executed block and the last committed block, as the
+/// predicate of a sentence about the log. Returns `None` if nothing is missing.
 fn gap_in(recovered: &Recovered) -> Option<String> {
     let Some(last) = last_promise(recovered) else {
         return Some("has lost what its replica promised".into());

@@ -1,4 +1,5 @@
-//! What a member's operator does about changes, from the home's keys and over the members' ports.
+//! Lets a replica's operator manage membership changes, using the keys in the replica directory and
+//! the members' client ports.
 
 use super::home::Home;
 use super::roster::Roster;
@@ -13,13 +14,13 @@ use outvote_types::{Digest, PublicKey, ReplicaId, Signature};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long one member is spoken with.
+/// The timeout for an exchange with one member.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// How long to wait for the replica at an address to identify itself.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Signs with the key of a home, and tells all members. The home's own node need not run, and is
-/// told like any other. Nothing is written.
+/// Signs membership operations with a replica's key and sends them to all members. The replica
+/// itself need not be running, and is contacted like any other member. Nothing is written to disk.
 #[derive(Debug)]
 pub struct Operator {
     board: Board,
@@ -27,37 +28,39 @@ pub struct Operator {
 }
 
 impl Operator {
-    /// Of this home.
+    /// Loads the keys and the committee from a replica directory.
     ///
     /// # Errors
-    /// When its keys or its committee cannot be read.
+    /// Fails if the keys or the committee file cannot be read.
     pub fn of(home: &Home) -> Result<Self, NodeError> {
         Ok(Self { board: Roster::load(home)?.board, key: Ed25519::new(home.keys()?.consensus) })
     }
 
-    /// The latest committee that is known: the home's, or a later one that members have proven.
+    /// Returns the latest known committee: the one in the replica directory, or a later one that
+    /// the members have proven.
     #[must_use]
     pub fn committee(&self) -> CommitteeFile {
         let known = self.board.known();
         known.addresses.file_of(known.lineage.present()).0
     }
 
-    /// The proofs that lead to it.
+    /// Returns the proofs that lead from the genesis to the latest known committee.
     #[must_use]
     pub fn lineage(&self) -> Arc<Lineage> {
         Arc::clone(&self.board.known().lineage)
     }
 
-    /// Asks all members, and tells the changes that are open. Their signatures are checked.
+    /// Asks all members for the pending membership changes, and returns them with their signatures
+    /// verified.
     ///
     /// # Errors
-    /// When no member answers.
+    /// Fails if no member responds.
     pub async fn changes(&self) -> Result<Vec<OpenChange>, ChangeRefusal> {
         self.tell_all(|_| true).await?;
         Ok(self.board.known().open.wanted().map(|entry| entry.shown()).collect())
     }
 
-    /// Where a member or a proposed newcomer is, as far as that is known: address, page and name.
+    /// Returns the known address, HTTP address and name of a member or of a proposed new member.
     #[must_use]
     pub fn place_of(&self, member: &outvote_types::Member) -> Option<crate::serving::Newcomer> {
         let place = self.board.known().addresses.place(&member.consensus_key)?.clone();
@@ -69,45 +72,49 @@ impl Operator {
         })
     }
 
-    /// The change that a wish comes to, to be shown before it is proposed.
+    /// Turns a membership change request into a proposal, which can be shown to the operator before
+    /// it is submitted.
     ///
     /// # Errors
-    /// When the rules do not allow it.
+    /// Fails if the membership rules do not allow the change.
     pub fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
         self.board.draft(wish)
     }
 
-    /// Proposes a change and approves it. Tells how many members have taken that.
+    /// Proposes a change and approves it. Returns the number of members that accepted the proposal.
     ///
     /// # Errors
-    /// When this home is no member, or no member has taken it.
+    /// Fails if this replica is not a member, or if no member accepted the proposal.
     pub async fn propose(&self, proposal: &Proposal) -> Result<usize, ChangeRefusal> {
         let id = self.board.propose(&self.key, proposal)?;
         self.tell_signed(id, |change| &change.approvals).await
     }
 
-    /// Approves one of the [`Operator::changes`]. Tells how many members have taken that.
+    /// Approves one of the changes from [`Operator::changes`]. Returns the number of members that
+    /// accepted the approval.
     ///
     /// # Errors
-    /// When no such change is open, this home is no member, or no member has taken it.
+    /// Fails if the change is not pending, this replica is not a member, or no member accepted the
+    /// approval.
     pub async fn approve(&self, change: Digest) -> Result<usize, ChangeRefusal> {
         self.find(change).await?;
         self.board.approve(&self.key, change)?;
         self.tell_signed(change, |change| &change.approvals).await
     }
 
-    /// Has the members stop counting this home's approval. Tells how many have taken that.
+    /// Withdraws this replica's approval of a change. Returns the number of members that accepted
+    /// the withdrawal.
     ///
     /// # Errors
-    /// When this home has approved no such change, or no member has taken it.
+    /// Fails if this replica has not approved the change, or if no member accepted the withdrawal.
     pub async fn withdraw(&self, change: Digest) -> Result<usize, ChangeRefusal> {
         self.changes().await?;
         self.board.withdraw(&self.key, change)?;
         self.tell_signed(change, |change| &change.withdrawals).await
     }
 
-    /// Announces where this home is reached from now on; without `http` its page stays. Tells how
-    /// many members have taken that.
+    /// Announces a new address for this replica. If `http` is `None`, its HTTP address is
+    /// unchanged. Returns the number of members that accepted the announcement.
     ///
     /// # Errors
     /// When the address is invalid or belongs to another machine of the cluster, when this replica
@@ -125,7 +132,8 @@ impl Operator {
         Some(connected.ok()?.ok()?.2)
     }
 
-    /// Nobody is asked if it is known: what is signed is then what was shown.
+    /// Fetches the pending changes unless `change` is already known, so that the operator signs
+    /// exactly what was displayed.
     async fn find(&self, change: Digest) -> Result<(), ChangeRefusal> {
         if self.board.known().open.get(&change).is_none() {
             self.changes().await?;
@@ -142,11 +150,13 @@ impl Operator {
         let has_it = |change: &OpenChange| {
             change.change.id() == id && part(change).iter().any(|(member, _)| *member == me)
         };
-        // It may have been the last one that was missing.
+        // A later epoch also counts as success, because this may have been the last approval
+        // needed.
         self.tell_all(|news| news.epoch > epoch || news.tidings.changes.iter().any(has_it)).await
     }
 
-    /// How many members show this afterwards.
+    /// Exchanges membership gossip with all members, and returns the number whose response
+    /// satisfies `has_taken`. Fails if that number is zero.
     async fn tell_all(&self, has_taken: impl Fn(&News) -> bool) -> Result<usize, ChangeRefusal> {
         let file = self.committee();
         let tell = async |address: &String| {

@@ -1,5 +1,5 @@
-//! What a home holds of its members: the committee file that it was given, and in `data/` what has
-//! happened since. `config/` may be read-only.
+//! Loads and saves the membership data in a replica directory. The installed committee file is in
+//! `config/`, which may be read-only, so later changes are stored in `data/`.
 
 use super::home::{Home, committee_text};
 use super::{atomic_file, text_file};
@@ -17,22 +17,22 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The present committee with its proofs and the newest addresses.
+/// The file with the current committee, its proofs and the latest addresses.
 const PRESENT: &str = "data/committee.toml";
-/// What is open: [`Notes`].
+/// The file with the pending membership changes. See [`Notes`].
 const NOTES: &str = "data/changes";
 /// The size limit of that file. A longer file is ignored, like a damaged one.
 const NOTES_BYTES_MAX: u64 = 64 << 20;
 
-/// Since when members are away, by their consensus keys.
+/// The time since which each unreachable member has been unreachable, by consensus key.
 pub(super) type Away = BTreeMap<PublicKey, WallTime>;
 
-/// What a restart is not to forget. Its signatures are checked again then, and the others know it
-/// all, too.
+/// Membership state that is preserved across restarts. Its signatures are verified again on
+/// loading. Losing it is harmless, because the other members have the same information.
 #[derive(Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Notes {
     tidings: Tidings,
-    /// H20: two borders of one epoch, or none.
+    /// H20: two conflicting proofs for the end of the same epoch, or empty if no fork is known.
     fork: Vec<BorderProof>,
     away: Away,
 }
@@ -49,16 +49,16 @@ impl Notes {
     }
 }
 
-/// All of it, read.
+/// The membership data that was loaded from a replica directory.
 pub(super) struct Roster {
     pub(super) board: Board,
     pub(super) away: Away,
     handovers: Handovers,
-    /// The file that has the present committee.
+    /// The path of the file that contains the current committee.
     pub(super) path: PathBuf,
 }
 
-/// One committee file, its proofs checked.
+/// A parsed committee file whose proofs have been verified.
 struct Filed {
     text: String,
     file: CommitteeFile,
@@ -77,13 +77,14 @@ impl Filed {
 
 impl Roster {
     pub(super) fn load(home: &Home) -> Result<Self, NodeError> {
-        // For its errors, which know where people put the file by mistake.
+        // Called only for its errors, which detect a committee file in the wrong directory.
         home.load_committee()?;
         let (given, path) = (Filed::read(&home.committee())?, home.root().join(PRESENT));
         let kept = path.exists().then(|| Filed::read(&path)).and_then(|read| {
             read.map_err(|error| tracing::error!(%error, "the proofs of changes are asked for again")).ok()
         });
-        // A person's file counts where it knows more, or another past.
+        // Prefer the file that the operator installed if it has a later epoch or a different
+        // history.
         let kept = kept
             .filter(|kept| kept.lineage.committee(given.lineage.epoch()) == Some(given.lineage.present()));
         let mut addresses = AddressBook::default();
@@ -99,18 +100,18 @@ impl Roster {
             .and_then(|bytes| decode::<Notes>(&bytes).ok());
         let Notes { tidings, fork, away } = notes.unwrap_or_default();
         let fork = Tidings { borders: BoundedVec::truncated(fork), ..Tidings::default() };
-        // What does not hold is left out.
+        // Invalid entries are ignored.
         let _ = (board.take(&fork), board.take(&tidings));
         Ok(Self { board, away, handovers, path })
     }
 
-    /// Who the holder of this consensus key is in the present committee.
+    /// Returns the identity that the consensus key `key` has in the current committee.
     pub(super) fn identity(&self, home: &Home, key: &PublicKey) -> Identity {
         identity_in(&self.board.known(), key, self.handovers.clone(), home)
     }
 }
 
-/// The same in the latest committee that is known.
+/// Returns the identity that the consensus key `key` has in the latest known committee.
 pub(super) fn identity_in(known: &Known, key: &PublicKey, handovers: Handovers, home: &Home) -> Identity {
     let (lineage, committee) =
         (Arc::clone(&known.lineage), known.addresses.file_of(known.lineage.present()).0);
@@ -118,7 +119,7 @@ pub(super) fn identity_in(known: &Known, key: &PublicKey, handovers: Handovers, 
     Identity { me: identity.place_of(key).unwrap_or(NO_PLACE), ..identity }
 }
 
-/// Makes a committee and its proofs durable.
+/// Durably saves the current committee and its proofs.
 pub(super) fn save_present(home: &Home, identity: &Identity, names: &[String]) -> Result<(), NodeError> {
     let text = with_handovers(&identity.committee.to_toml_with_names(names), &identity.handovers);
     replace(&home.root().join(PRESENT), with_lineage(&text, &identity.lineage).as_bytes())

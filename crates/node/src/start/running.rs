@@ -1,4 +1,4 @@
-//! A node that runs, and how all of it ends: in order, or at the first failure.
+//! A running node and its shutdown, either on request or after the first failure.
 
 use super::stint::Stint;
 use crate::execution::ExecutionJob;
@@ -15,15 +15,15 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
-/// How long a busy core may take to say its farewell.
+/// How long a busy core may take to send its shutdown notice to the peers.
 const FAREWELL_MAX: Duration = Duration::from_millis(500);
-/// What was said leaves within this time; the links live on the core's thread, which has nothing
-/// else to do any more.
+/// How long to wait for the shutdown notice to be transmitted. A short time suffices, because the
+/// connections run on the core's thread, which is idle by then.
 const FAREWELL: Duration = Duration::from_millis(10);
-/// How long a behaviour's switch may take.
+/// The timeout for switching a demo replica's behaviour.
 const BEHAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What ends a node, from any thread.
+/// A handle with which any thread can shut the node down.
 #[derive(Clone)]
 pub(super) struct Ends {
     execution: Sender<ExecutionJob>,
@@ -31,10 +31,10 @@ pub(super) struct Ends {
     failure: mpsc::UnboundedSender<NodeError>,
 }
 
-/// What ends with it.
+/// The resources that are stopped when the node shuts down.
 #[derive(Default)]
 struct Parts {
-    /// `None` once it ends.
+    /// The listening port, or `None` once shutdown has begun.
     port: Option<Port>,
     stint: Option<Stint>,
     http: Option<HttpRuntime>,
@@ -53,8 +53,8 @@ impl Ends {
         (Self { execution, parts, failure }, failures)
     }
 
-    /// Starts whatever works for this replica; when one of them fails or panics, the whole replica
-    /// ends.
+    /// Returns a supervisor for the replica's threads and tasks. If any of them fails or panics,
+    /// the whole replica stops.
     pub(super) fn supervisor(&self) -> Supervisor {
         let ends = self.clone();
         Supervisor::new(move |error| ends.on_failure(error))
@@ -66,14 +66,15 @@ impl Ends {
         let _ = self.failure.send(error);
     }
 
-    /// Ends the node for this reason, unless it is one of its ending.
+    /// Stops the node with this error. If the node is already shutting down, the error is a side
+    /// effect of that and is ignored.
     pub(super) fn fail(&self, error: NodeError) {
         if self.parts().port.is_some() {
             self.on_failure(error);
         }
     }
 
-    /// Starts a task that ends with the node.
+    /// Spawns a task that is aborted when the node stops.
     pub(super) fn add_task(&self, work: impl Future<Output = ()> + Send + 'static) {
         let task = self.supervisor().task(&Handle::current(), work);
         let mut parts = self.parts();
@@ -83,7 +84,7 @@ impl Ends {
         parts.tasks.push(task);
     }
 
-    /// The same on the HTTP side's own threads.
+    /// Like `add_task`, but runs the task on the HTTP server's own runtime.
     pub(super) fn add_http(&self, runtime: HttpRuntime, work: impl Future<Output = ()> + Send + 'static) {
         let task = runtime.handle().map(|handle| self.supervisor().task(handle, work));
         let mut parts = self.parts();
@@ -92,21 +93,23 @@ impl Ends {
     }
 
     fn parts(&self) -> MutexGuard<'_, Parts> {
-        // Each of them is put in or taken out whole.
+        // Each field is updated in a single step, so the data is valid even if the mutex is
+        // poisoned.
         self.parts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// These end with the node.
+    /// Registers the signature verification workers to be stopped with the node.
     pub(super) fn add_workers(&self, workers: Workers) {
         self.parts().workers = Some(workers);
     }
 
-    /// So does the thread that executes blocks.
+    /// Registers the execution thread to be joined when the node stops.
     pub(super) fn add_execution(&self, thread: JoinHandle<()>) {
         self.parts().execution = Some(thread);
     }
 
-    /// Lends the port for replicas and clients.
+    /// Calls `listen` with the port on which replicas and clients connect. Fails if the node is
+    /// shutting down.
     pub(super) fn with_port<T>(
         &self,
         listen: impl FnOnce(&Port) -> Result<T, NodeError>,
@@ -117,7 +120,8 @@ impl Ends {
             .map_or_else(|| Err(NodeError::Socket(io::ErrorKind::NotConnected.into())), listen)
     }
 
-    /// This runs from now on, unless the node has ended meanwhile.
+    /// Registers the current epoch's runtime. If the node has begun to shut down, stops the runtime
+    /// immediately.
     pub(super) fn set_stint(&self, mut stint: Stint) {
         let mut parts = self.parts();
         if parts.port.is_none() {
@@ -130,7 +134,7 @@ impl Ends {
         self.parts().stint.take()
     }
 
-    /// The core, if a replica runs.
+    /// Returns the core's queue, or `None` if the consensus core is not running.
     pub(super) fn core(&self) -> Option<CoreSender> {
         self.parts().stint.as_ref()?.core()
     }
@@ -139,8 +143,8 @@ impl Ends {
         self.parts().stint.as_ref()?.links()
     }
 
-    /// Nothing comes in and nothing goes out from here on. The tasks that were told to end stay,
-    /// for a caller that waits for them.
+    /// Closes all connections and aborts all tasks, so that no further message is received or sent.
+    /// The task handles are kept so that a caller can wait for them.
     fn close(&self) -> MutexGuard<'_, Parts> {
         let mut parts = self.parts();
         parts.stint.iter_mut().for_each(Stint::close);
@@ -153,20 +157,20 @@ impl Ends {
         parts
     }
 
-    /// Tells everything to end, without waiting. What was not made durable is lost, as in a crash,
-    /// and nothing that was sent rests on it. A later stop can still wait until the sockets are
-    /// closed.
+    /// Signals everything to stop, without waiting. Data that is not yet durable is lost, as in a
+    /// crash. This is safe because no sent message depends on such data. A later call to `stop` can
+    /// still wait for the sockets to close.
     pub(super) fn end(&self) {
         self.close().stint.iter_mut().for_each(Stint::end);
-        // A thread that is gone already needs no telling.
+        // Sending fails only if the thread has already exited.
         let _ = self.execution.send(ExecutionJob::Stop);
     }
 
-    /// Ends everything in order, and waits until nobody listens on the ports.
+    /// Shuts down gracefully, and waits until the ports are closed.
     pub(super) async fn stop(&self) {
         let tasks = std::mem::take(&mut self.close().tasks);
         for task in tasks {
-            // It was told to end; how it ended does not matter.
+            // The task was aborted, so its result does not matter.
             let _ = task.await;
         }
         if let Some(stint) = self.take_stint() {
@@ -174,12 +178,12 @@ impl Ends {
         }
         let _ = self.execution.send(ExecutionJob::Stop);
         let thread = self.parts().execution.take();
-        // Its panic was reported when it happened.
+        // Ignore the result, because any panic was reported when it happened.
         let _ = tokio::task::spawn_blocking(move || thread.map(JoinHandle::join)).await;
     }
 }
 
-/// Ends a node when it is dropped.
+/// A guard that stops the node when it is dropped.
 pub(super) struct EndOnDrop(pub(super) Ends);
 
 impl Drop for EndOnDrop {
@@ -188,11 +192,11 @@ impl Drop for EndOnDrop {
     }
 }
 
-/// A replica that runs. It stops when this is dropped, as in a crash, or in order with
-/// [`RunningNode::stop`].
+/// A running replica. Call [`RunningNode::stop`] to shut it down gracefully. Dropping it stops the
+/// replica abruptly, like a crash.
 ///
-/// It also stops by itself, for instance when its disk is full. Wait for [`RunningNode::failure`]
-/// beside whatever else your program does, or it will not know.
+/// The replica also stops by itself after a fatal error, such as a full disk. Await
+/// [`RunningNode::failure`] alongside your program's other work, or your program will not notice.
 #[must_use = "the replica stops when this is dropped"]
 pub struct RunningNode {
     handle: NodeHandle,
@@ -216,16 +220,16 @@ impl RunningNode {
         Self { handle, ends, failures, released }
     }
 
-    /// A handle for routes and tests.
+    /// Returns the handle through which HTTP routes and tests access the replica.
     #[must_use]
     pub fn handle(&self) -> &NodeHandle {
         &self.handle
     }
 
-    /// Makes this replica lie, or stop lying. Works in demonstration clusters only.
+    /// Makes this replica lie, or stop lying. Works only in demo clusters.
     ///
     /// # Errors
-    /// Why it was refused.
+    /// Returns the reason if the behaviour cannot be switched.
     pub fn behave(&self, behaviour: &str) -> Result<(), String> {
         let (sender, verdict) = channel();
         let answer = Box::new(move |said: Result<(), String>| drop(sender.send(said)));
@@ -236,35 +240,37 @@ impl RunningNode {
         verdict.recv_timeout(BEHAVE_TIMEOUT).unwrap_or_else(|_| Err("the replica does not answer".into()))
     }
 
-    /// Waits until a thread fails; all others are stopping then. Never returns while all is well.
+    /// Waits until one of the replica's threads fails, and returns the error. The other threads are
+    /// already stopping by then. Never returns while the replica is healthy.
     pub async fn failure(&mut self) -> NodeError {
         match self.failures.recv().await {
             Some(error) => error,
-            // All senders are gone only after the threads ended.
+            // The channel closes only after all threads have exited.
             None => std::future::pending().await,
         }
     }
 
-    /// Stops in order: a farewell to the peers; no more input, and no more clients; then the core;
-    /// then the log, which is synced and sealed; then what was given to execution is finished. Once
-    /// this returns, nobody has a file of the data folder open or listens on its ports.
+    /// Shuts down gracefully. Notifies the peers, closes the peer and client connections, stops the
+    /// core, fsyncs and seals the log, and finishes executing the queued blocks. When this returns,
+    /// all data files are closed and the ports are free.
     pub async fn stop(mut self) {
         self.take_leave().await;
         self.ends.0.stop().await;
-        // Connections were told to end, and a verdict may just be looking something up: they let go
-        // within a moment. It ends with an error, which is what is waited for.
+        // An aborted connection or a verification callback may still use the database for a moment.
+        // Wait for the directory lock to be released, which closes this channel with an error.
         let _ = (&mut self.released).await;
     }
 
-    /// Ends as dropping does, at whatever it is doing, and waits until the folder and the ports are
-    /// free. For tests.
+    /// Stops the replica abruptly, as dropping it does, and waits until its directory and ports are
+    /// free. Intended for tests.
     pub async fn kill(self) {
         self.ends.0.end();
         self.stop().await;
     }
 
-    /// D10: a leader hands over, any other replica says that it will sit out, and its word gets a
-    /// moment to leave. Without it the others see the link end, and wait a little.
+    /// D10: notifies the peers of the shutdown, and waits briefly for the message to be sent. A
+    /// leader hands over to the next one, and any other replica announces that it will abstain.
+    /// Without this notice, the peers would see the connection close and wait a short time.
     async fn take_leave(&self) {
         let (said, farewell) = oneshot::channel();
         let sent = self.ends.0.core().is_some_and(|core| core.send(CoreEvent::Leave(said)));

@@ -1,4 +1,5 @@
-//! One member that is copied from (H18). Nothing comes out of here that was not judged.
+//! Fetches blocks and state from one member, for a node that is copying the cluster's data (H18).
+//! All data is verified before it is used.
 
 use super::copied::Judge;
 use super::stint::Seat;
@@ -12,27 +13,30 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
-/// How long an answer is waited for: megabytes, on a slow line. Others are asked meanwhile.
+/// The timeout for a response, which may be several megabytes on a slow connection. Other members
+/// are asked in the meantime.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Blocks that are fetched one by one at most, below one that is known to be committed.
+/// The maximum number of ancestors of a committed block that are fetched one by one.
 const BRIDGE_BLOCKS: u64 = 4096;
-/// Bytes of those at most.
+/// The maximum total size of the ancestors that are fetched one by one.
 const BRIDGE_BYTES: u64 = 128 << 20;
 
-/// Where a ledger stands.
+/// A ledger's last executed block.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Position {
     pub(super) sequence: Sequence,
     pub(super) id: Digest,
 }
 
-/// What came of asking for blocks.
+/// The result of asking a member for blocks.
 pub(super) enum Fetched {
     Blocks(Vec<Ordered>),
-    /// It has no blocks that go on from there, and this state instead.
+    /// The member has no blocks that continue from the requested position, and offers this
+    /// checkpoint instead.
     State {
         certificate: CheckpointCertificate,
-        /// Whether its blocks are committed and come another way: the asker's state is wrong then.
+        /// True if the member's committed blocks follow a different chain, which means that the
+        /// local state is wrong.
         repair: bool,
     },
 }
@@ -50,7 +54,7 @@ impl Source {
         Self { seat: Arc::clone(seat), judge: Arc::clone(judge), member, line: Arc::default() }
     }
 
-    /// H18: the question is signed, for this one member.
+    /// H18: sends a request whose signature is valid only for this member.
     async fn ask(&self, fetch: Option<Fetch>) -> Option<Copied> {
         let (Seat { state, scheme, .. }, to) = (&*self.seat, self.member.link_key);
         let address = state.changes.known().addresses.place(&self.member.consensus_key)?.address.clone();
@@ -64,8 +68,8 @@ impl Source {
         }
     }
 
-    /// A manifest's signatures hold. Blocks are not judged yet, and a bucket is the ledger's to
-    /// judge.
+    /// Fetches data, and discards a manifest with invalid signatures. The caller must verify
+    /// blocks, and the ledger verifies buckets.
     pub(super) async fn data(&self, fetch: Fetch) -> Option<Data> {
         let Copied::Data(data) = self.ask(Some(fetch)).await? else { return None };
         let is_settled = self.seat.state.changes.known().is_settled();
@@ -74,13 +78,15 @@ impl Source {
         (!is_forged).then_some(data)
     }
 
-    /// Its last executed block, and its state's digest there, by its own word.
+    /// Returns the member's unverified claim of its last executed block and its state digest at
+    /// that block.
     pub(super) async fn digest(&self) -> Option<(Sequence, Digest)> {
         let Copied::Digest(sequence, digest) = self.ask(None).await? else { return None };
         Some((sequence, digest))
     }
 
-    /// Its stable checkpoint: one above this position, or any in the place of a wrong state.
+    /// Fetches the member's stable checkpoint. It must be later than `at`, unless `repair` is set
+    /// because the local state is wrong.
     pub(super) async fn state(&self, at: Position, repair: bool) -> Option<Fetched> {
         let Data::Manifest(manifest) = self.data(Fetch::Manifest { replica: NO_PLACE }).await? else {
             return None;
@@ -89,11 +95,12 @@ impl Source {
         (repair || certificate.sequence > at.sequence).then_some(Fetched::State { certificate, repair })
     }
 
-    /// The next blocks, up to `last` at most.
+    /// Fetches and verifies the blocks after `at`, up to `last` at most.
     pub(super) async fn blocks(&self, at: Position, last: Sequence) -> Option<Fetched> {
         let first = at.sequence.next();
         if first > last {
-            // It is not the border that stands at the border's place.
+            // The local block at this position is not the epoch's proven final block, so the state
+            // needs repair.
             return self.state(at, true).await;
         }
         let mut blocks = match self.data(Fetch::Range { first, last, replica: NO_PLACE }).await? {
@@ -104,7 +111,8 @@ impl Source {
             _ => Vec::new(),
         };
         blocks.retain(|block| (first..=last).contains(&block.sequence()));
-        // Blocks below a border may have no certificate but its proof.
+        // The last blocks of an epoch may have no certificate other than the proof of its final
+        // block.
         let border = || self.judge.border_above(at.sequence).map(|border| (border.sequence, border.id()));
         let below = blocks.first().map(|lowest| (Sequence(lowest.sequence().0 - 1), lowest.header().parent));
         let ((mut sequence, mut id), mut bridge, mut bytes) = (below.or_else(border)?, Vec::new(), 0);
@@ -124,7 +132,8 @@ impl Source {
             bridge.push(block);
         }
         if id != at.id {
-            // H20: former keys can sign another past, but none that leads to the proven border.
+            // H20: former members' keys can sign a different history, but not one that leads to the
+            // proven final block. The local state must therefore be wrong.
             return self.state(at, true).await;
         }
         Some(Fetched::Blocks(bridge.into_iter().rev().chain(blocks).collect()))

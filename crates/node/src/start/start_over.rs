@@ -1,5 +1,5 @@
-//! The wish that a demonstration begins again. It is a file in the folder that all its replicas
-//! share: any of them announces it or takes it back, and `outvote demo` carries it out.
+//! A request to reset a demo cluster, stored as a file in the directory that its replicas share.
+//! Any replica can create or cancel the request, and `outvote demo` performs the reset.
 
 use super::atomic_file;
 use std::fs;
@@ -7,21 +7,22 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// Stands in a demonstration's folder while somebody wants it to begin again: `outvote demo` looks
-/// for it. It holds the time in milliseconds since 1970 and a name. An empty one is due at once.
+/// The file in a demo's directory that holds a pending reset request. `outvote demo` polls for it.
+/// It contains the time of the reset, in milliseconds since the Unix epoch, and the requester's
+/// name. An empty file requests an immediate reset.
 pub const START_OVER_FILE: &str = ".start-over";
 
-/// A wish that was not carried out yet.
+/// A pending request to reset a demo cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StartOver {
-    /// Who asked; empty if that is not known.
+    /// The name of the requester, or an empty string if unknown.
     pub by: String,
-    /// How long the chat can still be kept.
+    /// The time until the reset, during which it can still be cancelled.
     pub wait: Duration,
 }
 
 impl StartOver {
-    /// The wish in this folder, if there is one.
+    /// Reads the pending request in `folder`, if there is one.
     #[must_use]
     pub fn read(folder: &Path) -> Option<Self> {
         let text = super::text_file::read_small(&folder.join(START_OVER_FILE)).ok()?;
@@ -30,21 +31,21 @@ impl StartOver {
         Some(Self { by: by.into(), wait: due.saturating_sub(since_1970()) })
     }
 
-    /// Takes the place of an earlier wish.
+    /// Writes this request, replacing any earlier one.
     ///
     /// # Errors
-    /// When the folder cannot be written.
+    /// Fails if the directory is not writable.
     pub fn write(&self, folder: &Path) -> io::Result<()> {
         let text = format!("{} {}", since_1970().saturating_add(self.wait).as_millis(), self.by);
-        // Half a file would be due at once.
+        // Write atomically, because a partial file would trigger an immediate reset.
         atomic_file::replace(&folder.join(START_OVER_FILE), text.as_bytes(), 0o644)
     }
 
-    /// Removes the wish, and says whether there was one. Of one who carries it out and one who
-    /// takes it back, only the first is told so.
+    /// Removes the request and returns true if there was one. If a reset races with a cancellation,
+    /// only the first caller gets true.
     ///
     /// # Errors
-    /// When the folder cannot be written.
+    /// Fails if the directory is not writable.
     pub fn remove(folder: &Path) -> io::Result<bool> {
         match fs::remove_file(folder.join(START_OVER_FILE)) {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),

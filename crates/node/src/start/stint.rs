@@ -1,5 +1,6 @@
-//! What runs from one border to the next: a replica with its log, links and clients, or the
-//! clients' port alone.
+//! The threads and tasks that run for at most one epoch (a `Stint`). On a member, these are the
+//! consensus core, the log, and the peer and client connections. On any other node, only the client
+//! port runs.
 
 use super::config::NodeConfig;
 use super::home::Home;
@@ -28,7 +29,7 @@ use std::thread::JoinHandle;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
-/// What stays from epoch to epoch.
+/// The node's resources that persist across epochs.
 pub(super) struct Seat {
     pub(super) home: Home,
     pub(super) config: NodeConfig,
@@ -45,7 +46,7 @@ pub(super) struct Seat {
     pub(super) ends: Ends,
 }
 
-/// The senders of the queues of one replica's threads.
+/// The sending ends of the queues of a replica's threads.
 #[derive(Clone)]
 pub(crate) struct Ports {
     pub(crate) core: CoreSender,
@@ -55,7 +56,7 @@ pub(crate) struct Ports {
     pub(crate) questions: Arc<Questions>,
 }
 
-/// The other ends.
+/// The receiving ends of the queues in `Ports`.
 pub(crate) struct Receivers {
     pub(crate) core: Inbox,
     pub(crate) log: Receiver<LogJob>,
@@ -63,7 +64,7 @@ pub(crate) struct Receivers {
     pub(crate) lookups: Receiver<LookupJob>,
 }
 
-/// Queues of all these threads.
+/// Creates the queues for a replica's threads.
 pub(crate) fn queues() -> (Ports, Receivers) {
     let (core, core_inbox) = inbox();
     let (log, log_jobs) = channel();
@@ -74,7 +75,8 @@ pub(crate) fn queues() -> (Ports, Receivers) {
     (Ports { core, log, gateway, lookups, questions: Arc::default() }, receivers)
 }
 
-/// All of it is told to end when this is dropped.
+/// The runtime of one epoch: its threads, tasks and connections. Dropping it signals all of them to
+/// stop.
 #[derive(Default)]
 pub(super) struct Stint {
     links: Option<Links>,
@@ -82,7 +84,7 @@ pub(super) struct Stint {
     ports: Option<Ports>,
     core: Option<JoinHandle<()>>,
     threads: Vec<JoinHandle<()>>,
-    /// The log, once its thread has ended in order.
+    /// Receives the log back after its thread has stopped cleanly.
     log: Option<oneshot::Receiver<ReplicaLog<RealDisk>>>,
 }
 
@@ -95,23 +97,23 @@ impl Stint {
         self.links.as_ref().map(Links::sender)
     }
 
-    /// Starts a task that ends with it.
+    /// Spawns a task that is aborted when this stint ends.
     pub(super) fn add_task(&mut self, ends: &Ends, work: impl Future<Output = ()> + Send + 'static) {
         self.tasks.push(ends.supervisor().task(&Handle::current(), work));
     }
 
-    /// Nothing comes in and nothing goes out from here on.
+    /// Closes the connections and aborts the tasks, so that no further message is received or sent.
     pub(super) fn close(&mut self) {
         self.tasks.extend(self.links.take().map(Links::close));
         self.tasks.iter().for_each(tokio::task::JoinHandle::abort);
     }
 
-    /// Tells everything to end, without waiting. What was not made durable is lost, as in a crash,
-    /// and nothing that was sent rests on it.
+    /// Signals all threads and tasks to stop, without waiting for them. Data that is not yet
+    /// durable is lost, as in a crash. This is safe because no sent message depends on such data.
     pub(super) fn end(&mut self) {
         self.close();
         if let Some(ports) = &self.ports {
-            // Threads that are gone already need no telling.
+            // Sending fails only if the thread has already exited.
             let _ = ports.core.send(CoreEvent::Stop);
             ports.questions.end();
             let _ = ports.lookups.send(LookupJob::Stop);
@@ -119,16 +121,16 @@ impl Stint {
         }
     }
 
-    /// Stops in order: no more input, and no more clients; then the core; then the log, which is
-    /// synced and sealed, and given back.
+    /// Shuts down gracefully: first the connections, then the core, then the log. Returns the log,
+    /// fsynced and sealed.
     pub(super) async fn stop(mut self) -> Option<ReplicaLog<RealDisk>> {
         self.close();
         for task in std::mem::take(&mut self.tasks) {
-            // It was told to end; how it ended does not matter.
+            // The task was aborted, so its result does not matter.
             let _ = task.await;
         }
         let ending = move || {
-            // A thread's panic was reported when it happened.
+            // Ignore the threads' results, because any panic was reported when it happened.
             let _ = self.core().map(|core| core.send(CoreEvent::Stop));
             let _ = self.core.take().map(JoinHandle::join);
             self.end();
@@ -146,12 +148,13 @@ impl Drop for Stint {
 }
 
 impl Seat {
-    /// This home's public keys.
+    /// Returns this node's public keys.
     pub(super) fn own(&self) -> Member {
         Member { consensus_key: self.scheme.public_key(), link_key: self.link.public_key() }
     }
 
-    /// Where the system has no thread left for one part, `stint` holds those that were started.
+    /// Starts the threads and tasks of a member. If a thread cannot be spawned, `stint` holds those
+    /// that have already started.
     pub(super) fn start_replica(
         &self,
         stint: &mut Stint,
@@ -195,11 +198,13 @@ impl Seat {
         stint.threads.push(supervisor.thread("answers", move || answer_thread.run())?);
         stint.threads.push(supervisor.thread("lookups", move || lookup_thread.run(&lookups))?);
         stint.threads.push(supervisor.thread("log", move || {
-            // Each writer holds the lock: the next process that opens the folder finds all gone.
+            // Each writing thread holds the directory lock, so the next process cannot open the
+            // directory until all writers have exited.
             let _locked = folder;
             log_thread.run(&log_jobs).map(|log| drop(give_back.send(log)))
         })?);
-        // Last: the others hear of this replica only when all that it needs is there.
+        // Start the core last, so that peers hear from this replica only after everything it needs
+        // is running.
         stint.core = Some(supervisor.thread("core", move || runtime.run(core_thread, inbox, first))?);
         stint.add_task(ends, gateway_task.run(gateway));
         stint.add_task(ends, accept(clients, context));
@@ -207,7 +212,8 @@ impl Seat {
         Ok(())
     }
 
-    /// The clients' port without a replica. Tells what the ledger says of a state that it fetches.
+    /// Opens the client port without starting the consensus core. The ledger's state transfer
+    /// messages are forwarded to `copier`.
     pub(super) fn start_outside(
         &self,
         stint: &mut Stint,
@@ -234,12 +240,12 @@ impl Seat {
         let quorum = identity.committee.committee.quorum().map_err(NodeError::Size)?;
         let run =
             Run { outlets, questions, me: identity.me, quorum, committees: identity.lineage.committees() };
-        // The thread is gone only when the node stops.
+        // Sending fails only if the node is stopping.
         let _ = self.execution.send(ExecutionJob::Begin(Box::new(run)));
         Ok(())
     }
 
-    /// Where the core's actions go, and what it says of itself.
+    /// Builds the core's output channels and status reporting.
     fn core_parts(
         &self,
         ports: &Ports,
@@ -268,7 +274,7 @@ impl Seat {
         CoreParts { outlets, report, recorder, disk, clock: self.clock }
     }
 
-    /// Where what clients say goes.
+    /// Builds the channels to which client connections forward their messages.
     fn client_ports(&self, ports: &Ports) -> ClientPorts {
         ClientPorts {
             orderer: Arc::new(ports.core.clone()),

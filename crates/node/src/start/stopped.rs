@@ -1,4 +1,4 @@
-//! A replica that does not run: what it last agreed on, and its signature on that.
+//! Opens a stopped replica offline, to read and sign its last committed state.
 
 use super::config::NodeConfig;
 use super::disk::Disk;
@@ -17,15 +17,15 @@ use outvote_types::{
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A stopped replica's home, opened as at a start and brought to the last block that its log shows
-/// to be agreed. Nothing is sent. No other process can use the home meanwhile.
+/// A stopped replica, recovered as on startup and advanced to the last block that its log proves to
+/// be committed. It sends no messages, and it locks the replica directory against other processes.
 pub struct StoppedReplica {
     identity: Identity,
     keys: HomeKeys,
     found: Found,
     clock: Clock,
     ledger: Ledger<Asker>,
-    // It is unlocked last.
+    // Declared last, so that the lock is released after the other fields are dropped.
     _folder: Arc<DataLock>,
 }
 
@@ -36,10 +36,10 @@ impl std::fmt::Debug for StoppedReplica {
 }
 
 impl StoppedReplica {
-    /// Opens a home.
+    /// Opens the replica in `home`.
     ///
     /// # Errors
-    /// When the replica runs, or could not start from there.
+    /// Fails if the replica is running, or if it could not start from this directory.
     pub fn open(home: &Home, application: Box<dyn Application>) -> Result<Self, NodeError> {
         let config = NodeConfig::load_with(&home.config(), [])?;
         let (roster, keys) = (Roster::load(home)?, home.keys()?);
@@ -55,8 +55,8 @@ impl StoppedReplica {
         let mut replica = Self { identity, keys, found, clock, ledger, _folder: folder };
         let commits: Vec<Certificate> = replica.found.commits.values().rev().cloned().collect();
         for commit in commits {
-            // A home may say what no quorum signed. And what lies above a missing block is for the
-            // others to tell.
+            // Verify the certificate, because the directory may contain forged data. Blocks above a
+            // gap in the log must come from other replicas.
             if check_certificate(&verifier, &keyring, &commit) && replica.go_on_to(commit.id)? {
                 replica.found.proven = Some(commit.id);
                 break;
@@ -65,11 +65,11 @@ impl StoppedReplica {
         Ok(replica)
     }
 
-    /// Executes the blocks up to this one, which is known to be agreed on; says whether all of them
-    /// are here.
+    /// Executes all blocks up to `id`, which the caller knows to be committed. Returns false, and
+    /// executes nothing, if any of them is missing.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Fails if the state database fails.
     pub fn go_on_to(&mut self, id: Digest) -> Result<bool, NodeError> {
         let Some(path) = self.found.path(id, self.executed().1) else { return Ok(false) };
         for block in path {
@@ -79,14 +79,16 @@ impl StoppedReplica {
         Ok(true)
     }
 
-    /// The blocks from behind this one up to that one, if all of them are in its log.
+    /// Returns the blocks after `behind`, up to and including `id`, or `None` if the log lacks any
+    /// of them.
     #[must_use]
     pub fn blocks(&self, behind: Digest, id: Digest) -> Option<Vec<Arc<Block>>> {
         let path = self.found.path(id, behind)?;
         Some(path.iter().map(|ordered| Arc::clone(&ordered.block)).collect())
     }
 
-    /// Takes blocks that another home has, as far as each is what its header says.
+    /// Adds blocks from another replica's directory. Blocks whose batches do not match their header
+    /// are ignored.
     pub fn learn(&mut self, blocks: &[Arc<Block>]) {
         let is_whole = |block: &&Arc<Block>| {
             let batches = block.batches.iter().map(|batch| batch.reference());
@@ -97,79 +99,82 @@ impl StoppedReplica {
         }
     }
 
-    /// Which member it is.
+    /// Returns this replica's ID.
     #[must_use]
     pub fn id(&self) -> ReplicaId {
         self.identity.me
     }
 
-    /// The name of its application; `None` if that has none.
+    /// Returns the name of the replica's application, or `None` if it has no name.
     ///
     /// # Errors
-    /// When its home cannot be read.
+    /// Fails if the replica directory cannot be read.
     pub fn application(&self) -> Result<Option<String>, NodeError> {
         Home::new(&self.identity.home).application()
     }
 
-    /// Of which committee.
+    /// Returns the committee that this replica belongs to.
     #[must_use]
     pub fn committee(&self) -> &Committee {
         &self.identity.committee.committee
     }
 
-    /// The committees before that one.
+    /// Returns the handovers from the clusters that preceded this one.
     #[must_use]
     pub fn handovers(&self) -> &Handovers {
         &self.identity.handovers
     }
 
-    /// The last executed block; genesis if there is none.
+    /// Returns the last executed block, or the genesis if no block was executed.
     #[must_use]
     pub fn executed(&self) -> (Sequence, Digest) {
         let executor = self.ledger.executor();
         (executor.executed(), executor.executed_id())
     }
 
-    /// Whether a quorum's votes for the last executed block are here, too.
+    /// Returns true if the log has a valid COMMIT certificate for the last executed block.
     #[must_use]
     pub fn is_proven(&self) -> bool {
         self.found.proven == Some(self.executed().1)
     }
 
-    /// Its lock: the highest block that it holds a certificate for. One above the last may be
-    /// agreed on: somebody who is not asked may have told a client so.
+    /// Returns the replica's lock: the highest block for which it has a certificate. This block may
+    /// be committed even if it was not executed here, and an absent replica may already have
+    /// reported it to a client.
     #[must_use]
     pub const fn certified(&self) -> (Sequence, Digest) {
         self.found.certified
     }
 
-    /// Whether its lock is this block, or has only empty blocks above it. Replicas that stop one
-    /// after the other often crown a last leader, whose first block is empty.
+    /// Returns true if the replica is locked on `block`, or if only empty blocks follow `block` up
+    /// to its lock. Replicas that stop one after another often elect a last leader, whose first
+    /// block is empty.
     #[must_use]
     pub fn is_idle_since(&self, block: Digest) -> bool {
         let is_empty = |one: &Arc<Block>| one.batches.is_empty() && one.header.body.control.is_none();
         self.blocks(block, self.certified().1).is_some_and(|above| above.iter().all(is_empty))
     }
 
-    /// Whether it went to no later view since. Otherwise a leader may have heard of an earlier
-    /// lock, and gone on from there.
+    /// Returns true if the replica has not entered a later view since it took its lock. Otherwise,
+    /// it may have reported an earlier lock to a new leader, which may have continued from that
+    /// one.
     #[must_use]
     pub const fn is_lock_told(&self) -> bool {
         self.found.is_lock_told
     }
 
-    /// Whether its promises are whole. Without them nobody knows what it held, and its key stands
-    /// for nothing any more (D17).
+    /// Returns true if the replica's persisted voting state is intact. Without that state, its
+    /// earlier votes are unknown and its key must not sign again (D17).
     #[must_use]
     pub const fn votes(&self) -> bool {
         self.found.votes
     }
 
-    /// The state after the last executed block, made durable; `None` if there is no such block, or
-    /// the state was being fetched.
+    /// Flushes and returns the state after the last executed block. Returns `None` if no block was
+    /// executed or a state transfer is incomplete.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Fails if the state database fails.
     pub fn state(&mut self) -> Result<Option<Arc<CheckpointState>>, NodeError> {
         match self.ledger.freeze() {
             Err(ExecutionError::Installing) => Ok(None),
@@ -177,7 +182,8 @@ impl StoppedReplica {
         }
     }
 
-    /// Signs what this member says; `None` if it [votes](Self::votes) no more.
+    /// Signs `body` with the replica's consensus key. Returns `None` if the replica no longer
+    /// [votes](Self::votes).
     #[must_use]
     pub fn sign<B: Signable>(&self, body: B) -> Option<Signature> {
         let signed = || sign_body(&self.keys.consensus, &self.committee().domain(), body).signature;
@@ -185,16 +191,16 @@ impl StoppedReplica {
     }
 }
 
-/// What the log holds beyond the state.
+/// The data in the log that goes beyond the executed state.
 struct Found {
     blocks: BTreeMap<Digest, Arc<Block>>,
     /// COMMIT certificates from the executed block on.
     commits: BTreeMap<Sequence, Certificate>,
-    /// The last executed block, if one of them is for it and holds.
+    /// The last executed block, if `commits` has a valid certificate for it.
     proven: Option<Digest>,
     certified: (Sequence, Digest),
     is_lock_told: bool,
-    /// Whether this key votes.
+    /// True if this replica may still vote.
     votes: bool,
 }
 
@@ -227,7 +233,8 @@ impl Found {
         Self { blocks, commits, proven: None, certified: certified.unwrap_or_default(), is_lock_told, votes }
     }
 
-    /// The blocks from behind `end` up to this one; `None` if one of them is missing.
+    /// Returns the blocks after `end`, up to and including `id`, or `None` if any of them is
+    /// missing.
     fn path(&self, mut id: Digest, end: Digest) -> Option<Vec<Arc<Ordered>>> {
         let mut path = Vec::new();
         while id != end {

@@ -1,50 +1,50 @@
-//! Reads text files, whatever an editor or a mail program made of them: with a byte order mark, in
-//! UTF-16, with the line ends of another system. Everything here that people write or send is read
-//! by this.
+//! Reads text files that an editor or mail program may have converted. Accepts byte order marks,
+//! UTF-16 and any system's line endings. All files that people edit or exchange are read through
+//! this module.
 
 use crate::process::NodeError;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
-/// Bytes of a home's text file at most. The largest committee with all its addresses takes a tenth
-/// of it.
+/// The size limit for a text file in a replica directory. The largest committee, with all its
+/// addresses, needs a tenth of this.
 pub(crate) const TEXT_BYTES_MAX: u64 = 1 << 20;
-/// What some editors begin a text with.
+/// The byte order mark, which some editors put at the start of a file.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// Why a file gives no text.
+/// An error in reading a text file.
 #[derive(Debug, thiserror::Error)]
 pub enum Unread {
-    /// The system's refusal.
+    /// An I/O error.
     #[error("{0}")]
     System(#[from] io::Error),
-    /// There is more than was asked for.
+    /// The file exceeds the size limit.
     #[error("it is longer than {bytes_max} bytes")]
     TooLong {
-        /// The bound.
+        /// The size limit in bytes.
         bytes_max: u64,
     },
-    /// There are bytes that no text has.
+    /// The file contains bytes that are not valid text.
     #[error("line {line} is not text (UTF-8)")]
     NotText {
-        /// In which line, from 1.
+        /// The line number of the invalid bytes, starting at 1.
         line: usize,
     },
 }
 
-/// The text of a file of at most this many bytes.
+/// Reads a text file of at most `bytes_max` bytes.
 ///
 /// # Errors
-/// When the file cannot be read, is longer, or is no text.
+/// Fails if the file cannot be read, is too long, or is not valid text.
 pub fn read(path: &Path, bytes_max: u64) -> Result<String, Unread> {
     read_open(File::open(path)?, bytes_max)
 }
 
-/// As [`read`], for a file that is open.
+/// Like [`read`], for a file that is already open.
 ///
 /// # Errors
-/// As [`read`].
+/// See [`read`].
 pub fn read_open(file: File, bytes_max: u64) -> Result<String, Unread> {
     decode(bounded(file, bytes_max)?)
 }
@@ -67,19 +67,20 @@ pub fn read_bytes(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Unread> {
 
 fn bounded(file: File, bytes_max: u64) -> Result<Vec<u8>, Unread> {
     let mut bytes = Vec::new();
-    // One byte more than the bound tells that there is more; nothing longer is ever held.
+    // Read one byte beyond the limit to detect an oversized file without loading all of it.
     file.take(bytes_max + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > bytes_max { Err(Unread::TooLong { bytes_max }) } else { Ok(bytes) }
 }
 
-/// The text in these bytes: UTF-8, or UTF-16 where they are that. A byte order mark is no part of
-/// it, and each line ends with a line feed.
+/// Decodes UTF-8 or UTF-16 text. Removes any byte order mark and converts all line endings to line
+/// feeds.
 ///
 /// # Errors
-/// When there are bytes that no text has.
+/// Fails if the bytes are not valid text.
 pub fn decode(bytes: Vec<u8>) -> Result<String, Unread> {
     let text = match bytes[..] {
-        // With its mark, or without: no text here begins with a character whose code is 0.
+        // Detect UTF-16 by its byte order mark or by a zero in the first two bytes. The UTF-8 files
+        // that we read never start with NUL characters.
         [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => utf16(&bytes, u16::from_le_bytes)?,
         [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => utf16(&bytes, u16::from_be_bytes)?,
         _ => String::from_utf8(bytes).map_err(|error| {
@@ -104,7 +105,7 @@ fn not_text_after(good: &str) -> Unread {
     Unread::NotText { line: good.matches('\n').count() + 1 }
 }
 
-/// The text of a file of a home; `refused` words the system's refusal.
+/// Reads a text file from a replica directory. `refused` converts an I/O error into a `NodeError`.
 pub(crate) fn read_of_home(
     path: &Path,
     refused: impl FnOnce(io::Error) -> NodeError,

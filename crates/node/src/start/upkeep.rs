@@ -1,5 +1,5 @@
-//! What is done about changes between two borders: the replica is given a complete one, the report
-//! and the home are kept up to date, and what is no longer needed goes.
+//! Membership maintenance during an epoch. Passes fully approved changes to the consensus core,
+//! updates the status report and the files on disk, and deletes data that is no longer needed.
 
 use super::epochs::{Role, blocking};
 use super::roster::{Away, Notes, save_present};
@@ -15,28 +15,31 @@ use outvote_types::{Control, ReplicaId, WallTime};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How often the notes are written at most, whatever news a liar makes (B3).
+/// The minimum interval between writes of the `Notes` file, so that a liar's gossip cannot cause
+/// constant disk writes (B3).
 const NOTED_EVERY: Duration = Duration::from_millis(200);
-/// An absence is noted on the disk once it has lasted so long, microseconds.
+/// A member's absence is saved to disk once it has lasted this long, in microseconds.
 const LONG_AWAY_US: u64 = 60_000_000;
-/// How often the committee that handles lend is renewed for an address at most: each one stays in
-/// memory (B1). The links and the home follow beyond that.
+/// The maximum number of address changes that are published to `NodeHandle`s, because every
+/// published committee stays in memory (B1). Beyond this limit, only the connections and the files
+/// on disk are updated.
 const RENEWALS_MAX: usize = 4096;
 
-/// What it has done so far.
+/// The state of membership maintenance.
 pub(super) struct Upkeep {
     role: Role,
-    /// What the replica was given last.
+    /// The membership change that was last passed to the consensus core.
     given: Option<Control>,
-    /// Whether what the last border has left behind is gone.
+    /// True once the previous epoch's leftovers have been cleaned up.
     is_cleared: bool,
-    /// The addresses that the links and the home have.
+    /// The committee and addresses that the connections and the committee file currently use.
     filed: CommitteeFile,
     renewals: usize,
     /// H25: the address that `outvote init` wrote to this replica directory.
     own_place: Option<NotedPlace>,
     away: Away,
-    /// What the notes on the disk are of, and when they were written.
+    /// The version and the absences that were last written to the `Notes` file. `noted_at` is the
+    /// time of that write.
     noted: (u64, Away),
     noted_at: Option<Instant>,
 }
@@ -59,7 +62,8 @@ impl Upkeep {
         }
     }
 
-    /// A stint begins. Who was away before it still is, until it is heard.
+    /// Resets the state for a new stint. Members that were unreachable stay marked as unreachable
+    /// until they are heard from.
     pub(super) fn begin(&mut self, seat: &Seat, role: Role) {
         (self.role, self.given, self.is_cleared) = (role, None, false);
         self.filed = seat.state.identity().committee.clone();
@@ -101,8 +105,9 @@ impl Upkeep {
         Ok(())
     }
 
-    /// H6: the replica has a change for as long as it is complete. All members are told of it at
-    /// the same time, the leader among them (H7).
+    /// H6: keeps the consensus core supplied with a change for as long as the change has all
+    /// required signatures. All members, including the leader, learn of the change at the same time
+    /// (H7).
     fn give_change(&mut self, seat: &Seat) {
         let (board, lineage) = (&seat.state.changes, &seat.state.identity().lineage);
         let complete = {
@@ -115,7 +120,7 @@ impl Upkeep {
             self.given.clone_from(&complete);
             let check =
                 |control| check_control(&board.verifier, lineage.present(), &lineage.base(), control).ok();
-            // The core is gone only when the node stops.
+            // Sending fails only if the node is stopping.
             let _ = seat
                 .ends
                 .core()
@@ -144,7 +149,7 @@ impl Upkeep {
         });
     }
 
-    /// H25: the newest address counts, from now on and after a restart.
+    /// H25: applies the members' latest addresses, and saves them for the next restart.
     async fn follow_addresses(&mut self, seat: &Arc<Seat>) -> Result<(), NodeError> {
         let (file, names) = seat.state.changes.known().addresses.file_of(&self.filed.committee);
         if file == self.filed {
@@ -168,8 +173,9 @@ impl Upkeep {
         blocking(seat, move |seat| save_present(&seat.home, &identity, &names)).await
     }
 
-    /// Once the present committee has a stable checkpoint, the old logs go (H17), and the key of a
-    /// member that has left (H21). A failure is only logged, because stopping would not fix it.
+    /// Once the current committee has a stable checkpoint, deletes the old logs (H17), or the
+    /// consensus key if this node has left the committee (H21). A failure is only logged, because
+    /// stopping would not fix it.
     async fn clear(&mut self, seat: &Arc<Seat>) {
         let (epoch, role) = (self.filed.committee.epoch(), self.role);
         let is_due = {

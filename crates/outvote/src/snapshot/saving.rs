@@ -31,7 +31,7 @@ impl Saving {
         Self::draft(path)
     }
 
-    /// The same for a snapshot whose key was [requested](Consent::request).
+    /// Like `begin`, for a snapshot whose key was already [requested](Consent::request).
     ///
     /// # Errors
     /// Fails if the file already exists, its key file is missing, or the directory is not writable.
