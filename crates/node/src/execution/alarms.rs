@@ -1,9 +1,9 @@
-//! What the application does wrong, in words for the operator.
+//! Logs the application's faults for the operator.
 
 use outvote_ledger::Alarm;
 use outvote_types::Sequence;
 
-/// Writes to this process's log what the application did wrong in a block.
+/// Logs a panic or nondeterminism that the application showed while executing a block.
 pub(crate) fn raise(sequence: Sequence, alarm: &Alarm) {
     match alarm {
         Alarm::Panicked { position, message } => {

@@ -1,5 +1,5 @@
-//! The thread that reads for peers what they lack: blocks from the archive or the log, parts of the
-//! state from snapshots. Blocks are executed meanwhile, however much is asked for.
+//! The thread that serves lagging peers. It reads blocks from the archive or the log, and state
+//! buckets from database snapshots. Block execution continues regardless of how much peers request.
 
 use super::questions::{Question, Questions};
 use crate::process::{Activity, NodeError, give_way};
@@ -9,27 +9,29 @@ use outvote_wal::LoggedBlocks;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Bytes that one peer gets per second while blocks are executed: several times what a busy cluster
-/// orders, so that a laggard catches up, and a few per cent of a processor.
+/// The rate limit per peer while this replica is executing blocks, in bytes per second. It is
+/// several times a busy cluster's throughput, so that a lagging peer can catch up, and costs a few
+/// percent of a processor.
 const BYTES_PER_SECOND: u64 = 8 << 20;
 
-/// How long a range of blocks is read at most: this thread may hardly have a turn, and the peer
-/// waits for half a second.
+/// The time limit for reading a range of blocks. This low-priority thread may get little processor
+/// time, and the peer times out after half a second.
 const RANGE_TIME_MAX: Duration = Duration::from_millis(100);
 
-/// Reads and answers.
+/// The state of the thread that serves peers' fetch requests.
 pub(crate) struct AnswerThread {
-    /// Let go of before the archive, which keeps the folder locked.
+    /// Declared before `archive`, so that it is dropped while the archive still holds the directory
+    /// lock.
     pub(crate) logged: LoggedBlocks,
     pub(crate) archive: Archive,
     pub(crate) questions: Arc<Questions>,
     pub(crate) activity: Arc<Activity>,
-    /// To ordering, which sends what was found.
+    /// Passes the fetched data to the consensus core, which sends it to the peer.
     pub(crate) tell: Box<dyn Fn(FromLedger) + Send>,
 }
 
 impl AnswerThread {
-    /// Runs until it is over, or until the database fails.
+    /// Runs until the request queue is closed or the database fails.
     pub(crate) fn run(&self) -> Result<(), NodeError> {
         give_way();
         while let Some((to, question)) = self.questions.next() {
@@ -50,7 +52,8 @@ impl AnswerThread {
                 let begun = Instant::now();
                 let archived = self.archive.serve(&fetch, || begun.elapsed() < RANGE_TIME_MAX)?;
                 match &fetch {
-                    // C9: it may have been proposed here and never agreed on, as far as we know.
+                    // C9: fall back to the log, because the block may have been proposed but, as
+                    // far as this replica knows, not committed.
                     Fetch::Block { id, .. } => archived.or_else(|| self.logged.block(id).map(Data::Block)),
                     _ => archived,
                 }
@@ -60,7 +63,8 @@ impl AnswerThread {
     }
 }
 
-/// What an answer costs those who read, encode and carry it, roughly.
+/// Returns the approximate size of a response, as a measure of the cost to read, encode and send
+/// it.
 fn bytes_of(data: &Data) -> u64 {
     match data {
         Data::Block(block) => block.header.body.block_bytes(),

@@ -1,4 +1,4 @@
-//! The archive's tables in the kept database.
+//! Access to the block archive's tables in the state database.
 
 use crate::process::DataLock;
 use outvote_ledger::BackendError;
@@ -7,10 +7,11 @@ use outvote_storage::{Snapshot, StateReader};
 use std::ops::Bound;
 use std::sync::Arc;
 
-/// Reads the tables, from any thread.
+/// A reader for the archive's tables that can be used from any thread.
 pub(crate) struct DatabaseArchive {
     reader: StateReader,
-    /// Let go of after the database: a reader keeps the folder locked.
+    /// Keeps the data directory locked. Declared last, so that it is dropped after the database
+    /// reader.
     _folder: Option<Arc<DataLock>>,
 }
 

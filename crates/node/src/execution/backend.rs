@@ -1,6 +1,6 @@
-//! The executor's state in the kept database. Archived blocks go into the same commit as the state
-//! that they led to, or into an earlier one: then a restart drops them, and executes and archives
-//! them again.
+//! Stores the executor's state in the redb database. An archived block is committed together with
+//! the state that it produced, or earlier. If the process stops in between, a restart drops the
+//! block from the archive, and executes and archives it again.
 
 use super::archive_store::DatabaseArchive;
 use super::committer::{Commit, Committer, Outcome};
@@ -17,50 +17,53 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-/// The table of the executed state.
+/// The name of the table that holds the application's state.
 const STATE: &str = "state";
-/// Bytes of blocks that go into one commit with the state. More of them, as gather before a
-/// checkpoint, go into one of their own before it: what does not fit into half of the database's
-/// cache is written, dropped, read again for its checksums, and written once more.
+/// The maximum size of the blocks that are committed together with the state. A larger amount,
+/// which can accumulate before a checkpoint, is committed separately first. Data that exceeds half
+/// of the database's cache would be written, evicted, read back for its checksums, and written
+/// again.
 const BLOCKS_WITH_STATE_MAX: usize = 12 << 20;
-/// By so much later each replica writes a long checkpoint than the one before it: about as long as
-/// that takes.
+/// The delay between successive replicas' writes of a large checkpoint. It is about as long as one
+/// such write takes.
 const TURN: Duration = Duration::from_millis(100);
-/// So many replicas take turns. Of more than that some write at the same time.
+/// The number of staggered time slots. In larger clusters, several replicas share a slot.
 const TURNS: u16 = 4;
-/// Rows of the state, or KiB of blocks, from which on a checkpoint is long. Fewer are written
-/// within milliseconds.
+/// A checkpoint counts as large from this many state rows plus KiB of blocks. Smaller ones are
+/// written within milliseconds.
 const LONG_ROWS: usize = 4096;
 const LOST: &str = "an earlier commit broke off";
 
-/// How long others write a checkpoint before this replica does. A client needs answers of `f + 1`
-/// of them only, and a block votes of a quorum: better one of them is slow at a time than all at
-/// once, for all have the same to write.
+/// Returns how long this replica delays writing a large checkpoint. All replicas have the same data
+/// to write, but a client needs only `f + 1` replies and a block needs only a quorum of votes. It
+/// is therefore better for the replicas to be slow one at a time than all at once.
 pub(crate) fn turn(me: ReplicaId) -> Duration {
     TURN * u32::from(me.0 % TURNS)
 }
 
-/// The state table and, with each commit, the archive's new blocks.
+/// The executor's storage backend. Each commit writes the state's changes and the archive's new
+/// blocks.
 pub(crate) struct RedbBackend {
     store: Committer<StateStore, Changes>,
     reader: StateReader,
     watch: Arc<DiskWatch>,
     pending: PendingBlocks,
-    /// For what a commit deletes of the archive.
+    /// Used to find the archive entries that a commit deletes.
     archive: DatabaseArchive,
     /// See [`turn`].
     turn: Duration,
-    /// While it is there, nobody waits for the checkpoint under way.
+    /// Dropping this sender ends the current checkpoint's staggering delay, which is done as soon
+    /// as the executor has to wait for that checkpoint.
     leisure: Option<Sender<()>>,
-    /// The state since the last commit: opened once, not at every read.
+    /// A cached snapshot of the last committed state, so that reads do not each open a new one.
     current: RefCell<Option<Snapshot>>,
 }
 
 impl RedbBackend {
-    /// Starts the thread that commits.
+    /// Creates the backend and spawns its commit thread.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the operating system cannot create a thread.
     pub(crate) fn new(
         store: StateStore,
         pending: PendingBlocks,
@@ -75,8 +78,8 @@ impl RedbBackend {
 }
 
 impl Drop for RedbBackend {
-    /// The folder is locked, and another process may have it, only once nobody writes to it: the
-    /// writer goes after this.
+    /// Waits for the last commit, because another process may lock the directory only after all
+    /// writes have finished. The writer is dropped afterwards.
     fn drop(&mut self) {
         if let Err(error) = self.settle() {
             tracing::error!(%error, "the last commit of the state failed");
@@ -97,7 +100,7 @@ impl RedbBackend {
         }
     }
 
-    /// Has the writer do something that others wait for: D28 counts for how long.
+    /// Performs a blocking write, whose duration is monitored to detect a stuck disk (D28).
     fn write<T>(
         &mut self,
         work: impl FnOnce(&mut StateStore) -> Result<T, StorageError>,
@@ -107,28 +110,29 @@ impl RedbBackend {
         self.watch.during(Writer::State, || work(store)).map_err(failed)
     }
 
-    /// The commit is done.
+    /// Handles the result of a finished commit.
     fn was_settled(&mut self, done: Outcome<StorageError>) -> Result<(), BackendError> {
-        // What was read so far is older; what was committed is in the next snapshot.
+        // Discard the cached snapshot, so that the next read sees the committed changes.
         *self.current.get_mut() = None;
         done.map_err(failed)
     }
 
-    /// Everything that a commit with these writes changes.
+    /// Collects the state writes and the pending archive changes for one commit.
     fn changes(&mut self, writes: Arc<Writes>) -> Result<Changes, BackendError> {
-        // Pages that an open reader sees are not used again, so it ends first.
+        // Close the cached snapshot first, because the database cannot reuse pages that an open
+        // reader can see.
         *self.current.get_mut() = None;
         let archived = self.pending.begin_commit(&self.archive).map_err(failed)?;
         Ok(Changes { writes, archived, pending: self.pending.clone(), turn: None })
     }
 }
 
-/// One commit: the state's changes, and the archive's.
+/// The changes to the state and to the archive that make up one commit.
 struct Changes {
     writes: Arc<Writes>,
     archived: ArchiveCommit,
     pending: PendingBlocks,
-    /// How long it waits for its turn, unless the other side of this is gone.
+    /// The staggering delay before this commit. Dropping the channel's sender ends the delay early.
     turn: Option<(Duration, Receiver<()>)>,
 }
 
@@ -152,8 +156,8 @@ impl Commit<StateStore> for Changes {
                 add_state(batch);
             })?;
         } else {
-            // E11: a process that dies between the two drops the blocks at its start, and executes
-            // them again.
+            // E11: if the process dies between these two commits, the restart drops the blocks and
+            // executes them again.
             store.commit_all(add_blocks)?;
             store.commit_all(add_state)?;
         }
@@ -188,7 +192,8 @@ impl Backend for RedbBackend {
 
     fn begin_commit(&mut self, writes: Arc<Writes>) -> Result<(), BackendError> {
         self.settle()?;
-        // On this thread: the archive is at this very block now, and will be further in a moment.
+        // Collect the changes on this thread, because the archive matches this state only until the
+        // next block is executed.
         let changes = self.changes(writes)?;
         self.store.begin(changes).map_err(failed)
     }
@@ -217,7 +222,8 @@ impl Backend for RedbBackend {
             return Ok(());
         }
         self.leisure = None;
-        // D28: only now does somebody wait for it.
+        // D28: a background commit counts as stuck only from the moment that the executor waits for
+        // it.
         let done = self.watch.during(Writer::State, || self.store.settle());
         done.map_or(Ok(()), |done| self.was_settled(done))
     }
@@ -272,7 +278,8 @@ fn page(
     let mut pairs = Vec::new();
     let mut start = from.to_vec();
     while pairs.len() < limit {
-        // No more than is wanted: most ranges are short, and lie in a table of any length.
+        // Read no more rows than needed, because most ranges are short and the table can be
+        // arbitrarily large.
         let room = limit - pairs.len();
         let page = snapshot.first(room, STATE, Bound::Included(&start), end).map_err(failed)?;
         pairs.extend(page.entries.into_iter().map(|(key, value)| (key, Value::from(value))));

@@ -1,67 +1,67 @@
-//! A commit that others need not wait for: the one writer of a database goes to a thread of its own
-//! with what is to be committed, and comes back with what became of it.
+//! Commits to a database in the background. The database's only writer is moved to a dedicated
+//! thread together with the changes, and is returned with the result.
 
 use crate::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use crate::sync::thread;
 use outvote_types::planted::{self, Bug};
 use std::io;
 
-/// What is to be committed by a writer.
+/// A set of changes that a writer of type `W` can commit.
 pub(crate) trait Commit<W>: Send + 'static {
-    /// Why it was not.
+    /// The error from a failed commit.
     type Error: Send + 'static;
 
-    /// Commits it.
+    /// Commits the changes.
     ///
     /// # Errors
-    /// When the database says so.
+    /// Fails if the database reports an error.
     fn commit(&self, writer: &mut W) -> Result<(), Self::Error>;
 }
 
-/// Why a commit did not come to a good end.
+/// An error from a background commit.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CommitError<E> {
-    /// The database said so. The writer is back.
+    /// The database reported an error. The writer has been returned.
     #[error(transparent)]
     Failed(E),
-    /// The writer is lost: nothing is committed any more.
+    /// The commit thread has died and the writer is lost, so no further commits are possible.
     #[error("the thread that commits broke off")]
     BrokeOff,
 }
 
-/// What came of a commit.
+/// The result of a commit.
 pub(crate) type Outcome<E> = Result<(), CommitError<E>>;
 
-/// What comes back from the thread.
+/// The writer and the result, as returned by the commit thread.
 type Done<W, C> = (W, Result<(), <C as Commit<W>>::Error>);
 
-/// Where the one writer is.
+/// The current owner of the database's writer.
 enum WriterLocation<W> {
-    /// Here, with nothing to do.
+    /// The `Committer` has the writer, and no commit is in progress.
     Here(W),
-    /// With the thread, which is at a commit.
+    /// The commit thread has the writer.
     Away,
-    /// Lost: something broke off.
+    /// The writer was lost because the commit thread died.
     Nowhere,
 }
 
-/// The writer of a database, and the thread to which it is lent.
+/// Owns a database's writer, and lends it to a background thread for each commit.
 pub(crate) struct Committer<W: Send + 'static, C: Commit<W>> {
     place: WriterLocation<W>,
-    /// `None` while this is dropped.
+    /// `None` only during `drop`.
     lender: Option<Lender<W, C>>,
 }
 
 impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
-    /// Starts the thread.
+    /// Spawns the commit thread.
     ///
     /// # Errors
-    /// When the system has no thread left.
+    /// Fails if the operating system cannot create a thread.
     pub(crate) fn start(writer: W) -> io::Result<Self> {
         Ok(Self { place: WriterLocation::Here(writer), lender: Some(Lender::start()?) })
     }
 
-    /// The writer, unless a commit is under way or it is lost.
+    /// Returns the writer, or `None` if a commit is in progress or the writer is lost.
     pub(crate) const fn writer(&self) -> Option<&W> {
         match &self.place {
             WriterLocation::Here(writer) => Some(writer),
@@ -69,7 +69,7 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
         }
     }
 
-    /// The same, to write with.
+    /// Like `writer`, but returns a mutable reference.
     pub(crate) const fn writer_mut(&mut self) -> Option<&mut W> {
         match &mut self.place {
             WriterLocation::Here(writer) => Some(writer),
@@ -77,10 +77,10 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
         }
     }
 
-    /// Begins a commit. What became of the one before it must have been asked for.
+    /// Starts a background commit. The previous commit's result must have been collected first.
     ///
     /// # Errors
-    /// When the writer is not here, or the thread is gone.
+    /// Fails if the writer is unavailable or the commit thread has exited.
     pub(crate) fn begin(&mut self, commit: C) -> Outcome<C::Error> {
         let lender = self.lender.as_ref().ok_or(CommitError::BrokeOff)?;
         let place = std::mem::replace(&mut self.place, WriterLocation::Nowhere);
@@ -93,17 +93,17 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
         Ok(())
     }
 
-    /// Whether a commit is under way whose outcome nobody was told yet.
+    /// Returns true if a commit was started and its result has not been collected yet.
     pub(crate) const fn is_away(&self) -> bool {
         matches!(self.place, WriterLocation::Away)
     }
 
-    /// Whether the writer will never come back.
+    /// Returns true if the writer is permanently lost.
     pub(crate) const fn is_lost(&self) -> bool {
         matches!(self.place, WriterLocation::Nowhere)
     }
 
-    /// What became of the commit under way, if it is over.
+    /// Returns the result of the current commit if it has finished, without blocking.
     pub(crate) fn try_settle(&mut self) -> Option<Outcome<C::Error>> {
         let lender = self.lender.as_ref().filter(|_| self.is_away())?;
         match lender.done.try_recv() {
@@ -113,8 +113,8 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
         }
     }
 
-    /// Waits for the commit under way, and says what became of it; at once nothing if there is
-    /// none.
+    /// Waits for the current commit and returns its result. Returns `None` immediately if no commit
+    /// is in progress.
     pub(crate) fn settle(&mut self) -> Option<Outcome<C::Error>> {
         let lender = self.lender.as_ref().filter(|_| self.is_away())?;
         let done = lender.done.recv().ok();
@@ -132,11 +132,12 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
 }
 
 impl<W: Send + 'static, C: Commit<W>> Drop for Committer<W, C> {
-    /// Once it is gone, nobody writes.
+    /// Joins the commit thread, so that no write happens after the `Committer` is dropped.
     fn drop(&mut self) {
         if let Some(Lender { jobs, thread, .. }) = self.lender.take() {
             drop(jobs);
-            // It ends after its commit, if it is at one. A panic of it was an error of that commit.
+            // The thread exits after any commit in progress. A panic in it counts as that commit's
+            // error, so the join result is ignored.
             if !planted::is_on(Bug::CommitNotAwaited) {
                 let _ = thread.join();
             }
@@ -144,7 +145,7 @@ impl<W: Send + 'static, C: Commit<W>> Drop for Committer<W, C> {
     }
 }
 
-/// The thread, from the other side.
+/// The handle and channels of the commit thread.
 struct Lender<W, C: Commit<W>> {
     jobs: Sender<(W, C)>,
     done: Receiver<Done<W, C>>,

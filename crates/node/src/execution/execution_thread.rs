@@ -1,5 +1,5 @@
-//! The thread that drives the ledger: what ordering and clients hand over goes in, and what comes
-//! out goes to whom it concerns.
+//! The execution thread, which drives the ledger. It feeds in committed blocks and clients'
+//! queries, and routes the ledger's output to its recipients.
 
 use super::leading_questions::{LeadingQuestion, LeadingQuestions};
 use super::questions::{Question, Questions};
@@ -14,40 +14,41 @@ use std::time::Duration;
 /// How long the thread sleeps when nothing is due.
 const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
-/// Takes the last executed block and what was found in the state. An asker that gets no answer is
-/// dropped.
+/// A callback that receives a lookup's result and the last executed sequence number. It is dropped
+/// without being called if there is no response.
 pub(crate) type Asker = Box<dyn FnOnce(Sequence, Found) + Send>;
 
-/// What the execution thread is told. Blocks come without waiting for it, since the core must never
-/// wait; E10 bounds how many: beyond `E` of them no leader proposes and every replica says "busy",
-/// and the rules hand out no more than `E + K`, and 96 MiB.
+/// A job for the execution thread. The queue is unbounded, because the core must never block. Rule
+/// E10 limits the queued blocks instead: with more than `E` unexecuted blocks, no leader proposes
+/// and every replica responds "busy". The protocol delivers at most `E + K` blocks and 96 MiB.
 pub(crate) enum ExecutionJob {
-    /// Something for the ledger.
+    /// An input for the ledger.
     Step(Input<Asker>),
-    /// A question for a block that is still to come.
+    /// A query that is to be answered at a future block.
     Leading(LeadingQuestion),
-    /// Something to be done with the ledger between two steps.
+    /// A closure to run on the ledger between two steps.
     With(LedgerWork),
-    /// Another epoch's replica begins, or a time without one.
+    /// Switch to a new epoch's replica, or to a period without a consensus core.
     Begin(Box<Run>),
-    /// End. What is not flushed is in the log.
+    /// Exit the thread. Any unflushed state can be recovered from the log.
     Stop,
 }
 
 type LedgerWork = Box<dyn FnOnce(&mut Ledger<Asker>) -> Result<(), ExecutionError> + Send>;
 
-/// Whom the ledger works for until the next border. It outlives them: it owns the application.
+/// The ledger's context for one epoch. The ledger itself outlives epochs, because it owns the
+/// application.
 pub(crate) struct Run {
     pub(crate) outlets: Box<dyn Outlets>,
     pub(crate) questions: Arc<Questions>,
     pub(crate) me: ReplicaId,
     pub(crate) quorum: Quorum,
-    /// Each committee so far, with the block on which it began.
+    /// All committees so far, each with the block at which it began.
     pub(crate) committees: Vec<(Sequence, Committee)>,
 }
 
-/// Has this done behind all that was sent to the thread before. `None` if the node stops, as it
-/// does when this fails.
+/// Runs `work` on the execution thread after all previously queued jobs. Returns `None` if the node
+/// is stopping. An error from `work` also stops the node.
 pub(crate) async fn with_ledger<T: Send + 'static>(
     execution: &Sender<ExecutionJob>,
     work: impl FnOnce(&mut Ledger<Asker>) -> Result<T, ExecutionError> + Send + 'static,
@@ -60,8 +61,8 @@ pub(crate) async fn with_ledger<T: Send + 'static>(
 }
 
 impl ExecutionJob {
-    /// Asks the application something once this much is executed. The asker is a client's
-    /// connection.
+    /// Creates a job that queries the application once block `min_sequence` has been executed.
+    /// `asker` identifies the client's connection.
     pub(crate) fn query(
         asker: Option<u64>,
         question: Vec<u8>,
@@ -76,7 +77,8 @@ impl ExecutionJob {
         Self::Step(Input::Query { asker, question, min_sequence, to })
     }
 
-    /// R11: the same question, to be answered exactly so many blocks later if they come soon.
+    /// R11: makes this query run exactly `lead` blocks after its minimum sequence number, provided
+    /// that those blocks arrive soon.
     pub(crate) fn leading_by(self, lead: u16) -> Self {
         match self {
             Self::Step(Input::Query { asker, question, min_sequence, to }) if lead > 0 => {
@@ -87,7 +89,7 @@ impl ExecutionJob {
         }
     }
 
-    /// Asks where a session stands.
+    /// Creates a job that looks up a session's current state, such as its next nonce.
     pub(crate) fn session(
         key: PublicKey,
         tell: impl FnOnce(Sequence, SessionStanding) + Send + 'static,
@@ -101,7 +103,7 @@ impl ExecutionJob {
     }
 }
 
-/// The ledger, and where it speaks to.
+/// The ledger and the destinations of its output.
 pub(crate) struct ExecutionThread {
     pub(crate) ledger: Ledger<Asker>,
     pub(crate) clock: Clock,
@@ -111,7 +113,7 @@ pub(crate) struct ExecutionThread {
     pub(crate) outlets: Box<dyn Outlets>,
     pub(crate) questions: Arc<Questions>,
     pub(crate) leading: LeadingQuestions,
-    /// Tells applications in this process of each block, in all epochs.
+    /// Notifies in-process subscribers of each executed block, across all epochs.
     pub(crate) on_executed: OnExecuted,
 }
 
@@ -126,7 +128,7 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Runs until told to stop, or until the database fails: then the node stops.
+    /// Runs until told to stop. A database error stops the node.
     pub(crate) fn run(&mut self, jobs: &Receiver<ExecutionJob>) -> Result<(), NodeError> {
         loop {
             match jobs.recv_timeout(self.sleep()) {
@@ -135,9 +137,10 @@ impl ExecutionThread {
                     self.step(input)?;
                     self.leading.on_block(self.clock.now());
                     self.answer_leading()?;
-                    // Also where there is always another block, until they have to rest: with one
-                    // for each, a few who ask much would keep all others waiting for too long. And
-                    // before the tick, which may wait for the disk.
+                    // Answer queries after every block until their time budget is used, even if
+                    // more blocks are queued. With only one query per block, a few heavy clients
+                    // could delay all others for too long. Do this before the tick, which may block
+                    // on the disk.
                     while self.ledger.may_answer(self.clock.now()) {
                         self.step(Input::Answer)?;
                     }
@@ -170,8 +173,9 @@ impl ExecutionThread {
         }
     }
 
-    /// R11: answers those that lead to this very block, before the next one. Those that wait no
-    /// longer, or for which there is no time, take their turn with all other questions.
+    /// R11: answers the queries that target the block just executed, before the next block runs.
+    /// Queries that have stopped waiting, or that exceed the time budget, join the ordinary query
+    /// queue.
     fn answer_leading(&mut self) -> Result<(), NodeError> {
         let sequence = self.ledger.executor().executed();
         for asked in self.leading.take_due(self.clock.now(), sequence) {
@@ -202,7 +206,8 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// A closed queue means that the node stops.
+    /// Routes the ledger's outputs. Send errors are ignored, because a closed queue means that the
+    /// node is stopping.
     fn carry_out(&mut self, outputs: Vec<Output<Asker>>) {
         self.status.set_executed(self.ledger.executor().executed());
         for output in outputs {
@@ -214,7 +219,8 @@ impl ExecutionThread {
                 }
                 Output::ExecutedBefore(block) => self.outlets.executed_before(&block),
                 Output::Answer { to, sequence, found } => {
-                    // C4: a replica whose state was outvoted answers nobody.
+                    // C4: a replica whose state has diverged from the quorum's does not answer
+                    // queries.
                     if !self.policy.is_diverged() {
                         to(sequence, found);
                     }

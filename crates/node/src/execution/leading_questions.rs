@@ -1,22 +1,24 @@
-//! Questions for a block that is still to come (R11). Under load replicas stand at different
-//! blocks, and keep no earlier state: so a client that needs equal answers asks all for a later
-//! one.
+//! Queries that are answered at a future block (R11). Under load, replicas are at different blocks
+//! and keep no earlier states. To get matching responses, a client therefore asks all replicas to
+//! answer at the same later block.
 
 use super::Asker;
 use outvote_types::{Instant, Sequence};
 
-/// Questions that wait at most (B1).
+/// The maximum number of waiting queries (B1).
 const WAITING_MAX: usize = 1024;
-/// After so long without a block the others stand at the same one, microseconds.
+/// After this many microseconds without a block, the other replicas are assumed to be at the same
+/// block, and the queries stop waiting.
 const CALM_US: u64 = 25_000;
-/// How long a question waits for its block at most, microseconds.
+/// The maximum time that a query waits for its block, in microseconds.
 const PATIENCE_US: u64 = 500_000;
-/// B3: their answers keep blocks waiting, and have one part in so many of the time.
+/// B3: answering these queries delays block execution, so they may use at most `1 / PARTS` of the
+/// thread's time.
 const PARTS: u64 = 8;
-/// How much of that time they may use ahead: 5 ms of answers in one go.
+/// The burst allowance of that time budget, which permits 5 ms of queries in a row.
 const AHEAD_US: u64 = 5_000 * PARTS;
 
-/// A question as the ledger takes it, and the block at which it is to be answered.
+/// A query for the ledger, and the block at which it is to be answered.
 pub(crate) struct LeadingQuestion {
     pub(super) asker: Option<u64>,
     pub(super) question: Vec<u8>,
@@ -25,13 +27,13 @@ pub(crate) struct LeadingQuestion {
     pub(super) to: Asker,
 }
 
-/// Those that wait, each with the moment at which it came, the oldest first.
+/// The waiting queries with their arrival times, oldest first.
 #[derive(Default)]
 pub(crate) struct LeadingQuestions {
     waiting: Vec<(Instant, LeadingQuestion)>,
-    /// From when on no block is expected.
+    /// The time after which no further block is expected.
     calm_at: Instant,
-    /// Until when their share of the time is used up.
+    /// The time until which these queries' time budget is used up.
     used_until: Instant,
 }
 
@@ -44,7 +46,8 @@ impl LeadingQuestions {
         self.calm_at = now.plus(CALM_US);
     }
 
-    /// Those whose block is executed, and those that wait for it no longer.
+    /// Removes and returns the queries whose block has been executed or that have waited long
+    /// enough.
     pub(super) fn take_due(&mut self, now: Instant, executed: Sequence) -> Vec<LeadingQuestion> {
         let are_all_due = now >= self.calm_at || self.waiting.len() > WAITING_MAX;
         let is_due = |(came, question): &mut (Instant, LeadingQuestion)| {
@@ -53,7 +56,7 @@ impl LeadingQuestions {
         self.waiting.extract_if(.., is_due).map(|(_, question)| question).collect()
     }
 
-    /// When some are due although no block comes.
+    /// Returns the time at which the next query becomes due if no block arrives.
     pub(super) fn wake_at(&self) -> Option<Instant> {
         self.waiting.first().map(|(came, _)| came.plus(PATIENCE_US).min(self.calm_at))
     }

@@ -1,5 +1,5 @@
-//! Drives the ledger: the thread that executes blocks, its state database, and the answers to
-//! replicas that lack something. Whom it tells what, [`Outlets`] says.
+//! Drives the ledger: the execution thread, its state database, and the thread that serves lagging
+//! peers. [`Outlets`] defines where the output goes.
 
 mod alarms;
 mod answer_thread;

@@ -1,4 +1,4 @@
-//! Opens the ledger on the kept database.
+//! Opens the ledger on the persistent state database.
 
 use super::archive_store::DatabaseArchive;
 use super::backend::{RedbBackend, turn};
@@ -11,26 +11,27 @@ use outvote_storage::StateStore;
 use outvote_types::{Origin, Quorum, ReplicaId};
 use std::sync::Arc;
 
-/// Whose ledger it is, and what the configuration says of it.
+/// The identity and settings needed to open a ledger.
 pub(crate) struct Opening<'a> {
     pub(crate) lineage: &'a Lineage,
     pub(crate) quorum: Quorum,
     pub(crate) me: ReplicaId,
-    /// Blocks that the archive keeps; 0 keeps all.
+    /// The number of blocks that the archive retains. 0 retains all blocks.
     pub(crate) retain_blocks: u64,
-    /// Whether nothing else in this home belongs to a cluster yet.
+    /// True if nothing else in this replica directory belongs to a cluster yet.
     pub(crate) is_home_blank: bool,
-    /// Where the application's numbering of blocks begins.
+    /// The point from which the application's block numbers continue.
     pub(crate) origin: Origin,
 }
 
 impl Opening<'_> {
-    /// Goes on from what the database holds. The folder stays locked as long as anybody can read
-    /// there. `read_log` is asked before anything in the database is given up for what the log has.
+    /// Opens the ledger from the database's contents. The data directory stays locked while any
+    /// reader of the database exists. `read_log` is called before any data in the database is
+    /// discarded in favour of the log.
     ///
     /// # Errors
-    /// When the database fails, is damaged or is another cluster's, or the system has no thread
-    /// left; and what is said of the log.
+    /// Fails if the database fails, is corrupt or belongs to another cluster, if a thread cannot be
+    /// spawned, or if `read_log` fails.
     pub(crate) fn open<L>(
         &self,
         store: StateStore,
@@ -44,7 +45,8 @@ impl Opening<'_> {
         let backend = RedbBackend::new(store, pending.clone(), Arc::clone(watch), turn(self.me));
         let backend = Box::new(backend.map_err(NodeError::Thread)?);
         let config = ExecutorConfig {
-            // Nobody but other members asks for that one.
+            // Only other members ask for the checkpoint's state, so a single replica does not need
+            // it after a restart.
             restarts_at_checkpoint: self.retain_blocks > 0 && self.quorum.n() > 1,
             is_home_blank: self.is_home_blank,
             origin: self.origin,

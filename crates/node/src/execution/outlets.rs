@@ -1,4 +1,5 @@
-//! Whom the thread that executes blocks tells what. It knows none of them.
+//! The interface through which the execution thread sends its output, without depending on the
+//! recipients.
 
 use outvote_ledger::ArchivedBlock;
 use outvote_types::{FromLedger, Sequence};
@@ -6,29 +7,31 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 
-/// Ways to clients, to ordering and to the log. None of them waits.
+/// The execution thread's outputs to the clients, the consensus core and the log. No method may
+/// block.
 pub(crate) trait Outlets: Send {
-    /// A block was executed: first of all those hear of it who wait for its results.
+    /// Notifies the clients that wait for an executed block's results. This is called before the
+    /// core is notified.
     fn executed(&mut self, block: &Arc<ArchivedBlock>);
 
-    /// The same for one that was executed before, and is handed out again.
+    /// Like `executed`, for a block that was executed earlier and has been delivered again.
     fn executed_before(&mut self, block: &Arc<ArchivedBlock>);
 
-    /// Tells ordering this, perhaps together with what comes next.
+    /// Sends a message to the consensus core. The message may be buffered and sent with later ones.
     fn tell_ordering(&mut self, told: FromLedger);
 
-    /// Tells ordering what it was not told yet.
+    /// Sends all buffered messages to the consensus core.
     fn tell_untold(&mut self);
 
-    /// How long that may wait, if there is anything.
+    /// Returns how long the buffered messages may wait, or `None` if there are none.
     fn patience(&self) -> Option<Duration>;
 
-    /// The log need not keep what lies below.
+    /// Allows the log to delete the blocks before `below`.
     fn release_log(&self, below: Sequence);
 }
 
-/// Where no replica runs: no client is given a word, and there is no log to release. Who copies a
-/// state hears how that goes.
+/// The outlets for a node whose consensus core is not running. It sends no replies to clients and
+/// has no log to release. State transfer messages go to the copier, if there is one.
 pub(crate) struct NoReplica(pub(crate) Option<UnboundedSender<FromLedger>>);
 
 impl Outlets for NoReplica {
@@ -40,7 +43,7 @@ impl Outlets for NoReplica {
         use FromLedger::{FetchState, StateInstalled, StateKept};
         if let (Some(copier), FetchState { .. } | StateInstalled { .. } | StateKept { .. }) = (&self.0, &told)
         {
-            // It may be done.
+            // Sending fails if the copier has already finished.
             let _ = copier.send(told);
         }
     }

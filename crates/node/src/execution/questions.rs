@@ -1,6 +1,6 @@
-//! What peers ask for and only the disk holds. Each peer has a line of its own, and the one that
-//! was answered longest ago comes first, so that one that asks without end delays nobody else (B3,
-//! C10).
+//! Queues peers' fetch requests that require disk reads. Each peer has its own queue, and the peer
+//! that was served longest ago goes first. A peer that floods requests therefore delays no other
+//! peer (B3, C10).
 
 use outvote_ledger::CheckpointState;
 use outvote_types::limits::MAX_KEY_BYTES;
@@ -10,21 +10,21 @@ use std::mem::discriminant;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Questions of one peer that wait at most. A replica that recovers asks for so many single blocks
-/// at a time; one that finds no room asks again.
+/// The maximum number of queued requests per peer. A recovering replica requests this many
+/// individual blocks at a time. Further requests are dropped, and the peer retries them.
 const WAITING_PER_PEER_MAX: usize = 64;
 
-/// What a peer asks for.
+/// A peer's fetch request.
 pub(crate) enum Question {
     /// Committed blocks.
     Blocks(Fetch),
-    /// A part of the state at a checkpoint, from behind this key on.
+    /// A part of a checkpoint's state, starting after the key `after`.
     State { state: Arc<CheckpointState>, bucket: u8, after: Blob<MAX_KEY_BYTES> },
 }
 
 impl Question {
-    /// Whether the asker has given up waiting for the other: of ranges, and of parts of the state,
-    /// one is asked for at a time.
+    /// Returns true if this request supersedes `other`. A peer requests only one block range and
+    /// one part of the state at a time, so a new request means that it has abandoned the old one.
     fn replaces(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Blocks(new @ Fetch::Block { .. }), Self::Blocks(old)) => new == old,
@@ -35,10 +35,10 @@ impl Question {
     }
 }
 
-/// What one peer waits for.
+/// One peer's queued requests.
 struct Line {
     waiting: VecDeque<Question>,
-    /// Its next answer comes no earlier: what it got last is paid for then.
+    /// The earliest time for the peer's next response, according to its rate limit.
     due: Instant,
 }
 
@@ -49,14 +49,14 @@ struct Lines {
 }
 
 impl Lines {
-    /// Whose turn it is, and from when on.
+    /// Returns the next peer to serve, and the earliest time at which it may be served.
     fn next(&self) -> Option<(Instant, ReplicaId)> {
         let waiting = self.by_peer.iter().filter(|(_, line)| !line.waiting.is_empty());
         waiting.map(|(peer, line)| (line.due, *peer)).min()
     }
 }
 
-/// All lines, for those who ask and for the one who answers.
+/// The request queues of all peers, shared between the producers and the answer thread.
 #[derive(Default)]
 pub(crate) struct Questions {
     lines: Mutex<Lines>,
@@ -65,11 +65,12 @@ pub(crate) struct Questions {
 
 impl Questions {
     fn lines(&self) -> MutexGuard<'_, Lines> {
-        // Questions are put in and taken out whole: a panic elsewhere leaves the lines whole.
+        // Requests are added and removed in single steps, so the queues are valid even if the mutex
+        // is poisoned.
         self.lines.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Puts a question at the end of its peer's line, or in the place of the one that it replaces.
+    /// Appends a request to its peer's queue, or replaces the queued request that it supersedes.
     pub(crate) fn ask(&self, from: ReplicaId, question: Question) {
         let mut lines = self.lines();
         if lines.is_over {
@@ -86,7 +87,7 @@ impl Questions {
         self.told.notify_one();
     }
 
-    /// Waits for the next question. `None` once it is over.
+    /// Waits for the next request. Returns `None` after `end` has been called.
     pub(crate) fn next(&self) -> Option<(ReplicaId, Question)> {
         let mut lines = self.lines();
         loop {
@@ -108,14 +109,14 @@ impl Questions {
         }
     }
 
-    /// A peer was answered, and gets nothing more for this time.
+    /// Records that `peer` was served, and delays its next response by `rests`.
     pub(crate) fn answered(&self, peer: ReplicaId, rests: Duration) {
         if let Some(line) = self.lines().by_peer.get_mut(&peer) {
             line.due = Instant::now() + rests;
         }
     }
 
-    /// Nobody is answered any more, and nothing of the database is held here.
+    /// Closes the queues and drops all requests, which releases their database snapshots.
     pub(crate) fn end(&self) {
         let mut lines = self.lines();
         lines.is_over = true;

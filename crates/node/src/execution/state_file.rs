@@ -1,16 +1,17 @@
-//! Opens the state database, and begins a new one where the old one is damaged.
+//! Opens the state database, and replaces it with a new one if it is corrupt.
 
 use crate::process::NodeError;
 use outvote_storage::{DataFolder, StateOptions, StateStore, StorageError};
 
-/// Opens the database. A damaged one is set aside, whole: what it held is derived from the log and
-/// can be had from the others (E11, C6), and no promise is in it (D12). It happens once; a second
-/// time somebody should look at the disk. `may_begin_anew` is told what is wrong before anything is
-/// changed.
+/// Opens the state database. A corrupt file is moved aside unchanged. This is safe because its
+/// contents derive from the log and can be fetched from peers (E11, C6), and it holds no voting
+/// state (D12). This happens only once: after a second corruption, the operator should check the
+/// disk. `may_begin_anew` receives a description of the problem before any file is changed, and can
+/// refuse.
 ///
 /// # Errors
-/// When the database cannot be opened, or is damaged and an earlier damaged one has not been taken
-/// away, or what it held may not be had again.
+/// Fails if the database cannot be opened, if it is corrupt and an earlier corrupt file is still
+/// present, or if `may_begin_anew` reports that its contents cannot be recovered.
 pub(crate) fn open_state(
     folder: &DataFolder,
     options: StateOptions,

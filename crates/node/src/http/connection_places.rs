@@ -1,5 +1,5 @@
-//! Who gets a place: so many connections at once, so many of them from one address, and a few more
-//! on which `/livez` and `/readyz` are answered and nothing else.
+//! Limits HTTP connections with a fixed number of slots ("places"). There is a global limit, a
+//! per-address limit, and a small reserve that serves only `/livez` and `/readyz`.
 
 use super::open_connections::{OpenConnection, OpenConnections, RequestActivity};
 use outvote_bounds::largest_above;
@@ -10,40 +10,42 @@ use std::sync::{Arc, Weak};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::task::AbortHandle;
 
-/// Connections at the same time at most: five hundred pages, and their questions. When all places
-/// are taken, the one that has asked nothing for longest gives way.
+/// The maximum number of concurrent connections, enough for five hundred open browser tabs and
+/// their queries. When all slots are taken, the connection that has been idle longest is evicted.
 pub(crate) const CONNECTIONS_MAX: usize = 640;
-/// Those from one address at most, so that nobody alone keeps the others out. This machine's own
-/// addresses have no such bound: whatever a proxy passes on comes from there.
+/// The maximum number of connections from one address, so that one client cannot lock out the
+/// others. Loopback addresses are exempt, because all traffic from a local proxy comes from them.
 pub(crate) const FROM_ONE_ADDRESS_MAX: usize = 256;
-/// Places for questions about health, beyond all these.
+/// The number of additional slots reserved for health checks.
 const FOR_HEALTH_MAX: usize = 32;
-/// Addresses that are remembered at most; there are fewer connections.
+/// The number of tracked addresses at which unused entries are pruned. It exceeds the connection
+/// limit, so pruning always frees some.
 const ADDRESSES_MAX: usize = 2 * CONNECTIONS_MAX;
-/// Bytes of long answers that wait to be taken at most, all connections together.
+/// The maximum bytes of large unread responses, across all connections.
 pub(crate) const UNREAD_BYTES_MAX: u32 = 64 << 20;
-/// Those for one address, with the same exception.
+/// The maximum bytes of large unread responses for one address. Loopback addresses are exempt.
 pub(crate) const UNREAD_FROM_ONE_ADDRESS_MAX: u32 = UNREAD_BYTES_MAX / 4;
 
-/// What is known of a connection where its requests are answered.
+/// Information about a connection, available to the middleware that handles its requests.
 #[derive(Clone)]
 pub(crate) struct Caller {
-    /// Where it comes from; of IPv6, the network.
+    /// The client's IP address. For IPv6, this is only the network prefix.
     pub(crate) from: IpAddr,
-    /// What is asked there.
+    /// The connection's request activity.
     pub(crate) activity: Arc<RequestActivity>,
-    /// Its place is one of those that are kept for questions about health.
+    /// True if the connection uses a slot that is reserved for health checks.
     pub(crate) is_for_health: bool,
-    /// What its address may leave unread, of the room that all share.
+    /// The budget for unread responses that this connection's address may use.
     pub(crate) unread: Arc<Semaphore>,
-    /// Told when others need the room of what it leaves unread: its connection ends.
+    /// Notified to close the connection when other clients need the budget that its unread
+    /// responses hold.
     pub(crate) gives_way: Arc<Notify>,
-    /// Its place's mark.
+    /// A weak reference that stays alive while the connection holds its slot.
     place: Weak<()>,
 }
 
 impl Caller {
-    /// Somebody from there, who has no place.
+    /// Creates a caller from the address `from` that holds no connection slot.
     pub(crate) fn of(from: IpAddr) -> Self {
         let unread = Arc::new(Semaphore::new(UNREAD_BYTES_MAX as usize));
         let (activity, gives_way) = (Arc::default(), Arc::default());
@@ -52,33 +54,34 @@ impl Caller {
 }
 
 impl Default for Caller {
-    /// Somebody on this machine.
+    /// Creates a caller from localhost.
     fn default() -> Self {
         Self::of(Ipv4Addr::LOCALHOST.into())
     }
 }
 
-/// A connection's place, given back when it is dropped.
+/// A connection's slot, which is released on drop.
 pub(crate) struct ConnectionPermit {
-    /// Goes first, so that nobody is taken for one who has a place that is free.
+    /// Declared first and so dropped first, so that a connection never appears to hold a slot that
+    /// is already free.
     _mark: Arc<()>,
     _in_all: Option<OwnedSemaphorePermit>,
     _of_its_address: Option<OwnedSemaphorePermit>,
 }
 
-/// What an address may have.
+/// The connection slots and the response budget of one address.
 struct AddressShare {
     pool: PermitPool,
     unread: Arc<Semaphore>,
 }
 
-/// Places, and who has them.
+/// A pool of slots and the connections that hold them.
 struct PermitPool {
     places: Arc<Semaphore>,
     connections: OpenConnections,
 }
 
-/// All places.
+/// All connection slots of the HTTP server.
 pub(crate) struct ConnectionPermits {
     open: PermitPool,
     for_health: PermitPool,
@@ -93,8 +96,8 @@ impl Default for ConnectionPermits {
 }
 
 impl ConnectionPermits {
-    /// A place for a connection from there. It never takes long: the places for health are soon
-    /// free again.
+    /// Acquires a slot for a connection from `from`, falling back to the slots for health checks.
+    /// This never waits long, because those slots are released quickly.
     pub(crate) async fn take(&mut self, from: IpAddr) -> (ConnectionPermit, Caller) {
         let from = network(from);
         let share = self.share(from);
@@ -102,7 +105,8 @@ impl ConnectionPermits {
         let own = if share.pool.has_room() { share.pool.take().await } else { None };
         let is_for_health = own.is_none() || !(self.open.has_room() || self.make_room(from));
         if is_for_health {
-            // Where a request is under way on all of them, one is about to end.
+            // Evict an idle connection if necessary. If none is idle, one of the health checks will
+            // finish soon.
             self.for_health.has_room();
         }
         let one = self.pool(is_for_health).take().await;
@@ -111,9 +115,9 @@ impl ConnectionPermits {
         (ConnectionPermit { _mark: mark, _in_all: one, _of_its_address: own }, caller)
     }
 
-    /// B1: where most come from, the oldest connection gives way to somebody whose address has
-    /// fewer by two at least. Otherwise a few addresses could have all places for good. This
-    /// machine gives way to nobody: a proxy passes everybody on from there.
+    /// B1: evicts the oldest connection of the address with the most connections, provided that
+    /// `from` has at least two fewer. Otherwise, a few addresses could hold all slots forever.
+    /// Loopback addresses are never evicted, because all users behind a local proxy share them.
     fn make_room(&mut self, from: IpAddr) -> bool {
         let own = self.shares.get_mut(&from).map_or(0, |share| share.pool.connections.count());
         let others = self.shares.iter_mut().filter(|(other, _)| !other.is_loopback());
@@ -121,7 +125,7 @@ impl ConnectionPermits {
         largest_above(crowds, own + 1).is_some_and(OpenConnections::dismiss_oldest)
     }
 
-    /// Takes note of who may have to give way.
+    /// Registers a connection so that it can be evicted later.
     pub(crate) fn add(&mut self, task: AbortHandle, caller: &Caller) {
         let connection = OpenConnection::new(task, Weak::clone(&caller.place), Arc::clone(&caller.activity));
         if let Some(share) = self.shares.get_mut(&caller.from).filter(|_| !caller.is_for_health) {
@@ -136,11 +140,13 @@ impl ConnectionPermits {
 
     fn share(&mut self, from: IpAddr) -> &mut AddressShare {
         if self.shares.len() >= ADDRESSES_MAX {
-            // A permit holds it, too.
+            // Each outstanding permit also holds a reference, so this keeps the addresses that have
+            // connections.
             self.shares.retain(|_, share| Arc::strong_count(&share.pool.places) > 1);
         }
         let (places, unread) = if from.is_loopback() {
-            // With as many as there are, the last one would hide that silent connections give way.
+            // Do not limit loopback addresses at all. A limit equal to the global one would be
+            // reached first, and would hide that idle connections can be evicted.
             (Semaphore::MAX_PERMITS, UNREAD_BYTES_MAX)
         } else {
             (FROM_ONE_ADDRESS_MAX, UNREAD_FROM_ONE_ADDRESS_MAX)
@@ -157,13 +163,13 @@ impl PermitPool {
         Self { places: Arc::new(Semaphore::new(max)), connections: OpenConnections::default() }
     }
 
-    /// Whether a place is free, or is about to be since the connection on which nothing has been
-    /// asked for longest gives way.
+    /// Returns true if a slot is free or about to be. If none is free, evicts the connection that
+    /// has been idle longest.
     fn has_room(&mut self) -> bool {
         self.places.available_permits() > 0 || self.connections.dismiss_idle()
     }
 
-    /// A place, once one is free.
+    /// Waits for a free slot and takes it.
     async fn take(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.places).acquire_owned().await.ok()
     }

@@ -1,14 +1,15 @@
-//! The one shape of errors: `{"error":{"code","message","hint"}}`, always a 4xx for bad input.
+//! The format of all HTTP errors: `{"error":{"code","message","hint"}}`. Invalid input always has a
+//! 4xx status.
 
 use axum::Json;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
-/// After so long a place or room is likely to be free again.
+/// The `Retry-After` value, in seconds, when the server is overloaded.
 const RETRY_SECONDS: &str = "5";
 
-/// An error that a caller of the HTTP interface sees.
+/// An error response of the HTTP API.
 #[derive(Clone, Debug)]
 pub struct ApiError {
     status: StatusCode,
@@ -18,7 +19,8 @@ pub struct ApiError {
 }
 
 impl ApiError {
-    /// An error with a stable code, a sentence on what is wrong and one on how to fix it.
+    /// Creates an error with a stable `code`, a `message` that describes the problem, and a `hint`
+    /// on how to fix it.
     pub fn new(
         status: StatusCode,
         code: &'static str,
@@ -28,23 +30,23 @@ impl ApiError {
         Self { status, code, message: message.into(), hint: hint.into() }
     }
 
-    /// Its stable code.
+    /// Returns the error's stable, machine-readable code.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         self.code
     }
 
-    /// 400: the input is malformed.
+    /// Creates a 400 error for malformed input.
     pub fn bad_input(message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, "bad-input", message, hint)
     }
 
-    /// 404: there is no such thing.
+    /// Creates a 404 error for a resource that does not exist.
     pub fn not_found(message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, "not-found", message, hint)
     }
 
-    /// 503: this replica cannot serve that now.
+    /// Creates a 503 error for a request that this replica cannot currently serve.
     pub fn unavailable(message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", message, hint)
     }
@@ -57,14 +59,14 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// What is said where something that all share is used up for the moment, with word when to try
-/// again.
+/// Returns a 503 response with a `Retry-After` header, for a shared resource that is temporarily
+/// exhausted.
 pub(crate) fn busy(message: &str) -> Response {
     let error = ApiError::unavailable(message, "try again in a few seconds, or at another replica");
     ([(header::RETRY_AFTER, RETRY_SECONDS)], error).into_response()
 }
 
-/// What is said to a method that a route does not have.
+/// Returns the 405 error for a method that the route does not support.
 pub(crate) fn method_not_allowed() -> ApiError {
     ApiError::new(
         StatusCode::METHOD_NOT_ALLOWED,
@@ -74,7 +76,7 @@ pub(crate) fn method_not_allowed() -> ApiError {
     )
 }
 
-/// Gives errors that the layers below say in plain text the one shape that all others have.
+/// Converts plain-text errors from the inner middleware into the standard JSON error format.
 pub(crate) async fn in_our_shape(response: Response) -> Response {
     let status = response.status();
     let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| {

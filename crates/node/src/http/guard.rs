@@ -1,26 +1,27 @@
-//! Who may talk to the HTTP side, and the headers that a browser obeys.
+//! Protects the HTTP server against cross-site requests, and sets the browser security headers.
 //!
-//! There is no password here: everybody who reaches the port may ask, and what changes anything is
-//! signed by its author. The guard is for people whose browser reaches a replica that strangers do
-//! not reach, such as the one on their own machine. A stranger's page that is open in that browser
-//! must not ask in their place. It can try in two ways:
+//! There is no password. Anyone who can reach the port may send requests, and every change is
+//! signed by its author. The guard protects users whose browser can reach a replica that attackers
+//! cannot, such as one on the user's own machine. A malicious page in that browser must not be able
+//! to send requests on the user's behalf. It can try in two ways:
 //!
-//! - It asks the replica by its address. The browser then names the page in `Origin`, or says
-//!   `Sec-Fetch-Site: cross-site`.
-//! - It has its own name lead to the replica's address (DNS rebinding). For the browser, page and
-//!   replica are then one site, and it may name no `Origin`. But it says the stranger's name in
-//!   `Host`.
+//! - It sends a request to the replica's address. The browser then names the page in `Origin`, or
+//!   sends `Sec-Fetch-Site: cross-site`.
+//! - It makes its own domain resolve to the replica's address (DNS rebinding). The browser then
+//!   treats the page and the replica as one site and may omit `Origin`, but it sends the attacker's
+//!   domain in `Host`.
 //!
-//! So a request is let in by one of two rules:
+//! A request is therefore accepted if it satisfies either of two rules:
 //!
-//! 1. Its `Origin` is trusted: a page of the committee, or any under a name in `http_hosts`. The
-//!    browser vouches for that, whatever `Host` a proxy makes of it, and on any port.
-//! 2. Its `Host` is an address, `localhost` or a name in `http_hosts`, none of which a stranger can
-//!    have. Its `Origin` is the same as `Host`, or there is none and no other site's page has
-//!    caused the request.
+//! 1. Its `Origin` is trusted: it is a committee member's web app, or its host is in `http_hosts`
+//!    (on any port). The browser guarantees this header, even if a proxy rewrites `Host`.
+//! 2. Its `Host` is an IP address, `localhost` or a name in `http_hosts`, none of which an attacker
+//!    can control. In addition, either its `Origin` matches `Host`, or it has no `Origin` and was
+//!    not triggered by another site's page.
 //!
-//! `/livez` and `/readyz` need no `Host`, since watchers name any: they tell nothing of what people
-//! write. `X-Forwarded-Host` counts for nothing, since a page can send it.
+//! `/livez` and `/readyz` are exempt from the `Host` check, because monitoring tools send arbitrary
+//! hosts and these routes reveal no user data. `X-Forwarded-Host` is ignored, because a page can
+//! set it.
 
 use super::error::ApiError;
 use super::health;
@@ -33,17 +34,17 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The guard for the pages of the present members.
+/// Maintains the `Guard` for the current members' web addresses.
 #[derive(Debug)]
 pub(crate) struct Guards {
     handle: NodeHandle,
     hosts: Vec<String>,
-    /// The pages that it was made for.
+    /// The cached guard, and the members' HTTP addresses for which it was built.
     latest: Mutex<(Vec<String>, Arc<Guard>)>,
 }
 
 impl Guards {
-    /// With `hosts` besides the loopback names and address literals.
+    /// Creates guards that accept `hosts` in addition to loopback names and IP addresses.
     pub(crate) fn new(handle: &NodeHandle, hosts: &[String]) -> Self {
         let hosts: Vec<String> = hosts.iter().filter_map(|host| listed(host)).collect();
         let latest = Mutex::new((Vec::new(), Arc::new(Guard::new(&hosts, &[]))));
@@ -51,7 +52,8 @@ impl Guards {
     }
 
     fn present(&self) -> Arc<Guard> {
-        // Both parts are put in at once.
+        // Both parts are updated in a single step, so the value is valid even if the mutex is
+        // poisoned.
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let pages = &self.handle.committee().http;
         if latest.0 != *pages {
@@ -61,7 +63,7 @@ impl Guards {
     }
 }
 
-/// The names and origins that are let in.
+/// The allowed hosts and origins, and the content security policy.
 #[derive(Debug)]
 struct Guard {
     hosts: Vec<String>,
@@ -70,12 +72,13 @@ struct Guard {
 }
 
 impl Guard {
-    /// `pages` are the committee's, such as `127.0.0.1:4001`.
+    /// Builds a guard. `pages` are the members' HTTP addresses, such as `127.0.0.1:4001`.
     fn new(hosts: &[String], pages: &[String]) -> Self {
         let pages = pages.iter().filter(|http| !http.is_empty());
         let origins: Vec<String> = pages.map(|http| format!("http://{http}")).collect();
-        // Trusted types: what builds HTML from text has to be the page's own framework, which does
-        // so from its templates alone. The other one names the script that shows notifications.
+        // Trusted Types: only the web app's framework may build HTML from strings, and it does so
+        // only from its own templates. The second policy creates the URL of the script that shows
+        // notifications.
         let policy = format!(
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' {}; \
              manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; \
@@ -91,17 +94,18 @@ impl Guard {
         self.hosts.contains(&plain(host))
     }
 
-    /// Rule 1.
+    /// Returns true if the origin satisfies rule 1 in the module documentation.
     fn is_trusted(&self, origin: &Origin) -> bool {
         self.origins.contains(origin) || self.is_listed(&origin.host)
     }
 
-    /// An address cannot be rebound by DNS; a name can, so names must be listed.
+    /// Returns true if `host` is allowed. DNS rebinding affects names but not IP addresses, so only
+    /// names must be listed.
     fn is_served(&self, host: &str) -> bool {
         is_address(host) || host.eq_ignore_ascii_case("localhost") || self.is_listed(host)
     }
 
-    /// Why this request is not answered, if it is not.
+    /// Returns the error with which to refuse this request, or `None` if it is allowed.
     fn refusal(&self, request: &Request) -> Option<ApiError> {
         let headers = request.headers();
         let origin = headers.get(header::ORIGIN).map(|origin| origin.to_str().ok().and_then(Origin::parse));
@@ -110,14 +114,15 @@ impl Guard {
         {
             return None;
         }
-        // Rule 2.
+        // Apply rule 2 from the module documentation.
         let host = host(request);
         if !health::is_asked_for(request) && !host.as_ref().is_some_and(|host| self.is_served(host.host())) {
             return Some(foreign_host(host.as_ref()));
         }
         let is_allowed = match &origin {
             Some(Some(origin)) => host.is_some_and(|host| origin.is_at(&host)),
-            // Such as `null`, which any page can have its browser say.
+            // Refuse an unparseable origin such as `null`, which any page can make the browser
+            // send.
             Some(None) => false,
             None => !is_for_another_site(headers),
         };
@@ -125,8 +130,8 @@ impl Guard {
     }
 }
 
-/// An entry of `http_hosts` as it is compared, with a word in the log about one that lets nobody
-/// in.
+/// Normalises an entry of `http_hosts`. Logs a warning and returns `None` if the entry could never
+/// match.
 fn listed(entry: &str) -> Option<String> {
     let host = named(entry);
     if host.is_none() {
@@ -138,8 +143,8 @@ fn listed(entry: &str) -> Option<String> {
     host
 }
 
-/// The host that a request is for. The target's own goes before the header (RFC 9112, 3.2.2); two
-/// of them are none.
+/// Returns the request's host. An authority in the request target takes precedence over the `Host`
+/// header (RFC 9112, 3.2.2). Returns `None` if there are several `Host` headers.
 fn host(request: &Request) -> Option<Authority> {
     if let Some(host) = request.uri().authority() {
         return Some(host.clone());
@@ -147,14 +152,15 @@ fn host(request: &Request) -> Option<Authority> {
     let mut hosts = request.headers().get_all(header::HOST).iter();
     let host = hosts.next().filter(|_| hosts.next().is_none())?;
     let host = Authority::try_from(host.as_bytes()).ok()?;
-    // Of `[::1].example.org` the parser takes the address for the host.
+    // Reject trailing text, because the parser would take the address in `[::1].example.org` as the
+    // host.
     let rest = host.as_str().strip_prefix(host.host())?;
     (rest.is_empty() || rest.starts_with(':')).then_some(host)
 }
 
-/// Whether a page of somebody else's had a browser ask for this. Where it does not want to read the
-/// answer, as for a picture, no origin is named (F-W03); a visitor who follows a link to the page
-/// is let in.
+/// Returns true if another site's page made the browser send this request. Browsers omit `Origin`
+/// if the page does not read the response, as for an image (F-W03). A user who follows a link to
+/// the web app is allowed.
 fn is_for_another_site(headers: &HeaderMap) -> bool {
     let says = |name: &str, word: &str| headers.get(name).is_some_and(|value| value == word);
     let is_elsewhere = says("sec-fetch-site", "cross-site") || says("sec-fetch-site", "same-site");
@@ -190,7 +196,7 @@ fn add(host: &str) -> String {
     format!("add \"{host}\" to http_hosts in the replica's config/config.toml and restart it")
 }
 
-/// The middleware around every route.
+/// Middleware that refuses cross-site requests and adds the security and CORS headers.
 pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, next: Next) -> Response {
     let guard = guards.present();
     let origin = request.headers().get(header::ORIGIN).cloned();
@@ -204,18 +210,20 @@ pub(crate) async fn check(State(guards): State<Arc<Guards>>, request: Request, n
         None => next.run(request).await,
     };
     let headers = response.headers_mut();
-    // On refusals, too: another site's page may put those in a frame.
+    // Set these headers on refusals too, because another site could embed a refusal in a frame.
     headers.insert(header::CONTENT_SECURITY_POLICY, guard.policy.clone());
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
     headers.insert(header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));
-    // Also where none was named: a cache would give that answer to one that is.
+    // Send `Vary` even if the request had no origin. Otherwise a cache could reuse this response
+    // for a request that has one.
     headers.append(header::VARY, HeaderValue::from_static("origin"));
-    // What is asked is how things are now. Files say themselves how long they keep.
+    // API responses describe the current state and must not be cached. Static files set their own
+    // caching header.
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     if let Some(origin) = allowed {
-        // No credentials are ever allowed: no cookie carries authority, each operation is signed by
-        // its author's key.
+        // Credentials are never allowed. Cookies carry no authority, because each operation is
+        // signed with its author's key.
         headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
         headers.insert(header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("GET, POST"));
         headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, HeaderValue::from_static("content-type"));

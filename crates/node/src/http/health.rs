@@ -1,4 +1,5 @@
-//! `/livez` and `/readyz`: "restart me" and "do not send me work" are two questions.
+//! The health checks. A failing `/livez` means "restart me", and a failing `/readyz` means "do not
+//! send me work".
 
 use super::PROGRESS_WINDOW;
 use super::connection_places::Caller;
@@ -13,7 +14,8 @@ use axum::response::Response;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Whether work waits and nothing commits; looked at by a task every few seconds.
+/// Tracks whether requests are waiting while no block commits. A background task updates this every
+/// few seconds.
 #[derive(Clone)]
 pub(crate) struct Health {
     handle: NodeHandle,
@@ -21,7 +23,7 @@ pub(crate) struct Health {
 }
 
 impl Health {
-    /// Starts the task that compares commits with waiting work.
+    /// Spawns the task that checks whether pending requests lead to commits.
     pub(crate) fn watch(handle: &NodeHandle) -> Self {
         let is_stuck = Arc::new(AtomicBool::new(false));
         let (task_handle, flag) = (handle.clone(), Arc::downgrade(&is_stuck));
@@ -29,7 +31,7 @@ impl Health {
             let mut before = own(&task_handle.report());
             loop {
                 tokio::time::sleep(PROGRESS_WINDOW).await;
-                // The routes are gone, and the node with them.
+                // The routes have been dropped, so the node has stopped.
                 let Some(flag) = flag.upgrade() else { return };
                 let now = own(&task_handle.report());
                 flag.store(now.1 > 0 && before.1 > 0 && now.0 == before.0, Ordering::Relaxed);
@@ -40,19 +42,19 @@ impl Health {
     }
 }
 
-/// Committed, pending.
+/// Returns this replica's last committed sequence number and its number of pending requests.
 fn own(report: &Report) -> (u64, usize) {
     report.replicas.get(usize::from(report.me)).map_or((0, 0), |replica| (replica.committed, replica.pending))
 }
 
-/// Whether this asks for one of the two.
+/// Returns true if the request is for `/livez` or `/readyz`.
 pub(crate) fn is_asked_for(request: &Request) -> bool {
     let is_read = request.method() == Method::GET || request.method() == Method::HEAD;
     is_read && matches!(request.uri().path(), "/livez" | "/readyz")
 }
 
-/// The middleware around every route: where all other places are taken, these two questions alone
-/// are answered, so that a crowd has no replica restarted.
+/// Middleware that allows only health checks on the connection slots reserved for them. These slots
+/// keep the health checks working under overload, so that a busy replica is not restarted.
 pub(crate) async fn first(request: Request, next: Next) -> Response {
     let is_for_health = request.extensions().get::<Caller>().is_some_and(|caller| caller.is_for_health);
     if is_for_health && !is_asked_for(&request) {
@@ -61,7 +63,7 @@ pub(crate) async fn first(request: Request, next: Next) -> Response {
     next.run(request).await
 }
 
-/// The process lives.
+/// Handles `/livez`, which succeeds whenever the process is running.
 pub(crate) async fn livez() -> &'static str {
     "alive\n"
 }
@@ -71,7 +73,8 @@ pub(crate) fn about_readyz() -> Route {
     Route::text(about, "text/plain")
 }
 
-/// The replica can serve: caught up, a quorum reachable, and work that waits commits.
+/// Handles `/readyz`, which succeeds if the replica has caught up, can reach a quorum, and is
+/// committing its pending requests.
 pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str, ApiError> {
     let report = health.handle.report();
     if report.standing != "member" {
@@ -83,7 +86,7 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
         return Err(ApiError::unavailable(what, "ask another replica"));
     }
     let (here, away): (Vec<_>, Vec<_>) = report.replicas.iter().partition(|replica| replica.reachable);
-    // The replica's own entry is filled in by its first report, once its log is read back.
+    // The replica's own entry is filled in by its first report, after its log has been recovered.
     let Some(me) = report.replicas.get(usize::from(report.me)).filter(|me| me.reachable) else {
         return Err(ApiError::unavailable("this replica is starting", "try again in a second"));
     };
@@ -121,9 +124,9 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
     Ok("ready\n")
 }
 
-/// A stable checkpoint up to which everybody can have come. C8: `f + 1` replicas claim it or a
-/// later one, and so does an honest one of them. Otherwise a liar alone could have all others taken
-/// out of service.
+/// Returns a stable checkpoint that every replica should be able to reach. C8: `f + 1` replicas
+/// claim this checkpoint or a later one, so at least one of them is honest. Otherwise, a single
+/// liar could make all other replicas report that they are not ready.
 fn agreed_checkpoint(report: &Report) -> u64 {
     let mut claims: Vec<u64> = report.replicas.iter().map(|replica| replica.stable_checkpoint).collect();
     claims.sort_unstable();

@@ -1,20 +1,21 @@
-//! Hosts and origins as browsers name them, and as people write them into settings.
+//! Parses and normalises hosts and origins, both from browsers' headers and from the configuration.
 
 use axum::http::Uri;
 use axum::http::uri::Authority;
 use std::net::IpAddr;
 
-/// Where a page comes from.
+/// A web page's origin: its scheme, host and port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Origin {
     scheme: &'static str,
-    /// As [`plain`] writes it.
+    /// The host, normalised by [`plain`].
     pub(crate) host: String,
     port: u16,
 }
 
 impl Origin {
-    /// Reads what browsers say in `Origin`. `null`, and the pages of anything but HTTP, are none.
+    /// Parses an `Origin` header. Returns `None` for `null` and for schemes other than HTTP and
+    /// HTTPS.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let uri: Uri = text.parse().ok()?;
         let (scheme, port) = match uri.scheme_str()? {
@@ -25,8 +26,8 @@ impl Origin {
         Some(Self { scheme, host: plain(uri.host()?), port: uri.port_u16().unwrap_or(port) })
     }
 
-    /// Whether a request for this host goes back to where the page comes from. A proxy may have
-    /// ended TLS between them.
+    /// Returns true if a request to `host` is a same-origin request. The scheme is not compared,
+    /// because a proxy may have terminated TLS.
     pub(crate) fn is_at(&self, host: &Authority) -> bool {
         let port = host.port_u16().unwrap_or(if self.scheme == "https" { 443 } else { 80 });
         self.port == port && self.host == plain(host.host())
@@ -37,13 +38,13 @@ fn address(host: &str) -> Option<IpAddr> {
     host.trim_matches(['[', ']']).parse().ok()
 }
 
-/// Whether a host is an address itself, of which no name server is asked.
+/// Returns true if `host` is an IP address literal, which needs no DNS lookup.
 pub(crate) fn is_address(host: &str) -> bool {
     address(host).is_some()
 }
 
-/// The one spelling of a host, by which hosts are compared: small letters, no dot behind the last
-/// part, addresses in their short form.
+/// Normalises a host for comparison: lowercase, no trailing dot, and IP addresses in their
+/// canonical short form.
 pub(crate) fn plain(host: &str) -> String {
     match address(host) {
         Some(address) => address.to_string(),
@@ -51,8 +52,8 @@ pub(crate) fn plain(host: &str) -> String {
     }
 }
 
-/// The host in a setting, in its one spelling. People also write its port, or the whole address of
-/// the page.
+/// Extracts the normalised host from a setting. Operators may also have written a port or a
+/// complete URL.
 pub(crate) fn named(setting: &str) -> Option<String> {
     let setting = setting.trim();
     if is_address(setting) {

@@ -1,4 +1,5 @@
-//! `/metrics` in the Prometheus text format, from a registry of this replica's own.
+//! Serves `/metrics` in the Prometheus text format. Each replica uses its own registry instead of a
+//! global one.
 
 use crate::process::{ReplicaReport, Report};
 use crate::serving::NodeHandle;
@@ -14,11 +15,11 @@ use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::Registry;
 use std::sync::atomic::AtomicU64;
 
-/// The text format's name.
+/// The media type of the OpenMetrics text format.
 pub(crate) const MEDIA_TYPE: &str = "application/openmetrics-text";
 
-/// Builds the registry from the latest report: one source for the page, the terminal and the
-/// charts.
+/// Builds the metrics from the latest status report, so that the web app, the command-line client
+/// and dashboards share one source.
 pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap) -> Response {
     let report = handle.report();
     let mut registry = Registry::with_prefix("outvote");
@@ -31,7 +32,7 @@ pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap
     let mut text = String::new();
     match encode(&mut text, &registry) {
         Ok(()) => {
-            // A browser shows plain text, and saves the other as a file.
+            // Send plain text to browsers, which would otherwise download the response as a file.
             let accepted = headers.get(header::ACCEPT).and_then(|accepted| accepted.to_str().ok());
             let is_browser = accepted.is_some_and(|accepted| accepted.contains("text/html"));
             let kind = if is_browser { "text/plain".into() } else { format!("{MEDIA_TYPE}; version=1.0.0") };
@@ -41,17 +42,17 @@ pub(crate) async fn metrics(State(handle): State<NodeHandle>, headers: HeaderMap
     }
 }
 
-/// What is now.
+/// Creates a gauge with the given current value.
 fn gauge(value: u64) -> Gauge {
     let gauge = Gauge::default();
     gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
     gauge
 }
 
-/// What only grows until a restart. Its name ends in `_total` in the answer.
+/// Creates a counter, which only increases until a restart. Its exported name ends in `_total`.
 ///
-/// Some of these are also told as gauges, under the names that they had first: charts and alarms
-/// know those.
+/// Some counters are also exported as gauges under their original names, because existing
+/// dashboards and alerts use those names.
 fn counter(value: u64) -> Counter {
     let counter = Counter::default();
     counter.inc_by(value);
@@ -97,7 +98,7 @@ fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {
     }
 }
 
-/// What an alarm needs to say which replica it is about.
+/// Registers metrics with a `replica` label, so that an alert can name the affected replica.
 fn of_each(registry: &mut Registry, report: &Report) {
     let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaReport) -> u64| {
         let family = Family::<[(&'static str, u16); 1], Gauge>::default();
@@ -122,7 +123,8 @@ fn of_each(registry: &mut Registry, report: &Report) {
     registry.register("replica_duplicate_processes_met", help, met);
 }
 
-/// Who may vote, and whose clock is wrong, where that is known.
+/// Registers, for each replica where this is known, whether it may vote and whether its clock is
+/// wrong.
 fn votes_and_clocks(registry: &mut Registry, report: &Report) {
     let mut gauges = |name: &str, help: &str, value: &dyn Fn(&ReplicaReport) -> Option<f64>| {
         let family = Family::<[(&'static str, u16); 1], Gauge<f64, AtomicU64>>::default();

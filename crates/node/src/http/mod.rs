@@ -1,4 +1,5 @@
-//! The HTTP side of a replica: health, status, metrics, and the application's own routes.
+//! A replica's HTTP server, which serves health checks, status, metrics and the application's own
+//! routes.
 
 mod connection_places;
 mod error;
@@ -40,16 +41,16 @@ use tokio::net::TcpListener;
 use tower_http::limit::RequestBodyLimitLayer;
 use tower_http::timeout::TimeoutLayer;
 
-/// Bytes of a request's body at most: a signed request in hexadecimal, with room.
+/// The maximum size of a request body: the largest signed request in hexadecimal, plus a margin.
 const BODY_BYTES_MAX: usize = 2 * outvote_types::limits::MAX_REQUEST_BYTES + 64 * 1024;
-/// How long a request may take until its answer begins, its body included; a stream of events then
-/// goes on.
+/// The time limit until a response begins, including the time to receive the request's body. An
+/// event stream may continue beyond it.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
-/// How often `/readyz` looks whether work that waits also commits.
+/// How often `/readyz` checks that pending requests lead to commits.
 pub(crate) const PROGRESS_WINDOW: Duration = Duration::from_secs(5);
 
-/// The routes of a node with the application's merged in. Browsers may reach them under these
-/// names, too.
+/// Builds the router from the node's routes and the application's. `hosts` lists additional host
+/// names under which browsers may reach the server.
 pub(crate) fn router(
     handle: &NodeHandle,
     application: AppRoutes,
@@ -57,10 +58,10 @@ pub(crate) fn router(
     patience: Duration,
 ) -> Router {
     let guard = Arc::new(Guards::new(handle, hosts));
-    // Filled in once all routes are known, this document's own among them.
+    // The OpenAPI document is filled in once all routes are known, including its own.
     let document = Arc::new(OnceLock::new());
-    // The application may have a fallback of its own, such as its page; without one, `in_our_shape`
-    // words the bare 404.
+    // The application may have its own fallback, such as its web app. Otherwise, `in_our_shape`
+    // converts the bare 404 into a JSON error.
     let (router, documented) = own(handle, Arc::clone(&document)).merge(application).into_parts();
     document.get_or_init(|| openapi::document(&documented));
     router
@@ -75,7 +76,7 @@ pub(crate) fn router(
         .layer(middleware::from_fn_with_state(guard, guard::check))
 }
 
-/// What every node serves.
+/// Returns the routes that every node serves.
 fn own(handle: &NodeHandle, document: Arc<OnceLock<Value>>) -> AppRoutes {
     let health = AppRoutes::new()
         .get("/livez", Route::text("The process lives", "text/plain"), health::livez)
@@ -94,7 +95,7 @@ async fn status(State(handle): State<NodeHandle>) -> Json<Report> {
     Json(handle.report())
 }
 
-/// Listens and serves until the process ends.
+/// Binds the HTTP server's listening socket.
 pub(crate) async fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> {
     let listening = async {
         let listener = TcpListener::bind(address).await?;
@@ -104,7 +105,7 @@ pub(crate) async fn bind(address: SocketAddr) -> Result<TcpListener, NodeError> 
     listening.await.map_err(|source| NodeError::Listen { address, key: "network.http", source })
 }
 
-/// What is said for a path that nobody serves.
+/// Returns the 404 error for a path that no route matches.
 pub fn no_such_route() -> ApiError {
     ApiError::new(
         StatusCode::NOT_FOUND,

@@ -1,42 +1,43 @@
-//! Connections that have a place. When all places are taken, those on which nothing is asked are
-//! the first to give way.
+//! Tracks the connections that hold a slot. When all slots are taken, idle connections are evicted
+//! first.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use tokio::task::AbortHandle;
 
-/// Requests of all connections so far. Their numbers tell on which connection nothing has been
-/// asked for longest.
+/// The total number of requests on all connections. It serves as a logical clock to find the
+/// connection that has been idle longest.
 static REQUESTS: AtomicU64 = AtomicU64::new(0);
 
-/// What is asked on a connection.
+/// Tracks the requests on one connection.
 #[derive(Debug, Default)]
 pub(crate) struct RequestActivity {
-    /// The number of its latest request; 0 before the first.
+    /// The global number of the connection's latest request, or 0 before its first request.
     latest: AtomicU64,
-    /// Shared with each request that is under way.
+    /// Each request in progress holds a clone, so the reference count shows whether the connection
+    /// is idle.
     under_way: Arc<()>,
 }
 
 impl RequestActivity {
-    /// A request is under way until this is dropped.
+    /// Marks a request as in progress until the returned guard is dropped.
     pub(crate) fn begin(&self) -> Arc<()> {
         self.latest.store(REQUESTS.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
         Arc::clone(&self.under_way)
     }
 
-    /// Whether anything was ever asked.
+    /// Returns true if the connection has received at least one request.
     pub(crate) fn has_begun(&self) -> bool {
         self.latest.load(Ordering::Relaxed) > 0
     }
 
-    /// The number of the latest request, where none is under way.
+    /// Returns the number of the latest request, or `None` if a request is in progress.
     fn idle_since(&self) -> Option<u64> {
         (Arc::strong_count(&self.under_way) == 1).then(|| self.latest.load(Ordering::Relaxed))
     }
 }
 
-/// A connection that may have to give way.
+/// A handle with which a connection can be evicted.
 #[derive(Clone)]
 pub(crate) struct OpenConnection {
     task: AbortHandle,
@@ -45,36 +46,38 @@ pub(crate) struct OpenConnection {
 }
 
 impl OpenConnection {
-    /// A connection with the mark of its place, which goes when that is given back.
+    /// Creates the handle. `place` stays alive until the connection releases its slot.
     pub(crate) fn new(task: AbortHandle, place: Weak<()>, activity: Arc<RequestActivity>) -> Self {
         Self { task, place, activity }
     }
 
-    /// Whether it has a place. Its task does not tell: that ends a moment later, when somebody else
-    /// may have the place already.
+    /// Returns true if the connection still holds its slot. The task's status cannot be used for
+    /// this, because the task ends slightly later, when another connection may already have the
+    /// slot.
     fn is_here(&self) -> bool {
         self.place.strong_count() > 0
     }
 }
 
-/// Connections, the oldest first.
+/// The open connections, oldest first.
 #[derive(Default)]
 pub(crate) struct OpenConnections(Vec<OpenConnection>);
 
 impl OpenConnections {
-    /// Takes note of a new one.
+    /// Registers a new connection.
     pub(crate) fn add(&mut self, connection: OpenConnection) {
         self.count();
         self.0.push(connection);
     }
 
-    /// How many have a place.
+    /// Removes closed connections, and returns the number that still hold a slot.
     pub(crate) fn count(&mut self) -> usize {
         self.0.retain(OpenConnection::is_here);
         self.0.len()
     }
 
-    /// Ends the oldest one; whether there was any. Its place is free soon.
+    /// Aborts the oldest connection, whose slot becomes free shortly. Returns false if there are no
+    /// connections.
     pub(crate) fn dismiss_oldest(&mut self) -> bool {
         let is_any = self.count() > 0;
         if is_any {
@@ -83,8 +86,8 @@ impl OpenConnections {
         is_any
     }
 
-    /// Ends the one on which nothing has been asked for longest; whether there was any. Those that
-    /// never asked go first.
+    /// Aborts the connection that has been idle longest, preferring those that never sent a
+    /// request. Returns false if no connection is idle.
     pub(crate) fn dismiss_idle(&mut self) -> bool {
         self.count();
         let idle = self.0.iter().enumerate().filter_map(|(at, one)| Some((one.activity.idle_since()?, at)));

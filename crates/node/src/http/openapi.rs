@@ -1,10 +1,10 @@
-//! `/openapi.json`, made of what the routes say of themselves.
+//! Generates `/openapi.json` from the routes' descriptions.
 
 use super::routes::Documented;
 use super::schema;
 use serde_json::{Map, Value, json};
 
-/// What a route is asked with and answers.
+/// The OpenAPI description of a route's parameters, request body and response.
 #[derive(Clone, Debug)]
 pub struct Route {
     summary: &'static str,
@@ -15,44 +15,44 @@ pub struct Route {
 }
 
 impl Route {
-    /// A route that answers with JSON of this shape, see [`crate::schema`]. It is asked with
-    /// nothing yet.
+    /// Describes a route whose JSON response has the schema `answer` (see [`crate::schema`]). The
+    /// route has no parameters until you add them.
     #[must_use]
     pub fn new(summary: &'static str, answer: Value) -> Self {
         Self { summary, parameters: Vec::new(), body: None, media_type: "application/json", answer }
     }
 
-    /// A route that answers with text of this media type.
+    /// Describes a route that responds with text of the given media type.
     #[must_use]
     pub fn text(summary: &'static str, media_type: &'static str) -> Self {
         Self { media_type, ..Self::new(summary, schema::text()) }
     }
 
-    /// Says what a part of the path stands for.
+    /// Describes a path parameter that is a string.
     #[must_use]
     pub fn path(self, name: &'static str, about: &'static str) -> Self {
         self.path_of(name, about, schema::text())
     }
 
-    /// The same for a part of this shape.
+    /// Describes a path parameter with the schema `shape`.
     #[must_use]
     pub fn path_of(self, name: &'static str, about: &'static str, shape: Value) -> Self {
         self.parameter("path", name, about, shape, true)
     }
 
-    /// Adds a parameter of the query that may be left out.
+    /// Describes an optional query parameter.
     #[must_use]
     pub fn query(self, name: &'static str, about: &'static str, shape: Value) -> Self {
         self.parameter("query", name, about, shape, false)
     }
 
-    /// Adds a parameter of the query that must be there.
+    /// Describes a required query parameter.
     #[must_use]
     pub fn required_query(self, name: &'static str, about: &'static str, shape: Value) -> Self {
         self.parameter("query", name, about, shape, true)
     }
 
-    /// Takes a body of JSON of this shape.
+    /// Describes a JSON request body with the schema `shape`.
     #[must_use]
     pub fn body(self, shape: Value) -> Self {
         Self { body: Some(shape), ..self }
@@ -82,13 +82,13 @@ impl Route {
     }
 }
 
-/// The shape that all errors have.
+/// Returns the schema that all error responses share.
 fn error() -> Value {
     let words = [("code", schema::text()), ("message", schema::text()), ("hint", schema::text())];
     schema::object(&[("error", schema::object(&words))])
 }
 
-/// The document, OpenAPI 3.1.
+/// Builds the OpenAPI 3.1 document for `routes`.
 pub(crate) fn document(routes: &[Documented]) -> Value {
     let mut paths = Map::new();
     for Documented { path, method, route } in routes {

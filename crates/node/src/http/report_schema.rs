@@ -1,9 +1,9 @@
-//! The shape of the report on the cluster, for `/openapi.json`.
+//! The JSON Schema of the status report, for `/openapi.json`.
 
 use super::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text, whole};
 use serde_json::Value;
 
-/// The whole report.
+/// Returns the schema of `Report`.
 pub(super) fn report() -> Value {
     object(&[
         ("cluster", hexadecimal()),

@@ -1,10 +1,10 @@
-//! Spellings of a request's target that mean the same.
+//! Normalises equivalent forms of a request's path.
 
 use axum::http::Uri;
 
-/// Makes `/status` of `/status/` and of `//status`. People add the one slash, and the other comes
-/// from proxies that serve a replica below a path: `/chat/status` becomes `//status` where `/chat`
-/// is replaced by `/`.
+/// Rewrites `/status/` and `//status` to `/status`. Users add trailing slashes. Double slashes come
+/// from proxies that serve a replica under a path prefix: replacing `/chat` with `/` turns
+/// `/chat/status` into `//status`.
 pub(crate) fn clean(target: &mut Uri) {
     let path = target.path().trim_matches('/');
     if target.path().len() <= path.len() + 1 {

@@ -1,5 +1,5 @@
-//! Routes that say what they are: the one table that requests are served from and `/openapi.json`
-//! is made of.
+//! Self-documenting HTTP routes. The same table is used to serve requests and to generate
+//! `/openapi.json`.
 
 use super::openapi::Route;
 use axum::Router;
@@ -7,7 +7,7 @@ use axum::handler::Handler;
 use axum::routing::{get, post};
 use std::fmt;
 
-/// One route as it stands in `/openapi.json`.
+/// A route's entry in `/openapi.json`.
 #[derive(Clone, Debug)]
 pub(crate) struct Documented {
     pub(crate) path: &'static str,
@@ -15,12 +15,12 @@ pub(crate) struct Documented {
     pub(crate) route: Route,
 }
 
-/// Routes with their descriptions. There is no way to add one without the other, so that the
-/// document is complete.
+/// An application's HTTP routes with their descriptions. Every route requires a description, so the
+/// OpenAPI document is always complete.
 ///
-/// Handlers are those of `axum` 0.8, which a program with routes of its own names in its
-/// `Cargo.toml`. A handler learns where its caller comes from with
-/// `Extension<ConnectInfo<IpAddr>>`; of IPv6 that is the network alone.
+/// Handlers are `axum` 0.8 handlers, so add that version to your `Cargo.toml`. A handler can get
+/// the client's address with `Extension<ConnectInfo<IpAddr>>`. For IPv6, this is only the network
+/// prefix.
 pub struct AppRoutes<S = ()> {
     router: Router<S>,
     documented: Vec<Documented>,
@@ -39,47 +39,47 @@ impl<S: Clone + Send + Sync + 'static> Default for AppRoutes<S> {
 }
 
 impl<S: Clone + Send + Sync + 'static> AppRoutes<S> {
-    /// None yet.
+    /// Creates an empty set of routes.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Adds a route that is asked with GET. A part of the path such as `{room}` is a parameter.
+    /// Adds a GET route. A path segment such as `{room}` is a parameter.
     #[must_use]
     pub fn get<H: Handler<T, S>, T: 'static>(self, path: &'static str, route: Route, handler: H) -> Self {
         let Self { router, documented } = self;
         Self { router: router.route(path, get(handler)), documented }.document(path, "get", route)
     }
 
-    /// Adds a route that takes a body with POST.
+    /// Adds a POST route.
     #[must_use]
     pub fn post<H: Handler<T, S>, T: 'static>(self, path: &'static str, route: Route, handler: H) -> Self {
         let Self { router, documented } = self;
         Self { router: router.route(path, post(handler)), documented }.document(path, "post", route)
     }
 
-    /// Gives the handlers the state that they ask for.
+    /// Provides the state that the handlers extract.
     #[must_use]
     pub fn with_state<T>(self, state: S) -> AppRoutes<T> {
         AppRoutes { router: self.router.with_state(state), documented: self.documented }
     }
 
-    /// Both together.
+    /// Combines two sets of routes.
     #[must_use]
     pub fn merge(mut self, other: Self) -> Self {
         self.documented.extend(other.documented);
         Self { router: self.router.merge(other.router), documented: self.documented }
     }
 
-    /// Puts layers around the routes, or a fallback behind them. What is served by a fallback is
-    /// not documented.
+    /// Modifies the underlying router, for example to add middleware or a fallback. Paths that a
+    /// fallback serves do not appear in the OpenAPI document.
     #[must_use]
     pub fn map(self, change: impl FnOnce(Router<S>) -> Router<S>) -> Self {
         Self { router: change(self.router), documented: self.documented }
     }
 
-    /// The router, and what it serves.
+    /// Returns the router and the descriptions of its routes.
     pub(crate) fn into_parts(self) -> (Router<S>, Vec<Documented>) {
         (self.router, self.documented)
     }

@@ -1,15 +1,15 @@
-//! Threads of the HTTP side's own.
+//! The HTTP server's dedicated Tokio runtime.
 
 use crate::process::{NodeError, give_way};
 use std::thread;
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// Threads at most: pages and their streams are light work.
+/// The maximum number of threads. Serving the web app and its event streams is light work.
 const THREADS_MAX: usize = 4;
 
-/// The runtime of the HTTP side. Its threads give way to the replica's own, so that a flood of
-/// questions uses what the protocol leaves of the processor (B3).
+/// The HTTP server's runtime. Its threads have a lower priority than the replica's, so a flood of
+/// requests uses only the processor time that consensus leaves over (B3).
 pub(crate) struct HttpRuntime(Option<Runtime>);
 
 impl HttpRuntime {
@@ -25,13 +25,13 @@ impl HttpRuntime {
         Ok(Self(Some(runtime.map_err(NodeError::Thread)?)))
     }
 
-    /// Has this runtime, and no longer the one that made it, watch the socket.
+    /// Moves a listening socket from the runtime that created it to this runtime.
     pub(crate) fn adopt(&self, socket: TcpListener) -> Result<TcpListener, NodeError> {
         let _inside = self.handle().map(Handle::enter);
         socket.into_std().and_then(TcpListener::from_std).map_err(NodeError::Socket)
     }
 
-    /// Where its tasks are started; `None` once it has ended.
+    /// Returns the handle for spawning tasks, or `None` after shutdown.
     pub(crate) fn handle(&self) -> Option<&Handle> {
         self.0.as_ref().map(Runtime::handle)
     }
@@ -39,7 +39,8 @@ impl HttpRuntime {
 
 impl Drop for HttpRuntime {
     fn drop(&mut self) {
-        // A task may drop it, which must not wait.
+        // Do not wait for the shutdown, because this may be dropped inside an async task, which
+        // must not block.
         if let Some(runtime) = self.0.take() {
             runtime.shutdown_background();
         }

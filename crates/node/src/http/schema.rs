@@ -1,63 +1,63 @@
-//! Words for the shapes of JSON, as JSON Schema says them.
+//! Helpers that build JSON Schema values for describing routes.
 
 use serde_json::{Map, Value, json};
 
-/// Text.
+/// Returns the schema for any string.
 #[must_use]
 pub fn text() -> Value {
     json!({"type": "string"})
 }
 
-/// Text in one of a few forms.
+/// Returns the schema for a string that is one of `words`.
 #[must_use]
 pub fn one_of(words: &[&str]) -> Value {
     json!({"type": "string", "enum": words})
 }
 
-/// Bytes in hexadecimal.
+/// Returns the schema for bytes in lowercase hexadecimal, as used in responses.
 #[must_use]
 pub fn hexadecimal() -> Value {
     json!({"type": "string", "pattern": "^[0-9a-f]*$"})
 }
 
-/// Bytes in hexadecimal, as they are taken: at least one, and so many at most.
+/// Returns the schema for an input of 1 to `max` bytes in hexadecimal.
 #[must_use]
 pub fn bytes(max: usize) -> Value {
     json!({"type": "string", "pattern": "^([0-9a-fA-F]{2})+$", "maxLength": 2 * max})
 }
 
-/// A public key as it is taken: 32 bytes in hexadecimal.
+/// Returns the schema for a public key as an input: 32 bytes in hexadecimal.
 #[must_use]
 pub fn key() -> Value {
     json!({"type": "string", "pattern": "^[0-9a-fA-F]{64}$"})
 }
 
-/// A whole number of 64 bits, with its sign.
+/// Returns the schema for a signed 64-bit integer.
 #[must_use]
 pub fn whole() -> Value {
     json!({"type": "integer", "minimum": i64::MIN, "maximum": i64::MAX})
 }
 
-/// A whole number from 0.
+/// Returns the schema for a non-negative integer.
 #[must_use]
 pub fn count() -> Value {
     json!({"type": "integer", "minimum": 0})
 }
 
-/// A whole number from 0 to this one.
+/// Returns the schema for an integer from 0 to `max`.
 #[must_use]
 pub fn up_to(max: u64) -> Value {
     json!({"type": "integer", "minimum": 0, "maximum": max})
 }
 
-/// Yes or no.
+/// Returns the schema for a boolean.
 #[must_use]
 pub fn flag() -> Value {
     json!({"type": "boolean"})
 }
 
-/// How a replica of a demonstration can be told to behave: any text where this program was built
-/// without liars.
+/// Returns the schema for the name of a demo replica's behaviour. Without the `demo` feature, it
+/// accepts any string.
 #[must_use]
 pub fn behaviour() -> Value {
     #[cfg(feature = "demo")]
@@ -67,19 +67,19 @@ pub fn behaviour() -> Value {
     shape
 }
 
-/// Several of a shape.
+/// Returns the schema for an array whose items match `of`.
 #[must_use]
 pub fn list(of: Value) -> Value {
     json!({"type": "array", "items": of})
 }
 
-/// The shape, or nothing.
+/// Returns the schema for a value that matches `shape` or is `null`.
 #[must_use]
 pub fn maybe(shape: Value) -> Value {
     json!({"anyOf": [shape, {"type": "null"}]})
 }
 
-/// An object with exactly these fields.
+/// Returns the schema for an object with exactly these fields.
 #[must_use]
 pub fn object(fields: &[(&str, Value)]) -> Value {
     let names: Vec<&str> = fields.iter().map(|(name, _)| *name).collect();
@@ -88,7 +88,8 @@ pub fn object(fields: &[(&str, Value)]) -> Value {
     json!({"type": "object", "properties": shapes, "required": names, "additionalProperties": false})
 }
 
-/// An object that has these fields among others; `about` says where to read on.
+/// Returns the schema for an object with these fields and possibly others. `about` is its
+/// description, and should say where the other fields are documented.
 #[must_use]
 pub fn open_object(fields: &[(&str, Value)], about: &str) -> Value {
     let mut shape = object(fields);

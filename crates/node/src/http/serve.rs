@@ -1,7 +1,7 @@
-//! Serves connections with bounds: how many ([`ConnectionPermits`]), how long a request's head may
-//! take and may be, how long its body may take, how long the answer takes to begin, and how long
-//! what was sent may stay unread. A client that sends a byte a minute is cut off, and one that asks
-//! nothing gives way to the next.
+//! Accepts and serves HTTP connections within limits. These cover the number of connections
+//! ([`ConnectionPermits`]), the size of the headers, and the time to send the headers, to send the
+//! body, to start the response and to read it. A client that sends a byte per minute is
+//! disconnected, and an idle client is evicted when its slot is needed.
 
 use super::connection_places::{Caller, ConnectionPermits};
 use super::open_connections::RequestActivity;
@@ -23,26 +23,27 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-/// The head of a connection's first request comes within this time.
+/// The timeout for the headers of a connection's first request.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
-/// The next one, on a connection that is kept open, comes within this time. Proxies keep
-/// connections for 1 minute (nginx), 2 (Caddy) or 10 (load balancers); they lose the request that
-/// they send on one that is closed here just then. Who needs the place gets it earlier.
+/// The timeout for the next request on a keep-alive connection. It exceeds the idle timeouts of
+/// common proxies (1 minute for nginx, 2 for Caddy, 10 for load balancers), which lose a request if
+/// they send it just as the server closes the connection. An idle connection is evicted earlier if
+/// its slot is needed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(11 * 60);
-/// A request's head is at most this long: as much as anybody may send to the links' port before a
-/// key is shown.
+/// The maximum size of a request's headers. It equals the amount that an unauthenticated peer may
+/// send to the replica port.
 const HEAD_BYTES_MAX: usize = MAX_UNAUTHENTICATED_BYTES;
-/// What was sent is taken by the other end within this time, or the connection ends: a client that
-/// does not read holds no place.
+/// The connection is closed if sent data stays unacknowledged this long, so that a client that does
+/// not read cannot hold a slot.
 #[cfg(target_os = "linux")]
 const UNREAD_TIMEOUT: Duration = Duration::from_secs(15);
-/// What the system may hold of an answer that is not read (twice as much, with what it costs to
-/// hold it). Left to itself it would take megabytes, which no bound of ours counts.
+/// The size of the kernel's send buffer, which the kernel doubles for its own overhead. By default,
+/// the buffer could grow to megabytes, which none of our limits would count.
 const UNSENT_BYTES: usize = 128 << 10;
-/// A pause after an error of the listener, such as too many open files.
+/// The pause after an accept error, such as too many open files.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Serves until it is aborted; all connections end with it.
+/// Serves connections until this task is aborted, which also closes all of them.
 pub(crate) async fn serve(listener: TcpListener, router: Router) {
     let listener = ListenerGuard::from(listener);
     tell_of_plain_http(&listener);
@@ -60,19 +61,20 @@ pub(crate) async fn serve(listener: TcpListener, router: Router) {
                 places.add(task, &caller);
             }
             Err(error) => {
-                // Not each time: it may go on for hours.
+                // Rate-limit the warning, because the error may persist for hours.
                 if failures.count(Instant::now(), &error.to_string().into()) {
                     tracing::warn!(%error, "the HTTP side cannot accept connections for a while");
                 }
                 tokio::time::sleep(PAUSE).await;
             }
         }
-        // Those that ended are forgotten.
+        // Remove the finished connection tasks.
         while connections.try_join_next().is_some() {}
     }
 }
 
-/// Over plain HTTP anybody on the way can change the page, and browsers protect no key for it.
+/// Logs a notice if plain HTTP is served beyond loopback. An attacker on the network path could
+/// modify the web app, and browsers do not protect keys for such a page.
 fn tell_of_plain_http(listener: &TcpListener) {
     if let Ok(address) = listener.local_addr()
         && !address.ip().is_loopback()
@@ -86,17 +88,18 @@ fn tell_of_plain_http(listener: &TcpListener) {
 }
 
 async fn connection(stream: TcpStream, router: Router, caller: Caller) {
-    // A failure costs latency and nothing else.
+    // Ignore errors, because these socket options are only optimisations.
     let _ = stream.set_nodelay(true);
     let _ = socket2::SockRef::from(&stream).set_send_buffer_size(UNSENT_BYTES);
     #[cfg(target_os = "linux")]
     let _ = socket2::SockRef::from(&stream).set_tcp_user_timeout(Some(UNREAD_TIMEOUT));
-    // The listener waits for the places that are kept for questions about health.
+    // Limit the lifetime of connections in health check slots, because the accept loop waits for
+    // these slots.
     let longest = if caller.is_for_health { HEAD_TIMEOUT } else { Duration::MAX };
     let _ = tokio::time::timeout(longest, serve_stream(stream, router, caller)).await;
 }
 
-/// Serves one connection until it ends.
+/// Serves one connection until it closes.
 pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
     stream: S,
     router: Router,
@@ -113,7 +116,8 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
         let answer = routes.call(request);
         async move {
             let answer = answer.await;
-            // What is longer than the system takes at once goes on by itself (`unread_answers`).
+            // A response that the kernel cannot accept at once keeps the request marked as in
+            // progress itself (see `unread_answers`).
             drop(under_way);
             answer
         }
@@ -129,13 +133,14 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
         ended = served => if let Err(error) = ended {
             tracing::debug!(%error, "a connection to the HTTP side ended");
         },
-        // B1: others need the room of what is not taken here.
+        // B1: other clients need the budget that this connection's unread responses hold.
         () = gives_way.notified() => {}
         () = nothing_is_asked(&activity) => {}
     }
 }
 
-/// Ends where no request has come in time.
+/// Completes if the connection's first request has not arrived within `HEAD_TIMEOUT`, and otherwise
+/// never completes.
 async fn nothing_is_asked(activity: &RequestActivity) {
     tokio::time::sleep(HEAD_TIMEOUT).await;
     if activity.has_begun() {

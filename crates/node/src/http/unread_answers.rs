@@ -1,5 +1,5 @@
-//! Long answers that wait to be taken share a room for their bytes: a client that asks and does not
-//! read fills no memory (B1).
+//! Limits the memory used by large responses that clients have not read yet, so that a client
+//! cannot exhaust memory by sending requests and never reading (B1).
 
 use super::connection_places::{Caller, UNREAD_BYTES_MAX, UNREAD_FROM_ONE_ADDRESS_MAX};
 use super::error;
@@ -16,19 +16,19 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
-/// So much of each answer needs no room: long ones keep no short one back, and the number of
-/// connections bounds these.
+/// This many bytes of each response are exempt from the budget, so that large responses cannot
+/// block small ones. The connection limit bounds the exempt memory.
 const SHORT_ANSWER_BYTES: u64 = 32 << 10;
-/// How long is waited for connections to end that have to give way.
+/// How long to wait for evicted connections to close and release their budget.
 const GIVING_WAY_MAX: Duration = Duration::from_secs(1);
 
-/// Room for answers that all connections share.
+/// The memory budget for unread responses, shared by all connections.
 #[derive(Clone)]
 pub(crate) struct Room {
     bytes: Arc<Semaphore>,
-    /// Those that have some of it or are about to, the oldest first; some have given it back. An
-    /// answer that has to give way is taken out at once, so that the others fit and none gives way
-    /// twice for the same newcomer.
+    /// The responses that hold budget or are about to, oldest first. Some entries may already have
+    /// released theirs. An evicted response is removed immediately, so that the remaining ones fit
+    /// and none is evicted twice for the same new response.
     unread: Arc<Mutex<Vec<Weak<Unread>>>>,
 }
 
@@ -38,28 +38,31 @@ impl Default for Room {
     }
 }
 
-/// A long answer that is not taken yet.
+/// A large response that the client has not fully read.
 struct Unread {
     from: IpAddr,
     bytes: u32,
-    /// Ends its connection.
+    /// Closes the response's connection when notified.
     gives_way: Arc<Notify>,
-    /// Its request is under way.
+    /// Marks the request as in progress, so that the connection does not count as idle.
     _request: Arc<()>,
-    /// Of what its address may have.
+    /// The response's share of the per-address budget.
     _own: OwnedSemaphorePermit,
 }
 
-/// An answer with its part of the room, which is free right after the answer is gone.
+/// A response and its share of the global budget. The tuple's order releases the share right after
+/// the response is dropped.
 type Taken = (Arc<Unread>, OwnedSemaphorePermit);
 
 impl Room {
     fn unread(&self) -> MutexGuard<'_, Vec<Weak<Unread>>> {
-        // Answers are put in and taken out whole: a panic elsewhere leaves the list whole.
+        // Entries are added and removed in single steps, so the list is valid even if the mutex is
+        // poisoned.
         self.unread.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Room for so much of an answer, if there is any or somebody has to give way.
+    /// Reserves `bytes` of the budget, evicting other responses if necessary. Returns `None` if
+    /// that is not possible.
     async fn take(&self, caller: &Caller, bytes: u32) -> Option<Taken> {
         let own = Arc::clone(&caller.unread).try_acquire_many_owned(bytes).ok()?;
         let (gives_way, request) = (Arc::clone(&caller.gives_way), caller.activity.begin());
@@ -72,12 +75,13 @@ impl Room {
         Some((answer, room))
     }
 
-    /// Takes note of an answer that fits, or will in a moment.
+    /// Registers a new response if it fits into the budget, or will fit after evictions. Returns
+    /// false otherwise.
     ///
-    /// B1: whose address leaves most unread gives way to somebody whose own leaves less, by its
-    /// oldest answers. Otherwise a few addresses that take a byte now and then could keep the page
-    /// from all others for hours. This machine gives way to nobody: a proxy passes everybody on
-    /// from there.
+    /// B1: the address with the most unread bytes loses its oldest responses to an address with
+    /// fewer. Otherwise, a few addresses that read very slowly could block the web app for everyone
+    /// else for hours. Loopback addresses are never evicted, because all users behind a local proxy
+    /// share them.
     fn let_in(&self, newcomer: &Arc<Unread>) -> bool {
         let (max, bytes) = (UNREAD_BYTES_MAX as usize, newcomer.bytes as usize);
         let (mut unread, mut by_address) = (self.unread(), BTreeMap::<IpAddr, usize>::new());
@@ -87,7 +91,8 @@ impl Room {
         }
         let mut all = by_address.values().sum::<usize>() + bytes;
         if all > max {
-            // It still has no less than the other one then, so no two push each other out in turn.
+            // The evicted address must still hold at least as much as the new one afterwards, so
+            // that two addresses cannot keep evicting each other.
             let enough = by_address.get(&newcomer.from).copied().unwrap_or_default() + 2 * bytes;
             let others = by_address.into_iter().filter(|(other, _)| !other.is_loopback());
             let others = others.map(|(other, theirs)| (theirs, other));
@@ -107,8 +112,8 @@ impl Room {
     }
 }
 
-/// Bytes of an answer. They are dropped once the system has taken them all, or the connection has
-/// ended.
+/// A response's bytes, which hold their budget until the kernel has accepted all of them or the
+/// connection has closed.
 struct Held {
     bytes: Bytes,
     _taken: Arc<Taken>,
@@ -120,12 +125,13 @@ impl AsRef<[u8]> for Held {
     }
 }
 
-/// The middleware around every route.
+/// Middleware that charges each large response to the budget until it has been sent.
 pub(crate) async fn hold(State(room): State<Room>, request: Request, next: Next) -> Response {
     let caller = request.extensions().get::<Caller>().cloned().unwrap_or_default();
     let response = next.run(request).await;
     let Some(length) = response.body().size_hint().exact() else {
-        // A stream: its pieces are made as they are taken, and it is under way until it ends.
+        // A streaming response needs no budget, because its chunks are produced on demand. Its
+        // request counts as in progress until the stream ends.
         let request = caller.activity.begin();
         let piece = move |frame| {
             let _ = &request;
@@ -136,7 +142,7 @@ pub(crate) async fn hold(State(room): State<Room>, request: Request, next: Next)
     if length <= SHORT_ANSWER_BYTES {
         return response;
     }
-    // An answer that is longer than all that one address may have takes that.
+    // A response that exceeds the per-address budget is charged that entire budget.
     let bytes = u32::try_from(length - SHORT_ANSWER_BYTES).unwrap_or(u32::MAX);
     let Some(taken) = room.take(&caller, bytes.min(UNREAD_FROM_ONE_ADDRESS_MAX)).await else {
         return error::busy("too many answers wait to be read");
@@ -144,7 +150,7 @@ pub(crate) async fn hold(State(room): State<Room>, request: Request, next: Next)
     let taken = Arc::new(taken);
     let held = move |bytes| Bytes::from_owner(Held { bytes, _taken: Arc::clone(&taken) });
     let mut response = response.map(|body| Body::new(body.map_frame(move |frame| frame.map_data(&held))));
-    // The new body does not say its length by itself.
+    // The wrapped body does not report its length, so set the header explicitly.
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(length));
     response
 }

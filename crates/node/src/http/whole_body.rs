@@ -1,4 +1,4 @@
-//! A request's body is taken in whole, and in time, before anybody looks at it.
+//! Buffers a request's entire body, within a timeout, before any handler sees it.
 
 use super::BODY_BYTES_MAX;
 use super::error::{self, ApiError};
@@ -11,15 +11,16 @@ use http_body_util::{BodyExt as _, LengthLimitError};
 use outvote_bounds::{Budget, Share};
 use std::time::Duration;
 
-/// From the head to the end of the body at most. The longest body takes 2 Mbit/s.
+/// The time limit from the end of the headers to the end of the body. Sending the largest body in
+/// this time requires 2 Mbit/s.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
-/// Bytes of long bodies that are being taken in or dealt with at most, all connections together.
+/// The memory budget for large bodies that are being received or handled, across all connections.
 const ALL_BODIES_BYTES_MAX: usize = 64 << 20;
-/// So much of each body needs no room: long bodies keep no short one out, and the number of
-/// connections bounds these.
+/// This many bytes of each body are exempt from the budget, so that large bodies cannot block small
+/// ones. The connection limit bounds the exempt memory.
 const SHORT_BODY_BYTES: usize = 32 << 10;
 
-/// Room for bodies that all connections share.
+/// The memory budget for request bodies, shared by all connections.
 #[derive(Clone)]
 pub(crate) struct Room(Budget);
 
@@ -29,17 +30,18 @@ impl Default for Room {
     }
 }
 
-/// The middleware around every route.
+/// Middleware that buffers the request's body within the time and memory limits.
 pub(crate) async fn take(State(room): State<Room>, request: Request, next: Next) -> Response {
     let (head, body) = request.into_parts();
     if head.method == Method::GET || head.method == Method::HEAD {
-        // They have none; what comes nevertheless nobody keeps.
+        // GET and HEAD requests have no body. If one is sent anyway, it is discarded.
         return next.run(Request::from_parts(head, Body::empty())).await;
     }
     match tokio::time::timeout(BODY_TIMEOUT, collect(body, &room)).await {
         Ok(Ok((bytes, _held))) => next.run(Request::from_parts(head, Body::from(bytes))).await,
         Ok(Err(refusal)) => refusal,
-        // A byte a second holds nobody else's place for ever.
+        // The timeout prevents a client that sends a byte per second from holding a connection slot
+        // forever.
         Err(_) => ApiError::new(
             StatusCode::REQUEST_TIMEOUT,
             "timeout",
@@ -50,8 +52,8 @@ pub(crate) async fn take(State(room): State<Room>, request: Request, next: Next)
     }
 }
 
-/// Joins what comes, whatever the pieces are, so that many small ones cost no more than a large
-/// one.
+/// Copies the body's chunks into one buffer, so that many small chunks use no more memory than one
+/// large chunk.
 async fn collect(mut body: Body, room: &Room) -> Result<(Vec<u8>, Option<Share>), Response> {
     let (mut bytes, mut held) = (Vec::new(), room.0.take(0));
     while let Some(frame) = body.frame().await {

@@ -1,4 +1,5 @@
-//! What the core knows of the cluster, for the report and for those who answer clients.
+//! Publishes the core's view of the cluster to the status report and to the threads that serve
+//! clients.
 
 use super::reachability::Reachability;
 use crate::process::{Clock, EvidenceReport, Identity, ReplicaReport, ReplyPolicy, Report, StatusBoard};
@@ -8,33 +9,35 @@ use outvote_types::evidence::Charge;
 use outvote_types::{Evidence, ReplicaId, WallTime, encode};
 use std::sync::Arc;
 
-/// Proofs kept for the report at most; ring 1 keeps one per accused and kind, so this is generous.
+/// The maximum number of proofs in the report. This is generous, because the protocol layer keeps
+/// only one per accused replica and kind.
 const EVIDENCE_MAX: usize = 1024;
-/// Characters of all proofs in the report at most, so that it always fits into one message.
+/// The maximum total length of the proofs in the report, so that the report always fits into one
+/// message.
 const EVIDENCE_CHARACTERS_MAX: usize = 512 * 1024;
-/// A block whose time is further ahead of the clocks than this shows a wrong date, microseconds.
-/// Leaders' clocks may differ by less.
+/// A block's timestamp is reported as wrong if it is more than this many microseconds ahead of the
+/// clocks. Smaller differences are normal clock skew between leaders.
 const DATED_AHEAD_MIN_US: u64 = 1_000_000;
 
-/// The core's hand on what others look at.
+/// The shared state that the core updates for other threads to read.
 pub(crate) struct CoreReport {
     pub(crate) identity: Arc<Identity>,
     pub(crate) status: Arc<StatusBoard>,
     pub(crate) policy: Arc<ReplyPolicy>,
-    /// How long clients' requests took to the core lately.
+    /// The recent queueing delay of client requests on their way to the core.
     pub(crate) latency: Arc<QueueLatency>,
 }
 
 impl CoreReport {
-    /// Another process with this member's keys was met.
+    /// Records that a second process with this member's keys was detected.
     pub(super) fn met_duplicate(&self, peer: ReplicaId) {
         self.status.change_entry(peer, |entry| entry.twins_met = entry.twins_met.saturating_add(1));
     }
 
-    /// The replica's own state, and whom it hears.
+    /// Updates the report with the replica's own status and its peers' reachability.
     pub(super) fn renew(&self, replica: &Replica, behaviour: &str, reachability: &Reachability) {
         let (status, me) = (replica.status(), self.identity.me);
-        // P5: asked in any case, since it looks at the time since the last look.
+        // P5: call this unconditionally, because it measures the period since the previous call.
         let is_slow = self.latency.was_high();
         self.policy.set_hint(status.view, status.timeout_us, status.crowded || is_slow);
         self.status.change(|report| {
@@ -50,7 +53,8 @@ impl CoreReport {
                     entry.away_since_us = (!is_heard).then(|| Clock::wall().0);
                     changed = true;
                 }
-                // H19: a link joins members of one epoch.
+                // H19: peer connections exist only within one epoch, so a reachable peer has
+                // entered this epoch.
                 if is_heard && let Err(at) = report.entered.binary_search(&entry.id) {
                     report.entered.insert(at, entry.id);
                     changed = true;
@@ -66,8 +70,8 @@ impl CoreReport {
                         entry.reachable && status.view == peer.view && status.leader == peer.replica;
                 });
             }
-            // As the application is told it: the clocks of an earlier committee may have been
-            // wrong.
+            // Use the time as the application sees it, because an earlier cluster's clocks may have
+            // been wrong.
             let date = self.identity.origin().time_of(status.committed, status.committed_time);
             changed |= renew_date(report, me, date);
             if changed {
@@ -77,8 +81,8 @@ impl CoreReport {
         });
     }
 
-    /// X4: shows the proofs among the log's records. The rules have learnt of them there, and
-    /// accuse nobody of the same again.
+    /// X4: adds the evidence from the recovered log to the report. The protocol has recovered the
+    /// same evidence and will not report it again.
     pub(crate) fn show_proofs(&self, records: &[Record]) {
         let committee = &self.identity.committee.committee;
         let Ok(quorum) = committee.quorum() else { return };
@@ -91,7 +95,7 @@ impl CoreReport {
         }
     }
 
-    /// Keeps a proof for the report.
+    /// Adds a proof to the report, unless it is already there or the report is full.
     pub(super) fn accuse(&self, evidence: &Evidence, charge: &Charge) {
         self.status.change(|report| {
             let id = evidence.id().to_hex();
@@ -115,7 +119,8 @@ impl CoreReport {
     }
 }
 
-/// W3: notes the date of new messages, if it lies ahead of the clocks. Whether that is news.
+/// W3: records the timestamp that new messages receive, if it is ahead of the clocks. Returns true
+/// if the report changed.
 fn renew_date(report: &mut Report, me: ReplicaId, committed: WallTime) -> bool {
     let dated_us = dated_ahead(report, me, committed);
     if dated_us.is_some() && report.dated_us.is_none() {
@@ -127,8 +132,8 @@ fn renew_date(report: &mut Report, me: ReplicaId, committed: WallTime) -> bool {
     std::mem::replace(&mut report.dated_us, dated_us) != dated_us
 }
 
-/// The time of the last block, if it lies ahead of the clocks. That takes a clock of our own that
-/// the others confirm.
+/// Returns the last block's timestamp if it is ahead of the clocks. This can be determined only if
+/// the other replicas' clocks confirm the local time.
 fn dated_ahead(report: &Report, me: ReplicaId, committed: WallTime) -> Option<u64> {
     let own_ahead_us = report.replicas.get(me.index())?.clock_ahead_us.filter(|_| report.clocks_agree)?;
     let now_us = Clock::wall().0.saturating_add_signed(own_ahead_us.saturating_neg());

@@ -1,12 +1,12 @@
-//! The core's thread is also that of the urgent links.
+//! The Tokio runtime of the core thread, which also serves the urgent peer connections.
 
 use super::{CoreThread, Inbox};
 use crate::process::NodeError;
 use outvote_replica::Action;
 use tokio::runtime::{Handle, Runtime};
 
-/// The runtime of the core's thread, which carries the urgent links too: what they read is decided
-/// on the same thread, so a vote wakes one thread and not three.
+/// A single-threaded runtime for the core and the urgent peer connections. A message is read and
+/// processed on the same thread, so a vote wakes one thread instead of three.
 pub(crate) struct CoreRuntime(Option<Runtime>);
 
 impl CoreRuntime {
@@ -15,7 +15,7 @@ impl CoreRuntime {
         Ok(Self(Some(runtime.map_err(NodeError::Thread)?)))
     }
 
-    /// Where urgent links are to be served.
+    /// Returns the handle on which to spawn the urgent connections.
     pub(crate) fn handle(&self) -> Option<Handle> {
         self.0.as_ref().map(|runtime| runtime.handle().clone())
     }
@@ -23,14 +23,15 @@ impl CoreRuntime {
     /// Runs the core on this thread until it is told to stop.
     ///
     /// # Errors
-    /// When this process may not go on.
+    /// Fails if the process must stop, because another process is running with the same keys.
     pub(crate) fn run(self, core: CoreThread, inbox: Inbox, first: Vec<Action>) -> Result<(), NodeError> {
         self.0.as_ref().map_or(Ok(()), |runtime| runtime.block_on(core.run(inbox, first)))
     }
 }
 
 impl Drop for CoreRuntime {
-    /// Ends its links without waiting: it may be dropped where nobody may wait.
+    /// Shuts the runtime down without waiting, because it may be dropped in an async context, where
+    /// blocking is not allowed.
     fn drop(&mut self) {
         if let Some(runtime) = self.0.take() {
             runtime.shutdown_background();

@@ -1,4 +1,5 @@
-//! The thread that owns the replica: events in, actions out, no disk and no bulk crypto.
+//! The core thread, which owns the replica's state machine. It feeds in events and performs the
+//! resulting actions, but does no disk I/O or bulk cryptography.
 
 use super::EpochEvent;
 use super::core_report::CoreReport;
@@ -22,28 +23,28 @@ use std::time::Duration;
 use std::vec::IntoIter;
 use tokio::sync::mpsc::UnboundedSender;
 
-/// How often the report is renewed at most, microseconds.
+/// The minimum interval between updates of the status report, in microseconds.
 const REPORT_EVERY_US: u64 = 100_000;
-/// How long the thread sleeps at most when nothing is due.
+/// The maximum time that the thread sleeps when no timer is due.
 const LONGEST_SLEEP: Duration = Duration::from_millis(500);
-/// How long one member is heard at a time, microseconds; the frame that is looked at then is its
-/// last one.
+/// The time slice for one peer's frames, in microseconds. The frame in progress when it expires is
+/// still completed.
 const TURN_US: u64 = 1_000;
-/// How long members are heard in one round: this replica's clients and its links have their turns
-/// between two.
+/// The time budget for all peers' frames in one round, in microseconds. Client requests and network
+/// I/O are served between rounds.
 const ROUND_US: u64 = 2_000;
 
-/// Where the replica's actions go.
+/// The channels through which the core performs the replica's actions.
 pub(crate) struct CoreOutlets {
     pub(crate) log: LogQueue,
     pub(crate) execution: Sender<ExecutionJob>,
     pub(crate) questions: Arc<Questions>,
     pub(crate) gateway: GatewaySender,
     pub(crate) links: PeerSender,
-    /// Whether these were given something urgent and had no turn since.
+    /// True if an urgent frame was queued and the connection tasks have not run since.
     pub(crate) has_urgent: bool,
     pub(crate) workers: Workers,
-    /// Back to this thread, for workers.
+    /// The channel on which the verification workers return results to this thread.
     pub(crate) core: CoreSender,
     pub(crate) epoch: UnboundedSender<EpochEvent>,
     pub(crate) retention: Arc<RetentionHold>,
@@ -56,8 +57,9 @@ impl CoreOutlets {
             drop(self.epoch.send(EpochEvent::Stable(certificate.clone())));
         }
         match told {
-            // B3: what is read for peers waits behind no block, and no block behind it. Which
-            // states there are is for the executor to say.
+            // B3: peers' block requests go to the answer thread, so that they and block execution
+            // do not delay each other. State requests go to the executor, which knows the available
+            // checkpoints.
             ToLedger::Serve { to, fetch }
                 if !matches!(fetch, Fetch::Manifest { .. } | Fetch::Bucket { .. }) =>
             {
@@ -68,24 +70,24 @@ impl CoreOutlets {
     }
 }
 
-/// The replica and everything that its actions need.
+/// The replica's state machine and the resources needed to perform its actions.
 pub(crate) struct CoreThread {
     replica: Replica,
     lies: Lies,
     outlets: CoreOutlets,
     report: CoreReport,
-    /// In a demonstration, what this replica hears.
+    /// In a demo cluster, records the messages that this replica receives.
     recorder: Option<Arc<Recorder>>,
     disk: Arc<DiskWatch>,
-    /// Whether the disk hung when it was last looked at.
+    /// True if the disk was stuck at the last check.
     is_disk_stuck: bool,
-    /// Whether a view began of which clients are to hear.
+    /// True if a new view has begun and clients must be notified.
     has_news_for_clients: bool,
     clock: Clock,
     reachability: Reachability,
 }
 
-/// What a core is made of, besides the replica.
+/// The dependencies of a `CoreThread`, apart from the replica itself.
 pub(crate) struct CoreParts {
     pub(crate) outlets: CoreOutlets,
     pub(crate) report: CoreReport,
@@ -95,7 +97,7 @@ pub(crate) struct CoreParts {
 }
 
 impl CoreThread {
-    /// The replica as it goes on from what its log says, and what it asks for first.
+    /// Recovers the replica from its log, and returns it with its initial actions.
     pub(crate) fn recover(
         tunables: Tunables,
         recovered: Recovered,
@@ -109,8 +111,8 @@ impl CoreThread {
         let config = Config { committee, base: report.identity.lineage.base(), me, tunables };
         let (replica, first) =
             Replica::recover(config, recovered, Arc::clone(scheme), clock.now(), Clock::wall());
-        // The thread of lookups may begin before the core does, and is not told later that it may
-        // reply.
+        // Set the reply policy now, because the lookup thread may start before the core and is not
+        // notified later that it may reply.
         report.policy.update_from(&replica);
         let lies = Lies::new(&report.identity, scheme);
         let core = Self {
@@ -128,7 +130,8 @@ impl CoreThread {
         (core, first)
     }
 
-    /// Runs until told to stop. The links of this thread read and write between two rounds.
+    /// Runs until told to stop. The connections that share this thread perform their I/O between
+    /// rounds.
     pub(super) async fn run(mut self, mut inbox: Inbox, first: Vec<Action>) -> Result<(), NodeError> {
         let now = self.clock.now();
         self.act(now, first);
@@ -137,8 +140,8 @@ impl CoreThread {
         let mut alarm = pin!(tokio::time::sleep(LONGEST_SLEEP));
         loop {
             let due = tokio::time::Instant::now() + self.sleep(&inbox);
-            // An alarm that rings for nothing now and then costs less than one that is set anew for
-            // each vote.
+            // Reset the timer only if it has fired or must fire earlier. An occasional spurious
+            // wakeup is cheaper than a reset for every vote.
             if due < alarm.deadline() || alarm.is_elapsed() {
                 alarm.as_mut().reset(due);
             }
@@ -165,8 +168,8 @@ impl CoreThread {
             if has_news {
                 let _ = self.outlets.gateway.send(GatewayJob::Entered);
             }
-            // The links of this thread have their turn; where this one waits for something they
-            // have it anyway.
+            // Yield to the connection tasks on this thread. If the loop is about to wait for input,
+            // they will run anyway.
             if has_rung || !inbox.is_empty() {
                 tokio::task::yield_now().await;
             }
@@ -184,8 +187,8 @@ impl CoreThread {
         self.report.renew(&self.replica, self.lies.name(), &self.reachability);
     }
 
-    /// Handles what this replica's threads say, and puts members' frames into their lines; false to
-    /// stop.
+    /// Handles the events from this node's other threads, and puts peers' frames into the fair
+    /// queue. Returns false if the core must stop.
     fn take_in(&mut self, round: &mut Round, inbox: &mut Inbox) -> Result<bool, NodeError> {
         for event in round.events.drain(..) {
             match event {
@@ -228,7 +231,7 @@ impl CoreThread {
         Ok(true)
     }
 
-    /// Hears members and clients, and does what is due by the clock.
+    /// Runs one round: processes peers' frames, clients' requests and due timers.
     async fn round(&mut self, round: &mut Round, inbox: &mut Inbox) {
         if inbox.frames.has_turns() {
             self.yield_now().await;
@@ -236,7 +239,8 @@ impl CoreThread {
         self.hear_members(inbox);
         if !round.requests.is_empty() {
             self.yield_now().await;
-            // Together: they share one proposal, and one look at all that may follow from them.
+            // Submit the requests together, so that they share one proposal and one pass through
+            // the protocol's rules.
             self.step(Event::Requests(std::mem::take(&mut round.requests)));
         }
         round.done.clear();
@@ -252,19 +256,20 @@ impl CoreThread {
         if !self.outlets.has_urgent {
             self.replica.sign_ahead();
         }
-        // All that was sent leaves before the next round.
+        // All queued frames are transmitted before the next round starts.
         self.outlets.has_urgent = false;
     }
 
-    /// What others wait for leaves before more of theirs is looked at: a vote is there sooner than
-    /// a signature is checked here.
+    /// If an urgent frame is queued, yields so that it is transmitted before more input is
+    /// processed. A vote can reach a peer in less time than one signature check takes here.
     async fn yield_now(&mut self) {
         if std::mem::take(&mut self.outlets.has_urgent) {
             tokio::task::yield_now().await;
         }
     }
 
-    /// B3: members have their turns, and whatever they send, nobody else waits long for them.
+    /// B3: processes peers' frames round-robin within a time budget, so that no peer can delay
+    /// other work for long.
     fn hear_members(&mut self, inbox: &mut Inbox) {
         let began = self.clock.now();
         inbox.frames.wake(began);
@@ -279,7 +284,8 @@ impl CoreThread {
         }
     }
 
-    /// One member's turn. Without frames it only says how it stands with that member.
+    /// Processes one peer's frames for one time slice. With no frames, it only returns the peer's
+    /// status.
     fn hear(&mut self, began: Instant, from: ReplicaId, frames: &mut IntoIter<Vec<u8>>) -> Heard {
         let mut now = began;
         while !self.outlets.has_urgent
@@ -293,7 +299,8 @@ impl CoreThread {
         Heard { bad, is_full }
     }
 
-    /// D28: a disk that hangs is said, and a leader hands over.
+    /// D28: reports when the disk becomes stuck or recovers. A leader with a stuck disk hands over
+    /// to the next leader.
     fn look_at_disk(&mut self) {
         let stuck = self.disk.stuck();
         if stuck.is_some() == self.is_disk_stuck {
@@ -313,7 +320,8 @@ impl CoreThread {
         self.step(Event::Disk { is_stuck });
     }
 
-    /// Gives back when it began.
+    /// Passes one event to the replica and performs the resulting actions. Returns the time at
+    /// which the step began.
     fn step(&mut self, event: Event) -> Instant {
         let now = self.clock.now();
         if let (Some(recorder), Event::Frame { from, bytes }) = (&self.recorder, &event) {
@@ -328,12 +336,14 @@ impl CoreThread {
     }
 
     fn act(&mut self, now: Instant, actions: Vec<Action>) {
-        // First of all: a block may be among them that clients wait for.
+        // Update the reply policy first, because the actions may deliver a block that clients are
+        // waiting for.
         self.report.policy.update_from(&self.replica);
         for action in self.lies.distort(now, actions) {
             self.perform(now, action);
         }
-        // Perhaps for what is held here.
+        // The replica is withholding messages until a write is durable, and that write may still be
+        // buffered in the log queue.
         if self.replica.withheld() > 0 {
             self.outlets.log.hand_over();
         }
@@ -341,8 +351,7 @@ impl CoreThread {
 
     fn perform(&mut self, now: Instant, action: Action) {
         let out = &mut self.outlets;
-        // A closed channel means that the node is stopping; what it would have carried is then of
-        // no use.
+        // Send errors are ignored, because a closed channel means that the node is stopping.
         match action {
             Action::Write { ticket, records } => out.log.write(now, ticket, records),
             Action::Send { to, urgent, frame } => {
@@ -376,8 +385,8 @@ impl CoreThread {
                 self.report.accuse(&evidence, &charge);
             }
             Action::Note(note) => {
-                // R8: where one answer is enough, clients ask the leader alone, and nobody else
-                // would tell them of the next one.
+                // R8: if one reply suffices, clients talk only to the leader, so they must be told
+                // explicitly about a new leader.
                 let committee = &self.report.identity.committee.committee;
                 self.has_news_for_clients |= matches!(note, Note::Entered { .. })
                     && committee.quorum().is_ok_and(Quorum::one_answer_suffices);

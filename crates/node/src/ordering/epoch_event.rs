@@ -1,14 +1,15 @@
-//! What the task that goes from epoch to epoch hears of the present one.
+//! Events that the current epoch's runtime sends to the task that manages epoch transitions.
 
 use outvote_types::{BorderProof, CheckpointCertificate};
 
-/// There are few: one for each checkpoint.
+/// An event of the current epoch. These are rare, about one per checkpoint, so their channel needs
+/// no bound.
 #[derive(Debug)]
 pub(crate) enum EpochEvent {
-    /// The replica has committed the border.
+    /// The replica has committed the epoch's final block.
     Ended(Box<BorderProof>),
-    /// One of its checkpoints is stable.
+    /// A checkpoint has become stable.
     Stable(CheckpointCertificate),
-    /// A member that was behind has the border's state, or a later one.
+    /// A member that was behind now has the state at the start of the epoch, or a later state.
     CaughtUp,
 }

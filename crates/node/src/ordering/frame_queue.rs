@@ -1,42 +1,45 @@
-//! Members' frames that the core has not looked at yet: a line for each member, and all lines have
-//! their turns (B3).
+//! A fair queue of the peers' frames that the core has not processed yet. Each peer has its own
+//! queue, and the queues are served round-robin (B3).
 
 use outvote_bounds::FairQueue;
 use outvote_types::{Instant, ReplicaId};
 use std::collections::BTreeMap;
 use std::vec::IntoIter;
 
-/// How long a member rests for each bad signature that it brought, microseconds: about a hundred
-/// times what finding it took. A correct member passes on what it has checked and brings none.
+/// How long a peer's queue is paused for each invalid signature, in microseconds. This is about a
+/// hundred times the cost of detecting one. An honest peer only forwards verified messages, so it
+/// is never paused.
 const REST_US: u64 = 10_000;
-/// How long it rests at once at most. One that was repaired is heard again.
+/// The maximum length of one pause, so that a peer that has been fixed is eventually served again.
 const REST_MAX_US: u64 = 60_000_000;
-/// How long a member waits whose earlier frames are still being checked, microseconds.
+/// How long a peer's queue is paused while too many of its earlier frames await verification, in
+/// microseconds.
 const FULL_US: u64 = 1_000;
 
-/// Frames that came together, and what is held until the last of them is dealt with.
+/// Frames that arrived together, with a permit that is held until the last of them is processed.
 struct Bundle<H> {
     from: ReplicaId,
     frames: IntoIter<Vec<u8>>,
     _held: H,
 }
 
-/// How it stands with a member.
+/// The replica's feedback on a peer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Heard {
-    /// Bad signatures that it has brought since the start.
+    /// The number of invalid signatures that the peer has sent since startup.
     pub(crate) bad: u64,
-    /// Whether so much of it is being checked that more would not be looked at.
+    /// True if so many of the peer's messages await verification that further frames would not be
+    /// processed.
     pub(crate) is_full: bool,
 }
 
-/// All members' lines. How much waits is bounded by what is held for it, which is given back when
-/// it is dealt with.
+/// The frame queues of all peers. Their size is bounded by the permits `H`, which are released when
+/// the frames have been processed.
 pub(crate) struct FrameQueue<H> {
     waiting: FairQueue<ReplicaId, Bundle<H>>,
-    /// Bad signatures that each has brought so far.
+    /// The number of invalid signatures from each peer so far.
     bad: BTreeMap<ReplicaId, u64>,
-    /// Who is not heard, and until when.
+    /// The paused peers, and when each pause ends.
     resting: BTreeMap<ReplicaId, Instant>,
 }
 
@@ -45,19 +48,19 @@ impl<H> FrameQueue<H> {
         Self { waiting: FairQueue::default(), bad: BTreeMap::new(), resting: BTreeMap::new() }
     }
 
-    /// Frames go to the end of their member's line.
+    /// Appends frames to the queue of peer `from`.
     pub(crate) fn push(&mut self, from: ReplicaId, frames: Vec<Vec<u8>>, held: H) {
         self.waiting.push(from, Bundle { from, frames: frames.into_iter(), _held: held });
     }
 
-    /// Whether it is anybody's turn.
+    /// Returns true if any peer that is not paused has queued frames.
     pub(crate) fn has_turns(&self) -> bool {
         !self.waiting.is_empty()
     }
 
-    /// The next turn, if it is anybody's. `hear` takes as many frames as fit into one, of those
-    /// that came together. It is asked without any first: who has to rest for what was found since
-    /// its last turn gets no more in before it does.
+    /// Serves the next peer, and returns false if there is none. `hear` processes as many frames of
+    /// one bundle as fit into a turn. It is first called with no frames, so that invalid signatures
+    /// found since the peer's last turn pause the peer before more of its frames are processed.
     pub(crate) fn serve(
         &mut self,
         now: Instant,
@@ -79,13 +82,14 @@ impl<H> FrameQueue<H> {
         true
     }
 
-    /// How long a member has to rest, microseconds, now that it has brought so many bad signatures.
+    /// Records a peer's total number of invalid signatures, and returns the pause for the new ones
+    /// in microseconds.
     fn owes(&mut self, line: ReplicaId, bad: u64) -> u64 {
         let before = std::mem::replace(self.bad.entry(line).or_default(), bad);
         bad.saturating_sub(before).saturating_mul(REST_US).min(REST_MAX_US)
     }
 
-    /// Those whose rest is over have their turns again.
+    /// Resumes the peers whose pause has ended.
     pub(crate) fn wake(&mut self, now: Instant) {
         let Self { waiting, resting, .. } = self;
         resting.retain(|line, until| {
@@ -97,14 +101,15 @@ impl<H> FrameQueue<H> {
         });
     }
 
-    /// When to call [`Self::wake`], if anybody waits for it.
+    /// Returns when to call [`Self::wake`], or `None` if no paused peer has queued frames.
     pub(crate) fn wake_at(&self) -> Option<Instant> {
         let waits = self.resting.iter().filter(|(line, _)| self.waiting.has(**line));
         waits.map(|(_, until)| *until).min()
     }
 
-    /// This member's link has ended. If it rests for bad signatures, its frames go with the link:
-    /// it may come back repaired, and would stand behind what it said before.
+    /// Handles the end of a peer's connection. If the peer is paused for invalid signatures, drops
+    /// its queued frames. It may reconnect after being fixed, and its new frames should not wait
+    /// behind the old ones.
     pub(crate) fn forget(&mut self, from: ReplicaId) {
         if self.resting.contains_key(&from) && self.bad.get(&from).is_some_and(|bad| *bad > 0) {
             self.waiting.forget(from);

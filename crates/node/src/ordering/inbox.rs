@@ -1,5 +1,5 @@
-//! What the core is told, from any thread: what members and this replica's own threads say first,
-//! and what clients ask for in small portions beside it.
+//! The core's input queues. Events from peers and from this node's own threads have priority.
+//! Client requests are processed alongside them in small portions.
 
 use super::frame_queue::FrameQueue;
 use crate::process::OnBehaved;
@@ -11,51 +11,52 @@ use std::collections::VecDeque;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
-/// Events that are handed out at once. Nearly all bring frames, which only go to their member's
-/// line then: so many that no member can send them faster, and nobody's frames stand behind
-/// another's on the way there (B3).
+/// The maximum number of events per round. Most events carry frames, which are only moved to the
+/// sender's fair queue. The limit is high enough that no peer can outpace it, so one peer's frames
+/// never wait behind another's here (B3).
 const EVENTS_PER_ROUND: usize = 4096;
-/// Clients' requests that are handed out at once. Each costs the core some microseconds: a round
-/// without end would keep votes waiting, and a slot that is left open that long has its leader
-/// suspected.
+/// The maximum number of client requests per round. Each costs the core several microseconds. An
+/// unbounded round would delay votes, and replicas suspect the leader if a slot stays open too
+/// long.
 const REQUESTS_PER_ROUND: usize = 32;
 
-/// What the core is told.
+/// An input to the core thread.
 pub(crate) enum CoreEvent {
-    /// Something for the replica.
+    /// An event for the replica's state machine.
     Replica(Box<Event>),
-    /// Frames of a peer; the hold is given back once they are dealt with.
+    /// Frames from a peer. `hold` is released once they have been processed.
     Frames { peer: ReplicaId, frames: Vec<Vec<u8>>, hold: FrameHold },
-    /// A link went up or down.
+    /// A peer connection opened or closed.
     Link { peer: ReplicaId, up: bool },
-    /// Two processes with this member's keys were met.
+    /// Two processes with this member's keys were detected.
     Duplicate(ReplicaId),
-    /// This process is the younger one of two with our keys.
+    /// Another process with this replica's keys started earlier than this one.
     Younger { shown_by: ReplicaId, earlier_us: u64 },
-    /// Lie in this way, or stop lying; the answer says whether that was taken.
+    /// Switch to a lying behaviour, or back to `honest`. `answer` receives the result.
     Behave { behaviour: String, answer: OnBehaved },
-    /// The process is about to stop in order; the sender learns once the replica has said what it
-    /// had to.
+    /// A graceful shutdown is about to begin. The channel is signalled once the replica has queued
+    /// its shutdown notice.
     Leave(oneshot::Sender<()>),
-    /// End.
+    /// Exit the core thread.
     Stop,
 }
 
 impl CoreEvent {
-    /// Something for the replica.
+    /// Wraps an event for the replica's state machine.
     pub(crate) fn replica(event: Event) -> Self {
         Self::Replica(Box::new(event))
     }
 }
 
-/// Clients' requests whose signatures hold, and the room that they take up until the last of them
-/// is dealt with.
+/// Verified client requests, with the queue budget that they hold until the last of them is
+/// processed.
 struct Portion {
     requests: VecDeque<Verified<Request>>,
     room: Box<dyn Send>,
 }
 
-/// Where the core is told things. The senders bound what waits: bytes per peer and per client.
+/// The sending end of the core's queues. The channels are unbounded, so senders limit the queued
+/// bytes per peer and per client.
 #[derive(Clone)]
 pub(crate) struct CoreSender {
     events: UnboundedSender<CoreEvent>,
@@ -63,45 +64,45 @@ pub(crate) struct CoreSender {
 }
 
 impl CoreSender {
-    /// Tells the core. False if it has ended.
+    /// Sends an event to the core. Returns false if the core has stopped.
     pub(crate) fn send(&self, event: CoreEvent) -> bool {
         self.events.send(event).is_ok()
     }
 }
 
 impl Orderer for CoreSender {
-    /// The room is given back after the round that takes the last of them.
+    /// The budget in `room` is released after the round that processes the last of the requests.
     fn submit(&self, requests: Vec<Verified<Request>>, room: Box<dyn Send>) {
-        // A core that has ended takes nothing any more.
+        // Sending fails only if the core has stopped.
         let _ = self.portions.send(Portion { requests: requests.into(), room });
     }
 
     fn behave(&self, behaviour: String, answer: OnBehaved) {
-        // The core is gone only when the node stops.
+        // Sending fails only if the node is stopping.
         let _ = self.send(CoreEvent::Behave { behaviour, answer });
     }
 }
 
-/// The core's end.
+/// The receiving end of the core's queues.
 pub(crate) struct Inbox {
     events: UnboundedReceiver<CoreEvent>,
     portions: UnboundedReceiver<Portion>,
-    /// Members' frames, once the core was told of them.
+    /// Peers' frames that have been received from `events` but not yet processed.
     pub(crate) frames: FrameQueue<FrameHold>,
-    /// What is left of the portion that is being handed out.
+    /// The remainder of a partly processed portion.
     begun: Option<Portion>,
 }
 
-/// What the core does next.
+/// The input for one round of the core's loop.
 #[derive(Default)]
 pub(crate) struct Round {
     pub(crate) events: Vec<CoreEvent>,
     pub(crate) requests: Vec<Verified<Request>>,
-    /// The room of portions of which these requests are the last.
+    /// The budgets of the portions that this round completes.
     pub(crate) done: Vec<Box<dyn Send>>,
 }
 
-/// Both ends of the core's queues.
+/// Creates the core's queues and returns both ends.
 pub(crate) fn inbox() -> (CoreSender, Inbox) {
     let (events, told) = unbounded_channel();
     let (portions, asked) = unbounded_channel();
@@ -110,18 +111,18 @@ pub(crate) fn inbox() -> (CoreSender, Inbox) {
 }
 
 impl Inbox {
-    /// Whether there is nothing to do at this moment.
+    /// Returns true if there is currently no input to process.
     pub(crate) fn is_empty(&self) -> bool {
         !self.is_busy() && self.events.is_empty() && self.portions.is_empty()
     }
 
-    /// Whether there is something to do that came earlier.
+    /// Returns true if input is left over from an earlier round.
     fn is_busy(&self) -> bool {
         self.begun.is_some() || self.frames.has_turns()
     }
 
-    /// Waits until there is something to do, and fills the empty `round` with what is new of it.
-    /// False when all senders are gone. Nothing is lost when this is dropped before its end.
+    /// Waits until there is work, and fills the empty `round` with the new input. Returns false if
+    /// all senders have been dropped. This method is cancel safe.
     pub(crate) async fn fill(&mut self, round: &mut Round) -> bool {
         if !self.is_busy() {
             tokio::select! {

@@ -1,6 +1,6 @@
-//! Where word of the ledger goes. Clients hear of a block from the thread that executed it: the
-//! core's word on each would come later by a turn of that thread, which has more urgent things to
-//! do. The core hears of it afterwards.
+//! Routes the ledger's output. The execution thread notifies clients of a block directly, and
+//! notifies the core afterwards. Going through the core would delay each reply until that thread,
+//! which has more urgent work, gets to it.
 
 use super::{CoreEvent, CoreSender, LogJob};
 use crate::serving::Replies;
@@ -11,24 +11,25 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::time::Duration;
 
-/// Small blocks of which the core is told together at most. What it was not told of waits for
-/// execution, as far as it knows (E10), so this must be next to nothing there.
+/// The maximum number of small executed blocks that are reported to the core in one batch. The core
+/// counts unreported blocks as awaiting execution (E10), so this must be far below that limit.
 const UNTOLD_MAX: usize = 16;
-/// A block with more requests is no small one.
+/// The maximum number of requests in a block that counts as small.
 const SMALL_REQUESTS: u64 = 8;
-/// Nor is one with more bytes of them: a single request may hold a thousand operations.
+/// The maximum request bytes in a block that counts as small. This is checked too, because one
+/// request may contain a thousand operations.
 const SMALL_BYTES: u64 = 4096;
-/// How long the core may not know of them, if nothing else is to be done here.
+/// How long an idle execution thread may delay reporting executed blocks to the core.
 const UNTOLD_FOR: Duration = Duration::from_millis(20);
 
-/// The ledger's ways to clients, to the core and to the log.
+/// The channels from the ledger to the clients, the core and the log thread.
 pub(crate) struct LedgerOutlets {
     replies: Replies,
     core: CoreSender,
     log: Sender<LogJob>,
-    /// What the core was not told yet, in order.
+    /// The messages that have not been sent to the core yet, in order.
     untold: Vec<FromLedger>,
-    /// Whether the last block was a small one.
+    /// True if the last executed block was small.
     is_small: bool,
 }
 
@@ -48,9 +49,9 @@ impl crate::execution::Outlets for LedgerOutlets {
         self.replies.reply(block);
     }
 
-    /// Of executed blocks the core has to know for its bounds and for checkpoints alone, so it is
-    /// woken for several small ones together: at that moment others are still on their way to their
-    /// clients.
+    /// The core needs to know about executed blocks only for backpressure and checkpoints, so small
+    /// blocks are reported in batches. Waking the core for each one would compete with the replies
+    /// that are still being sent to clients.
     fn tell_ordering(&mut self, told: FromLedger) {
         let may_wait = self.is_small && matches!(told, FromLedger::Executed { state_root: None, .. });
         self.untold.push(told);
@@ -68,14 +69,14 @@ impl crate::execution::Outlets for LedgerOutlets {
     }
 
     fn release_log(&self, below: Sequence) {
-        // The log thread is gone only when the node stops.
+        // Sending fails only if the node is stopping.
         let _ = self.log.send(LogJob::Release { below });
     }
 }
 
-/// Tells the core what the ledger says.
+/// Forwards a message from the ledger to the core.
 pub(crate) fn tell_core(core: &CoreSender, told: FromLedger) {
-    // The core is gone only when the node stops.
+    // Sending fails only if the node is stopping.
     let _ = core.send(CoreEvent::replica(Event::FromLedger(told)));
 }
 

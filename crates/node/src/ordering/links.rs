@@ -1,4 +1,4 @@
-//! Joins the transport's links to the core.
+//! Connects the transport layer's peer connections to the core.
 
 use super::{CoreEvent, CoreSender};
 use crate::process::{Identity, NodeError};
@@ -7,17 +7,18 @@ use std::sync::Arc;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-/// Clients that wait to be taken over at most.
+/// The maximum number of accepted client connections that wait for the gateway.
 const CLIENTS_WAITING_MAX: usize = 64;
 
-/// The running links and the clients that come through the same listener.
+/// The running peer connections, and the client connections that arrive on the same port.
 pub(crate) struct StartedLinks {
     pub(crate) links: Links,
     pub(crate) clients: mpsc::Receiver<ClientConnection>,
 }
 
-/// Listens, dials the other members and feeds the core, whose thread serves the urgent links. So
-/// many clients may be connected. Without a core there are clients alone.
+/// Listens on `port`, connects to the other members, and forwards their events to the core, whose
+/// thread serves the urgent connections. Allows `clients_max` client connections. If `core` is
+/// `None`, only clients are accepted.
 pub(crate) fn start_links(
     identity: &Identity,
     key: &LinkKey,
@@ -31,13 +32,13 @@ pub(crate) fn start_links(
     let members: Vec<_> = members
         .map(|(member, address)| PeerAddress { link_key: member.link_key, address: address.clone() })
         .collect();
-    // The other members come as clients, too, to ask how this one is (`members`). They take no
-    // place from people.
+    // The other members also connect as clients, to poll this replica's status (`members`). Add
+    // slots for them, so that they do not reduce the users' limit.
     let places = clients_max + committee.members.len() - 1;
     let limits = outvote_transport::Limits {
         clients_max: places,
-        // A gateway, a bench or a crowd behind one address is an ordinary client here, which makes
-        // room when others come (B1).
+        // No per-address limit applies, because a gateway, a benchmark or many users behind one
+        // address are legitimate. Their connections are evicted when other clients need slots (B1).
         clients_per_ip_max: places,
         ..outvote_transport::Limits::default()
     };
@@ -52,8 +53,8 @@ pub(crate) fn start_links(
             LinkEvent::Younger { shown_by, earlier_us } => CoreEvent::Younger { shown_by, earlier_us },
             LinkEvent::Frames { peer, frames, hold, .. } => CoreEvent::Frames { peer, frames, hold },
         };
-        // The core is gone only when the node stops. What waits for it is bounded by each
-        // connection's budget.
+        // Sending fails only if the node is stopping. Each connection's byte budget bounds the
+        // core's queue.
         let _ = core.as_ref().map(|core| core.send(event));
     });
     let links = Links::start_at(links_config, key, port, sink, Some(client_sender))?;

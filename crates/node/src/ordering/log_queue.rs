@@ -1,6 +1,6 @@
-//! The core's way to the log thread. Records that no message waits for are held back until one
-//! comes that does: they are written with it, and the thread is woken once for a block and not
-//! three times.
+//! Buffers the core's records for the log thread. Records that no message waits for are held until
+//! an urgent record arrives, and are then written with it. The log thread therefore wakes once per
+//! block instead of three times.
 
 use super::log_thread::{Group, LogJob, is_patient};
 use outvote_replica::{Record, Ticket};
@@ -8,16 +8,17 @@ use outvote_types::Instant;
 use std::mem::take;
 use std::sync::mpsc::Sender;
 
-/// How long records are held back, microseconds.
+/// The maximum time that records are buffered, in microseconds.
 const HELD_US: u64 = 20_000;
-/// Larger blocks go at once, to be encoded while votes are under way.
+/// Blocks larger than this are not buffered, so that the log thread can encode them while votes are
+/// in flight.
 const HELD_BYTES_MAX: u64 = 16 << 10;
 
-/// Ends with what it holds handed over.
+/// The buffer of records for the log thread. Dropping it sends any buffered records.
 pub(crate) struct LogQueue {
     log: Sender<LogJob>,
     held: Vec<Group>,
-    /// Since when the first of them is.
+    /// When the oldest buffered group was added.
     since: Instant,
 }
 
@@ -26,7 +27,7 @@ impl LogQueue {
         Self { log, held: Vec::new(), since: Instant(0) }
     }
 
-    /// Takes a group of records, in the order of the tickets.
+    /// Queues a group of records. Groups must be passed in ticket order.
     pub(crate) fn write(&mut self, now: Instant, ticket: Ticket, records: Vec<Record>) {
         if self.held.is_empty() {
             self.since = now;
@@ -38,14 +39,15 @@ impl LogQueue {
         }
     }
 
-    /// When what is held is to go, if nothing comes that takes it along.
+    /// Returns the time at which the buffered records must be sent, unless an urgent record flushes
+    /// them earlier.
     pub(crate) fn due(&self) -> Option<Instant> {
         (!self.held.is_empty()).then(|| self.since.plus(HELD_US))
     }
 
     pub(crate) fn hand_over(&mut self) {
         if !self.held.is_empty() {
-            // The log thread is gone only when the node stops.
+            // Sending fails only if the node is stopping.
             let _ = self.log.send(LogJob::Write(take(&mut self.held)));
         }
     }

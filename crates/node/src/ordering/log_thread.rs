@@ -1,6 +1,6 @@
-//! The only thread that writes the log: it takes all groups that wait, writes them with one write
-//! and one sync, and says so to the core. Nothing else waits for the disk, and no heartbeat shares
-//! this thread.
+//! The only thread that writes the write-ahead log. It uses group commit: all queued records are
+//! stored with one write and one fsync, and then the core is notified. No other consensus work
+//! waits for the disk, and heartbeats do not run on this thread.
 
 use super::{CoreEvent, CoreSender};
 use crate::process::{DiskWatch, NodeError, Writer};
@@ -12,16 +12,17 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-/// How long records that nobody waits for may wait for a sync of their own.
+/// The maximum delay before an fsync for records that no message is waiting for.
 const PATIENCE: Duration = Duration::from_millis(20);
-/// How many bytes of them may.
+/// The maximum number of buffered bytes before an fsync.
 const PATIENT_BYTES_MAX: usize = 4 << 20;
 /// How long the thread sleeps when nothing is pending.
 const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
-/// Whether no message ever waits for this record alone: a block waits for its prepare certificate,
-/// which comes with a promise and takes the block along in the same sync; a commit certificate is
-/// its voters' promise, not ours. So the way to a commit has one sync, not three.
+/// Returns true if no message ever waits for this record alone, so that its fsync can be deferred.
+/// A block is fsynced together with its PREPARE certificate and the voting state. A COMMIT
+/// certificate is already backed by its voters' disks. Committing a block therefore takes one fsync
+/// instead of three.
 pub(crate) fn is_patient(record: &Record) -> bool {
     match record {
         Record::Block(_) => true,
@@ -30,35 +31,35 @@ pub(crate) fn is_patient(record: &Record) -> bool {
     }
 }
 
-/// Records that are durable together.
+/// Records that become durable together.
 pub(crate) struct Group {
-    /// The group's name.
+    /// Identifies the group in the notification to the core.
     pub(crate) ticket: Ticket,
-    /// Its records.
     pub(crate) records: Vec<Record>,
 }
 
-/// What the log thread is asked for. The queue is bounded by the core, which goes no further than
-/// its window beyond what is durable.
+/// A command for the log thread. The core bounds the queue, because it runs at most one pipeline
+/// window ahead of the durable records.
 pub(crate) enum LogJob {
-    /// Append and sync.
+    /// Append these groups and fsync them.
     Write(Vec<Group>),
-    /// Everything below this sequence is executed, durable in the state, and no longer kept for
-    /// peers.
+    /// Allow older records to be deleted. All blocks below this sequence number are executed,
+    /// durable in the state database, and no longer retained for peers.
     Release {
-        /// The lowest block that must stay.
+        /// The lowest block that must be kept.
         below: Sequence,
     },
-    /// Sync what is pending and end.
+    /// Fsync the pending records and exit.
     Stop,
 }
 
-/// The log and what the thread remembers of it.
+/// The state of the log thread.
 pub(crate) struct LogThread {
     log: ReplicaLog<RealDisk>,
     core: CoreSender,
     watch: Arc<DiskWatch>,
-    /// The last group that was appended and not synced, and since when such groups wait.
+    /// The last group that was appended but not fsynced, and the time when the oldest such group
+    /// was appended.
     unsynced: Option<(Ticket, Instant)>,
 }
 
@@ -67,13 +68,13 @@ impl LogThread {
         Self { log, core, watch, unsynced: None }
     }
 
-    /// Reads blocks on another thread.
+    /// Returns a reader with which other threads can read blocks from the log.
     pub(crate) fn logged_blocks(&self) -> LoggedBlocks {
         self.log.logged_blocks()
     }
 
-    /// Runs until told to stop, or until the disk fails: then the node stops, for a failed sync is
-    /// never tried again. Gives the log back.
+    /// Runs until it receives `LogJob::Stop`, and returns the log. A disk error stops the node,
+    /// because a failed fsync must never be retried.
     pub(crate) fn run(mut self, jobs: &Receiver<LogJob>) -> Result<ReplicaLog<RealDisk>, NodeError> {
         loop {
             let mut group = match jobs.recv_timeout(self.sleep()) {
@@ -90,8 +91,8 @@ impl LogThread {
         }
     }
 
-    /// Does what was asked for; nothing asked means that what waits has waited long enough. Whether
-    /// the end was asked for.
+    /// Processes a batch of jobs. An empty batch means that the deferred records are due for an
+    /// fsync. Returns true if the thread was asked to stop.
     fn write(&mut self, group: Vec<LogJob>) -> Result<bool, NodeError> {
         let mut must_sync = group.is_empty();
         let (mut is_stopping, mut released) = (false, None);
@@ -113,11 +114,13 @@ impl LogThread {
             self.sync()?;
         }
         if let Some(below) = released {
-            // Votes wait for the sync. Nothing waits for this.
+            // Delete old records after the fsync, because votes wait for the fsync and nothing
+            // waits for the deletion.
             self.log.release(below)?;
         }
         if is_stopping {
-            // A clean stop: damage to the last group is damage from now on, and no torn tail.
+            // Seal the log on a clean stop, so that later damage to the last group is recognised as
+            // corruption and not as a torn write.
             self.log.seal()?;
         }
         Ok(is_stopping)
@@ -127,12 +130,12 @@ impl LogThread {
         self.unsynced.map_or(LONGEST_SLEEP, |(_, since)| PATIENCE.saturating_sub(since.elapsed()))
     }
 
-    /// D6, D20: one sync covers every group that waited; tickets rise, so the last one speaks for
-    /// all.
+    /// D6, D20: one fsync covers all appended groups. Tickets increase, so acknowledging the last
+    /// one acknowledges them all.
     fn sync(&mut self) -> Result<(), NodeError> {
         if let Some((ticket, _)) = self.unsynced.take() {
             self.log.sync()?;
-            // The core is gone only when the node stops.
+            // Sending fails only if the node is stopping.
             let _ = self.core.send(CoreEvent::replica(Event::Durable(ticket)));
         }
         Ok(())

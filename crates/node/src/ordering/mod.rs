@@ -1,7 +1,8 @@
-//! Runs the replica: the thread that owns it, its links to the others, and its log.
+//! Runs consensus: the core thread that owns the replica, its peer connections, and its write-ahead
+//! log.
 //!
-//! What the ledger says comes back here through [`LedgerOutlets`], after those who wait for it have
-//! heard it.
+//! The ledger's output returns to the core through [`LedgerOutlets`], after the waiting clients
+//! have been notified.
 
 mod core_report;
 mod core_runtime;

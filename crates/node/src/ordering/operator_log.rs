@@ -1,10 +1,10 @@
-//! What the replica notes, in words for its operator.
+//! Turns the replica's notable events into log messages for the operator.
 
 use super::reachability::Presence;
 use outvote_replica::Note;
 use outvote_types::ReplicaId;
 
-/// Writes to this process's log that a member has left, or is back.
+/// Logs that a member has become unreachable, or reachable again.
 pub(crate) fn tell_of_member(peer: ReplicaId, presence: Presence) {
     match presence {
         Presence::Unlinked => {
@@ -17,7 +17,7 @@ pub(crate) fn tell_of_member(peer: ReplicaId, presence: Presence) {
     }
 }
 
-/// Writes a note to this process's log.
+/// Logs a `Note` from the consensus core.
 pub(crate) fn tell(note: &Note) {
     match note {
         Note::Ignored { from, why } => tracing::debug!(from = from.0, why, "message ignored"),

@@ -1,38 +1,38 @@
-//! Whom this replica hears. That a link stands says little: the system answers for a process that
-//! hangs or was stopped.
+//! Tracks which peers are reachable. An open connection is not enough, because the operating system
+//! keeps the connection of a hung or suspended process alive.
 
 use outvote_types::{Instant, ReplicaId};
 
-/// A member of which nothing came for so long counts as away, microseconds. Each says how it stands
-/// every second, also where there is nothing to do (T3). A busy machine delays one or two of these
-/// words; here ten in a row are missing.
+/// A member that has sent nothing for this many microseconds counts as unreachable. Every member
+/// sends its status once per second, even when idle (T3). A busy machine may delay one or two of
+/// these messages, but this limit requires ten in a row to be missing.
 const SILENT_US: u64 = 10_000_000;
-/// So much of the time between two looks counts at most, microseconds. A replica that was stopped
-/// itself, or had no turn on a busy machine, has yet to take in what came meanwhile.
+/// The maximum time that is counted between two checks, in microseconds. If this replica was itself
+/// suspended or not scheduled, it has not yet read the messages that arrived meanwhile.
 const LOOK_US: u64 = 1_000_000;
-/// A member that was not reached for so long is named in the log, microseconds. So a link that is
-/// dialled again at once leaves no line, and a liar that comes and goes fills no log.
+/// A member is logged as unreachable only after this many microseconds. A quick reconnection
+/// therefore logs nothing, and a liar cannot flood the log by reconnecting.
 const AWAY_US: u64 = 3_000_000;
 
-/// What the operator is to be told of a member.
+/// A change in a member's reachability that is reported to the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {
-    /// There is no link to it.
+    /// There is no connection to the member.
     Unlinked,
-    /// Its link stands, and nothing comes over it.
+    /// The connection is open, but the member sends nothing.
     Silent,
-    /// It was one of these, and is heard again.
+    /// The member was reported as unreachable and is reachable again.
     Back,
 }
 
-/// How it stands with one member.
+/// The reachability of one member.
 #[derive(Clone, Copy, Debug, Default)]
 struct Member {
-    /// Whether there is a link.
+    /// True if a connection is open.
     up: bool,
-    /// For how long nothing has come, microseconds.
+    /// The time since the last message, in microseconds.
     silent_us: u64,
-    /// For how long no look has found it reached, microseconds.
+    /// How long the member has been unreachable, in microseconds.
     away_us: u64,
 }
 
@@ -41,7 +41,7 @@ impl Member {
         self.up && self.silent_us < SILENT_US
     }
 
-    /// Lets time pass. One absence is told once, and so is its end.
+    /// Advances the timers. Reports each outage once when it begins and once when it ends.
     fn pass(&mut self, passed_us: u64) -> Option<Presence> {
         self.silent_us = self.silent_us.saturating_add(passed_us);
         let was_told = self.away_us >= AWAY_US;
@@ -55,7 +55,7 @@ impl Member {
     }
 }
 
-/// How it stands with all of them.
+/// The reachability of all members.
 #[derive(Debug)]
 pub(crate) struct Reachability {
     me: ReplicaId,
@@ -64,26 +64,27 @@ pub(crate) struct Reachability {
 }
 
 impl Reachability {
-    /// No member has a link yet.
+    /// Creates a tracker in which no member is connected.
     pub(crate) fn new(me: ReplicaId, members: usize) -> Self {
         Self { me, members: vec![Member::default(); members], looked_at: Instant(0) }
     }
 
-    /// A link went up or down.
+    /// Records that the connection to `peer` opened or closed.
     pub(crate) fn on_link(&mut self, peer: ReplicaId, up: bool) {
         if let Some(member) = self.members.get_mut(peer.index()) {
             (member.up, member.silent_us) = (up, 0);
         }
     }
 
-    /// Something came, whatever it is.
+    /// Records that any message arrived from `peer`.
     pub(crate) fn on_word(&mut self, peer: ReplicaId) {
         if let Some(member) = self.members.get_mut(peer.index()) {
             member.silent_us = 0;
         }
     }
 
-    /// Time has passed: who has left or come back. To be called more often than once a second.
+    /// Advances the timers, and returns the members whose reachability should be reported. Must be
+    /// called more than once per second.
     pub(crate) fn look(&mut self, now: Instant) -> Vec<(ReplicaId, Presence)> {
         let passed = now.since(self.looked_at).min(LOOK_US);
         self.looked_at = now;
@@ -91,7 +92,7 @@ impl Reachability {
         others.filter_map(|(id, member)| Some((id, member.pass(passed)?))).collect()
     }
 
-    /// Whether there is a link to this member, and it is heard.
+    /// Returns true if `peer` is connected and has sent a message recently.
     pub(crate) fn reaches(&self, peer: ReplicaId) -> bool {
         self.members.get(peer.index()).is_some_and(Member::is_reached)
     }

@@ -1,4 +1,4 @@
-//! The HTTP side without a replica behind it, for fuzzers and tests.
+//! The HTTP server without a replica, for fuzzers and tests.
 
 use super::first_member;
 use crate::execution::ExecutionJob;
@@ -14,12 +14,12 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// The HTTP side of a node that has executed what `executor` has, and never more.
+/// The HTTP server of a node whose state is fixed at the contents of `executor`.
 pub struct HttpSide {
     router: Router,
     jobs: Receiver<ExecutionJob>,
     executor: Executor,
-    /// While it is there, the node counts as running.
+    /// The node counts as running while this sender exists.
     _executed: ExecutedSender,
 }
 
@@ -30,7 +30,7 @@ impl std::fmt::Debug for HttpSide {
 }
 
 impl HttpSide {
-    /// With the application's routes. Must be called inside a tokio runtime.
+    /// Creates a server with the application's routes. Must be called inside a Tokio runtime.
     pub fn new(
         committee: CommitteeFile,
         executor: Executor,
@@ -39,7 +39,7 @@ impl HttpSide {
         Self::with(committee, executor, routes, &[], ANSWER_TIMEOUT)
     }
 
-    /// The same with these names in `http_hosts`, and so much time for an answer.
+    /// Like `new`, with `hosts` as the `http_hosts` setting and `patience` as the response timeout.
     pub fn with(
         committee: CommitteeFile,
         executor: Executor,
@@ -55,7 +55,7 @@ impl HttpSide {
         Self { router: router(&handle, routes, hosts, patience), jobs, executor, _executed: executed }
     }
 
-    /// Serves one connection from this machine as a node does, until it ends.
+    /// Serves one connection as if it came from localhost, until the connection closes.
     pub fn serve<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
         &self,
         stream: S,
@@ -63,7 +63,7 @@ impl HttpSide {
         self.serve_from(Ipv4Addr::LOCALHOST.into(), stream)
     }
 
-    /// The same for one from elsewhere.
+    /// Like `serve`, for a connection from the address `from`.
     pub fn serve_from<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
         &self,
         from: IpAddr,
@@ -72,7 +72,7 @@ impl HttpSide {
         serve_stream(stream, self.router.clone(), Caller::of(from))
     }
 
-    /// Answers the questions that wait for the executor, and says whether there were any.
+    /// Answers the queries that are waiting for the executor. Returns true if there were any.
     pub fn answer(&self) -> bool {
         let mut was_asked = false;
         let sequence = self.executor.executed();

@@ -1,5 +1,5 @@
-//! Doors for fuzzers and tests alone: readers of bytes that are part of no interface, the HTTP side
-//! without a replica behind it, and the state's database without an executor before it.
+//! Entry points for fuzzers and tests only: decoders for internal formats, the HTTP server without
+//! a replica, and the state database without an executor.
 
 mod http_side;
 
@@ -33,7 +33,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedReceiver;
 
-/// What member 0 of a cluster's first committee serves from.
+/// Builds the serving state for member 0 of a cluster's first committee.
 fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
     let Ok(lineage) = Lineage::new(committee.committee.clone()).map(Arc::new) else {
         unreachable!("tests bring a sound committee of the first epoch");
@@ -43,24 +43,25 @@ fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
     Arc::new(ServingState::new(&Arc::new(identity), board))
 }
 
-/// Reads the bytes of an archived block and writes it again.
+/// Decodes an archived block and encodes it again.
 #[must_use]
 pub fn archived_block(bytes: &[u8]) -> Option<Vec<u8>> {
     decode::<ArchivedBlock>(bytes).ok().map(|block| encode(&block))
 }
 
-/// The database as a replica's executor has it, with nothing to archive.
+/// Returns the executor's database backend, with no blocks to archive.
 ///
 /// # Errors
-/// When the system has no thread left.
+/// Fails if the operating system cannot create a thread.
 pub fn state_backend(store: StateStore) -> std::io::Result<Box<dyn Backend>> {
     state_backend_after(store, Duration::ZERO)
 }
 
-/// The same at a replica before which others write a long checkpoint for so long.
+/// Like `state_backend`, but delays writing a large checkpoint by `turn`, as replicas do to stagger
+/// their writes.
 ///
 /// # Errors
-/// When the system has no thread left.
+/// Fails if the operating system cannot create a thread.
 pub fn state_backend_after(store: StateStore, turn: Duration) -> std::io::Result<Box<dyn Backend>> {
     Ok(Box::new(archiving_backend(store, PendingBlocks::default(), turn)?))
 }
@@ -73,16 +74,15 @@ fn archiving_backend(
     RedbBackend::new(store, pending, Arc::new(DiskWatch::new(Clock::start())), turn)
 }
 
-/// The archive's tables in a database.
+/// Returns a reader for the archive's tables in a database.
 #[must_use]
 pub fn archive_store(reader: StateReader) -> Arc<dyn ArchiveStore> {
     Arc::new(DatabaseArchive::new(reader, None))
 }
 
-/// The archive without a replica: nobody executes its blocks, so they have the results that they
-/// are given.
+/// A block archive without a replica. Blocks are not executed, so the test supplies their results.
 pub struct TestArchive {
-    /// As a node has it.
+    /// The archive, as a node would use it.
     pub archive: Archive,
     backend: RedbBackend,
 }
@@ -94,17 +94,17 @@ impl std::fmt::Debug for TestArchive {
 }
 
 impl TestArchive {
-    /// What is in this database.
+    /// Opens the archive in this database.
     ///
     /// # Errors
-    /// When the database is damaged, or the system has no thread left.
+    /// Fails if the database is corrupt or a thread cannot be spawned.
     pub fn open(store: StateStore) -> Result<Self, NodeError> {
         let (stored, pending) = (archive_store(store.reader()), PendingBlocks::default());
         let backend = archiving_backend(store, pending.clone(), Duration::ZERO).map_err(NodeError::Thread)?;
         Ok(Self { archive: Archive::open(pending, stored, Sequence(0))?, backend })
     }
 
-    /// Adds a block with its own certificate, if it has one, and what came of its operations.
+    /// Adds a block, its certificate if it has one, and the results of its operations.
     pub fn add(&self, block: Block, certificate: Option<Certificate>, results: Vec<ExecutedOperation>) {
         let (id, sequence) = (block.header.body.id(), block.header.body.sequence);
         let result = BlockResult {
@@ -120,21 +120,21 @@ impl TestArchive {
         self.archive.add(Arc::new(ArchivedBlock::new(ordered, result)));
     }
 
-    /// What a flush of the state does.
+    /// Commits `state` and the added blocks, as a flush of the executor's state does.
     ///
     /// # Errors
-    /// When the database fails.
+    /// Fails if the database fails.
     pub fn flush(&mut self, state: Writes) -> Result<(), NodeError> {
         Ok(self.backend.commit(state).map_err(ExecutionError::from)?)
     }
 }
 
-/// The thread that executes blocks, without a replica: what it tells clients is counted.
+/// An execution thread without a replica. It counts the replies that it would send to clients.
 pub struct TestExecution {
     jobs: Sender<ExecutionJob>,
     thread: JoinHandle<Result<(), NodeError>>,
     told: UnboundedReceiver<GatewayJob>,
-    /// Somebody is to be told.
+    /// Simulates a connected client, so that replies are produced.
     _listening: Listening,
 }
 
@@ -145,10 +145,11 @@ impl std::fmt::Debug for TestExecution {
 }
 
 impl TestExecution {
-    /// Over this database, at a member that may reply. The home is locked as long as it runs.
+    /// Starts an execution thread on `store`, as a member that may reply to clients. The replica
+    /// directory stays locked while the thread runs.
     ///
     /// # Errors
-    /// When the home is in use, the database is damaged, or the system has no thread left.
+    /// Fails if the directory is in use, the database is corrupt, or a thread cannot be spawned.
     pub fn start(
         home: &Path,
         store: StateStore,
@@ -189,21 +190,21 @@ impl TestExecution {
         Ok(Self { jobs: execution, thread, told: receivers.gateway, _listening: listening })
     }
 
-    /// Hands it the next block.
+    /// Queues the next block for execution.
     pub fn execute(&self, block: Block) {
         let id = block.header.body.id();
         let ordered = Ordered { id, block: block.into(), certificate: None };
-        // If it has failed, its end says so.
+        // If the thread has failed, `stop` returns the error.
         let _ = self.jobs.send(ExecutionJob::Step(Input::FromOrdering(ToLedger::Ordered(Arc::new(ordered)))));
     }
 
-    /// Asks the application something as soon as this block is executed, and does not wait for the
-    /// answer.
+    /// Queues a query to run once block `min_sequence` has been executed. Does not wait for the
+    /// response.
     pub fn ask(&self, question: Vec<u8>, min_sequence: Sequence) {
         let _ = self.jobs.send(ExecutionJob::query(None, question, min_sequence, |_, _| ()));
     }
 
-    /// Asks where a session stands, and waits until that is told. Says whether it was.
+    /// Looks up a session and waits for the response. Returns false if there was none.
     #[must_use]
     pub fn ask_session(&self, key: PublicKey) -> bool {
         let (told, heard) = channel();
@@ -214,16 +215,16 @@ impl TestExecution {
         heard.recv().is_ok()
     }
 
-    /// Of how many blocks clients were given the replica's word.
+    /// Returns the number of blocks for which the replica has produced replies to clients.
     #[must_use]
     pub fn told(&self) -> usize {
         self.told.len()
     }
 
-    /// Ends it.
+    /// Stops the thread and waits for it to exit.
     ///
     /// # Errors
-    /// What it failed with.
+    /// Returns the error with which the thread failed, if any.
     pub fn stop(self) -> Result<(), NodeError> {
         let _ = self.jobs.send(ExecutionJob::Stop);
         self.thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
