@@ -44,9 +44,8 @@ pub struct Report {
     /// do not, no clock is reported as wrong.
     pub clocks_agree: bool,
     /// The timestamp that new messages receive, in microseconds since the Unix epoch, if it is
-    /// ahead of the replicas' clocks.
-    /// The agreed time never decreases, so after wrong clocks have been corrected, it stands still
-    /// until real time catches up.
+    /// ahead of the replicas' clocks. The agreed time never decreases, so after wrong clocks have
+    /// been corrected, it stands still until real time catches up.
     pub dated_us: Option<u64>,
     /// The status of each replica. The reporting replica's own entry is complete. The others
     /// contain the latest information that it has received.

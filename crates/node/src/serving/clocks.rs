@@ -1,24 +1,25 @@
-//! Whose wall clock is wrong: by the majority of the clocks that were read, and by the protocol's
-//! own bounds.
+//! Detects wrong wall clocks by comparing each clock with the majority, using the protocol's own
+//! tolerances.
 
 use outvote_replica::Tunables;
 use std::time::Duration;
 
-/// A replica's clock as somebody read it over the network.
+/// A measurement of a replica's clock over the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClockReading {
-    /// How far it is ahead of the reader's clock, microseconds; negative if it is behind.
+    /// How far the clock is ahead of the measuring node's, in microseconds. Negative if it is
+    /// behind.
     pub ahead_us: i64,
-    /// By how much that may be wrong: half of the time that the answer took.
+    /// The uncertainty of the measurement, which is half the round-trip time.
     pub error_us: u64,
 }
 
 impl ClockReading {
-    /// The reader's own clock.
+    /// The reading for the measuring node's own clock.
     pub const OWN: Self = Self { ahead_us: 0, error_us: 0 };
 
-    /// The answer to a question that was asked at `asked_us` by the reader's clock, and took so
-    /// long.
+    /// Creates a reading from the time `told_us` that a replica reported. The request was sent at
+    /// local time `asked_us`, and `took` is the round-trip time.
     #[must_use]
     pub fn new(told_us: u64, asked_us: u64, took: Duration) -> Self {
         let error_us = u64::try_from(took.as_micros() / 2).unwrap_or(u64::MAX);
@@ -28,27 +29,29 @@ impl ClockReading {
     }
 }
 
-/// How a clock stands beside the others.
+/// How one clock compares with the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClockFound {
-    /// How far it is ahead of theirs, microseconds; 0 if no difference could be measured.
+    /// How far the clock is ahead of the median clock, in microseconds. 0 if the difference is
+    /// within the measurement's uncertainty.
     pub ahead_us: i64,
-    /// Whether that is certainly more than the protocol allows.
+    /// True if the offset certainly exceeds what the protocol allows.
     pub is_off: bool,
 }
 
-/// What comes of comparing clocks.
+/// The result of comparing the replicas' clocks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Compared {
-    /// Each clock in the order of the readings; `None` where none was read, or too few to tell.
+    /// The result for each clock, in the order of the readings. `None` if the clock was not
+    /// measured, or if there are too few readings to judge.
     pub clocks: Vec<Option<ClockFound>>,
-    /// Whether a majority agrees on the time. Otherwise the clocks are compared with one in their
-    /// middle, and none is right.
+    /// True if a majority agrees on the time. Otherwise, the offsets are still relative to the
+    /// median clock, but no clock can be considered correct.
     pub has_majority: bool,
 }
 
-/// Compares the clocks of all replicas with the one in the middle. While most of them are right, so
-/// is that one, whatever `f` liars say: it lies between two right ones.
+/// Compares all replicas' clocks with the median clock. If most clocks are correct, the median lies
+/// between two correct ones, regardless of what `f` liars report.
 #[must_use]
 pub fn compare(readings: &[Option<ClockReading>], f: usize) -> Compared {
     let mut read: Vec<ClockReading> = readings.iter().flatten().copied().collect();
@@ -60,7 +63,7 @@ pub fn compare(readings: &[Option<ClockReading>], f: usize) -> Compared {
         let ahead_us = reading.ahead_us.saturating_sub(middle.ahead_us);
         let error_us = reading.error_us.saturating_add(middle.error_us);
         let apart_us = ahead_us.unsigned_abs().saturating_sub(error_us);
-        // W2: nobody votes for a leader whose clock is further ahead.
+        // W2: replicas do not vote for a leader whose clock is further ahead than this.
         ClockFound {
             ahead_us: if apart_us == 0 { 0 } else { ahead_us },
             is_off: apart_us > Tunables::default().time_ahead_us,
@@ -71,8 +74,8 @@ pub fn compare(readings: &[Option<ClockReading>], f: usize) -> Compared {
     Compared { clocks, has_majority: right > f && right * 2 > read.len() }
 }
 
-/// Whether a replica with such a clock finds the blocks of leaders whose clocks are right untimely,
-/// and votes for none of them (W2).
+/// Returns true if a replica whose clock has this offset rejects the timestamps of leaders with
+/// correct clocks, and therefore votes for none of their blocks (W2).
 #[must_use]
 pub fn costs_the_vote(ahead_us: i64) -> bool {
     let Tunables { time_ahead_us, time_behind_us, .. } = Tunables::default();

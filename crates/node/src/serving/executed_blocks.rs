@@ -1,4 +1,4 @@
-//! Executed blocks on their way to the application's routes.
+//! Broadcasts executed blocks to in-process subscribers, such as the application's HTTP routes.
 
 use outvote_ledger::ArchivedBlock;
 use outvote_types::{Answer, Digest, Origin, PublicKey, ResultKind, Sequence, WallTime};
@@ -6,63 +6,66 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use tokio::sync::broadcast::{self, WeakSender};
 
-/// Bytes of executed blocks that wait for a slow route of the application at most; a first one
-/// always may.
+/// The maximum bytes of executed blocks that are buffered for a slow subscriber. A block is always
+/// accepted if the buffer is empty.
 const WAITING_BYTES_MAX: usize = 64 << 20;
 
-/// An executed block; nothing stands for one that there was no room for.
+/// An executed block, or `None` in place of a block that was dropped because the buffer was full.
 type Executed = Option<Arc<ArchivedBlock>>;
 
-/// Where executed blocks go for the application's routes. The thread that executes them has the
-/// only one: with it the streams end.
+/// The sending end of the broadcast. The execution thread owns the only sender, so the streams end
+/// when that thread exits.
 pub(crate) struct ExecutedSender {
     blocks: broadcast::Sender<Executed>,
-    /// Bytes of those that wait, the latest first.
+    /// The sizes of the buffered blocks in bytes, newest first.
     waiting: VecDeque<usize>,
     origin: Origin,
 }
 
 impl ExecutedSender {
-    /// So many blocks may wait. The application numbers them from here.
+    /// Creates a sender that buffers up to `blocks_max` blocks. The application's block numbers
+    /// continue from `origin`.
     pub(crate) fn new(blocks_max: usize, origin: Origin) -> Self {
         Self { blocks: broadcast::Sender::new(blocks_max), waiting: VecDeque::new(), origin }
     }
 
-    /// B1: passes a block on, or word that one is missed where much waits already.
+    /// B1: broadcasts a block, or a marker for a missed block if the buffer's byte limit is
+    /// reached.
     pub(crate) fn send(&mut self, block: &Arc<ArchivedBlock>) {
         self.waiting.truncate(self.blocks.len());
         let (before, bytes) = (self.waiting.iter().sum::<usize>(), block.bytes());
         let has_room = before == 0 || before + bytes <= WAITING_BYTES_MAX;
         self.waiting.push_front(if has_room { bytes } else { 0 });
-        // Nobody listening is fine: the page may not be open.
+        // It is not an error if there is no subscriber, for example because no web app is open.
         let _ = self.blocks.send(has_room.then(|| Arc::clone(block)));
     }
 
-    /// For handles.
+    /// Returns a source from which a `NodeHandle` can subscribe.
     pub(super) fn source(&self) -> ExecutedSource {
         ExecutedSource(self.blocks.downgrade(), self.origin)
     }
 }
 
-/// Where executed blocks can be had. It is held weakly, so that its holder hears that the node
-/// stopped.
+/// Creates subscriptions to executed blocks. It holds the sender weakly, so that streams still end
+/// when the node stops.
 #[derive(Clone)]
 pub(super) struct ExecutedSource(WeakSender<Executed>, Origin);
 
 impl ExecutedSource {
     pub(super) fn subscribe(&self) -> ExecutedBlocks {
-        // Of a node that has stopped nothing comes, and that is said at once.
+        // If the node has stopped, return a stream that ends immediately.
         let blocks = self.0.upgrade().unwrap_or_else(|| broadcast::Sender::new(1));
         ExecutedBlocks(blocks.subscribe(), self.1)
     }
 }
 
-/// Executed blocks as they come.
+/// A stream of blocks as this replica executes them.
 #[derive(Debug)]
 pub struct ExecutedBlocks(broadcast::Receiver<Executed>, Origin);
 
 impl ExecutedBlocks {
-    /// The next block; `Some(Err(n))` if `n` were missed, `None` when the node stops.
+    /// Waits for the next block. Returns `Some(Err(n))` if the subscriber was too slow and missed
+    /// `n` blocks, and `None` once the node has stopped.
     pub async fn next(&mut self) -> Option<Result<ExecutedBlock, u64>> {
         match self.0.recv().await {
             Ok(Some(block)) => Some(Ok(ExecutedBlock(block, self.1))),
@@ -73,59 +76,61 @@ impl ExecutedBlocks {
     }
 }
 
-/// One executed block.
+/// A block that this replica has executed, with its results.
 #[derive(Clone, Debug)]
 pub struct ExecutedBlock(Arc<ArchivedBlock>, Origin);
 
-/// One executed operation of it.
+/// The result of one operation in an executed block.
 #[derive(Clone, Copy, Debug)]
 pub struct ExecutedResult<'a> {
-    /// Its place among the block's results.
+    /// The index of this result in the block's results.
     pub position: u32,
-    /// Who wrote it.
+    /// The key of the operation's author.
     pub author: PublicKey,
-    /// What became of it.
+    /// Whether the operation was executed, and if not, why.
     pub kind: ResultKind,
-    /// The application's answer.
+    /// The application's result.
     pub answer: &'a Answer,
 }
 
-/// The request that an executed operation stands in.
+/// The request that an executed operation belongs to.
 #[derive(Clone, Copy, Debug)]
 pub struct ExecutedRequest<'a> {
-    /// Its digest.
+    /// The request's digest.
     pub digest: Digest,
-    /// Its session.
+    /// The session key that signed the request.
     pub session: PublicKey,
-    /// The operation's index in it.
+    /// The operation's index within the request.
     pub index: u32,
-    /// What the operation says, also if it is concealed. `None` if an earlier block ordered it,
-    /// which has it as [`ResultKind::Held`].
+    /// The operation's bytes, even if the application conceals them from clients. `None` if the
+    /// operation was ordered in an earlier block, where its result was [`ResultKind::Held`].
     pub payload: Option<&'a [u8]>,
-    /// Whether it is known to only read.
+    /// True if the operation is known to be a read-only query.
     pub is_query: bool,
 }
 
 impl ExecutedBlock {
-    /// The block's place, as the application was told it.
+    /// Returns the block's sequence number as the application sees it.
     #[must_use]
     pub fn sequence(&self) -> Sequence {
         self.1.number_of(self.0.sequence())
     }
 
-    /// The agreed time, as the application was told it.
+    /// Returns the block's agreed timestamp as the application sees it.
     #[must_use]
     pub fn time(&self) -> WallTime {
         self.1.time_of(self.0.sequence(), self.0.header().time)
     }
 
-    /// What the operations that were ordered in it say, whatever came of them.
+    /// Returns the bytes of all operations that were ordered in this block, regardless of their
+    /// results.
     pub fn payloads(&self) -> impl Iterator<Item = &[u8]> {
         let requests = self.0.block().batches.iter().flat_map(|batch| batch.requests.iter());
         requests.flat_map(|request| request.body.operations.iter()).map(|operation| &operation.payload[..])
     }
 
-    /// For each of its [results](Self::results), what was asked for.
+    /// Returns the request and operation for each of the block's [results](Self::results), in the
+    /// same order.
     pub fn requests(&self) -> impl Iterator<Item = ExecutedRequest<'_>> {
         let ordered = self.0.block().batches.iter().flat_map(|batch| batch.requests.iter());
         let ordered: BTreeMap<_, _> = ordered.map(|request| (request.body.digest(), request)).collect();
@@ -139,7 +144,7 @@ impl ExecutedBlock {
         })
     }
 
-    /// What came of its operations, in order.
+    /// Returns the results of the block's operations, in order.
     pub fn results(&self) -> impl Iterator<Item = ExecutedResult<'_>> {
         self.0.results.iter().zip(0u32..).map(|(result, position)| ExecutedResult {
             position,

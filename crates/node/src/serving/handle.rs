@@ -1,4 +1,5 @@
-//! What an application's routes may ask the node that they are served by.
+//! The handle through which an application's HTTP routes and the embedding program access a running
+//! node.
 
 use super::executed_blocks::ExecutedSource;
 use super::{ChangeRefusal, ExecutedBlocks, ExecutedSender, ServingState, Wish, status_statement};
@@ -15,8 +16,8 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use tokio::sync::{Semaphore, broadcast, oneshot, watch};
 
-/// Questions of the application's routes that are under way at once. Each answer may have 1 MiB,
-/// and waits for a thread that gives way to all others.
+/// The maximum number of concurrent queries from the application's routes. Each response can be 1
+/// MiB, and waits for a low-priority HTTP thread.
 const QUESTIONS_MAX: usize = 64;
 
 /// A cloneable handle to a running node.
@@ -26,8 +27,8 @@ pub struct NodeHandle {
     pub(super) execution: Sender<ExecutionJob>,
     executed: ExecutedSource,
     questions: Arc<Semaphore>,
-    /// Signs [`Approval`]s and statements here, and a demonstration's lies. `None` in tests of the
-    /// HTTP side alone.
+    /// Signs [`Approval`]s, status statements and a demo replica's lies. `None` in tests that run
+    /// only the HTTP server.
     scheme: Option<Arc<dyn Scheme>>,
 }
 
@@ -51,8 +52,9 @@ impl NodeHandle {
         Self { scheme: Some(Arc::clone(scheme)), ..self }
     }
 
-    /// Says yes to a statement of the application in this member's name, now. It is signed as an
-    /// [`Approval`], which stands for nothing in the protocol. `None` where no replica runs.
+    /// Signs this member's approval of an application-defined statement, with the current time. An
+    /// [`Approval`] has no meaning in the consensus protocol. Returns `None` if this node is not a
+    /// member.
     #[must_use]
     pub fn approve(&self, statement: Digest) -> Option<Signed<Approval>> {
         let identity = self.member()?;
@@ -60,7 +62,7 @@ impl NodeHandle {
         Some(sign_body(&**self.scheme.as_ref()?, &identity.committee.committee.domain(), approval))
     }
 
-    /// Who this node is, if it is a member.
+    /// Returns this node's identity, or `None` if it is not a member.
     fn member(&self) -> Option<&Arc<Identity>> {
         Some(self.state.identity()).filter(|identity| identity.me != NO_PLACE)
     }
@@ -69,46 +71,51 @@ impl NodeHandle {
         self.scheme.as_deref().ok_or(ChangeRefusal::NoMember)
     }
 
-    /// Proposes a change of the members, approves it in this member's name, and tells its identity.
-    /// It happens by itself once a quorum has approved it and its newcomers have the state.
+    /// Proposes a membership change, approves it on behalf of this member, and returns its ID. The
+    /// change takes effect automatically once a quorum has approved it and its new machines have
+    /// copied the state.
     ///
-    /// Whoever may call this or [`NodeHandle::approve_change`] speaks for this machine's operator.
+    /// Any code that can call this or [`NodeHandle::approve_change`] acts with the authority of
+    /// this machine's operator.
     ///
     /// # Errors
-    /// When the rules do not allow it, or this node is no member.
+    /// Fails if the membership rules do not allow the change, or if this node is not a member.
     pub fn propose_change(&self, wish: Wish) -> Result<Digest, ChangeRefusal> {
         self.state.changes.propose(self.key()?, &self.state.changes.draft(wish)?)
     }
 
-    /// Says yes to an open change in this member's name.
+    /// Approves an open membership change on behalf of this member.
     ///
     /// # Errors
-    /// When no such change is open, or this node is no member or has withdrawn from it.
+    /// Fails if the change is not open, this node is not a member, or it has withdrawn its approval
+    /// of this change.
     pub fn approve_change(&self, change: Digest) -> Result<(), ChangeRefusal> {
         self.state.changes.approve(self.key()?, change)
     }
 
-    /// Has the members stop counting this one's yes, for good. The signature is out, though: who
-    /// has kept it can use it until the change lapses.
+    /// Permanently withdraws this member's approval of a change, so that the members stop counting
+    /// it. The signature has already been published, however, and anyone who kept it can use it
+    /// until the change expires.
     ///
     /// # Errors
-    /// When no such change is open, or this member has not approved it.
+    /// Fails if the change is not open or this member has not approved it.
     pub fn withdraw_change(&self, change: Digest) -> Result<(), ChangeRefusal> {
         self.state.changes.withdraw(self.key()?, change)
     }
 
-    /// Tells the others where this node is reached from now on, `host:port`. Without `http` its
-    /// page stays where it is.
+    /// Announces this node's new address, as `host:port`, to the other nodes. If `http` is `None`,
+    /// its HTTP address is unchanged.
     ///
     /// # Errors
-    /// When the address is invalid or belongs to another machine of the cluster, or when this node
-    /// is neither a member nor proposed.
+    /// Fails if the address is invalid or belongs to another machine of the cluster, or if this
+    /// node is neither a member nor proposed.
     pub fn announce_address(&self, address: &str, http: Option<&str>) -> Result<(), ChangeRefusal> {
         self.state.changes.check_address(self.key()?, address, None)?;
         self.state.changes.announce(self.key()?, address, http).map(drop)
     }
 
-    /// The changes that are open. The report has them a moment later.
+    /// Returns the open membership changes. The status report shows the same information with a
+    /// short delay.
     #[must_use]
     pub fn changes(&self) -> Vec<ChangeReport> {
         let executed = *self.state.status.executed().borrow();
@@ -116,83 +123,85 @@ impl NodeHandle {
         self.state.changes.known().change_reports(&me, executed)
     }
 
-    /// Whose machine each member is, in the members' order; empty where that is not known.
+    /// Returns the name of each member's machine, in committee order. An unknown name is empty.
     #[must_use]
     pub fn machine_names(&self) -> Vec<String> {
         self.state.changes.known().addresses.file_of(&self.committee().committee).1
     }
 
-    /// Waits until this node has followed the members beyond this epoch: [`NodeHandle::committee`]
-    /// is a later one then. Never ends once the node has stopped.
+    /// Waits until this node has moved to an epoch after `epoch`, at which point
+    /// [`NodeHandle::committee`] returns the later committee. Never returns if the node stops
+    /// first.
     pub async fn until_after(&self, epoch: Epoch) {
-        // The sender is this handle's own.
+        // This cannot fail, because the handle itself keeps the sender alive.
         let _ = self.reports().wait_for(|report| report.epoch > epoch.0).await;
     }
 
-    /// The cluster's first committee, and the proofs that lead from there to the present one.
+    /// Returns the cluster's first committee and the proofs that lead from it to the current one.
     #[must_use]
     pub fn lineage(&self) -> Arc<Lineage> {
         Arc::clone(&self.state.identity().lineage)
     }
 
-    /// This replica's index in the present committee; `None` if it is no member yet, or any more.
+    /// Returns this replica's index in the current committee, or `None` if it is not a member.
     #[must_use]
     pub fn place(&self) -> Option<ReplicaId> {
         self.member().map(|identity| identity.me)
     }
 
-    /// The same, and 65535 for no member.
+    /// Like `place`, but returns 65535 if this node is not a member.
     #[must_use]
     pub fn me(&self) -> ReplicaId {
         self.state.identity().me
     }
 
-    /// The present committee and the members' addresses. [`NodeHandle::reports`] wakes when that is
-    /// another one.
+    /// Returns the current committee and its members' addresses. [`NodeHandle::reports`] is
+    /// notified when they change.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
         &self.state.identity().committee
     }
 
-    /// The committees before this one, the latest first, and what their members signed of it. A
-    /// cluster's first committee has none.
+    /// Returns the signed handovers from the clusters that preceded this one, newest first. The
+    /// list is empty for a cluster that did not start from a snapshot.
     #[must_use]
     pub fn handovers(&self) -> &[Handover] {
         &self.state.identity().handovers
     }
 
-    /// Where the application's numbering of blocks begins, which the messages between replicas and
-    /// clients do not know.
+    /// Returns the point from which the application's block numbers continue. Messages between
+    /// replicas and clients do not use this offset.
     #[must_use]
     pub fn origin(&self) -> Origin {
         self.state.identity().origin()
     }
 
-    /// This replica's folder.
+    /// Returns the path of the replica directory.
     #[must_use]
     pub fn home(&self) -> &Path {
         &self.state.identity().home
     }
 
-    /// The cluster as this replica sees it.
+    /// Returns this replica's report on the cluster's status.
     #[must_use]
     pub fn report(&self) -> Report {
         self.state.status.report()
     }
 
-    /// Wakes when the report changed. Once the node has stopped, the last one stays:
-    /// [`NodeHandle::executed`] tells when that is.
+    /// Returns a receiver that is notified whenever the status report changes. After the node has
+    /// stopped, it keeps the last report. To detect the stop, use [`NodeHandle::executed`].
     #[must_use]
     pub fn reports(&self) -> watch::Receiver<Report> {
         self.state.status.subscribe()
     }
 
-    /// Asks the application of this replica alone: one replica's word, to be checked by its user.
-    /// `None` while this replica repairs its state or stops.
+    /// Queries the application on this replica only. The response is not confirmed by other
+    /// replicas, so the caller must verify it if this replica is not trusted. Returns `None` while
+    /// the replica is repairing its state or stopping.
     pub async fn query(&self, question: Vec<u8>) -> Option<(Sequence, Answer)> {
-        // B1: others may ask once this one has its answer. Its place goes with the question, which
-        // waits on when its caller hangs up. Otherwise a crowd that does so would fill the
-        // executor's line for everybody.
+        // B1: the permit travels with the query, which stays queued even if the caller disconnects.
+        // Otherwise, clients that repeatedly disconnect could fill the executor's queue for
+        // everyone.
         let place = Arc::clone(&self.questions).acquire_owned().await.ok()?;
         let (sender, receiver) = oneshot::channel();
         let job = ExecutionJob::query(None, question, Sequence(0), move |sequence, answer| {
@@ -203,23 +212,25 @@ impl NodeHandle {
         Some((self.origin().number_of(sequence), answer))
     }
 
-    /// What this replica says of itself now, signed. `None` where no replica runs.
+    /// Returns this replica's signed statement of its current status, or `None` if the node is not
+    /// a member.
     #[must_use]
     pub fn statement(&self, challenge: Challenge) -> Option<SignedStatement> {
         let signer = self.member()?.word(self.scheme.as_ref()?);
         Some((&signer.on_itself(status_statement(&self.state, challenge))).into())
     }
 
-    /// The last block that this replica has executed, and word of the next. It is numbered as in
-    /// messages to clients: from this committee's first block, not from [`NodeHandle::origin`].
+    /// Returns a receiver that tracks this replica's last executed block. Blocks are numbered as in
+    /// messages to clients: from this cluster's first block, without the offset of
+    /// [`NodeHandle::origin`].
     #[must_use]
     pub fn last_executed(&self) -> watch::Receiver<Sequence> {
         self.state.status.executed()
     }
 
-    /// What a replica of a demonstration that was told to corrupt answers hands on in the place of
-    /// this one: its own lie under its own signature, beside the others' that do not fit. `None` at
-    /// every other replica.
+    /// Returns the response that a demo replica forwards instead of `answered` if it was told to
+    /// corrupt responses. It contains the replica's own lie and signature, next to the other
+    /// replicas' signatures, which no longer match. Returns `None` on every other replica.
     #[must_use]
     pub fn falsified(&self, answered: &Answered) -> Option<Answered> {
         Lies::are_possible(self.state.identity()).ok()?;
@@ -240,9 +251,9 @@ impl NodeHandle {
         (answer != answered.answer).then_some(Answered { answer, proof, ..*answered })
     }
 
-    /// Where a session stands at this replica: the next nonce that will be executed.
+    /// Returns the next nonce that this replica will execute for a session.
     pub async fn next_nonce(&self, session: PublicKey) -> Option<outvote_types::Nonce> {
-        // B1: its place goes with the question, as above.
+        // B1: the budget travels with the lookup, as in `query`.
         let room = self.state.question_budget.take_session()?;
         let (sender, receiver) = oneshot::channel();
         let job = ExecutionJob::session(session, move |_, standing| {
@@ -253,15 +264,16 @@ impl NodeHandle {
         receiver.await.ok()
     }
 
-    /// What this replica hears and notes from now on, a line each as in traces of the simulator.
-    /// `None` where this is no demonstration. While somebody has it, each message is read once
-    /// more.
+    /// Subscribes to this replica's incoming messages and notes, one line each in the format of the
+    /// simulator's traces. Returns `None` outside demo clusters. While a subscriber exists, every
+    /// message is decoded a second time.
     #[must_use]
     pub fn heard(&self) -> Option<broadcast::Receiver<Arc<str>>> {
         Some(self.state.recorder.as_ref()?.watch())
     }
 
-    /// Executed blocks as they come. A receiver that lags is told how many it missed.
+    /// Subscribes to blocks as this replica executes them. A subscriber that lags is told how many
+    /// blocks it missed.
     #[must_use]
     pub fn executed(&self) -> ExecutedBlocks {
         self.executed.subscribe()

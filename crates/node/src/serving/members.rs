@@ -1,7 +1,7 @@
 //! Polls the other members for their voting status, their clocks and their evidence.
 //!
-//! Their links carry what is agreed on, and nothing else. So they are asked as clients ask them,
-//! which released versions answer, too.
+//! Peer connections carry only consensus messages. The members are therefore polled through the
+//! client protocol, which older versions also support.
 
 use super::ServingState;
 use super::clocks::{ClockReading, Compared, compare};
@@ -14,18 +14,18 @@ use serde::Deserialize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How often one of them is asked, each in its turn: with many members this stays a question a
-/// second.
+/// The interval between polls. Members are polled in turn, so the total rate is one request per
+/// second regardless of the cluster's size.
 const ASK_EVERY: Duration = Duration::from_secs(1);
-/// How long its answer is waited for.
+/// The timeout for a member's response.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// Bytes of an answer at most: a report of 1 MiB, and what goes around it.
+/// The maximum size of a response: a report of 1 MiB plus framing.
 const ANSWER_BYTES_MAX: usize = (1 << 20) + 1024;
 
-/// What of a member's report is looked at. Whatever else is in there, it can be any JSON.
+/// The fields of a member's status report that are used here. All other fields are ignored.
 #[derive(Deserialize)]
 struct Said {
-    /// Its clock. Released versions do not say.
+    /// The member's wall clock. Older versions omit it.
     #[serde(default)]
     now_us: Option<u64>,
     replicas: Vec<ReportedReplica>,
@@ -42,22 +42,22 @@ struct ReportedReplica {
     observer: bool,
 }
 
-/// A member, as it is known so far.
+/// The latest information about one member.
 #[derive(Clone, Copy, Debug, Default)]
 struct Member {
-    /// Whether it may vote, by its own word.
+    /// Whether the member may vote, according to the member itself.
     may_vote: Option<bool>,
-    /// Its clock, if it answered when it was asked last.
+    /// The member's clock, if it responded to the latest poll.
     clock: Option<ClockReading>,
 }
 
-/// To one of them.
+/// A client connection to one member.
 struct Connection {
     reader: FrameReader,
     writer: FrameWriter,
 }
 
-/// Asks them all, one after the other, for as long as the epoch lasts.
+/// Polls all members in turn until the epoch ends.
 pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
@@ -67,7 +67,8 @@ pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme
     let mut connections: Vec<Option<Connection>> = members.iter().map(|_| None).collect();
     let mut examined: Vec<Examined> = members.iter().map(|_| Examined::default()).collect();
     loop {
-        // Its own turn is a pause: where it is alone, there is nobody else to wait for.
+        // This replica's own turn also sleeps, so that the loop does not spin in a single-replica
+        // cluster.
         for id in (0..).map(ReplicaId).take(n) {
             tokio::time::sleep(ASK_EVERY).await;
             if id == identity.me {
@@ -82,11 +83,12 @@ pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme
                     .flatten();
             }
             if answer.is_none() {
-                // Half a question may be on its way there.
+                // Close the connection, because a request may have been only partly sent.
                 *connection = None;
             }
             member.clock = answer.as_ref().and_then(|(_, clock, _)| *clock);
-            // What it said before still holds: a lost vote does not come back.
+            // Keep the previous value if there was no response, because a lost vote is never
+            // regained.
             member.may_vote = answer.as_ref().map(|(may_vote, ..)| *may_vote).or(member.may_vote);
             let clocks: Vec<_> = members.iter().map(|member| member.clock).collect();
             status.change(|report| note(report, &members, &compare(&clocks, f)));
@@ -97,7 +99,8 @@ pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme
     }
 }
 
-/// Notes what the others said of themselves, and how all clocks compare. Whether any of it is new.
+/// Updates the report with the members' self-reported status and the clock comparison. Returns true
+/// if the report changed.
 fn note(report: &mut Report, members: &[Member], clocks: &Compared) -> bool {
     let me = report.me;
     let mut changed = std::mem::replace(&mut report.clocks_agree, clocks.has_majority) != clocks.has_majority;

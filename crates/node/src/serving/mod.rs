@@ -1,7 +1,7 @@
-//! Serves clients and the program around the node: their connections, the results that they wait
-//! for, and what the other members say of themselves.
+//! Serves clients and the program that embeds the node. This module handles client connections,
+//! delivers results, and polls the other members' status.
 //!
-//! It hands requests to an [`Orderer`], and questions to the ledger's thread.
+//! It passes requests to an [`Orderer`], and queries to the execution thread.
 
 mod attestation;
 mod changes;

@@ -1,13 +1,15 @@
-//! Who orders what clients ask for. Serving knows no more of it.
+//! The interface through which the `serving` module submits requests for ordering, without
+//! depending on the consensus core.
 
 use crate::process::OnBehaved;
 use outvote_types::{Request, Verified};
 
-/// Takes clients' requests, and never waits.
+/// Accepts clients' requests for ordering. Its methods never block.
 pub(crate) trait Orderer: Send + Sync {
-    /// Takes requests whose signatures hold, and gives their `room` back once they are dealt with.
+    /// Submits verified requests. The memory budget `room` is released once they have been
+    /// processed.
     fn submit(&self, requests: Vec<Verified<Request>>, room: Box<dyn Send>);
 
-    /// Has the replica behave in this way from now on (demonstration clusters only).
+    /// Switches the replica's behaviour (demo clusters only).
     fn behave(&self, behaviour: String, answer: OnBehaved);
 }

@@ -1,5 +1,5 @@
-//! The clients' port of a node where no replica runs: a newcomer, a member that is behind, or one
-//! that has left.
+//! Serves the client port of a node whose consensus core is not running: a new machine, a member
+//! that is behind, or a former member.
 
 use super::gateway::BAD_SIGNATURE_PAUSE;
 use super::{Desk, ServingState};
@@ -10,10 +10,10 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-/// B3: the pause behind each message of a connection.
+/// B3: the pause after each message from a connection, which limits its rate.
 const PAUSE: Duration = Duration::from_millis(1);
 
-/// Takes over clients as they connect. When this ends, so do all connections.
+/// Spawns a task for each client connection. Aborting this task closes all connections.
 pub(crate) async fn serve_outside(
     mut clients: mpsc::Receiver<ClientConnection>,
     state: Arc<ServingState>,
@@ -42,8 +42,8 @@ async fn serve(
         let frame = reader.next().await.ok()??;
         let (message, bytes) = (decode(&frame).ok()?, frame.len());
         drop(frame);
-        // H21: nothing but proofs, and how this node itself stands. Otherwise two former members
-        // could keep a client in the past.
+        // H21: serve only membership proofs and this node's own status. Otherwise, two former
+        // members could keep a client in an old epoch.
         let answer = match message {
             ToReplica::Inspect { id, what } if *what == *b"status" => {
                 let json = serde_json::to_vec(&state.full_report()).ok().and_then(Blob::new);

@@ -1,19 +1,19 @@
-//! What this replica hears, notes and answers, line by line, in the form of the simulator's traces:
-//! for people who watch a demonstration. Without a watcher no message is read for it and nothing is
-//! written.
+//! Records a demo replica's incoming messages, notes and replies for live viewers, as text lines in
+//! the format of the simulator's traces. Without a viewer, no message is decoded and nothing is
+//! recorded.
 
 use outvote_replica::{Note, in_words};
 use outvote_types::{Message, ReplicaId, Reply, Sequence, WallTime, decode};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::broadcast;
 
-/// Lines that wait for one watcher at most; a slower one misses the oldest.
+/// The maximum number of lines buffered for one viewer. A slower viewer misses the oldest lines.
 const WAITING_MAX: usize = 4096;
-/// Lines of one second at most. Where more is said, some blocks are shown whole and the others not
-/// at all.
+/// The maximum number of lines per second. At higher rates, the recorder samples: it shows some
+/// blocks completely and omits the others.
 const LINES_A_SECOND: u32 = 1000;
 
-/// Writes for all who watch.
+/// Broadcasts trace lines to all viewers.
 #[derive(Debug)]
 pub struct Recorder {
     lines: broadcast::Sender<Arc<str>>,
@@ -26,25 +26,26 @@ impl Default for Recorder {
     }
 }
 
-/// What fits into the present second.
+/// The rate limiting state for the current second.
 #[derive(Debug, Default)]
 struct Pace {
     steps: u64,
     second: u64,
-    /// Lines of this second, those left out included.
+    /// The number of lines in the current second, including omitted ones.
     lines: u32,
-    /// Only blocks whose number this divides are shown, as powers of two: 0 is each of them.
+    /// Only blocks whose sequence number is divisible by 2 to this power are shown. 0 shows every
+    /// block.
     thinned: u32,
 }
 
 impl Recorder {
-    /// The lines from now on.
+    /// Subscribes to all future trace lines.
     #[must_use]
     pub fn watch(&self) -> broadcast::Receiver<Arc<str>> {
         self.lines.subscribe()
     }
 
-    /// A frame has come.
+    /// Records a frame received from a peer.
     pub fn hear(&self, now: WallTime, me: ReplicaId, from: ReplicaId, bytes: &[u8]) {
         if self.lines.receiver_count() > 0
             && let Ok(message) = decode::<Message>(bytes)
@@ -53,14 +54,15 @@ impl Recorder {
         }
     }
 
-    /// The replica noted something.
+    /// Records a `Note` from the consensus core.
     pub fn note(&self, now: WallTime, me: ReplicaId, note: &Note) {
         if self.lines.receiver_count() > 0 && !matches!(note, Note::Ignored { .. }) {
             self.write(now, me, me, None, &format!("note {note:?}"));
         }
     }
 
-    /// The replica tells a client what came of a block. Honest replicas all tell the same.
+    /// Records a reply that the replica sends to a client. All honest replicas send the same result
+    /// root for a block.
     pub fn answer(&self, now: WallTime, reply: &Reply) {
         if self.lines.receiver_count() > 0 {
             let Reply { sequence, result_root, replica, .. } = *reply;
@@ -68,19 +70,19 @@ impl Recorder {
         }
     }
 
-    /// One line, unless this second has no room for it.
+    /// Broadcasts one line, unless the rate limit omits it.
     fn write(&self, now: WallTime, from: ReplicaId, to: ReplicaId, place: Option<Sequence>, what: &str) {
         let time_us = now.0;
         let step = self.pace.lock().unwrap_or_else(PoisonError::into_inner).take(time_us / 1_000_000, place);
         if let Some(step) = step {
-            // The watcher may be gone by now.
+            // Sending fails if the last viewer has just left.
             let _ = self.lines.send(format!("{step} {time_us} {from} {to} {what}").into());
         }
     }
 }
 
 impl Pace {
-    /// The number of the next line, if there is room for it.
+    /// Returns the number of the next line, or `None` if the rate limit omits it.
     fn take(&mut self, second: u64, place: Option<Sequence>) -> Option<u64> {
         if second != self.second {
             let wanted = self.lines.div_ceil(LINES_A_SECOND).max(1);
@@ -89,7 +91,8 @@ impl Pace {
         }
         self.lines = self.lines.saturating_add(1);
         let is_shown = place.is_none_or(|place| place.0.trailing_zeros() >= self.thinned);
-        // The first second of a flood is cut short: how much comes is known only then.
+        // The first second of a burst is truncated instead of sampled, because the rate is only
+        // known afterwards.
         if !is_shown || (self.thinned == 0 && self.lines > LINES_A_SECOND) {
             return None;
         }
@@ -98,7 +101,7 @@ impl Pace {
     }
 }
 
-/// The block that a message is about.
+/// Returns the sequence number of the block that a message refers to.
 fn place(message: &Message) -> Option<Sequence> {
     match message {
         Message::Propose(propose) => Some(propose.header.body.sequence),

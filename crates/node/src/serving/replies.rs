@@ -1,4 +1,4 @@
-//! Tells clients what came of executed blocks.
+//! Signs replies for executed blocks and passes them to the gateway.
 
 use super::ServingState;
 use super::gateway::{GatewayJob, GatewaySender};
@@ -8,7 +8,7 @@ use outvote_replica::ReplySigner;
 use outvote_types::{Reply, Signed};
 use std::sync::Arc;
 
-/// Where word of executed blocks goes.
+/// The execution thread's channel for sending blocks' results to clients.
 pub(crate) struct Replies {
     state: Arc<ServingState>,
     word: ReplySigner,
@@ -20,28 +20,30 @@ impl Replies {
         Self { state: Arc::clone(state), word: state.identity().word(scheme), gateway }
     }
 
-    /// Gives clients this replica's word on an archived block.
+    /// Records a newly archived block's requests as executed, and sends the signed reply.
     pub(crate) fn tell(&self, block: &Arc<ArchivedBlock>) {
-        // Before that word is out: a client that repeats a request, and is too late to hear it,
-        // finds the request here, and its answer in the archive. Noted later, it would count as new
-        // for a moment, and its client would wait until it asks again.
+        // Record the requests before sending the reply. A client that resends a request and misses
+        // the reply then finds it recorded, and gets its result from the archive. In the other
+        // order, the request would briefly count as new, and the client would wait until its next
+        // retry.
         let results = block.results.iter().map(|result| (&result.leaf, &result.answer));
         self.state.recent_requests.note(results);
         self.reply(block);
     }
 
-    /// R1: gives clients this replica's word on a block, if it may be given (C4, D17).
+    /// R1: signs and sends the reply for a block, if this replica may reply (C4, D17) and any
+    /// client is subscribed.
     pub(crate) fn reply(&self, block: &Arc<ArchivedBlock>) {
         if self.state.policy.may_reply() && self.state.listeners.is_anybody_there() {
             let reply = reply_on(block, &self.word);
             self.state.pending_replies.put(reply.body, block.bytes(), Arc::clone(block));
-            // The task ends with the node.
+            // Sending fails only if the node is stopping.
             let _ = self.gateway.send(GatewayJob::Reply(reply));
         }
     }
 }
 
-/// R1: a replica's word on an executed block.
+/// R1: signs this replica's reply for an executed block.
 pub(crate) fn reply_on(block: &ArchivedBlock, word: &ReplySigner) -> Signed<Reply> {
     word.on_block(block.sequence(), block.id(), block.result_root)
 }

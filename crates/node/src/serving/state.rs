@@ -1,4 +1,4 @@
-//! What all who serve clients look at.
+//! The state shared by all threads and tasks that serve clients.
 
 use super::gateway::{
     Listeners, PendingReplies, QuestionBudget, QueueLatency, RecentRequests, SessionOwners,
@@ -21,34 +21,34 @@ pub(crate) struct FullReport {
     pub(crate) former_evidence: Vec<FormerEvidence>,
 }
 
-/// Each part has a lock of its own, held for a moment only.
+/// The shared serving state. Each part has its own lock, which is held only briefly.
 #[derive(Debug)]
 pub(crate) struct ServingState {
     pub(crate) identities: Identities,
-    /// What is known of changes of the members.
+    /// The node's knowledge of membership changes.
     pub(crate) changes: Board,
     pub(crate) past_evidence: PastEvidence,
     pub(crate) retention: Arc<RetentionHold>,
-    /// The number of the next client's connection. None is given twice, in whichever epoch.
+    /// The ID for the next client connection. IDs are never reused, even across epochs.
     pub(crate) next_connection: AtomicU64,
     pub(crate) status: Arc<StatusBoard>,
     pub(crate) policy: Arc<ReplyPolicy>,
     pub(crate) activity: Arc<Activity>,
-    /// What was executed lately.
+    /// The recently executed requests.
     pub(crate) recent_requests: RecentRequests,
-    /// Who brings which sessions' requests.
+    /// The connection that submits each session's requests.
     pub(crate) session_owners: SessionOwners,
-    /// Whether anybody is to be told of new blocks.
+    /// The number of clients that want to be notified of new blocks.
     pub(crate) listeners: Listeners,
-    /// What was executed and is not replied to yet.
+    /// Executed blocks whose results have not been sent yet.
     pub(crate) pending_replies: PendingReplies<Arc<ArchivedBlock>>,
-    /// Room for clients' questions that are not answered yet.
+    /// The memory budget for unanswered queries.
     pub(crate) question_budget: QuestionBudget,
-    /// How long clients' requests took to the core lately.
+    /// The recent queueing delay of client requests on their way to the core.
     pub(crate) queue_latency: Arc<QueueLatency>,
-    /// Set when the node starts.
+    /// Signs attestations. It is set when the node starts.
     pub(crate) attester: OnceLock<Attester>,
-    /// In a demonstration, what this replica hears.
+    /// In a demo cluster, records the messages that this replica receives.
     pub(crate) recorder: Option<Arc<Recorder>>,
 }
 
@@ -79,7 +79,7 @@ impl ServingState {
         FullReport { report: self.status.report(), former_evidence }
     }
 
-    /// Who this node is now.
+    /// Returns this node's current identity.
     pub(crate) fn identity(&self) -> &Arc<Identity> {
         self.identities.present()
     }

@@ -1,13 +1,14 @@
-//! What this replica says of itself (R9).
+//! Builds this replica's status statement (R9).
 
 use super::ServingState;
 use crate::process::{Clock, ReplicaReport};
 use outvote_types::{Blob, BoundedVec, Challenge, ReplicaId, Sequence, StatusStatement, View, WallTime};
 use std::collections::BTreeSet;
 
-/// Where it stands now.
+/// Returns a statement of this replica's current status.
 pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> StatusStatement {
-    // The clock first: at that time it had executed no more than what is read next.
+    // Read the clock first, so that at the stated time the replica had executed no more than the
+    // value read next.
     let (replica, time) = (state.identity().me, Clock::wall());
     let executed = *state.status.executed().borrow();
     let (policy, unknown) = (&state.policy, ReplicaReport::default());
@@ -15,8 +16,9 @@ pub(super) fn status_statement(state: &ServingState, challenge: Challenge) -> St
         let own = report.replicas.get(replica.index()).unwrap_or(&unknown);
         let heard = report.replicas.iter().filter(|entry| entry.reachable);
         let accused: BTreeSet<u16> = report.evidence.iter().map(|evidence| evidence.accused).collect();
-        // R10 rests on this, and the report may be a moment old. Before the lock is read: clients
-        // are served while the log is read back, and until then the lock is at block 0.
+        // R10 depends on this flag, so derive it from the policy, because the report may be
+        // slightly stale. Read it before the lock: clients are already served while the log is
+        // being recovered, and until then the lock is at block 0.
         let may_vote = policy.may_reply() || (policy.is_diverged() && own.may_vote == Some(true));
         StatusStatement {
             replica,

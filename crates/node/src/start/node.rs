@@ -146,8 +146,7 @@ impl Node {
         let executed = ExecutedSender::new(EXECUTED_BLOCKS_KEPT, identity.origin());
         let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
         let (ends, mut failures) = Ends::new(execution.clone(), sockets.links.into());
-        // The guard also stops the node if this future is cancelled or the application's routes
-        // panic.
+        // The guard also stops the node if this future is cancelled or `routes` panics.
         let guard = EndOnDrop(ends.clone());
         let (hosts, link) = (config.network.http_hosts.clone(), LinkKey::new(keys.link));
         let (archive, own) = (ledger.archive().clone(), member(&*scheme, &link));
@@ -185,8 +184,7 @@ impl Node {
             Ok(epochs) => ends.add_task(epochs.run()),
             Err(error) => {
                 ends.stop().await;
-                // Wait for the directory lock to be released, which closes this channel with an
-                // error.
+                // Wait until the directory is unlocked, which closes this channel with an error.
                 let _ = released.await;
                 return Err(error);
             }

@@ -1,5 +1,5 @@
-//! Saves a stopped cluster's state to a file from which another cluster can continue. See
-//! `docs/members.md`.
+//! Saves a stopped cluster's state to a file from which another cluster can continue.
+//! `docs/reference/snapshot.md` describes the format.
 
 mod consent;
 mod error;

@@ -1,4 +1,4 @@
-//! Where members and newcomers are (H25).
+//! The address book of members and new machines (H25).
 
 use super::Forged;
 use outvote_crypto::{Check, Verifier};
@@ -9,14 +9,14 @@ use outvote_types::{Committee, Domain, PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// How far the time of an address may lie ahead, microseconds: one from a clock that is wrong by
-/// years would keep all later ones out.
+/// How far in the future an address's timestamp may be, in microseconds. Without this limit, an
+/// address from a clock that is years ahead would block all later updates.
 const AHEAD_MAX_US: u64 = 24 * 60 * 60 * 1_000_000;
-/// How soon one signed address may follow another. Each is written and passed on, and a liar signs
-/// as many as it likes (B3).
+/// The minimum interval between updates of one signed address. Each update is saved and gossiped,
+/// and a liar can sign any number of them (B3).
 const REPLACED_AFTER: Duration = Duration::from_secs(1);
 
-/// Where somebody is.
+/// A node's address, HTTP address and name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) address: String,
@@ -25,8 +25,8 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    /// Whether a committee file could hold it. Addresses of pages go into headers for browsers,
-    /// too.
+    /// Returns true if the values are valid in a committee file. This also matters because HTTP
+    /// addresses are included in response headers for browsers.
     pub(super) fn is_sound(&self) -> bool {
         let Self { address, http, name } = self;
         is_plain_address(address)
@@ -52,11 +52,12 @@ pub(crate) struct NotedPlace {
 struct Said {
     signed: SignedAddress,
     place: Place,
-    /// When it took another one's place.
+    /// When this address replaced an earlier one.
     replaced_at: Option<Instant>,
 }
 
-/// By consensus key: what each says itself, what files say, and what proposers say, in this order.
+/// The known addresses, by consensus key. In order of precedence, they come from the node's own
+/// signed announcement, from committee files, and from the node's proposer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AddressBook {
     own: BTreeMap<PublicKey, Said>,
@@ -65,7 +66,7 @@ pub(crate) struct AddressBook {
 }
 
 impl AddressBook {
-    /// Takes what a committee file says, in the place of what another one said.
+    /// Adds the addresses from a committee file, replacing those from earlier files.
     pub(crate) fn file(&mut self, file: &CommitteeFile, names: &[String]) {
         for (index, member) in file.committee.members.iter().enumerate() {
             let of = |texts: &[String]| texts.get(index).cloned().unwrap_or_default();
@@ -86,7 +87,8 @@ impl AddressBook {
         self.own.get(of).map(|said| said.place.address.as_str())
     }
 
-    /// A committee with its members' addresses, and the names of their machines.
+    /// Returns the committee file for `committee` with its members' best known addresses, and their
+    /// machines' names.
     pub(crate) fn file_of(&self, committee: &Committee) -> (CommitteeFile, Vec<String>) {
         let nowhere = Place { address: NOWHERE.into(), ..Place::default() };
         let places =
@@ -96,9 +98,9 @@ impl AddressBook {
         (CommitteeFile { committee: committee.clone(), addresses, http }, all(|place| &place.name))
     }
 
-    /// The place that this new machine still has to sign. Its proposer may be a liar, so the
-    /// proposer's word is used only if the replica directory has no address of its own. An address
-    /// that was corrected there replaces the one that was signed before the correction.
+    /// Returns the address that this new machine still has to sign. The proposer may be a liar, so
+    /// the proposed address is used only if the replica directory has none of its own. An address
+    /// that was corrected in the directory replaces one that was signed before the correction.
     pub(super) fn unconfirmed(&self, of: &PublicKey, noted: Option<&NotedPlace>) -> Option<Place> {
         if let Some(noted) = noted.filter(|noted| noted.place.is_sound()) {
             let mut place = noted.place.clone();
@@ -114,7 +116,8 @@ impl AddressBook {
         (!is_confirmed).then(|| proposed.place.clone())
     }
 
-    /// A time that is later than all that was signed about this key.
+    /// Returns a timestamp that is later than every signed address for this key, and at least
+    /// `now`.
     pub(super) fn next_time(&self, of: &PublicKey, now: WallTime) -> WallTime {
         let times = [&self.own, &self.proposed].map(|all| all.get(of).map(|said| said.signed.body.time));
         times.into_iter().flatten().fold(now, |latest, time| latest.max(WallTime(time.0.saturating_add(1))))
@@ -124,7 +127,8 @@ impl AddressBook {
         self.own.values().chain(self.proposed.values()).map(|said| said.signed.clone()).collect()
     }
 
-    /// Takes an address of somebody who matters, signed by one who may say so; whether it is news.
+    /// Verifies and stores a signed address, and returns true if it is new. The caller must have
+    /// checked that the subject is a relevant peer and that the signer is authorised.
     pub(super) fn take(
         &mut self,
         (verifier, clients, now): (&Verifier, &Domain, WallTime),
@@ -132,8 +136,8 @@ impl AddressBook {
     ) -> Result<bool, Forged> {
         let said = &signed.body;
         let all = if said.by == said.of { &mut self.own } else { &mut self.proposed };
-        // H25: the newest counts. Of a newcomer its first proposer alone speaks: a liar that
-        // approves, too, would else send the others elsewhere.
+        // H25: the newest address wins. Only a new machine's first proposer may state its address,
+        // because a liar that also approves the change could otherwise redirect the other members.
         let stays = |held: &Said| {
             let is_fresh = held.replaced_at.is_some_and(|at| at.elapsed() < REPLACED_AFTER);
             held.signed.body.time >= said.time || held.signed.body.by != said.by || is_fresh
@@ -148,7 +152,7 @@ impl AddressBook {
         Ok(true)
     }
 
-    /// B1: forgets what was signed about those who do not matter any more.
+    /// B1: removes the signed addresses of nodes that are no longer relevant.
     pub(super) fn retain(&mut self, matters: impl Fn(&PublicKey) -> bool) {
         self.own.retain(|key, _| matters(key));
         self.proposed.retain(|key, _| matters(key));

@@ -1,4 +1,4 @@
-//! All that this node knows of changes, for every task that hears or tells of them.
+//! This node's knowledge of membership changes, shared by all tasks that send or receive gossip.
 
 use super::contacts::Contacts;
 use super::open::OpenChanges;
@@ -15,22 +15,23 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// Bytes of proofs after which a message takes no further one.
+/// Once a gossip message has this many bytes of proofs, no further proof is added.
 const BORDER_BYTES: usize = 1 << 20;
-/// H20: how long all are asked before a border is followed of whose change nothing was heard here.
+/// H20: how long to keep asking the peers before following a proof for a change that this node had
+/// not heard of. This gives a conflicting proof time to arrive.
 const ASKED_FOR: Duration = Duration::from_secs(2);
-/// How long another's word on itself counts.
+/// How long a peer's report on its own status stays valid.
 const HEARD_FOR: Duration = Duration::from_secs(5);
 
-/// What a node says of itself.
+/// A node's self-reported status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Standing {
     pub(crate) may_vote: bool,
-    /// The epoch that it has entered, if it runs as a member.
+    /// The epoch that the node has entered, if it is running as a member.
     pub(crate) entered: Option<Epoch>,
 }
 
-/// What was heard from the holder of a member's or a newcomer's link key.
+/// The latest status received from a member or new machine, authenticated by its link key.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Heard {
     pub(crate) at: Instant,
@@ -39,42 +40,44 @@ pub(crate) struct Heard {
     pub(crate) has_caught_up: bool,
 }
 
-/// H20: two borders of one epoch.
+/// H20: two conflicting proofs for the final block of the same epoch.
 #[derive(Debug)]
 pub(crate) struct Fork {
     pub(crate) report: ForkReport,
     pub(crate) proofs: [BorderProof; 2],
 }
 
-/// Each signature in here was checked.
+/// The node's membership state. Every signature in it has been verified.
 #[derive(Debug)]
 pub(crate) struct Known {
     pub(crate) lineage: Arc<Lineage>,
-    /// The epoch up to which this node has followed the lineage. It never goes back behind that.
+    /// The epoch up to which this node has followed the lineage. The node never returns to an
+    /// earlier epoch.
     pub(crate) followed: Epoch,
-    /// Not before this are later proofs followed.
+    /// The earliest time at which the node may follow later proofs.
     pub(crate) follows_at: Instant,
-    /// The earliest one that is known.
+    /// The earliest known fork.
     pub(crate) fork: Option<Fork>,
     pub(crate) open: OpenChanges,
     pub(crate) addresses: AddressBook,
-    /// The present committee's latest stable checkpoint.
+    /// The current committee's latest stable checkpoint.
     pub(crate) stable: Option<CheckpointCertificate>,
     pub(crate) own: Standing,
     /// The progress of this node's own copy, if it is a new machine.
     pub(crate) copy: CopyProgress,
     pub(super) contacts: Contacts,
-    /// By link key.
+    /// The peers' latest status, by link key.
     heard: BTreeMap<PublicKey, Heard>,
 }
 
 impl Known {
-    /// The committee before the present one.
+    /// Returns the committee that preceded the current one.
     pub(crate) fn previous(&self) -> Option<&Committee> {
         self.lineage.committee(Epoch(self.lineage.epoch().0.checked_sub(1)?))
     }
 
-    /// H17: whether the present committee has made the last border's state its own.
+    /// H17: returns true if the current committee has a stable checkpoint, and has therefore taken
+    /// over the previous epoch's state. Always true in epoch 0.
     pub(crate) fn is_settled(&self) -> bool {
         self.lineage.epoch() == Epoch(0) || self.stable.is_some()
     }
@@ -83,8 +86,8 @@ impl Known {
         self.open.wanted().flat_map(|entry| entry.change.come.iter())
     }
 
-    /// Who has to do with this node, by consensus key: members, newcomers, and the members before
-    /// as long as they may be needed (H21).
+    /// Returns the nodes to gossip with, by consensus key: the members, the proposed new machines,
+    /// and the previous committee's members for as long as they may be needed (H21).
     pub(crate) fn peers(&self) -> BTreeMap<PublicKey, Member> {
         let previous = self.previous().filter(|_| !self.is_settled());
         let committees = [Some(self.lineage.present()), self.lineage.committee(self.followed), previous];
@@ -92,12 +95,13 @@ impl Known {
         self.newcomers().chain(members).map(|member| (member.consensus_key, *member)).collect()
     }
 
-    /// What this one said of itself a moment ago.
+    /// Returns a node's self-reported status, if it is recent.
     pub(crate) fn heard(&self, of: &Member) -> Option<&Heard> {
         self.heard.get(&of.link_key).filter(|heard| heard.at.elapsed() < HEARD_FOR)
     }
 
-    /// What is known, with the proofs that end the epochs from this one on.
+    /// Builds a gossip message with the current state and the proofs for the end of each epoch
+    /// starting at `from`.
     pub(crate) fn tidings(&self, from: Epoch) -> Tidings {
         let wanted = self.lineage.proofs().iter().skip(usize::try_from(from.0).unwrap_or(usize::MAX));
         let mut bytes = 0;
@@ -124,7 +128,7 @@ impl Known {
         }
         let (lineage, now) = (Arc::clone(&self.lineage), Clock::wall());
         let present = lineage.present();
-        // H2: approvals end with their epoch.
+        // H2: approvals are valid only within their epoch.
         if told.committee == present.config_digest() {
             for change in &told.changes {
                 self.open.take((verifier, &lineage, now), change, is_news)?;
@@ -149,7 +153,8 @@ impl Known {
         Ok(())
     }
 
-    /// Whether the proofs behind this one can be judged.
+    /// Processes a proof for the end of an epoch. Returns true if subsequent proofs can be
+    /// verified.
     fn take_border(
         &mut self,
         verifier: &Verifier,
@@ -193,12 +198,13 @@ impl Known {
         }
     }
 
-    /// H20: neither border is followed. One that was followed before stands: otherwise the keys of
-    /// machines that were thrown away could stop a cluster for good.
+    /// H20: handles a fork by following neither proof. If the node has already followed one of
+    /// them, it stays on that branch. Otherwise, the keys of discarded machines could halt a
+    /// cluster permanently.
     fn on_fork(&mut self, verifier: &Verifier, error: &BorderError, proofs: [BorderProof; 2]) -> bool {
         let BorderError::TwoBorders { epoch, signers } = error else { return false };
         let is_open = *epoch >= self.followed;
-        // One that halts this node is not forgotten for one that does not.
+        // Never replace a fork that halts this node with one that does not.
         if !is_open && self.fork.is_some() {
             return false;
         }
@@ -223,7 +229,8 @@ impl Known {
         }
     }
 
-    /// Whether others wait to hear of it.
+    /// Stores a stable checkpoint. Returns true if it is the committee's first, which other nodes
+    /// are waiting to hear about.
     fn set_stable(&mut self, stable: CheckpointCertificate) -> bool {
         let is_news = !self.is_settled();
         self.stable = Some(stable);
@@ -231,19 +238,19 @@ impl Known {
     }
 }
 
-/// What is known, and word of news.
+/// The shared membership state, with notifications of changes to it.
 #[derive(Debug)]
 pub(crate) struct Board {
     known: Mutex<Known>,
     pub(crate) verifier: Verifier,
-    /// Rises with all that others should hear of.
+    /// Incremented whenever there is news that the peers should receive.
     version: watch::Sender<u64>,
-    /// Says that another node was heard.
+    /// Signalled whenever another node has been heard from.
     heard: watch::Sender<()>,
 }
 
 impl Board {
-    /// Of a node that has followed this lineage.
+    /// Creates the state for a node that has followed `lineage` to its end.
     pub(crate) fn new(lineage: Arc<Lineage>, addresses: AddressBook) -> Self {
         let known = Known {
             followed: lineage.epoch(),
@@ -263,7 +270,7 @@ impl Board {
     }
 
     pub(crate) fn known(&self) -> MutexGuard<'_, Known> {
-        // Each part is put in whole: a panic elsewhere leaves nothing unchecked here.
+        // Each part is updated in a single step, so a panic cannot leave unverified data here.
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -284,23 +291,25 @@ impl Board {
         outcome
     }
 
-    /// Takes what is new and holds of what anybody has brought. What is known already is not
-    /// checked again, so a stranger costs one bad signature at most.
+    /// Verifies and merges the new information in a gossip message from any sender. Known items are
+    /// not verified again, and processing stops at the first invalid one, so a stranger can waste
+    /// at most one signature check.
     pub(crate) fn take(&self, told: &Tidings) -> Result<(), Forged> {
         self.change(|known, is_news| known.take(&self.verifier, told, is_news))
     }
 
-    /// This node's own replica has seen its epoch end.
+    /// Records that this node's own consensus core has committed the epoch's final block.
     pub(crate) fn on_ended(&self, proof: &BorderProof) {
         self.change(|known, is_news| {
             let follows_at = known.follows_at;
-            // The replica has checked it, and a fork is noted.
+            // Ignore the result. The core has verified the proof, and `take_border` records any
+            // fork.
             let _ = known.take_border(&self.verifier, proof, is_news);
             known.follows_at = follows_at;
         });
     }
 
-    /// This node's own replica, of this epoch, has a stable checkpoint.
+    /// Records a stable checkpoint from this node's own consensus core in `epoch`.
     pub(crate) fn on_stable(&self, epoch: Epoch, stable: CheckpointCertificate) {
         self.change(|known, is_news| {
             if epoch == known.lineage.epoch() && known.is_later(&stable) {
@@ -320,7 +329,7 @@ impl Board {
         self.heard.send_replace(());
     }
 
-    /// Forgets changes that have lapsed, and those who came with them.
+    /// Removes expired changes, and the data about the machines that they would have added.
     pub(crate) fn tidy(&self, now: WallTime) {
         self.change(|known, is_news| {
             *is_news = known.open.lapse(now);

@@ -1,4 +1,4 @@
-//! Answers what is asked and brought about changes on the clients' port.
+//! Serves membership gossip and copy requests on the client port.
 
 use super::Forged;
 use crate::execution::{ExecutionJob, with_ledger};
@@ -15,30 +15,33 @@ use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 
-/// Bytes that one asker gets per second while blocks are executed, as a member that catches up
-/// does.
+/// The rate limit per requester while this replica is executing blocks, in bytes per second. It
+/// equals the limit for a lagging member.
 const BYTES_PER_SECOND: u64 = 8 << 20;
-/// How long a range of blocks is read at most.
+/// The time limit for reading a range of blocks.
 const RANGE_TIME_MAX: Duration = Duration::from_millis(100);
 
-/// B1: bytes that were brought and wait to be checked at most.
+/// B1: the maximum bytes of received gossip that wait for verification.
 const BROUGHT_BYTES_MAX: usize = 32 << 20;
-/// A message of so many bytes always has room: a connection has one waiting at a time.
+/// A message up to this size is always accepted. This is bounded because each connection has only
+/// one message waiting at a time.
 const SMALL_BYTES: usize = 32 << 10;
 
-/// Held while one asker is answered: from when on it may be.
+/// A lock that is held while one requester is served. It contains the earliest time for that
+/// requester's next response.
 type Turn = Arc<tokio::sync::Mutex<Instant>>;
 
-/// What all connections share for it.
+/// The membership service, shared by all client connections.
 pub(crate) struct Desk {
     state: Arc<ServingState>,
     execution: Sender<ExecutionJob>,
     archive: Archive,
     link_key: PublicKey,
-    /// B3: signatures that strangers bring are checked for one of them at a time.
+    /// B3: signatures from unauthenticated senders are verified for one sender at a time.
     checking: Arc<Semaphore>,
     brought: Budget,
-    /// B3: each asker has one question answered at a time, on however many connections.
+    /// B3: each requester is served one request at a time, regardless of how many connections it
+    /// uses.
     turns: Mutex<BTreeMap<PublicKey, Turn>>,
 }
 
@@ -61,8 +64,8 @@ impl Desk {
         }
     }
 
-    /// The answer, if a message of so many bytes is about changes and has one. After an error the
-    /// connection is to end.
+    /// Handles a message of size `bytes` if it concerns membership, and returns the response if
+    /// there is one. After an error, the caller must close the connection.
     pub(crate) async fn answer(&self, message: ToReplica, bytes: usize) -> Result<Option<ToClient>, Forged> {
         match message {
             ToReplica::AskNews { from } => {
@@ -78,7 +81,8 @@ impl Desk {
                 }))))
             }
             ToReplica::Bring(told) => {
-                // Without room it is dropped. Members tell again for as long as it matters.
+                // Drop a large message if the budget is exhausted. Members repeat their gossip for
+                // as long as it is relevant.
                 let room = self.brought.take(bytes);
                 if room.is_some() || bytes <= SMALL_BYTES {
                     self.check(move |state| (state.changes.take(&told), drop(room)).0).await?;
@@ -96,12 +100,12 @@ impl Desk {
     ) -> Result<(), Forged> {
         let (turn, state) = (Arc::clone(&self.checking).acquire_owned().await, Arc::clone(&self.state));
         let checked = spawn_blocking(move || (work(&state), drop(turn)).0).await;
-        // The runtime ends, and the connection with it.
+        // The task fails if the runtime is shutting down, which also closes the connection.
         checked.unwrap_or(Err(Forged))
     }
 
-    /// H18: blocks hold what closed rooms say, so members and the newcomers of an open change alone
-    /// get them.
+    /// H18: serves a copy request. Blocks contain private rooms' messages, so only members and the
+    /// new machines of an open change may fetch them.
     async fn copy(&self, question: CopyQuestion) -> Result<Copied, Forged> {
         let CopyQuestion { asker, fetch, signature } = question;
         let clients = {
@@ -109,7 +113,7 @@ impl Desk {
             let present = known.lineage.present();
             let may_ask =
                 present.members.iter().chain(known.newcomers()).any(|member| member.consensus_key == asker);
-            // H21: who has left serves until the next committee has the state.
+            // H21: a former member keeps serving until the next committee has the state.
             let may_answer =
                 present.members.iter().any(|member| member.link_key == self.link_key) || !known.is_settled();
             if !may_ask || !may_answer || self.state.policy.is_diverged() {
@@ -125,7 +129,7 @@ impl Desk {
         tokio::time::sleep_until((*due).into()).await;
         let found = self.find(fetch).await.unwrap_or(Copied::Refused);
         if self.state.activity.is_at_work() {
-            // The answer leaves now, and the next one waits.
+            // Send this response immediately, and delay the next one.
             *due = Instant::now()
                 + Duration::from_micros(encode(&found).len() as u64 * 1_000_000 / BYTES_PER_SECOND);
         }
@@ -133,13 +137,15 @@ impl Desk {
     }
 
     fn turn_of(&self, asker: PublicKey) -> Turn {
-        // Entries are put in and taken out whole.
+        // Entries are added and removed in single steps, so the map is valid even if the mutex is
+        // poisoned.
         let (mut turns, now) = (self.turns.lock().unwrap_or_else(PoisonError::into_inner), Instant::now());
         turns.retain(|_, turn| Arc::strong_count(turn) > 1 || turn.try_lock().is_ok_and(|due| *due > now));
         Arc::clone(turns.entry(asker).or_insert_with(|| Arc::new(now.into())))
     }
 
-    /// Nothing where the database fails: the node's own threads find that out, and end it.
+    /// Reads the requested data. Returns `None` if the database fails, because the node's own
+    /// threads will detect that and stop the node.
     async fn find(&self, fetch: Option<Fetch>) -> Option<Copied> {
         let (archive, oldest) = (self.archive.clone(), self.archive.oldest());
         let found = match fetch {
@@ -161,7 +167,8 @@ impl Desk {
                         .cloned())
                 });
                 let (state, bucket) = (state.await?, u8::try_from(bucket).ok()?);
-                // The archive keeps the folder locked meanwhile.
+                // The closure owns `archive`, which keeps the data directory locked during the
+                // read.
                 let read = move || (state.map(|state| state.chunk(bucket, &after)).transpose(), archive).0;
                 spawn_blocking(read).await.ok()?.ok()?
             }

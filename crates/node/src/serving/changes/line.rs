@@ -1,13 +1,13 @@
-//! A connection to another node's port for clients, on which one thing is asked at a time.
+//! A request-response connection to another node's client port, with one request at a time.
 
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_anybody};
 use outvote_types::{PublicKey, ToClient, ToReplica, decode, encode};
 use std::time::Duration;
 
-/// How long connecting may take.
+/// The timeout for connecting.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(2);
 
-/// It is made when it is needed, and again after it broke.
+/// A connection that is opened on demand, and reopened after it fails.
 #[derive(Debug, Default)]
 pub(crate) struct Line(Option<Connection>);
 
@@ -16,12 +16,13 @@ struct Connection {
     address: String,
     reader: FrameReader,
     writer: FrameWriter,
-    /// The link key of who is there.
+    /// The link key that the remote node proved in the handshake.
     shown: PublicKey,
 }
 
 impl Line {
-    /// Says this to the holder of a link key, and waits for the answer to the last of it.
+    /// Sends `messages` to the node with link key `key`, and waits for the response to the last
+    /// one.
     pub(crate) async fn ask_of(
         &mut self,
         address: &str,
@@ -32,7 +33,8 @@ impl Line {
         Ok(self.ask((address, Some(key)), messages, patience).await?.0)
     }
 
-    /// Without a key to whoever is at the address, whose link key is told. An error is in words.
+    /// Like `ask_of`, but accepts any node at the address if no key is expected. Also returns the
+    /// node's link key. The error is a human-readable message.
     pub(crate) async fn ask(
         &mut self,
         (address, expected): (&str, Option<PublicKey>),
@@ -41,8 +43,9 @@ impl Line {
     ) -> Result<(ToClient, PublicKey), String> {
         let frames: Vec<Vec<u8>> = messages.iter().map(encode).collect();
         let asking = async {
-            // Taken out, so that no late answer is mistaken for the next one's. It may have ended
-            // long ago: all do at a border.
+            // Take the connection out of `self`, so that after a timeout a late response cannot be
+            // mistaken for the next one. The connection may have closed long ago, because all
+            // connections close when an epoch ends.
             if let Some(mut connection) = self.0.take().filter(|connection| connection.address == address)
                 && let Ok(answer) = connection.ask(&frames).await
             {
@@ -72,7 +75,7 @@ impl Connection {
             let frame =
                 frame.ok_or_else(|| format!("{} has hung up, as an older program does", self.address))?;
             match decode(&frame).map_err(|error| error.to_string())? {
-                // Every client is told these.
+                // Skip the messages that every client receives unsolicited.
                 ToClient::Welcome { .. } | ToClient::NotYet(_) => {}
                 answer => return Ok(answer),
             }

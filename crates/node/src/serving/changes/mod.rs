@@ -1,6 +1,6 @@
-//! Changes of the members, as far as they happen outside of the protocol: what is proposed and
-//! signed, the proofs of borders, where everybody is, and what newcomers copy. All of it travels
-//! over the clients' port (H19).
+//! The parts of a membership change that happen outside the consensus protocol: proposals and their
+//! signatures, proofs of epoch changes, members' addresses, and copying data to new machines. All
+//! of this traffic uses the client port (H19).
 
 mod addresses;
 mod board;
@@ -23,7 +23,7 @@ pub use readiness::newcomer_code;
 pub use signing::{ChangeRefusal, Newcomer, Proposal, Wish};
 pub(crate) use telling::{Teller, keep_telling};
 
-/// Something came that no correct sender sends: a signature that does not hold, as a rule. Nothing
-/// behind it is looked at.
+/// A message contained data that no honest sender produces, usually an invalid signature. The rest
+/// of the message is ignored.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Forged;

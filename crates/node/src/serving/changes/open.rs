@@ -1,4 +1,5 @@
-//! The changes that are proposed in the present epoch, and what was signed of each.
+//! The pending ("open") membership changes of the current epoch, and the signatures collected for
+//! each.
 
 use super::Forged;
 use super::withdrawn::Withdrawn;
@@ -10,14 +11,14 @@ use outvote_types::{
 use std::collections::BTreeMap;
 
 const DAY_US: u64 = 24 * 60 * 60 * 1_000_000;
-/// H2: how long a change is open.
+/// H2: how long a proposed change stays open before it expires.
 pub(super) const OPEN_FOR_US: u64 = 7 * DAY_US;
 
-/// One change. Each signature here was checked.
+/// One proposed change and its signatures, all of which have been verified.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) change: Change,
-    /// For the sake of whose approval it is kept (B1).
+    /// The approving member whose quota of open changes this entry counts against (B1).
     kept_for: ReplicaId,
     approvals: BTreeMap<ReplicaId, Signature>,
     withdrawals: BTreeMap<ReplicaId, Signature>,
@@ -25,13 +26,14 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// The approvals that were not withdrawn, ascending.
+    /// Returns the approvals that have not been withdrawn, in ascending order of replica ID.
     pub(crate) fn approvals(&self) -> impl Iterator<Item = (ReplicaId, Signature)> {
         let shown = self.approvals.iter().filter(|(id, _)| !self.withdrawals.contains_key(id));
         shown.map(|(id, signature)| (*id, *signature))
     }
 
-    /// Whether anybody still wants it. One that nobody does is kept, or it would be heard of anew.
+    /// Returns true if the change has at least one approval that was not withdrawn. A change
+    /// without any is still stored, or gossip would reintroduce it.
     fn is_wanted(&self) -> bool {
         self.approvals().next().is_some()
     }
@@ -48,7 +50,8 @@ impl Entry {
         self.change.come.iter().any(|member| member.consensus_key == *newcomer)
     }
 
-    /// H5: what a block carries, once all of it is there.
+    /// H5: returns the change as a block carries it, or `None` if approvals or consents are
+    /// missing.
     pub(crate) fn control(&self, quorum: usize) -> Option<Control> {
         let approvals: Vec<_> = self.approvals().take(quorum).collect();
         let consents =
@@ -58,7 +61,7 @@ impl Entry {
         is_agreed.then(|| Control { change, approvals: BoundedVec::truncated(approvals), consents })
     }
 
-    /// For people: with the approvals that count.
+    /// Returns the change for display, without the withdrawn approvals.
     pub(crate) fn shown(&self) -> OpenChange {
         OpenChange { approvals: BoundedVec::truncated(self.approvals().collect()), ..self.told() }
     }
@@ -76,10 +79,11 @@ impl Entry {
         self.approvals.len() + self.withdrawals.len() + self.consents.len()
     }
 
-    /// Takes the signatures that are new. Those that are known cost nothing.
+    /// Verifies and adds the new signatures. Known signatures are skipped without verification.
     fn take(&mut self, verifier: &Verifier, committee: &Committee, told: &OpenChange) -> Result<(), Forged> {
         let change = &self.change;
-        // First, or a forged approval would leave a withdrawn one standing.
+        // Process withdrawals first. Otherwise, a forged approval could abort the update and leave
+        // a withdrawn approval in effect.
         add(&mut self.withdrawals, &told.withdrawals, |id, signature| {
             check_withdrawal(verifier, committee, change, *id, signature)
         })?;
@@ -106,7 +110,7 @@ fn add<K: Copy + Ord>(
     Ok(())
 }
 
-/// What a member signs that takes its approval back.
+/// Returns the bytes that a member signs to withdraw its approval.
 pub(super) fn withdrawal_bytes(committee: &Committee, change: &Change) -> [u8; 65] {
     let word = Word::Withdrawal { committee: committee.config_digest(), change: change.id() };
     word.signing_bytes(&Domain::clients(&committee.cluster_id()))
@@ -124,7 +128,7 @@ pub(super) fn check_withdrawal(
     check.is_some_and(|check| verifier.verify_one(&check))
 }
 
-/// All of them, by their identities.
+/// All open changes, by ID.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OpenChanges {
     entries: BTreeMap<Digest, Entry>,
@@ -132,7 +136,7 @@ pub(crate) struct OpenChanges {
 }
 
 impl OpenChanges {
-    /// Those that somebody wants.
+    /// Returns the changes that have at least one approval that was not withdrawn.
     pub(crate) fn wanted(&self) -> impl Iterator<Item = &Entry> {
         self.entries.values().filter(|entry| entry.is_wanted())
     }
@@ -146,14 +150,14 @@ impl OpenChanges {
         self.entries.values().map(Entry::told).chain(withdrawn).collect()
     }
 
-    /// H2: forgets those whose time is over; whether there were any.
+    /// H2: removes the expired changes, and returns true if there were any.
     pub(super) fn lapse(&mut self, now: WallTime) -> bool {
         self.withdrawn.lapse(now);
         self.entries.extract_if(.., |_, entry| entry.change.expires <= now).count() > 0
     }
 
-    /// Takes what is new of a change of the lineage's present committee, and sets `is_news` if
-    /// anything is.
+    /// Merges a gossiped change for the lineage's current committee, and sets `is_news` if anything
+    /// was new.
     pub(super) fn take(
         &mut self,
         (verifier, lineage, now): (&Verifier, &Lineage, WallTime),
@@ -161,13 +165,14 @@ impl OpenChanges {
         is_news: &mut bool,
     ) -> Result<(), Forged> {
         let (id, committee, change) = (told.change.id(), lineage.present(), &told.change);
-        // A day is for clocks that differ. Nobody keeps a place for longer.
+        // Ignore changes that have expired or expire too late, so that no entry can be held
+        // indefinitely. The extra day allows for clock differences.
         if change.expires <= now || change.expires.0 > now.0.saturating_add(OPEN_FOR_US + DAY_US) {
             return Ok(());
         }
         let told = &self.withdrawn.complete((verifier, lineage), told)?;
         if !self.entries.contains_key(&id) {
-            // B1: only a member's signature makes room here, and each member has its own places.
+            // B1: a new entry requires a member's signature, and each member has its own quota.
             let is_wanted = |(id, _): &(ReplicaId, _)| told.withdrawals.iter().all(|(gone, _)| gone != id);
             let has_room = |approval: &&(ReplicaId, Signature)| {
                 let kept =
@@ -178,7 +183,7 @@ impl OpenChanges {
             if !check_approval(verifier, committee, change, member, &signature) {
                 return Err(Forged);
             }
-            // H1, H4
+            // H1, H4: check that the membership rules allow the change.
             check_change(verifier, committee, &lineage.base(), change).map_err(|_| Forged)?;
             if self.kept_for(member).count() >= MAX_CHANGES_PER_MEMBER {
                 let unwanted = self.kept_for(member).filter(|entry| !entry.is_wanted());

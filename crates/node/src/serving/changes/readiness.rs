@@ -1,5 +1,5 @@
-//! When a change that operators have agreed on is given to the replica (H6), and what it waits for
-//! until then.
+//! Decides when an approved membership change is passed to the consensus core (H6), and reports
+//! what it is waiting for until then.
 
 use super::Known;
 use super::obstacles::{ClusterObstacle, Explanation, NewcomerFacts, Reach};
@@ -7,12 +7,13 @@ use super::open::Entry;
 use crate::process::{ChangeReport, NewcomerReport};
 use outvote_types::{Control, Digest, Member, PublicKey, Quorum, Sequence};
 
-/// The signs of invitation links.
+/// The base-32 alphabet, which invitation links also use.
 const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
-/// Signs of a code.
+/// The number of characters in a new machine's code.
 const CODE_SIGNS: u32 = 12;
 
-/// What the owner of a new machine reads out, so that operators approve its keys and no others.
+/// Returns a short fingerprint of a new machine's keys. Its owner reads the code aloud, so that the
+/// operators can confirm that they are approving the right keys.
 #[must_use]
 pub fn newcomer_code(member: &Member) -> String {
     let digest = Digest::of_parts(&[&member.consensus_key.0, &member.link_key.0]);
@@ -21,14 +22,16 @@ pub fn newcomer_code(member: &Member) -> String {
 }
 
 impl Known {
-    /// H6: the change that this node's replica is to have. Of several all members choose alike.
+    /// H6: returns the change that is ready to be passed to the consensus core. If several are
+    /// ready, all members choose the same one.
     pub(crate) fn complete_change(&self, me: &PublicKey) -> Option<Control> {
         let quorum = self.lineage.present().quorum().ok()?;
         let mut ready = self.open.wanted().filter(|entry| self.obstacle(entry, quorum, me).is_none());
         ready.find_map(|entry| entry.control(quorum.quorum()))
     }
 
-    /// Whether operators have agreed on a change, so that all waits for machines alone.
+    /// Returns true if a quorum of operators has approved a change, so that it only waits for
+    /// machines.
     pub(crate) fn has_agreed_change(&self) -> bool {
         let needed = self.lineage.present().quorum().map_or(usize::MAX, Quorum::quorum);
         self.open.wanted().any(|entry| entry.approvals().count() >= needed)
@@ -132,7 +135,8 @@ impl Known {
         })
     }
 
-    /// The open changes, for people. `executed` is how far this node has come.
+    /// Builds the status report's entries for the open changes. `executed` is this node's last
+    /// executed block.
     pub(crate) fn change_reports(&self, me: &PublicKey, executed: Sequence) -> Vec<ChangeReport> {
         let Ok(quorum) = self.lineage.present().quorum() else { return Vec::new() };
         let members = self.lineage.present().members.iter().filter_map(|member| self.heard(member));

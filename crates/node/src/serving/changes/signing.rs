@@ -1,5 +1,5 @@
-//! What a member's operator says, and a newcomer: each is signed here, and taken like anybody's
-//! word.
+//! Signs this node's proposals, approvals, withdrawals, addresses and consents. Each is then
+//! processed like a statement received from any other node.
 
 use super::open::{OPEN_FOR_US, withdrawal_bytes};
 use super::{Board, Known, NotedPlace, Place};
@@ -11,51 +11,53 @@ use outvote_types::{
     ReplicaId, WallTime,
 };
 
-/// A machine that is to become a member.
+/// A new machine that is to join the committee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Newcomer {
-    /// Its public keys.
+    /// The machine's public keys.
     pub member: Member,
-    /// Where it listens, `host:port`.
+    /// The address on which the machine listens, as `host:port`.
     pub address: String,
-    /// Where its page is; may be empty.
+    /// The address of the machine's HTTP server. May be empty.
     pub http: String,
-    /// Whose machine it is; may be empty.
+    /// The name of the machine or its owner. May be empty.
     pub name: String,
 }
 
-/// What is to change.
+/// A membership change request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wish {
-    /// The next mode; `None` keeps it.
+    /// The fault tolerance mode after the change, or `None` to keep the current mode.
     pub mode: Option<Mode>,
-    /// Who leaves.
+    /// The members that leave.
     pub leave: Vec<ReplicaId>,
-    /// Who comes. They take the places of those who leave, and more are appended.
+    /// The machines that join. They take over the indices of the leaving members, and any further
+    /// ones are appended.
     pub come: Vec<Newcomer>,
 }
 
-/// A wish that the rules allow. Nothing of it is signed yet.
+/// A membership change request that has been checked against the rules but not signed yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
-    /// What operators approve.
+    /// The change that the operators will approve.
     pub change: Change,
-    /// Whose members it numbers.
+    /// The digest of the committee to which the change's replica IDs refer.
     committee: Digest,
     come: Vec<Newcomer>,
 }
 
-/// Why a change was not proposed, approved or withdrawn, or an address not announced.
+/// An error in proposing, approving or withdrawing a membership change, or in announcing an
+/// address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChangeRefusal {
-    /// The rules do not allow it.
+    /// The membership rules do not allow the change.
     #[error(transparent)]
     Forbidden(#[from] ChangeError),
-    /// This home's key has no say.
+    /// This replica is not a member of the current committee.
     #[error("this home is no member of the present committee: do this on a member's machine")]
     NoMember,
-    /// An address or a name cannot stand in a committee file.
+    /// An address or name is not valid in a committee file.
     #[error(
         "`{0}` cannot be used: an address is host:port, such as dee.example.org:4100, and a name one line of at most 64 bytes"
     )]
@@ -71,29 +73,29 @@ pub enum ChangeRefusal {
         /// The machine that has it, such as `replica 1`.
         owner: String,
     },
-    /// There is no such change.
+    /// No open change has this ID.
     #[error(
         "change {0} is not open: it has expired or taken effect, or another change took effect first and cancelled it. Propose it again if it is still needed"
     )]
     Unknown(Digest),
-    /// The committee is another one by now.
+    /// The committee has changed since the proposal was drafted.
     #[error(
         "the members have changed in the meantime: check the current committee and propose the change again"
     )]
     Outdated,
-    /// An approval does not come back.
+    /// This member has withdrawn its approval and cannot approve the same change again.
     #[error("this member has withdrawn its approval, which cannot be undone: propose the change again")]
     Withdrawn,
-    /// There is nothing to withdraw.
+    /// This member has no approval to withdraw.
     #[error("this member has not approved the change")]
     NotApproved,
-    /// This member's places are taken.
+    /// This member has reached its limit of open changes.
     #[error("{MAX_CHANGES_PER_MEMBER} changes that this member proposed are open: withdraw one first")]
     TooMany,
-    /// Addresses follow each other too quickly.
+    /// This member announced another address too recently.
     #[error("this member has announced an address a moment ago: try again in a few seconds")]
     TooSoon,
-    /// Nobody else knows of it.
+    /// No member responded or accepted the message.
     #[error("no member has answered or taken it ({0}): check that they run a program that knows changes")]
     Unheard(String),
 }
@@ -143,14 +145,14 @@ impl Board {
         self.known().lineage.present().clone()
     }
 
-    /// The place of the member with this key.
+    /// Returns the committee index of the member with this key.
     pub(crate) fn place_of(&self, key: &dyn Scheme) -> Result<ReplicaId, ChangeRefusal> {
         place_in(&self.present(), &key.public_key())
     }
 
     fn take_own(&self, committee: &Committee, changes: Vec<OpenChange>, addresses: Vec<SignedAddress>) {
         let (changes, addresses) = (BoundedVec::truncated(changes), BoundedVec::truncated(addresses));
-        // Whether it was taken, the caller looks up.
+        // Ignore the result, because the caller checks whether the data was accepted.
         let _ = self.take(&Tidings {
             committee: committee.config_digest(),
             changes,
@@ -183,7 +185,7 @@ impl Board {
         Ok(SignedAddress { body, signature })
     }
 
-    /// H1, H4: the change that a wish comes to.
+    /// H1, H4: builds the change for a request, and checks it against the membership rules.
     pub(crate) fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
         let Wish { mode, mut leave, come } = wish;
         if let Some(place) = come.iter().map(place_of).find(|place| !place.is_sound()) {
@@ -202,7 +204,7 @@ impl Board {
         Ok(Proposal { change, committee: present.config_digest(), come })
     }
 
-    /// Opens a change with this member's approval, and says where its newcomers are.
+    /// Opens a change with this member's approval, and announces the new machines' addresses.
     pub(crate) fn propose(&self, key: &dyn Scheme, proposal: &Proposal) -> Result<Digest, ChangeRefusal> {
         let present = self.present();
         if present.config_digest() != proposal.committee {
@@ -216,7 +218,7 @@ impl Board {
         self.known().open.get(&id).map(|_| id).ok_or(ChangeRefusal::TooMany)
     }
 
-    /// An open change with its committee, and this member's place there.
+    /// Returns an open change, the current committee, and this member's index in it.
     fn find(
         &self,
         key: &dyn Scheme,
@@ -228,7 +230,7 @@ impl Board {
         Ok((known.open.get(&id).cloned().ok_or(ChangeRefusal::Unknown(id))?, present, me))
     }
 
-    /// H2: says yes in this member's name.
+    /// H2: signs this member's approval of a change.
     pub(crate) fn approve(&self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
         let (entry, present, me) = self.find(key, id)?;
         if entry.has_withdrawn(me) {
@@ -238,7 +240,8 @@ impl Board {
         Ok(())
     }
 
-    /// Correct members stop counting this member's approval. Whoever has kept it can still use it.
+    /// Withdraws this member's approval. Honest members stop counting it, but anyone who kept the
+    /// signature can still use it.
     pub(crate) fn withdraw(&self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
         let (entry, present, me) = self.find(key, id)?;
         if !entry.has_withdrawn(me) && entry.approvals().all(|(member, _)| member != me) {

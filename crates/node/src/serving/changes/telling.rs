@@ -1,5 +1,5 @@
-//! Tells the others what is known of changes, and asks them (H19, H20). While all members are
-//! linked and nothing is open, nothing is said.
+//! Gossips membership information with the other nodes (H19, H20). Nothing is sent while all
+//! members are connected and no change is open.
 
 use super::board::Heard;
 use super::contacts::PeerReport;
@@ -12,28 +12,30 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::{AbortHandle, JoinSet};
 
-/// How often one is asked as long as there is a reason to.
+/// The polling interval for a peer while gossip is needed.
 const ASK_EVERY: Duration = Duration::from_secs(1);
-/// How often while a change waits for machines alone, or has just happened.
+/// The polling interval while an approved change waits only for machines, or has just taken effect.
 const ASK_SOON: Duration = Duration::from_millis(100);
-/// For how long after news that is so.
+/// How long after the latest news the faster polling interval applies.
 const SOON_FOR: Duration = Duration::from_secs(10);
-/// The pause between two exchanges at least, whatever news a liar makes (B3).
+/// The minimum pause between two exchanges, so that a liar cannot cause constant gossip (B3).
 const PAUSE_MIN: Duration = Duration::from_millis(10);
-/// How long an answer is waited for.
+/// The timeout for a response.
 const PATIENCE: Duration = Duration::from_secs(4);
-/// H6: one has caught up that is where this node was so long ago. Under steady writes nobody is
-/// ever where it is now, and whoever copies over a slow line stays seconds behind.
+/// H6: a peer has caught up if it has reached the block that this node had executed this long ago.
+/// Under steady writes no peer is ever exactly current, and one that copies over a slow connection
+/// stays seconds behind.
 const LAG: Duration = Duration::from_secs(10);
-/// Or by so many blocks behind that.
+/// The number of blocks by which a peer may additionally lag and still count as caught up.
 const LAG_BLOCKS: u64 = 64;
 
-/// Where this node has stood of late, the oldest first.
+/// This node's recently executed sequence numbers with their times, oldest first.
 #[derive(Default)]
 struct Trail(VecDeque<(Instant, Sequence)>);
 
 impl Trail {
-    /// Notes where it stands now. Tells where it stood [`LAG`] ago, or at the first note.
+    /// Records the current position. Returns the position from [`LAG`] ago, or the first recorded
+    /// one if the history is shorter.
     fn goal(&mut self, executed: Sequence) -> Sequence {
         self.0.push_back((Instant::now(), executed));
         while self.0.get(1).is_some_and(|(at, _)| at.elapsed() >= LAG) {
@@ -43,17 +45,17 @@ impl Trail {
     }
 }
 
-/// Speaks with whoever is at one address.
+/// A gossip session with the node at one address.
 #[derive(Debug, Default)]
 pub(crate) struct Teller {
     line: Line,
-    /// The epoch that it was in.
+    /// The epoch that the peer last reported.
     epoch: Option<Epoch>,
 }
 
 impl Teller {
-    /// Tells and asks until both know the same, or one takes nothing more. Gives its last word,
-    /// which shows what it has taken, and its link key.
+    /// Exchanges gossip until both sides know the same, or one side accepts nothing more. Returns
+    /// the peer's last message, which shows what it has accepted, and its link key.
     pub(crate) async fn exchange(
         &mut self,
         board: &Board,
@@ -68,14 +70,15 @@ impl Teller {
             let is_ours = lineage
                 .committee(news.epoch)
                 .is_some_and(|ours| ours.config_digest() == news.tidings.committee);
-            // A liar may claim another epoch each time: the caller's patience ends that.
+            // A liar could claim a different epoch each time. The caller's timeout ends that loop.
             if (news.epoch > lineage.epoch() && lineage.epoch() > ours)
                 || (is_ours && news.epoch < ours && news.epoch != from)
             {
                 continue;
             }
             if !is_ours {
-                // H20: it has come another way. Where that began, both are to know.
+                // H20: the peer has a different history. Exchange the proofs epoch by epoch, so
+                // that both sides find the fork.
                 for epoch in (0..ours.0).map(Epoch).take_while(|_| board.known().fork.is_none()) {
                     self.once(board, address, epoch, epoch).await?;
                 }
@@ -95,7 +98,8 @@ impl Teller {
         let (ToClient::News(news), shown) = self.line.ask((address, None), &messages, PATIENCE).await? else {
             return Err(format!("{address} answers something else than it was asked"));
         };
-        // What was good before it stays. After a fork its later proofs are bad ones here.
+        // Everything before an invalid item is kept. After a fork, the peer's later proofs are
+        // invalid for this node.
         if board.take(&news.tidings).is_err() {
             tracing::debug!(address, "news of changes with something that does not hold");
         }
@@ -167,7 +171,7 @@ async fn tell(state: Arc<ServingState>, me: Member, key: PublicKey, is_start: bo
     let (mut teller, mut versions) = (Teller::default(), board.versions());
     let (mut told, mut news_at, mut trail) = (None, Instant::now(), Trail::default());
     if is_start && board.known().own.entered.is_some() && *versions.borrow() == 0 {
-        // As a rule its link stands in a moment, and there is nothing to say.
+        // Skip the initial gossip, because the peer usually connects shortly and there is no news.
         told = Some(0);
         let _ = tokio::time::timeout(ASK_EVERY, versions.changed()).await;
     }
@@ -196,7 +200,8 @@ async fn tell(state: Arc<ServingState>, me: Member, key: PublicKey, is_start: bo
     }
 }
 
-/// Whether this is a member with a link to this replica: then both are in one epoch.
+/// Returns true if `key` belongs to a member with a peer connection to this replica, which implies
+/// that both are in the same epoch.
 fn is_linked(state: &ServingState, key: &PublicKey) -> bool {
     state.identity().place_of(key).is_some_and(|id| state.status.reaches(id))
 }

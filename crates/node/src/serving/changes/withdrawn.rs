@@ -1,5 +1,6 @@
-//! Withdrawals outlive the places of their changes. Otherwise anybody who has kept an approval
-//! could open its change again, and a member that was away would never hear of its end.
+//! Keeps withdrawals even after their change has been evicted. Otherwise, anyone who kept an
+//! approval could reopen the change, and a member that was offline would never learn of the
+//! withdrawal.
 
 use super::Forged;
 use super::open::check_withdrawal;
@@ -8,18 +9,19 @@ use outvote_types::news::OpenChange;
 use outvote_types::{BoundedVec, Change, Digest, ReplicaId, Signature, WallTime};
 use std::collections::BTreeMap;
 
-/// B1: so many are kept of each member, those that lapse last.
+/// B1: the number of withdrawals kept per member. Those that expire last are kept.
 const KEPT_PER_MEMBER: usize = 32;
 
-/// One member's, by when their changes lapse.
+/// One member's withdrawals, ordered by the expiry time of their changes.
 type OfMember = BTreeMap<(WallTime, Digest), (Change, Signature)>;
 
-/// Each signature here was checked.
+/// All members' withdrawals. Every signature has been verified.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Withdrawn(BTreeMap<ReplicaId, OfMember>);
 
 impl Withdrawn {
-    /// Takes those that are new, and gives the change with all that are known of it.
+    /// Verifies and stores the new withdrawals in `told`, and returns the change with all its known
+    /// withdrawals.
     pub(super) fn complete(
         &mut self,
         (verifier, lineage): (&Verifier, &Lineage),
@@ -45,7 +47,7 @@ impl Withdrawn {
         Ok(OpenChange { withdrawals: BoundedVec::truncated(all.into_iter().collect()), ..told.clone() })
     }
 
-    /// Those of the changes that have no place any more.
+    /// Returns the withdrawals of the changes that are no longer stored, for gossip.
     pub(super) fn told(&self, has_place: impl Fn(&Digest) -> bool) -> Vec<OpenChange> {
         let mut told = Vec::new();
         for (member, held) in &self.0 {

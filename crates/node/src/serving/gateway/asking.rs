@@ -1,4 +1,4 @@
-//! One connection's questions to the application, and the signatures under their answers.
+//! Forwards one connection's queries to the application, and signs the responses.
 
 use super::connection::ConnectionContext;
 use super::{ConnectionId, GatewayJob, GatewaySender};
@@ -10,17 +10,21 @@ use outvote_types::{Answer, Digest, Sequence, ToClient};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::OwnedSemaphorePermit;
 
-/// P8: what a signature for a client costs of its connection's pace, with all around it.
+/// P8: the cost of signing a response, including overhead, charged against the connection's rate
+/// limit.
 pub(super) const SIGNING_COST: usize = 4;
-/// The same for a question that joins others under theirs.
+/// The rate limit cost of a query that shares its signature with other queries.
 const JOINING_COST: usize = 1;
-/// B1: answers of so many bytes leave without waiting for the rest of their group.
+/// B1: once a group's responses reach this many bytes, they are sent without waiting for the rest
+/// of the group.
 const HELD_BYTES_MAX: usize = 32 << 10;
 
-/// R12: questions that came together and wait for the same block.
+/// R12: queries that arrived together and wait for the same block, and whose responses share a
+/// signature.
 ///
-/// What is answered leaves when the last question lets go of the group, with an answer or without.
-/// So the thread that answers signs, too, in the time that questions have (B3).
+/// The collected responses are sent when the last query drops its reference to the group, whether
+/// or not it was answered. The execution thread therefore also does the signing, within the time
+/// budget for queries (B3).
 struct Group {
     connection: ConnectionId,
     gateway: GatewaySender,
@@ -41,7 +45,7 @@ impl Group {
     fn send(&self, answered: Vec<(u64, Digest, Sequence, Answer)>) {
         if !answered.is_empty() {
             let message = Box::new(self.word.on_questions(answered));
-            // The task ends with the node.
+            // Sending fails only if the node is stopping.
             let _ = self.gateway.send(GatewayJob::Send { id: self.connection, message });
         }
     }
@@ -54,12 +58,12 @@ impl Drop for Group {
     }
 }
 
-/// Gathers questions until [`Asking::hand_over`], which is due before the connection waits for
-/// anything.
+/// Collects a connection's queries until [`Asking::hand_over`], which must be called before the
+/// connection waits for anything.
 pub(super) struct Asking<'a> {
     connection: ConnectionId,
     context: &'a ConnectionContext,
-    /// The group that takes more, with the block and the lead that it is for.
+    /// The group that still accepts queries, with its minimum sequence number and lead.
     open: Option<((Sequence, u16), Arc<Group>)>,
     jobs: Vec<ExecutionJob>,
 }
@@ -69,7 +73,7 @@ impl<'a> Asking<'a> {
         Self { connection, context, open: None, jobs: Vec::new() }
     }
 
-    /// Takes a question, and says what it costs of the connection's pace.
+    /// Adds a query, and returns its cost against the connection's rate limit.
     pub(super) fn add(
         &mut self,
         query: u64,
@@ -78,7 +82,7 @@ impl<'a> Asking<'a> {
         turn: OwnedSemaphorePermit,
     ) -> usize {
         let (id, context) = (self.connection, self.context);
-        // B1
+        // B1: drop the query if the shared budget is exhausted.
         let Some(room) = context.state.question_budget.take(question.len()) else { return SIGNING_COST };
         let (digest, lead) = (Digest::of(&question), id_and_lead(query).1.min(MAX_LEAD));
         let (job, cost) = if query & SHARES_SIGNATURE == 0 {
@@ -113,11 +117,11 @@ impl<'a> Asking<'a> {
         (group, SIGNING_COST)
     }
 
-    /// Gives what was gathered to the thread that answers.
+    /// Sends the collected queries to the execution thread.
     pub(super) fn hand_over(&mut self) {
         self.open = None;
         for job in std::mem::take(&mut self.jobs) {
-            // The thread is gone only when the node stops.
+            // Sending fails only if the node is stopping.
             let _ = self.context.ports.execution.send(job);
         }
     }

@@ -1,5 +1,6 @@
-//! The stream of committed operations, for users with a database of their own. The follower says
-//! how far it came; so many blocks ahead are sent and no more, and a long block goes in pages.
+//! Streams committed blocks to clients ("followers"), for example to copy results into their own
+//! database. A follower acknowledges the blocks that it has received, and only a limited window of
+//! blocks is sent ahead of that. Large blocks are split into pages.
 
 use super::ConnectionId;
 use super::lookups::Lookups;
@@ -12,7 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// How many follow, for the thread that sees new blocks first.
+/// The number of followers, shared with the gateway task, which sees new blocks first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FollowerCount(Arc<AtomicUsize>);
 
@@ -25,14 +26,14 @@ impl FollowerCount {
 #[derive(Clone, Copy, Debug)]
 struct Follower {
     next: Sequence,
-    /// Operations of `next` that were sent already.
+    /// The number of operations of block `next` that have already been sent.
     sent: usize,
     acknowledged: Sequence,
-    /// Whether it stands in line for its next page.
+    /// True if the follower's next page is queued.
     is_in_line: bool,
 }
 
-/// Who follows, and how far they are.
+/// The followers and their positions in the stream.
 #[derive(Debug, Default)]
 pub(super) struct Followers {
     by_connection: BTreeMap<ConnectionId, Follower>,
@@ -61,7 +62,7 @@ impl Followers {
         self.count.0.store(self.by_connection.len(), Ordering::SeqCst);
     }
 
-    /// Nobody takes what was not sent.
+    /// Records a follower's acknowledgement, capped at the last block that was sent to it.
     pub(super) fn acknowledge(&mut self, id: ConnectionId, upto: Sequence) {
         if let Some(follower) = self.by_connection.get_mut(&id) {
             let sent = Sequence(follower.next.0 - 1);
@@ -73,14 +74,14 @@ impl Followers {
         self.by_connection.keys().copied().collect()
     }
 
-    /// Whether this one follows and did not stand in line for its next page yet; from now on it
-    /// does.
+    /// Marks the follower's next page as queued. Returns false if the connection is not a follower
+    /// or its page was already queued.
     pub(super) fn join_line(&mut self, id: ConnectionId) -> bool {
         let follower = self.by_connection.get_mut(&id);
         follower.is_some_and(|follower| !std::mem::replace(&mut follower.is_in_line, true))
     }
 
-    /// It is this one's turn.
+    /// Marks the follower's page as no longer queued, and returns its position.
     fn leave_line(&mut self, id: ConnectionId) -> Option<Follower> {
         let follower = self.by_connection.get_mut(&id)?;
         follower.is_in_line = false;
@@ -89,13 +90,14 @@ impl Followers {
 }
 
 impl Lookups {
-    /// Sends the next page of a stream, if it is there and may be sent. Then this connection stands
-    /// in line for the one after it.
+    /// Sends the next page of a stream if it is available and flow control allows it, and then
+    /// queues the following page.
     pub(super) fn push_page(&mut self, id: ConnectionId) -> Result<(), NodeError> {
         let Some(follower) = self.followers.leave_line(id) else { return Ok(()) };
-        // B1: a bounded number of blocks, and of bytes, ahead of the follower.
+        // B1: limit the blocks and bytes that are sent ahead of the follower's acknowledgements.
         let is_far_ahead = follower.next.0 > follower.acknowledged.0.saturating_add(FOLLOW_WINDOW_BLOCKS);
-        // C4, D17: each block goes with this replica's word.
+        // C4, D17: each block carries this replica's signed reply, so the replica must be allowed
+        // to reply.
         if !self.state.policy.may_reply() || is_far_ahead || self.connections.should_pause(id) {
             return Ok(());
         }

@@ -1,5 +1,5 @@
-//! What waits to be written to a client, counted in bytes: a client that does not read is
-//! disconnected before it costs much, and all of them together have a bound too.
+//! A client's outgoing queue, limited in bytes. A client that does not read is disconnected before
+//! it uses much memory, and all queues together also have a limit.
 
 use crate::sync::Arc;
 use crate::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -10,20 +10,20 @@ use outvote_types::planted::{self, Bug};
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 
-/// Bytes that wait for one client at most.
+/// The maximum bytes queued for one client.
 pub(crate) const CLIENT_BYTES_MAX: usize = 24 << 20;
-/// Bytes that wait for all clients together at most; above it the client with most of them is
-/// disconnected.
+/// The maximum bytes queued for all clients together. Above this limit, the client with the largest
+/// queue is disconnected.
 pub(crate) const ALL_CLIENTS_BYTES_MAX: usize = 64 << 20;
-/// Bytes on the way to a follower above which its stream pauses.
+/// A block stream pauses while this many bytes are queued for its client.
 pub(crate) const STREAM_BYTES_MAX: usize = 256 << 10;
-/// Bytes on the way to a client above which it is not told again what it was told before: a crowd
-/// that repeats and reads slowly would have the room of all.
+/// While this many bytes are queued for a client, its repeated outcome lookups are ignored.
+/// Otherwise, many clients that resend and read slowly could use up the shared limit.
 const REPEATED_BYTES_MAX: usize = 16 << 10;
-/// What a waiting frame costs besides its bytes.
+/// The memory overhead of one queued frame.
 const FRAME_OVERHEAD_BYTES: usize = 128;
 
-/// An encoded message that waits; it counts until it is dropped.
+/// A queued, encoded message. It counts against the byte limits until it is dropped.
 pub(crate) struct QueuedFrame {
     bytes: Arc<[u8]>,
     own: Arc<AtomicUsize>,
@@ -49,27 +49,28 @@ impl Drop for QueuedFrame {
     }
 }
 
-/// The threads' end of a client's queue. The queue has no bound of its own: the bytes in it have.
+/// The sending end of a client's queue. The channel itself is unbounded, because the queued bytes
+/// are limited instead.
 pub(crate) struct ClientQueue {
     frames: mpsc::UnboundedSender<QueuedFrame>,
     own: Arc<AtomicUsize>,
     is_paused: Arc<AtomicBool>,
-    /// Dropped with the first hand on this end: [`GivenUp`] ends.
+    /// Held only by the first handle. Dropping it completes [`GivenUp`].
     _alive: Option<oneshot::Sender<Infallible>>,
 }
 
-/// The writer's end.
+/// The receiving end of a client's queue, owned by the connection's writer.
 pub(crate) struct Drain {
     pub(crate) frames: mpsc::UnboundedReceiver<QueuedFrame>,
     own: Arc<AtomicUsize>,
     is_paused: Arc<AtomicBool>,
 }
 
-/// Ends when the gateway drops its end: what still waits is not worth a wait for a client that does
-/// not read.
+/// Completes when the gateway drops its handle. The connection then closes without flushing its
+/// queue, because the client is not reading.
 pub(crate) type GivenUp = oneshot::Receiver<Infallible>;
 
-/// A queue for one client.
+/// Creates the outgoing queue for one client.
 pub(crate) fn queue() -> (ClientQueue, Drain, GivenUp) {
     let (sender, frames) = mpsc::unbounded_channel();
     let (alive, given_up) = oneshot::channel();
@@ -84,15 +85,15 @@ pub(crate) fn queue() -> (ClientQueue, Drain, GivenUp) {
 }
 
 impl ClientQueue {
-    /// Another handle to the same queue, for a second thread; the client is given up when the first
-    /// one is dropped.
+    /// Returns another handle to the same queue, for a second thread. Only dropping the first
+    /// handle disconnects the client.
     pub(crate) fn second_handle(&self) -> Self {
         let (own, is_paused) = (Arc::clone(&self.own), Arc::clone(&self.is_paused));
         Self { frames: self.frames.clone(), own, is_paused, _alive: None }
     }
 
-    /// Queues a message; false if this client must be disconnected. Whether another one must,
-    /// [`largest_queue`] says.
+    /// Queues a message. Returns false if this client must be disconnected. Call [`largest_queue`]
+    /// to find out whether another client must be.
     pub(crate) fn push(&self, bytes: Vec<u8>, all: &Arc<AtomicUsize>) -> bool {
         let frame = QueuedFrame { bytes: bytes.into(), own: Arc::clone(&self.own), all: Arc::clone(all) };
         let own = self.own.fetch_add(frame.cost(), Ordering::Relaxed) + frame.cost();
@@ -100,40 +101,39 @@ impl ClientQueue {
         own <= CLIENT_BYTES_MAX && self.frames.send(frame).is_ok()
     }
 
-    /// Whether the client has yet to read what it was told.
+    /// Returns true if the client has a backlog of unread messages.
     pub(crate) fn is_behind(&self) -> bool {
         self.own.load(Ordering::Relaxed) >= REPEATED_BYTES_MAX
     }
 
-    /// Whether the longest message may be pushed without disconnecting this client for its own
-    /// sake.
+    /// Returns true if a message of the maximum size fits within this client's own limit.
     pub(crate) fn has_room(&self) -> bool {
         self.own.load(Ordering::Relaxed) + MAX_MESSAGE_BYTES + FRAME_OVERHEAD_BYTES <= CLIENT_BYTES_MAX
     }
 
-    /// Whether so much is on its way that the stream should wait. The writer then says when it may
-    /// go on.
+    /// Returns true if so much is queued that the block stream should pause. The writer then
+    /// signals when the stream may resume.
     ///
-    /// The mark is set and then the bytes are read; the writer lets bytes go and then reads the
-    /// mark. At least one of them must see what the other one did, or the stream waits for ever.
-    /// Release and acquire promise only that a thread which sees a change sees what came before it,
-    /// and not that anybody sees one: each could read what was there before (a processor keeps a
-    /// store back while it reads on). Hence one order for all four (`SeqCst`): the bytes that keep
-    /// the stream waiting were read before the writer, having let them go, read their number; so
-    /// the mark was set before the writer looked for it.
+    /// This method sets the flag and then reads the byte count. The writer decreases the count and
+    /// then reads the flag. At least one side must see the other's write, or the stream would stay
+    /// paused forever. Release and acquire ordering do not guarantee that, because a processor may
+    /// delay a store past a later load, so both sides could read stale values. All four accesses
+    /// therefore use `SeqCst`. If this method reads a count that pauses the stream, that read
+    /// precedes the writer's read of the lowered count, so the flag was set before the writer
+    /// checks it.
     pub(crate) fn should_pause(&self) -> bool {
         if self.own.load(Ordering::Relaxed) < STREAM_BYTES_MAX {
             return false;
         }
         self.is_paused.store(true, Ordering::SeqCst);
-        // The writer may have emptied the queue before it could see the mark.
+        // Check again, because the writer may have drained the queue before it could see the flag.
         self.own.load(Ordering::SeqCst) >= STREAM_BYTES_MAX / 2 || planted::is_on(Bug::PausedUnseen)
     }
 }
 
-/// The client to disconnect where too much waits for all together: the one with most of it. To go
-/// by who was told something last would punish those who read: a few who do not could keep just as
-/// much as is allowed, and ask for nothing more.
+/// Returns the client with the largest queue if the total limit is exceeded. Disconnecting the
+/// latest recipient instead would punish clients that do read, because a few non-reading clients
+/// could fill the limit exactly and then request nothing more.
 pub(crate) fn largest_queue<I: Copy + Ord>(
     queues: &BTreeMap<I, ClientQueue>,
     all: &AtomicUsize,
@@ -142,15 +142,15 @@ pub(crate) fn largest_queue<I: Copy + Ord>(
         return None;
     }
     let sizes = || queues.iter().map(|(id, queue)| (queue.own.load(Ordering::Relaxed), *id));
-    // What waits for those that were given up is about to be dropped, and nobody else has to go for
-    // it.
+    // Exclude the queues of clients that are already disconnected. They are about to be freed, so
+    // no other client should be dropped because of them.
     let total: usize = sizes().map(|(own, _)| own).sum();
     if total > ALL_CLIENTS_BYTES_MAX { largest_above(sizes(), 0) } else { None }
 }
 
 impl Drain {
-    /// Whether a paused stream may go on now; true once per pause. To be asked after each time that
-    /// bytes were let go.
+    /// Returns true, once per pause, if a paused stream may resume. Must be called each time that
+    /// queued bytes have been released.
     pub(crate) fn may_resume(&self) -> bool {
         if planted::is_on(Bug::MarkClearedEarly) {
             return self.is_paused.swap(false, Ordering::SeqCst)

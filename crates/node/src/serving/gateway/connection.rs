@@ -1,4 +1,4 @@
-//! One client's connection: reads what it says, and passes it on.
+//! Serves one client connection: reads its messages and dispatches them.
 
 use super::asking::{Asking, SIGNING_COST};
 use super::client_queue::{Drain, QueuedFrame, queue};
@@ -28,20 +28,21 @@ use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 
-/// Frames written with one call at most.
+/// The maximum number of frames per write.
 const FRAMES_PER_WRITE: usize = 256;
-/// Questions of one connection that are being answered at most; beyond it reading pauses (B3).
+/// The maximum number of one connection's queries and lookups in progress. At this limit, reading
+/// pauses (B3).
 const QUESTIONS_PER_CONNECTION_MAX: usize = 64;
-/// What a connection that was quiet may bring at once.
+/// The burst allowance of a connection's rate limit, as a duration at the full rate.
 const BURST: Duration = Duration::from_millis(250);
-/// Statements a second that count as less than a lookup, and how much of them at once.
+/// The rate per second, and the burst, up to which status statements cost less than a lookup.
 const CHEAP_STATEMENTS: (u32, Duration) = (5_000, Duration::from_millis(20));
-/// How long a connection that brought a bad signature is not read before it is closed. It keeps its
-/// place among the bounded number of connections meanwhile, so a flood of bad signatures is slow;
-/// others behind its address are not hurt.
+/// How long a connection that sent an invalid signature is left unread before it is closed. It
+/// occupies a connection slot meanwhile, which slows down a flood of invalid signatures without
+/// affecting other clients at the same address.
 pub(crate) const BAD_SIGNATURE_PAUSE: Duration = Duration::from_secs(2);
 
-/// Where what clients say goes.
+/// The channels to which clients' messages are dispatched.
 #[derive(Clone)]
 pub(crate) struct ClientPorts {
     pub(crate) orderer: Arc<dyn Orderer>,
@@ -51,7 +52,7 @@ pub(crate) struct ClientPorts {
     pub(crate) desk: Arc<Desk>,
 }
 
-/// What every connection needs.
+/// The resources that all client connections share.
 pub(crate) struct ConnectionContext {
     pub(super) ports: ClientPorts,
     pub(super) checker: RequestChecker,
@@ -63,7 +64,7 @@ pub(crate) struct ConnectionContext {
     pub(super) repeat_limit: RepeatLimit,
     pub(super) inline_verify: InlineVerify,
     cheap_statements: Mutex<TokenBucket>,
-    /// Signatures a second that one connection may have checked (P8).
+    /// The number of signatures per second that one connection may have verified (P8).
     signatures_per_second: u32,
 }
 
@@ -97,15 +98,15 @@ impl ConnectionContext {
     }
 }
 
-/// Takes over clients as they connect, as many as the transport lets in. When this ends, so do all
-/// connections.
+/// Spawns a task for each client connection that the transport accepts. Aborting this task closes
+/// all connections.
 pub(crate) async fn accept(mut clients: mpsc::Receiver<ClientConnection>, context: ConnectionContext) {
     let context = Arc::new(context);
     let mut serving = JoinSet::new();
     while let Some(connection) = clients.recv().await {
         let id = context.state.next_connection.fetch_add(1, Ordering::Relaxed);
         serving.spawn(serve(id, connection, Arc::clone(&context)));
-        // Those that ended are forgotten.
+        // Remove the finished connection tasks.
         while serving.try_join_next().is_some() {}
     }
 }
@@ -113,16 +114,17 @@ pub(crate) async fn accept(mut clients: mpsc::Receiver<ClientConnection>, contex
 async fn serve(id: ConnectionId, connection: ClientConnection, context: Arc<ConnectionContext>) {
     let ClientConnection { reader, mut writer, displaced, .. } = connection;
     let (frames, drain, given_up) = queue();
-    // The threads are gone only when the node stops, here and below.
+    // Here and below, sending fails only if the node is stopping.
     let _ = context.ports.lookups.send(LookupJob::Open { id, frames: frames.second_handle() });
     let _ = context.ports.gateway.send(GatewayJob::Open { id, frames });
     tokio::select! {
         () = read(id, reader, &context) => {}
-        // The client does not take what is written.
+        // Writing to the client failed.
         () = write(id, &mut writer, drain, &context.ports.lookups) => {}
-        // The gateway gave it up: too much waits for it.
+        // The gateway dropped the client because its outgoing queue was too large.
         _ = given_up => {}
-        // B1: somebody else has its place. A goodbye that does not leave at once is not waited for.
+        // B1: the connection was evicted in favour of another client. Try a clean close, but do not
+        // wait for it.
         _ = displaced => {
             let _ = tokio::time::timeout(Duration::ZERO, writer.close()).await;
         }
@@ -157,7 +159,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
         }
         let next = async {
             if let Some(wait) = wait {
-                // Nothing is held meanwhile: what comes waits in the client's own connection.
+                // No memory is held during the pause, because new data waits in the socket.
                 tokio::time::sleep(wait).await;
             }
             reader.next().await
@@ -173,7 +175,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
             wait = next;
             continue;
         }
-        // B4: bytes that are no message end the connection; nothing else follows from them.
+        // B4: an undecodable message closes the connection and has no other effect.
         let Ok(message) = decode::<ToReplica>(&frame) else { return };
         let bytes = frame.len();
         drop(frame);
@@ -188,8 +190,8 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
             ToReplica::Inspect { id: query, what } if Challenge::in_report_name(&what).is_some() => {
                 wait = pace.charge(Instant::now(), state_itself(id, query, &what, context).await);
             }
-            // What became of a request is asked by the impatient, as often as they like: never
-            // waited for, and paced like repeating.
+            // Clients may ask for a request's outcome arbitrarily often. Never wait for a lookup
+            // permit here, and rate-limit these messages like resent requests.
             ToReplica::Ask { session, nonce } => {
                 let now = Instant::now();
                 wait = pace.charge(now, 1).max(submitter.ask(now, session, nonce));
@@ -217,7 +219,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
 
 fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
     let ask = match message {
-        // Dealt with where the connection is read.
+        // `read` handles these messages itself.
         ToReplica::Submit(_)
         | ToReplica::Ask { .. }
         | ToReplica::Query { .. }
@@ -249,17 +251,19 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
     let _ = context.ports.lookups.send(LookupJob::Ask { id, ask, turn: Box::new(turn) });
 }
 
-/// R9: at once, and not by the thread of lookups: who gives no statement for two seconds counts as
-/// away, and that thread gives way to all others. Says what it costs of the connection's pace.
+/// R9: signs and sends a status statement immediately. The low-priority lookup thread is not used,
+/// because a replica that gives no statement for two seconds counts as offline. Returns the cost
+/// against the connection's rate limit.
 async fn state_itself(id: ConnectionId, query: u64, what: &[u8], context: &ConnectionContext) -> usize {
     let challenge = Challenge::in_report_name(what).unwrap_or_default();
     let signed = context.word.on_itself(status_statement(&context.state, challenge));
     let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
     let message = Box::new(ToClient::Report { id: query, json });
     let _ = context.ports.gateway.send(GatewayJob::Send { id, message });
-    // B3: this thread carries other links, too.
+    // B3: yield, because this thread also serves other connections.
     tokio::task::yield_now().await;
-    // P8: only so many are cheap, for all connections together. A flood shuts nobody out by that.
+    // P8: only a limited number of statements, across all connections, get the lower cost. A flood
+    // can therefore raise the cost, but cannot lock anyone out.
     let mut cheap = context.cheap_statements.lock().unwrap_or_else(PoisonError::into_inner);
     if cheap.charge_shared(Instant::now(), 1, Duration::ZERO).is_none() { SIGNING_COST } else { LOOKUP_COST }
 }
@@ -284,7 +288,7 @@ fn send_attestation(
 }
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
-    // B1: a client that hangs up leaves its questions behind.
+    // B1: use the shared budget, because a client's lookups stay queued after it disconnects.
     let Some(room) = context.state.question_budget.take_session() else { return };
     let gateway = context.ports.gateway.clone();
     let job = ExecutionJob::session(key, move |sequence, standing| {
@@ -309,8 +313,8 @@ fn switch(
         let _ = gateway.send(GatewayJob::Send { id, message });
         drop(turn);
     });
-    // B3: anybody may ask for it. The core hears of it in demonstrations alone, and nothing waits
-    // for its word.
+    // B3: any client may send this request, so forward it to the core only in demo clusters. The
+    // connection does not wait for the core's response.
     if let Err(why) = Lies::are_possible(context.state.identity()) {
         return answer(Err(why));
     }

@@ -1,4 +1,4 @@
-//! Who is connected, as one of the threads that answer clients knows it.
+//! The table of connected clients. The gateway task and the lookup thread each have their own copy.
 
 use super::ConnectionId;
 use super::client_queue::{ClientQueue, largest_queue};
@@ -9,13 +9,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 
-/// One thread's handles to the clients' queues.
+/// One thread's handles to the clients' outgoing queues.
 pub(super) struct Connections {
     by_id: BTreeMap<ConnectionId, ClientQueue>,
-    /// Bytes that wait for all connections together, whichever thread put them there.
+    /// The total bytes queued for all connections, by any thread.
     waiting_bytes: Arc<AtomicUsize>,
     lies: Lies,
-    /// In a demonstration, it sees answers as they leave: made up, if this replica lies.
+    /// In a demo cluster, records replies as they are sent, including falsified ones if this
+    /// replica lies.
     recorder: Option<Arc<Recorder>>,
 }
 
@@ -40,30 +41,31 @@ impl Connections {
         self.by_id.contains_key(&id)
     }
 
-    /// Whether so much waits for this client already that its stream should wait too, or it is
-    /// gone.
+    /// Returns true if the client's queue is so long that its block stream should pause, or if the
+    /// client has disconnected.
     pub(super) fn should_pause(&self, id: ConnectionId) -> bool {
         self.by_id.get(&id).is_none_or(ClientQueue::should_pause)
     }
 
-    /// Whether this client has yet to read what it was told, or it is gone.
+    /// Returns true if the client has a backlog of unread messages or has disconnected.
     pub(super) fn is_behind(&self, id: ConnectionId) -> bool {
         self.by_id.get(&id).is_none_or(ClientQueue::is_behind)
     }
 
-    /// Whether a long message may be sent to this client, however little it has read.
+    /// Returns true if the client's queue has room for a message of the maximum size.
     pub(super) fn has_room(&self, id: ConnectionId) -> bool {
         self.by_id.get(&id).is_some_and(ClientQueue::has_room)
     }
 
-    /// Answers in this way from now on (demonstration clusters only).
+    /// Switches the behaviour used for responses (demo clusters only).
     pub(super) fn behave(&mut self, behaviour: &str) {
-        // The core's liar was asked first and its word is what the user hears.
+        // Ignore the result, because the core has already accepted this behaviour and reported that
+        // to the user.
         drop(self.lies.switch(behaviour));
     }
 
-    /// Queues a message; says which client must be disconnected now, if any: one that does not
-    /// read. It asks again on a new connection.
+    /// Queues a message. Returns the ID of a client that must now be disconnected because it does
+    /// not read, if there is one. That client can ask again on a new connection.
     #[must_use]
     pub(super) fn send(&mut self, id: ConnectionId, message: ToClient) -> Option<ConnectionId> {
         let outgoing = self.by_id.get(&id)?;

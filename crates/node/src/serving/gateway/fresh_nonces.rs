@@ -1,14 +1,15 @@
-//! Which requests cannot have been executed before this process started.
+//! Tracks which nonces cannot have been executed before this process started.
 
 use outvote_bounds::Recent;
 use outvote_types::{Nonce, PublicKey};
 
-/// So many sessions are remembered at least; one that is forgotten is looked up again.
+/// The minimum number of sessions remembered. A forgotten session is looked up in the archive
+/// again.
 const REMEMBERED: usize = 32_768;
 
-/// The lowest nonce of each session that was found unused. Nonces are used up in their order (E2),
-/// so all above it are new, too. One below it may have been used, whatever else its session has
-/// shown.
+/// For each session, the lowest nonce that was found to be unused. Nonces are consumed in order
+/// (E2), so all higher nonces are new too. Any lower nonce may have been used, regardless of the
+/// session's other requests.
 #[derive(Debug)]
 pub(crate) struct FreshNonces(Recent<PublicKey, Nonce>);
 
@@ -19,12 +20,12 @@ impl Default for FreshNonces {
 }
 
 impl FreshNonces {
-    /// Whether this nonce is known to be new.
+    /// Returns true if the nonce is known to be new.
     pub(crate) fn has(&self, session: &PublicKey, nonce: Nonce) -> bool {
         self.0.get(session).is_some_and(|lowest| *lowest <= nonce)
     }
 
-    /// This nonce was not used yet.
+    /// Records that the nonce was found to be unused.
     pub(crate) fn add(&mut self, session: PublicKey, nonce: Nonce) {
         let lowest = self.0.get(&session).map_or(nonce, |lowest| nonce.min(*lowest));
         self.0.insert(session, lowest);

@@ -1,13 +1,14 @@
-//! Whether any client waits to be told of new blocks.
+//! Tracks whether any client wants to be notified of new blocks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// How many connections have asked for results or for the stream of blocks. Where one answer is
-/// enough (R8), nobody asks most replicas, and they sign no word on their blocks.
+/// The number of connections that have subscribed to results or to the block stream. If one reply
+/// suffices (R8), most replicas have no subscribers and skip signing replies.
 ///
-/// A connection is counted before anything else that it says is looked at, and a block is noted as
-/// executed before this is asked. So a request that is not found there has its listener here.
+/// A connection is counted before any of its later messages is processed, and a block's requests
+/// are recorded as executed before this count is read. So a request is either found as already
+/// executed, or its client is counted here.
 #[derive(Debug, Default)]
 pub(crate) struct Listeners(Arc<AtomicUsize>);
 
@@ -16,14 +17,14 @@ impl Listeners {
         self.0.load(Ordering::SeqCst) > 0
     }
 
-    /// One more, until what this gives is dropped.
+    /// Counts one more subscriber until the returned guard is dropped.
     pub(crate) fn join(&self) -> Listening {
         self.0.fetch_add(1, Ordering::SeqCst);
         Listening(Arc::clone(&self.0))
     }
 }
 
-/// A connection's place among them.
+/// A guard that counts one connection as a subscriber.
 pub(crate) struct Listening(Arc<AtomicUsize>);
 
 impl Drop for Listening {

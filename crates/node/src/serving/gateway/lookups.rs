@@ -1,8 +1,8 @@
-//! Answers that have to be looked up: what became of a request, receipts, the stream of blocks,
-//! reports.
+//! Serves the client requests that need a lookup: the outcomes of earlier requests, receipts, block
+//! streams and reports.
 //!
-//! They have a thread of their own with a lower priority: results of new blocks never wait behind
-//! them, and a client that asks much uses what the others leave of the processor (B3).
+//! Lookups run on a dedicated low-priority thread. Results of new blocks therefore never wait
+//! behind them, and a demanding client uses only spare processor time (B3).
 
 use super::block_stream::Followers;
 use super::client_queue::ClientQueue;
@@ -24,66 +24,67 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender};
 use std::time::{Duration, Instant};
 
-/// Requests whose outcomes are looked up together, about: those of one block are answered by
-/// reading it, and signing our word on it, once. A crowd that repeats what was executed asks for
-/// the same hundred blocks again and again.
+/// The approximate number of outcome lookups per batch. All lookups for the same block share one
+/// read of the block and one signature. This matters because clients that resend executed requests
+/// ask for the same few hundred blocks repeatedly.
 const OUTCOMES_AT_ONCE: usize = 1024;
-/// Connections that have a turn before outcomes are looked up again at most.
+/// The maximum number of connections served between two batches of outcome lookups.
 const TURNS_AT_ONCE_MAX: usize = 64;
-/// How long they have turns, about: a receipt of a block with 65,536 operations takes some hundred
-/// thousand hashes, and a client that repeats a request does so every second.
+/// The approximate time limit for serving connections between two batches of outcome lookups. A
+/// receipt from a block with 65,536 operations takes hundreds of thousands of hashes, and clients
+/// resend their requests every second.
 const TURNS_WITHIN: Duration = Duration::from_secs(1);
 
-/// Where these jobs go.
+/// The sending end of the lookup thread's queue.
 pub(crate) type LookupSender = Sender<LookupJob>;
 
-/// Places among what is being looked up; given back when this is dropped.
+/// A permit that counts against a limit on concurrent lookups until it is dropped.
 pub(crate) type Turn = Box<dyn Send>;
 
-/// What the thread is told.
+/// A job for the lookup thread.
 pub(crate) enum LookupJob {
-    /// A client connected; frames for it go here.
+    /// A client has connected, and `frames` is its outgoing queue.
     Open { id: ConnectionId, frames: ClientQueue },
-    /// It is gone.
+    /// A client has disconnected.
     Close(ConnectionId),
-    /// It asks what became of these requests.
+    /// A client asks for the outcomes of these requests.
     Outcomes { id: ConnectionId, names: Vec<(PublicKey, Nonce)>, turn: Turn },
-    /// It asks for something else.
+    /// A client asks for a receipt, a block stream or a report.
     Ask { id: ConnectionId, ask: Ask, turn: Turn },
-    /// Its queue is short again, so its stream may go on.
+    /// A client's outgoing queue has drained, so its block stream may resume.
     Resume(ConnectionId),
-    /// There are new blocks for those who follow.
+    /// New blocks are available for the block streams.
     Advanced,
-    /// Answer in this way from now on (demonstration clusters only).
+    /// Switch to this behaviour when responding (demo clusters only).
     Behave(String),
-    /// End.
+    /// Exit the thread.
     Stop,
 }
 
-/// What a client asks for.
+/// A client's request to the lookup thread.
 pub(crate) enum Ask {
-    /// The parts of a receipt.
+    /// Send the parts of a receipt.
     Receipt { query: u64, place: OperationLocator },
-    /// The committed operations.
+    /// Start a stream of committed blocks.
     Follow { from: Sequence },
-    /// It took the blocks up to here.
+    /// Acknowledge the stream's blocks up to `upto`.
     More { upto: Sequence },
-    /// A report.
+    /// Send a report.
     Inspect { query: u64, what: Vec<u8> },
 }
 
-/// What a connection waits for, besides outcomes.
+/// Queued work for one connection, other than outcome lookups.
 enum Job {
-    /// To be answered. Its turn is given back then.
+    /// A request to answer. Its permit is released afterwards.
     Answer(Ask, Turn),
-    /// The next page of its stream.
+    /// Send the next page of the connection's block stream.
     Page,
 }
 
-/// Who asks about which requests of one block.
+/// For each request in one block, the connections that asked for its outcome.
 type Askers = BTreeMap<(PublicKey, Nonce), BTreeSet<ConnectionId>>;
 
-/// The thread's tables.
+/// The state of the lookup thread.
 pub(crate) struct Lookups {
     pub(super) connections: Connections,
     pub(super) followers: Followers,
@@ -151,7 +152,7 @@ impl Lookups {
         }
     }
 
-    /// Takes note of something. What it takes to look up waits for its connection's turn.
+    /// Handles a job. Work that needs a lookup is queued until its connection's turn.
     fn take_in(&mut self, job: LookupJob) {
         match job {
             LookupJob::Open { id, frames } => self.connections.open(id, frames),
@@ -167,12 +168,12 @@ impl Lookups {
                 self.followers.ids().into_iter().for_each(|id| self.go_on_with_stream(id));
             }
             LookupJob::Behave(behaviour) => self.connections.behave(&behaviour),
-            // Dealt with where they are heard.
+            // `run` handles these jobs itself.
             LookupJob::Outcomes { .. } | LookupJob::Stop => {}
         }
     }
 
-    /// B3: one turn for each connection that waits, however much it waits for.
+    /// B3: serves one job for each waiting connection, regardless of how many jobs it has queued.
     fn give_turns(&mut self) -> Result<(), NodeError> {
         let begun = Instant::now();
         for _ in 0..self.lines.owners().min(TURNS_AT_ONCE_MAX) {
@@ -189,8 +190,8 @@ impl Lookups {
         Ok(())
     }
 
-    /// The next page of this connection's stream is due, if it follows and does not stand in line
-    /// for one already.
+    /// Queues the next page of this connection's block stream, unless it has no stream or a page is
+    /// already queued.
     pub(super) fn go_on_with_stream(&mut self, id: ConnectionId) {
         if self.followers.join_line(id) {
             self.lines.push(id, Job::Page);
@@ -216,11 +217,12 @@ impl Lookups {
         Ok(())
     }
 
-    /// Queues a message; a client that does not read is disconnected.
+    /// Queues a message for a client, and disconnects the client if it does not read its messages.
     pub(super) fn send(&mut self, id: ConnectionId, message: ToClient) {
         if let Some(deaf) = self.connections.send(id, message) {
             self.close(deaf);
-            // It holds the connection's other end; if it is gone, so is the node.
+            // The gateway task owns the connection's primary queue handle. Sending fails only if
+            // the node is stopping.
             let _ = self.gateway.send(GatewayJob::Close(deaf));
         }
     }
@@ -231,16 +233,17 @@ impl Lookups {
         self.lines.forget(id);
     }
 
-    /// Answers "what became of this request?"; if it was not executed, the client's retry will
-    /// tell.
+    /// Sends the results of those requests that have been executed. For the others, the client must
+    /// retry.
     fn tell_outcomes(&mut self, asked: Vec<(ConnectionId, PublicKey, Nonce)>) -> Result<(), NodeError> {
-        // C4, D17: a client that asks again gets this replica's word no sooner than one that waits.
+        // C4, D17: a replica that may not send signed replies must not send them in response to a
+        // retry either.
         if !self.state.policy.may_reply() {
             return Ok(());
         }
         let mut by_block: BTreeMap<Sequence, Askers> = BTreeMap::new();
         for (id, session, nonce) in asked {
-            // B3: a client that asks faster than it reads has to ask again.
+            // B3: ignore a client that asks faster than it reads. It will have to ask again.
             if self.connections.is_behind(id) {
                 continue;
             }
@@ -248,7 +251,7 @@ impl Lookups {
                 Some(at) => {
                     by_block.entry(at).or_default().entry((session, nonce)).or_default().insert(id);
                 }
-                // R4: a client that waits learns how long to be patient.
+                // R4: the hint tells the waiting client how long to wait.
                 None => self.send(id, ToClient::NotYet(self.state.policy.hint())),
             }
             self.throttle.rest(&self.state.activity);
@@ -258,8 +261,8 @@ impl Lookups {
             let reply = reply_on(&block, &self.word);
             for (id, positions) in wanted(&block, &askers) {
                 send_results(&block, &reply, self.state.policy.hint(), &positions, |message| {
-                    // Long answers to many requests at once: the client asks again for those that
-                    // it did not get.
+                    // Many large results may not fit into the client's queue. The client asks again
+                    // for those that it does not receive.
                     if self.connections.has_room(id) {
                         self.send(id, message);
                     }
@@ -287,8 +290,8 @@ impl Lookups {
     }
 }
 
-/// The places of the results that each of them asks for. B3: a block may have 65,536 and more, and
-/// is looked through once however many ask, and however often.
+/// Returns the positions of the results that each connection has asked for. B3: a block may have
+/// 65,536 results or more, so it is scanned only once, regardless of the number of requests.
 fn wanted(block: &ArchivedBlock, askers: &Askers) -> BTreeMap<ConnectionId, Vec<usize>> {
     let mut wanted: BTreeMap<ConnectionId, Vec<usize>> = BTreeMap::new();
     for (position, result) in block.results.iter().enumerate().filter(|(_, result)| result.is_final()) {

@@ -1,9 +1,9 @@
-//! The client's side of a replica: who is connected, what they wait for, and their results under
-//! one signature a block.
+//! The gateway, which serves a replica's clients. It tracks their connections and subscriptions,
+//! and sends their results with one signature per block.
 //!
-//! A task tells clients the results of new blocks, and a thread looks up what they ask for; each
-//! has tables of its own. Connections are tasks, too: they decode, have signatures checked and pass
-//! jobs on. A client that does not read is disconnected rather than waited for.
+//! One task pushes the results of new blocks, and one thread serves lookups. Each has its own
+//! tables. Every connection is also a task, which decodes messages, has their signatures verified,
+//! and dispatches jobs. A client that does not read is disconnected instead of being waited for.
 
 mod asking;
 mod block_stream;
@@ -55,41 +55,42 @@ use throttle::in_turns;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
-/// Names a connection.
+/// Identifies a client connection.
 pub(crate) type ConnectionId = u64;
 
-/// What the gateway's task is told.
+/// A job for the gateway task.
 pub(crate) enum GatewayJob {
-    /// A client connected; frames for it go here.
+    /// A client has connected, and `frames` is its outgoing queue.
     Open { id: ConnectionId, frames: ClientQueue },
-    /// It is gone.
+    /// A client has disconnected.
     Close(ConnectionId),
-    /// It waits for the results of these sessions.
+    /// A client subscribes to the results of these sessions.
     Watch { id: ConnectionId, sessions: Vec<PublicKey>, turn: OwnedSemaphorePermit },
-    /// This message goes to it.
+    /// Send this message to a client.
     Send { id: ConnectionId, message: Box<ToClient> },
-    /// Answer in this way from now on (demonstration clusters only).
+    /// Switch to this behaviour when responding (demo clusters only).
     Behave(String),
-    /// Our signed word on an executed block, which waits for it in [`PendingReplies`].
+    /// This replica's signed reply for an executed block. The block itself is in
+    /// [`PendingReplies`].
     Reply(Signed<Reply>),
-    /// A request was refused early.
+    /// The core refused a request before ordering it.
     Refuse { session: PublicKey, nonce: Nonce, busy: bool },
-    /// A view begins, whose leader is to get what is under way.
+    /// A new view has begun, so clients should send their pending requests to its leader.
     Entered,
 }
 
-/// What both that answer clients share.
+/// State that the gateway task and the lookup thread share.
 #[derive(Clone, Default)]
 struct Common {
-    /// Bytes that wait for all connections together.
+    /// The total bytes queued for all connections.
     waiting_bytes: Arc<AtomicUsize>,
-    /// How many follow the stream of blocks.
+    /// The number of clients with a block stream.
     follower_count: FollowerCount,
-    /// Whether word for them is on its way.
+    /// Whether a new-block notification is queued for the lookup thread.
     new_blocks: NewBlockSignal,
 }
 
-/// The task that tells results, and the thread that looks up what clients ask for.
+/// Creates the gateway task, which pushes results, and the lookup thread's state.
 pub(crate) fn answerers(
     state: &Arc<ServingState>,
     scheme: &Arc<dyn Scheme>,
@@ -101,8 +102,8 @@ pub(crate) fn answerers(
     (task, Lookups::new(archive, Arc::clone(state), scheme, common, gateway))
 }
 
-/// The tables of the task that tells results. It runs beside the connections: what it has for them
-/// is written on the thread that was woken for it.
+/// The state of the task that pushes results to clients. It runs on the same runtime as the
+/// connections, so its messages are written by a thread that is already awake.
 pub(crate) struct Gateway {
     connections: Connections,
     subscriptions: Subscriptions,
@@ -133,7 +134,7 @@ impl Gateway {
         }
     }
 
-    /// Runs until all senders are gone. Waits for nothing but its jobs.
+    /// Runs until all senders have been dropped. It never waits for anything except its next job.
     pub(crate) async fn run(mut self, jobs: UnboundedReceiver<GatewayJob>) {
         in_turns(jobs, |job| self.handle(job)).await;
     }
@@ -157,7 +158,7 @@ impl Gateway {
             GatewayJob::Send { id, message } => self.send(id, *message),
             GatewayJob::Behave(behaviour) => {
                 self.connections.behave(&behaviour);
-                // The thread ends with the node.
+                // Sending fails only if the node is stopping.
                 let _ = self.lookups.send(LookupJob::Behave(behaviour));
             }
             GatewayJob::Reply(reply) => self.reply(&reply),
@@ -169,8 +170,8 @@ impl Gateway {
         }
     }
 
-    /// Queues a message; a client that does not read is disconnected, and asks again on a new
-    /// connection.
+    /// Queues a message for a client. A client that does not read is disconnected, and can ask
+    /// again on a new connection.
     fn send(&mut self, id: ConnectionId, message: ToClient) {
         if let Some(deaf) = self.connections.send(id, message) {
             self.close(deaf);
@@ -197,8 +198,8 @@ impl Gateway {
     }
 }
 
-/// What "busy" tells the client to wait, milliseconds.
+/// The delay that a `Busy` message asks the client to wait, in milliseconds.
 const RETRY_AFTER_MS: u32 = 50;
 
-/// Where its jobs go.
+/// The sending end of the gateway task's queue.
 pub(crate) type GatewaySender = UnboundedSender<GatewayJob>;

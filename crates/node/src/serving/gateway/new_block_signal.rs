@@ -1,24 +1,25 @@
-//! Word that there are new blocks, for the thread that sends them to those who follow.
+//! Coalesces the new-block notifications for the lookup thread, which serves the block streams.
 
 use crate::sync::Arc;
 use crate::sync::atomic::{AtomicBool, Ordering};
 
-/// Whether such word is on its way. It will do for all blocks that come before it is heard. That
-/// thread gives way to all others: with word of each block more and more would wait for it under
-/// load, and all other questions behind (B1, B3).
+/// A flag that is set while a notification is queued. One notification covers all blocks that
+/// arrive before it is handled. The lookup thread has low priority, so under load one notification
+/// per block would pile up and delay all other lookups (B1, B3).
 ///
-/// The thread of lookups takes the mark away before it looks for blocks, and a block is there
-/// before its mark is looked at. So a block of which no word was sent is found with the one before.
+/// The lookup thread clears the flag before it looks for blocks, and a block is archived before the
+/// flag is checked. A block without its own notification is therefore found together with the
+/// previous one.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NewBlockSignal(Arc<AtomicBool>);
 
 impl NewBlockSignal {
-    /// There is a new block: whether word of it has to be sent.
+    /// Records a new block. Returns true if the caller must send a notification.
     pub(super) fn must_be_told(&self) -> bool {
         !self.0.swap(true, Ordering::SeqCst)
     }
 
-    /// Word has come. To be said before the blocks are looked for.
+    /// Records that the notification was received. Must be called before looking for new blocks.
     pub(super) fn heard(&self) {
         self.0.store(false, Ordering::SeqCst);
     }

@@ -1,16 +1,16 @@
-//! Executed blocks of which clients are still to be told.
+//! Holds executed blocks whose results have not been sent to clients yet.
 
 use outvote_types::{Reply, Sequence};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as Slot;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// Blocks that wait for that at most. Replies are signed in order; but the task that tells clients
-/// may share one thread with all sockets, and falls far behind under load. If results were
-/// forgotten then, all clients would ask again.
+/// The maximum number of blocks held. Replies are signed in order, but the gateway task may share a
+/// thread with all sockets and fall far behind under load. The limit is generous because dropping
+/// results would make all clients ask again.
 const BLOCKS_MAX: usize = 1024;
-/// Bytes of them at most; the latest always has room. What is dropped is looked up when its client
-/// asks.
+/// The maximum total size of the blocks held. The newest block is always kept. Results of a dropped
+/// block are looked up when the client asks for them.
 const BYTES_MAX: usize = 64 << 20;
 
 #[derive(Debug)]
@@ -26,8 +26,8 @@ struct Blocks<B> {
     bytes: usize,
 }
 
-/// The thread that executes puts blocks here, each before its signed reply, and the task that tells
-/// clients takes them when that comes.
+/// The execution thread adds each block before it sends the signed reply, and the gateway task
+/// takes the block when it receives that reply.
 #[derive(Debug)]
 pub(crate) struct PendingReplies<B>(Mutex<Blocks<B>>);
 
@@ -39,16 +39,17 @@ impl<B> Default for PendingReplies<B> {
 
 impl<B> PendingReplies<B> {
     fn blocks(&self) -> MutexGuard<'_, Blocks<B>> {
-        // Blocks are put in and taken out whole, and their bytes with them: a panic elsewhere
-        // leaves the table whole.
+        // Blocks and their byte count are updated together, so the table is valid even if the mutex
+        // is poisoned.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Puts a block of so many bytes here until this word on it is passed on.
+    /// Holds a block of size `bytes` until its `reply` is sent to clients.
     pub(crate) fn put(&self, reply: Reply, bytes: usize, block: B) {
         let blocks = &mut *self.blocks();
         blocks.bytes += bytes;
-        // One that is told of again, or that was executed before a repair, makes room.
+        // Replace any earlier entry for this sequence number, from a repeated delivery or from
+        // before a state repair.
         let replaced = blocks.by_sequence.insert(reply.sequence, Pending { reply, bytes, block });
         blocks.bytes -= replaced.map_or(0, |before| before.bytes);
         let is_many = |blocks: &Blocks<B>| {
@@ -60,9 +61,9 @@ impl<B> PendingReplies<B> {
         }
     }
 
-    /// The block that this word is on, if it is here. Since a repair something else may have come
-    /// of it, on which another word follows: with this one nobody could prove that, and clients
-    /// would distrust this replica.
+    /// Removes and returns the block that `reply` was signed for. After a state repair, the held
+    /// block may have different results, with its own reply still to come. Sending those results
+    /// with the old reply would fail verification, and clients would distrust this replica.
     pub(super) fn take(&self, reply: &Reply) -> Option<B> {
         let blocks = &mut *self.blocks();
         let Slot::Occupied(slot) = blocks.by_sequence.entry(reply.sequence) else { return None };

@@ -1,20 +1,20 @@
-//! Room for clients' questions until the thread that executes blocks has answered them.
+//! Limits the memory used by clients' queries that the execution thread has not answered yet.
 
 use outvote_bounds::{Budget, Share};
 
-/// Bytes of questions that the thread has not answered yet at most: as many as may wait for their
-/// turn there, and as many again that it has not heard of. As a rule it hears of each within a
-/// moment; but to count a large state that is to be replaced takes minutes, in which a thousand
-/// connections would bring gigabytes (B1).
+/// The maximum bytes of unanswered queries. Half covers the ledger's own query queue, and half
+/// covers queries that the execution thread has not received yet. It normally receives them at
+/// once, but scanning a large state that is about to be replaced takes minutes, in which a thousand
+/// connections could send gigabytes (B1).
 const BYTES_MAX: usize = 128 << 20;
-/// What a question takes besides its bytes, roughly.
+/// The approximate memory overhead of one query.
 const OVERHEAD_BYTES: usize = 512;
-/// Questions where a session stands that the thread has not answered yet at most. They have a line
-/// of their own there, of half as many.
+/// The maximum number of unanswered session lookups. The ledger has a separate queue for these,
+/// which is half this size.
 const SESSIONS_MAX: usize = 131_072;
 
-/// What all who ask share. Where there is no room a question is not answered, and its client asks
-/// again.
+/// The budget that all clients' queries share. A query that does not fit is dropped, and the client
+/// asks again.
 #[derive(Debug)]
 pub(crate) struct QuestionBudget {
     bytes: Budget,
@@ -28,12 +28,12 @@ impl Default for QuestionBudget {
 }
 
 impl QuestionBudget {
-    /// Room for a question of so many bytes, until that is dropped.
+    /// Reserves budget for a query of `bytes` bytes until the returned share is dropped.
     pub(crate) fn take(&self, bytes: usize) -> Option<Share> {
         self.bytes.take(bytes + OVERHEAD_BYTES)
     }
 
-    /// The same for a question where a session stands.
+    /// Reserves budget for one session lookup.
     pub(crate) fn take_session(&self) -> Option<Share> {
         self.sessions.take(1)
     }

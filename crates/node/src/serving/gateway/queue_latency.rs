@@ -1,16 +1,15 @@
-//! How long clients' requests take through the queues that all clients share: it tells whether too
-//! much waits here (P5).
+//! Measures how long client requests wait in the shared queues, to detect overload (P5).
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-/// When clients' requests wait so long for their signatures to be checked and for the core, much
-/// waits here, microseconds.
+/// The replica counts as overloaded if requests wait this many microseconds for verification and
+/// for the core.
 const CROWDED_FROM_US: u64 = 100_000;
 
-/// The shortest time that a request took since the last look, microseconds: what even that one
-/// waited, all did.
+/// The minimum queueing time of any request since the last check, in microseconds. All requests
+/// waited at least this long.
 #[derive(Debug)]
 pub(crate) struct QueueLatency(AtomicU64);
 
@@ -21,26 +20,25 @@ impl Default for QueueLatency {
 }
 
 impl QueueLatency {
-    /// Whether all that came through since the last look waited for long.
+    /// Returns true if every request since the last check waited long, and resets the measurement.
     pub(crate) fn was_high(&self) -> bool {
-        // Nothing came at all if it is still as it was.
+        // The value is still `u64::MAX` if no request arrived.
         (CROWDED_FROM_US..u64::MAX).contains(&self.0.swap(u64::MAX, Ordering::Relaxed))
     }
 }
 
-/// Requests on their way to the signature workers and to the core, with the room that they take up
-/// until they are there.
+/// Times a group of requests on their way through the verification workers to the core, and holds
+/// their memory budget until they arrive.
 pub(crate) struct TimedRequests<R> {
     _room: R,
-    /// When they joined the workers' line, if they did.
+    /// When the requests entered the workers' queue, or `None` if they bypassed it.
     since: Option<Instant>,
     latency: Arc<QueueLatency>,
 }
 
 impl<R> TimedRequests<R> {
-    /// Begins now. Who passes the workers' line by says nothing of those who stand in it: one such
-    /// request in each look would make every crowd seem short, and clients would go on until they
-    /// are refused.
+    /// Starts timing. Requests that bypass the workers' queue are not measured. One such request
+    /// per check would hide any overload, and clients would keep sending until they were refused.
     pub(crate) fn begin(room: R, now: Instant, is_in_line: bool, latency: &Arc<QueueLatency>) -> Self {
         Self { _room: room, since: is_in_line.then_some(now), latency: Arc::clone(latency) }
     }

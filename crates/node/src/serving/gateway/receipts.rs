@@ -1,4 +1,4 @@
-//! What this replica can say toward a receipt.
+//! Builds this replica's parts of a receipt.
 
 use super::ConnectionId;
 use super::lookups::Lookups;
@@ -12,25 +12,25 @@ use outvote_types::{
     Signature, SignedHeader,
 };
 
-/// Which operation a receipt is about.
+/// Identifies the operation that a receipt is requested for.
 pub(crate) enum OperationLocator {
-    /// By the session's own count.
+    /// By its session, its request's nonce and its index within that request.
     Named { session: PublicKey, nonce: Nonce, index: u32 },
-    /// By its place among a block's results.
+    /// By its position among a block's results.
     At { sequence: Sequence, position: u32 },
 }
 
 type Proof = (BoundedVec<SignedHeader, MAX_PROOF_HEADERS>, Certificate);
 
 impl Lookups {
-    /// The parts, or `None` if this replica has not executed the operation, or may not give its
-    /// word on it.
+    /// Returns the parts of a receipt, or `None` if this replica has not executed the operation or
+    /// may not send signed replies.
     pub(super) fn receipt_parts(
         &self,
         asker: ConnectionId,
         place: &OperationLocator,
     ) -> Result<Option<ReceiptParts>, NodeError> {
-        // C4, D17
+        // C4, D17: a replica that has diverged or lost its voting state signs no replies.
         if !self.state.policy.may_reply() {
             return Ok(None);
         }
@@ -52,7 +52,8 @@ impl Lookups {
         let (Some(payload_path), Some(result_path)) = (payload_path, result_path) else {
             return Ok(None);
         };
-        // What the application conceals is proven to all, and shown to its author alone.
+        // Anyone can get the proof for a concealed operation, but only the session's owner gets its
+        // bytes.
         let is_shown = !result.is_concealed() || self.state.session_owners.of(&result.session) == Some(asker);
         let payload = if is_shown { operation.payload.clone() } else { Blob::default() };
         Ok(Some(ReceiptParts {
@@ -92,8 +93,8 @@ impl Lookups {
         }
     }
 
-    /// The headers from `sequence` up to the nearest block with a COMMIT certificate of its own,
-    /// and that certificate.
+    /// Returns the headers from `sequence` up to the nearest block that has its own COMMIT
+    /// certificate, and that certificate.
     fn proof(&self, sequence: Sequence) -> Result<Option<Proof>, NodeError> {
         let (mut headers, mut at) = (Vec::new(), sequence);
         while headers.len() < MAX_PROOF_HEADERS {
@@ -110,8 +111,9 @@ impl Lookups {
         Ok(None)
     }
 
-    /// H24: a block is proven in its own epoch. Above a border that has no certificate of its own
-    /// the border proof goes on, whose headers nobody signs for.
+    /// H24: a block must be proven within its own epoch. If the epoch's final block has no
+    /// certificate of its own, the chain continues with the headers of the epoch change proof,
+    /// which carry no leader signatures.
     fn through_border(&self, mut headers: Vec<SignedHeader>, border: Digest) -> Option<Proof> {
         let mut proofs = self.state.identity().lineage.proofs().iter();
         let proof = proofs.find(|proof| proof.border().is_some_and(|header| header.id() == border))?;
@@ -121,8 +123,8 @@ impl Lookups {
     }
 }
 
-/// The operation that this result is about, its payload leaf, and that leaf's position in its
-/// block.
+/// Finds the operation that a result belongs to. Returns its position in the block, its payload
+/// leaf and the operation itself.
 fn operation_of<'a>(
     ordered: &'a ArchivedBlock,
     result: &ResultLeaf,

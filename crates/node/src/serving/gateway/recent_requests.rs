@@ -1,19 +1,19 @@
-//! Requests that were executed lately: one that comes again costs neither a signature check nor a
-//! place in a block (E4, P8).
+//! Remembers recently executed requests, so that a duplicate needs neither signature verification
+//! nor space in a block (E4, P8).
 
 use outvote_bounds::Recent;
 use outvote_types::{Answer, Digest, ResultKind, ResultLeaf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// So many are remembered at least. Under load that is the work of some seconds.
+/// The minimum number of requests remembered. Under load, this covers a few seconds.
 const REMEMBERED: usize = 65_536;
 
-/// The first half of a request's digest. Eight bytes would not do: somebody who can guess many
-/// requests of others in advance could find one of its own that agrees with one of them in eight,
-/// have it executed, and so keep the other out.
+/// The first 16 bytes of a request's digest. Eight bytes would not be enough. An attacker who can
+/// predict many of other users' requests could find a request of their own with the same 8-byte
+/// prefix as one of them, have it executed, and thereby block the victim's request.
 type Name = u128;
 
-/// Which requests this process executed lately.
+/// The set of requests that this process has executed recently.
 #[derive(Clone, Debug)]
 pub(crate) struct RecentRequests(Arc<Mutex<Recent<Name>>>);
 
@@ -29,32 +29,33 @@ fn name(request: &Digest) -> Name {
     Name::from_le_bytes(first)
 }
 
-/// What is held, or was put off, may be sent again and come to another outcome.
+/// Returns true if the result is final. A held or deferred request may be resent and get a
+/// different outcome.
 fn is_done(leaf: &ResultLeaf, answer: &Answer) -> bool {
     leaf.kind == ResultKind::Duplicate || leaf.kind.is_end(answer)
 }
 
 impl RecentRequests {
     fn names(&self) -> MutexGuard<'_, Recent<Name>> {
-        // Names are put in one at a time: a panic elsewhere leaves the table whole.
+        // Entries are added in single steps, so the table is valid even if the mutex is poisoned.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A block was executed, and this came of its operations.
+    /// Records the requests of an executed block that have a final result.
     pub(crate) fn note<'a>(&self, results: impl Iterator<Item = (&'a ResultLeaf, &'a Answer)>) {
         let (mut names, mut last) = (self.names(), None);
         for (leaf, _) in results.filter(|(leaf, answer)| is_done(leaf, answer)) {
             let name = name(&leaf.request);
-            // The operations of a request stand together.
+            // The operations of one request are adjacent.
             if last.replace(name) != Some(name) {
                 names.insert(name, ());
             }
         }
     }
 
-    /// Whether this very request was executed lately. P9: it stays known for as long as it is asked
-    /// for. Otherwise a crowd that goes on repeating it would pass for users whose requests wait,
-    /// once enough others had been executed.
+    /// Returns true if exactly this request was executed recently. P9: each hit refreshes the
+    /// entry. Otherwise the entry would be evicted after enough other requests, and clients that
+    /// keep resending it would look like users with pending requests.
     pub(crate) fn has(&self, request: &Digest) -> bool {
         self.names().renew(&name(request)).is_some()
     }

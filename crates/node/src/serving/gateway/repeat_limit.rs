@@ -1,4 +1,5 @@
-//! How fast clients may repeat what replicas know already: a flood waits at its own door (P8).
+//! Rate-limits clients that resend requests which the replica already knows. A flood of duplicates
+//! then delays only its own connections (P8).
 
 use crate::sync::atomic::{AtomicUsize, Ordering};
 use crate::sync::tasks::{OwnedSemaphorePermit, Semaphore};
@@ -6,46 +7,48 @@ use crate::sync::{Arc, Mutex, PoisonError};
 use outvote_bounds::{Budget, Share, TokenBucket};
 use std::time::{Duration, Instant};
 
-/// Repetitions of requests that wait which all connections together may bring in a second without
-/// having earned them. Each costs some microseconds.
+/// The rate per second at which all connections together may resend pending requests beyond their
+/// earned allowance. Each duplicate costs a few microseconds.
 const REPEATS_PER_SECOND: u32 = 20_000;
-/// What may be repeated so at once after a quiet time.
+/// The burst allowance for `REPEATS_PER_SECOND`, as a duration at the full rate.
 const REPEATS_BURST: Duration = Duration::from_secs(1);
-/// The same for requests that were executed lately: they bring nothing about any more. At once as
-/// many may come as of the others: users who connect anew, and first sendings that others were
-/// faster than.
+/// The corresponding rate for recently executed requests, whose duplicates have no effect. The
+/// burst is as many requests as for pending ones. It covers users who reconnect, and first
+/// transmissions that were overtaken by a copy sent through another replica.
 const EXECUTED_PER_SECOND: u32 = 4_000;
-/// What may be repeated so at once.
+/// The burst allowance for `EXECUTED_PER_SECOND`, as a duration at the full rate.
 const EXECUTED_BURST: Duration = Duration::from_secs(5);
-/// Cap on the state backlog, so that closed connections do not delay the others.
+/// The maximum backlog of the shared buckets, so that closed connections do not keep delaying the
+/// others.
 const BACKLOG_MAX: Duration = Duration::from_secs(10);
-/// Repetitions of requests that wait which all who stand in the line have on their way to the core
-/// at most. They cost it some ten milliseconds; where it hardly has a turn, the pace alone would
-/// let them pile up before what is new.
+/// The maximum number of duplicates of pending requests that throttled connections may have queued
+/// for the core. This many cost the core roughly ten milliseconds. If the core gets little
+/// processor time, the rate limit alone would let them pile up ahead of new requests.
 const REPEATS_UNDER_WAY: usize = 4_096;
-/// Answers to those who stand in the line that are being looked up, at most.
+/// The maximum number of concurrent outcome lookups for throttled connections.
 const ANSWERS_AT_ONCE: usize = 256;
-/// Repetitions earned in advance at most: what some thousand users behind one connection had under
-/// way when a leader failed.
+/// The maximum resend allowance that a connection can accumulate. It covers the requests that a few
+/// thousand users behind one connection may have in flight when a leader fails.
 const REPEATS_EARNED_MAX: usize = 65_536;
 
-/// The line in which those connections stand that repeat more than they earned: a crowd of them
-/// takes no more of this replica than one would, and each has its turn. Those whose requests wait
-/// never stand behind those who repeat what was executed.
+/// The shared rate limit for connections that resend more than they have earned. Many such
+/// connections together cost the replica no more than one would, and each gets its turn. Pending
+/// and executed requests have separate limits, so clients with pending requests never wait behind
+/// those that resend executed ones.
 #[derive(Clone, Debug)]
 pub(crate) struct RepeatLimit {
-    /// Of requests that were executed, and of others.
+    /// The token buckets for executed requests and for all other duplicates.
     buckets: Arc<Mutex<[TokenBucket; 2]>>,
     under_way: Arc<Semaphore>,
     answers: Budget,
 }
 
-/// What a message repeats.
+/// The duplicates in one message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Repeated {
-    /// Requests that were executed lately.
+    /// The number of recently executed requests.
     pub(crate) executed: usize,
-    /// Requests that are known and wait, and questions what became of one.
+    /// The number of known pending requests, plus inquiries about a request's outcome.
     pub(crate) others: usize,
 }
 
@@ -59,36 +62,37 @@ impl RepeatLimit {
     }
 
     fn charge(&self, now: Instant, count: Repeated) -> Option<Duration> {
-        // Dates and numbers: whole whatever a holder did.
+        // The buckets hold only times and counters, which are valid even if the mutex is poisoned.
         let [executed, others] = &mut *self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
         let executed = executed.charge_shared(now, count.executed, BACKLOG_MAX);
         executed.max(others.charge_shared(now, count.others, BACKLOG_MAX))
     }
 }
 
-/// How fast one connection may repeat what it or others said: as much as it brought that was new
-/// and well signed at once, and more when its turn comes. Repeating costs its sender nothing, so
-/// those who only repeat must wait, and users who bring work must not (P9).
+/// One connection's resend limit. The connection may immediately resend as many requests as it has
+/// submitted new ones with valid signatures. Further duplicates are subject to the shared limit.
+/// Resending is free for the sender, so connections that only resend must wait, while those that
+/// bring real work must not (P9).
 #[derive(Debug)]
 pub(crate) struct Repeats {
     earned: Earned,
     line: RepeatLimit,
 }
 
-/// Repetitions that a connection has earned by good signatures.
+/// The number of resends that a connection has earned by sending valid signatures.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Earned(Arc<AtomicUsize>);
 
 impl Earned {
-    /// So many new requests were good.
+    /// Credits `count` new requests with valid signatures.
     pub(crate) fn add(&self, count: usize) {
-        // Two at once may lift it a little above the bound, and no more: the next one sees that.
+        // Concurrent calls may exceed the limit slightly, but later calls see that and add nothing.
         if self.0.load(Ordering::Relaxed) < REPEATS_EARNED_MAX {
             self.0.fetch_add(count, Ordering::Relaxed);
         }
     }
 
-    /// Takes up to `count`; the number that was there.
+    /// Spends up to `count` earned resends, and returns how many were spent.
     fn take(&self, count: usize) -> usize {
         let rest = |earned: usize| Some(earned.saturating_sub(count));
         self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, rest).unwrap_or_default().min(count)
@@ -96,14 +100,16 @@ impl Earned {
 }
 
 impl Repeats {
-    /// A place for an answer to somebody in the line; without one it is not answered.
+    /// Reserves an outcome lookup for a throttled connection. Without a reservation, the connection
+    /// gets no response.
     pub(crate) fn answer(&self) -> Option<Share> {
         self.line.answers.take(1)
     }
 
-    /// Places on the way to the core for so many repetitions, as soon as there are any, beside the
-    /// `room` of their message. A connection that need not `wait` in the line needs none. Others
-    /// leave their room to those who bring what is new, and take it `again` afterwards.
+    /// Waits for permits to queue `count` duplicates for the core, and returns them with the
+    /// message's memory budget `room`. A connection that is not throttled (`wait` is `None`) needs
+    /// no permits. A throttled connection releases `room` while it waits, so that new requests can
+    /// use it, and reacquires it through `again`.
     pub(crate) async fn places<R>(
         &self,
         wait: Option<Duration>,
@@ -120,7 +126,7 @@ impl Repeats {
         Some((again.await?, Some(places)))
     }
 
-    /// Of a connection that has brought nothing yet.
+    /// Creates the resend limit of a new connection, which has earned nothing yet.
     pub(crate) fn new(line: &RepeatLimit) -> Self {
         Self { earned: Earned::default(), line: line.clone() }
     }
@@ -129,8 +135,8 @@ impl Repeats {
         &self.earned
     }
 
-    /// Counts repetitions, and says how long to wait before more is read, if at all. What was
-    /// earned pays for those that wait first.
+    /// Charges the duplicates, and returns how long to pause reading, if at all. The earned
+    /// allowance is spent on pending requests first.
     pub(crate) fn charge(&self, now: Instant, count: Repeated) -> Option<Duration> {
         let earned = self.earned.take(count.executed + count.others);
         let others = count.others.saturating_sub(earned);

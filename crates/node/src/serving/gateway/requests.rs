@@ -1,5 +1,5 @@
-//! Requests that a connection brings: what was executed already is answered, and the others go to
-//! the core once their signatures are found good.
+//! Handles the requests that a connection submits. Requests that were already executed are answered
+//! from the archive. The others are passed to the core once their signatures have been verified.
 
 use super::connection::ConnectionContext;
 use super::lookups::LookupJob;
@@ -15,27 +15,29 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 
-/// Messages of one connection about requests that were executed, whose answers are being looked up,
-/// at most; what comes beyond it is not answered, and its client asks again (B3).
+/// The maximum number of one connection's messages with already executed requests whose results are
+/// being looked up. Further ones get no response, and the client asks again (B3).
 const REPEATS_ANSWERED_AT_ONCE: usize = 8;
-/// What a lookup, or a request that may have to be looked up in the archive, costs of a
-/// connection's pace: as much as so many signatures (P8).
+/// The rate limit cost, in signatures, of a lookup or of a request that may need an archive lookup
+/// (P8).
 pub(super) const LOOKUP_COST: usize = 20;
-/// How often a connection that repeats too much is told that there is nothing yet.
+/// How often a connection that is throttled for resending is sent a `NotYet` message.
 const TOLD_EVERY: Duration = Duration::from_secs(1);
-/// How long a connection is not read whose message found no place.
+/// How long reading from a connection pauses after its message was dropped for lack of memory
+/// budget.
 const FULL_PAUSE: Duration = Duration::from_millis(250);
 
-/// The connection is to end.
+/// Signals that the connection must be closed.
 pub(super) struct Over;
 
-/// A connection as one that brings requests, and what it has shown of itself so far.
+/// The state for handling one connection's requests, including the credit that it has earned.
 pub(super) struct Submitter<'a> {
     outcomes: Outcomes<'a>,
-    /// What it may have taken in.
+    /// The connection's byte budget for requests in progress.
     room: Arc<Semaphore>,
     credit: SignatureCredit,
-    /// P9: a client whose own connection brings a bad signature is cut off for a while.
+    /// P9: notified when the connection sends an invalid signature, which suspends and then closes
+    /// it.
     fault: Arc<Notify>,
 }
 
@@ -45,31 +47,30 @@ impl<'a> Submitter<'a> {
         Self { outcomes: Outcomes::of(id, context), room, credit: SignatureCredit::none(), fault }
     }
 
-    /// Tells when it has brought a bad signature.
+    /// Returns a `Notify` that fires when the connection sends an invalid signature.
     pub(super) fn fault(&self) -> Arc<Notify> {
         Arc::clone(&self.fault)
     }
 
-    /// Tells what became of this request, and says how long to wait before more is read, if at all.
+    /// Looks up a request's outcome for the client. Returns how long to pause reading, if at all.
     pub(super) fn ask(&mut self, now: Instant, session: PublicKey, nonce: Nonce) -> Option<Duration> {
         self.outcomes.tell(now, vec![(session, nonce)], Repeated { executed: 0, others: 1 })
     }
 
-    /// Takes in a message that brings requests, and says how long to wait before more is read, if
-    /// at all.
+    /// Handles a message that submits requests. Returns how long to pause reading, if at all.
     pub(super) async fn take_in(
         &mut self,
         frame: Vec<u8>,
         pace: &mut TokenBucket,
     ) -> Result<Option<Duration>, Over> {
         let (context, bytes) = (self.outcomes.context, frame.len());
-        // B1: before it is read.
+        // B1: reserve memory before decoding the message.
         let Some(place) = context.request_room.place(bytes) else { return Ok(Some(FULL_PAUSE)) };
         let held = context.request_room.room(&self.room, bytes).await.ok_or(Over)?;
-        // B4: bytes that are no message end the connection; nothing else follows from them.
+        // B4: an undecodable message closes the connection and has no other effect.
         let Ok(ToReplica::Submit(requests)) = decode(&frame) else { return Err(Over) };
         drop(frame);
-        // E4, P8: what was executed already is answered, and not checked again.
+        // E4, P8: requests that were already executed are answered without verifying them again.
         let recent = &context.state.recent_requests;
         let (done, requests): (Vec<Request>, Vec<Request>) =
             requests.into_inner().into_iter().partition(|request| recent.has(&request.digest()));
@@ -77,33 +78,34 @@ impl<'a> Submitter<'a> {
         let is_old = |r: &&Request| !context.restart_duplicates.is_new(&r.body.session, r.body.nonce);
         let lookups = requests.iter().filter(is_old);
         let cost = brought + lookups.count() * LOOKUP_COST;
-        // P8: sizes, keys and repetitions are looked at here, before any signature.
+        // P8: check sizes, keys and duplicates before verifying any signature.
         let names = names_of(&requests);
         let pending = context.checker.prepare(requests);
         let fresh = pending.checks.len();
         let others = brought.saturating_sub(fresh + done.len());
         let in_line = self.outcomes.tell(now, names_of(&done), Repeated { executed: done.len(), others });
-        // A message without requests has to be read, too.
+        // Charge at least 1, because even a message without requests has to be read.
         let wait = pace.charge(now, cost.max(fresh).max(1)).max(in_line);
         if names.is_empty() {
             return Ok(wait);
         }
         let again = context.request_room.room(&self.room, bytes);
         let held = self.outcomes.repeats.places(in_line, others, held, again).await.ok_or(Over)?;
-        // P9: a few first, and the rest once those were good.
+        // P9: verify a few signatures first, and the rest only if those are valid.
         let first = self.credit.judge_first(&pending.checks, &context.workers).await;
         self.submit(names, pending, first, (place, held));
         Ok(wait)
     }
 
-    /// Has the rest of the signatures judged, here or by a worker, and the good requests ordered.
+    /// Verifies the remaining signatures, inline or on a worker, and submits the valid requests for
+    /// ordering.
     fn submit(&self, names: Vec<(PublicKey, Nonce)>, pending: PendingRequests, first: First, held: Held) {
         let context = Arc::clone(self.outcomes.context);
         let (pending, known, judged) = match first {
             Ok((good, judged)) => (pending, vec![true; good], Some(judged)),
             Err(mut found) => {
-                // P9: its sender is cut off. What was not looked at is neither taken nor called
-                // bad.
+                // P9: cut off the sender. The requests that were not verified are neither accepted
+                // nor reported as invalid.
                 self.fault.notify_one();
                 let pending = pending.first(found.len());
                 found.truncate(pending.checks.len());
@@ -112,7 +114,8 @@ impl<'a> Submitter<'a> {
         };
         let rest = pending.checks[known.len()..].to_vec();
         let now = Instant::now();
-        // What has to be looked up in the archive keeps no connection's thread.
+        // Requests that need an archive lookup go to a worker, so that they do not block the
+        // connection's thread.
         let is_fresh = |(session, nonce): &(_, _)| context.restart_duplicates.is_new(session, *nonce);
         let is_inline =
             context.inline_verify.needs_no_worker(now, names.len(), rest.len()) && names.iter().all(is_fresh);
@@ -136,13 +139,13 @@ impl<'a> Submitter<'a> {
     }
 }
 
-/// Answers of one connection about requests that were executed.
+/// Answers one connection's duplicates of executed requests, and rate-limits its resends.
 struct Outcomes<'a> {
     id: ConnectionId,
     turns: Budget,
     repeats: Repeats,
     context: &'a Arc<ConnectionContext>,
-    /// When it was last told that it has to wait.
+    /// When the connection was last sent `NotYet` because it is throttled.
     told_at: Option<Instant>,
 }
 
@@ -152,9 +155,9 @@ impl<'a> Outcomes<'a> {
         Self { id, turns, repeats: Repeats::new(&context.repeat_limit), context, told_at: None }
     }
 
-    /// B3: tells what became of these requests, in one of the connection's turns; without one its
-    /// client asks again. Counts what it repeated, and says how long to wait before more is read,
-    /// if at all.
+    /// B3: looks up the outcomes of these requests if the connection has a free lookup permit.
+    /// Otherwise the client has to ask again. Also charges the resent requests to the rate limit,
+    /// and returns how long to pause reading, if at all.
     fn tell(&mut self, now: Instant, names: Vec<(PublicKey, Nonce)>, repeated: Repeated) -> Option<Duration> {
         let wait = self.repeats.charge(now, repeated);
         let answer = if wait.is_some() { self.repeats.answer().map(Some) } else { Some(None) };
@@ -162,10 +165,10 @@ impl<'a> Outcomes<'a> {
             && !names.is_empty()
         {
             let turn = Box::new((turn, answer));
-            // The thread is gone only when the node stops.
+            // Sending fails only if the node is stopping.
             let _ = self.context.ports.lookups.send(LookupJob::Outcomes { id: self.id, names, turn });
         }
-        // Who has hung up is not noticed by reading, which waits, but by writing.
+        // While reading is paused, only a write can detect that the client has disconnected.
         let is_told = self.told_at.is_some_and(|at| now.saturating_duration_since(at) < TOLD_EVERY);
         if wait.is_some() && !is_told {
             self.told_at = Some(now);
@@ -176,37 +179,38 @@ impl<'a> Outcomes<'a> {
     }
 }
 
-/// A message's place and room, and its places on the way to the core if it repeats too much (P9).
-/// Given back once the core has dealt with it.
+/// A message's memory budgets, and its permits for the core's queue if its sender is throttled for
+/// resending (P9). All are released once the core has processed the message.
 type Held = (Share, (Room, Option<OwnedSemaphorePermit>));
 
 fn names_of(requests: &[Request]) -> Vec<(PublicKey, Nonce)> {
     requests.iter().map(|request| (request.body.session, request.body.nonce)).collect()
 }
 
-/// The good ones at the front and the places for the rest, or the verdicts up to a bad one.
+/// The result of the first verification stage: the number of leading valid signatures and the
+/// credit for the rest, or the results so far if a signature was invalid.
 type First = Result<(usize, CreditInUse), Vec<bool>>;
 
-/// The requests of one message while their signatures are judged.
+/// The requests of one message while their signatures are being verified.
 struct Submission {
     id: ConnectionId,
     context: Arc<ConnectionContext>,
     names: Vec<(PublicKey, Nonce)>,
     pending: PendingRequests,
-    /// The verdicts that there are already.
+    /// The verification results that are already known.
     known: Vec<bool>,
     judged: Option<CreditInUse>,
     timed: TimedRequests<Held>,
-    /// For those whose outcome has to be looked up.
+    /// The connection's permits for outcome lookups.
     turns: Budget,
-    /// Told of a bad signature.
+    /// Notified if a signature is invalid.
     fault: Arc<Notify>,
-    /// Good ones count here.
+    /// The connection's resend allowance, which valid signatures increase.
     earned: Earned,
 }
 
 impl Submission {
-    /// Takes the verdicts on the rest. The good requests go to the core.
+    /// Takes the results for the remaining signatures, and passes the valid requests to the core.
     fn finish(self, found: Vec<bool>) {
         let Self { id, context, names, pending, known, judged, timed, turns, fault, earned } = self;
         let ports = &context.ports;
@@ -214,15 +218,16 @@ impl Submission {
             judged.were_good();
         }
         let verdicts = [known, found].concat();
-        // Only what was checked: a signature that is known already is repeated, too.
+        // Only newly verified signatures earn an allowance, because a known signature means a
+        // resent request.
         earned.add(verdicts.iter().filter(|verdict| **verdict).count());
         let mut good = Vec::with_capacity(names.len());
         for (verdict, (session, nonce)) in context.checker.finish(pending, &verdicts).into_iter().zip(names) {
             match verdict {
                 Ok(request) if context.restart_duplicates.is_new(&session, nonce) => good.push(request),
                 Ok(request) => {
-                    // B3: looked up and answered in one of the connection's turns; without one its
-                    // client asks again.
+                    // B3: the archive lookup needs one of the connection's permits. Without one,
+                    // the request is dropped and the client resends it.
                     let Some(turn) = turns.take(1) else { continue };
                     if context.restart_duplicates.was_executed(&request) {
                         let (names, turn) = (vec![(session, nonce)], Box::new(turn));

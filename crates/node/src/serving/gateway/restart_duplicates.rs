@@ -1,16 +1,16 @@
-//! Requests of before this process started: the replica's pool has forgotten that they were
-//! executed.
+//! Detects duplicates of requests that were executed before this process started, which the
+//! replica's request pool no longer remembers.
 //!
-//! A client that repeats one would have this replica relay it, and blame the leader, which
-//! remembers it, for not ordering it again. So requests are looked up in the archive, but for those
-//! whose nonce is known to be new.
+//! If a client resent such a request, this replica would relay it and then suspect the leader,
+//! which remembers the request, for not ordering it again. Requests are therefore looked up in the
+//! archive unless their nonce is known to be new.
 
 use super::fresh_nonces::FreshNonces;
 use outvote_ledger::Archive;
 use outvote_types::{Nonce, PublicKey, Request};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// What of each session is new to this process.
+/// Tracks which nonces of each session are known to be new since this process started.
 #[derive(Clone)]
 pub(crate) struct RestartDuplicates {
     archive: Archive,
@@ -23,16 +23,16 @@ impl RestartDuplicates {
     }
 
     fn fresh(&self) -> MutexGuard<'_, FreshNonces> {
-        // One entry at a time: a panic elsewhere leaves the table whole.
+        // Entries are updated in single steps, so the table is valid even if the mutex is poisoned.
         self.fresh.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a request under this nonce is new for certain: then it need not be looked up.
+    /// Returns true if the nonce is certainly new, so that the request needs no archive lookup.
     pub(super) fn is_new(&self, session: &PublicKey, nonce: Nonce) -> bool {
         self.fresh().has(session, nonce)
     }
 
-    /// Whether this very request was executed before, by an earlier process of this replica.
+    /// Returns true if the archive shows that exactly this request has already been executed.
     pub(super) fn was_executed(&self, request: &Request) -> bool {
         let (session, nonce) = (request.body.session, request.body.nonce);
         let Some(at) = self.archive.executed_at(&session, nonce).ok().flatten() else {

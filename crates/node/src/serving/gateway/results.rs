@@ -1,5 +1,5 @@
-//! Results to the clients that wait for them: one signature for the block, one proof for all that a
-//! client hears of it.
+//! Sends results to the clients that wait for them. The replica signs once per block, and one
+//! Merkle proof covers all of a client's results in that block.
 
 use super::lookups::LookupJob;
 use super::{ConnectionId, Gateway};
@@ -10,17 +10,17 @@ use outvote_types::{Reply, Signed, ToClient};
 use std::collections::BTreeMap;
 
 impl Gateway {
-    /// R1: our signed word on a block is here: give each watching connection its operations'
-    /// results.
+    /// R1: sends each subscribed connection its results from a block, together with this replica's
+    /// signed reply.
     pub(super) fn reply(&mut self, reply: &Signed<Reply>) {
         if self.follower_count.is_anybody_there() && self.new_blocks.must_be_told() {
-            // The thread ends with the node.
+            // Sending fails only if the node is stopping.
             let _ = self.lookups.send(LookupJob::Advanced);
         }
         let Some(block) = self.state.pending_replies.take(&reply.body) else { return };
         let mut wanted: BTreeMap<ConnectionId, Vec<usize>> = BTreeMap::new();
         let mut first = 0;
-        // The operations of a request stand together.
+        // The operations of one request are adjacent.
         for results in block.results.chunk_by(|one, next| one.session == next.session) {
             let session = &results[0].session;
             for id in self.subscriptions.of(session, || self.state.session_owners.of(session)) {
@@ -38,7 +38,8 @@ impl Gateway {
     }
 }
 
-/// The results at these places, which rise, in messages that the wire carries.
+/// Sends the results at `positions`, which must be ascending, split into messages that fit the size
+/// limit.
 pub(super) fn send_results(
     block: &ArchivedBlock,
     reply: &Signed<Reply>,

@@ -1,21 +1,21 @@
-//! Whose sessions are whose: anybody may listen to the results of any, and requests of one come
-//! from the holder of its key.
+//! Tracks which connection owns each session. Any client can subscribe to a session's results, but
+//! only the key's holder can produce its requests.
 
 use super::ConnectionId;
 use outvote_bounds::Recent;
 use outvote_types::{Nonce, PublicKey};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// So many sessions are remembered at least. Of those that are forgotten the next request tells
-/// again.
+/// The minimum number of sessions remembered. A forgotten session's owner is learned again from its
+/// next request.
 const REMEMBERED: usize = 16_384;
 
-/// The latest good request of a session, and who has brought it first.
+/// The nonce of a session's latest valid request, and the connection that submitted it first.
 type Latest = (Nonce, ConnectionId);
 
-/// Which connection was first to bring the latest good request of a session. A request that was
-/// seen can be brought again. Members see all of them, so a liar could otherwise have its own crowd
-/// told in the place of the user.
+/// For each session, the connection that first submitted its latest valid request. Only the first
+/// counts, because requests can be replayed. Members see all requests, so a liar could otherwise
+/// have its own connections notified instead of the user's.
 #[derive(Debug)]
 pub(crate) struct SessionOwners(Mutex<Recent<PublicKey, Latest>>);
 
@@ -27,11 +27,12 @@ impl Default for SessionOwners {
 
 impl SessionOwners {
     fn latest(&self) -> MutexGuard<'_, Recent<PublicKey, Latest>> {
-        // Names are put in one at a time: a panic elsewhere leaves the table whole.
+        // Entries are added in single steps, so the table is valid even if the mutex is poisoned.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// This connection has brought well-signed requests of these names.
+    /// Records that connection `id` submitted validly signed requests with these sessions and
+    /// nonces.
     pub(crate) fn note(&self, id: ConnectionId, names: impl Iterator<Item = (PublicKey, Nonce)>) {
         let mut known = self.latest();
         for (session, nonce) in names {

@@ -1,7 +1,8 @@
-//! How many signatures of a connection are judged at once: as many as it has shown good ones (P9).
+//! Limits how many of a connection's signatures are verified at once. The limit starts at one and
+//! grows with each valid signature (P9).
 //!
-//! A bad signature costs this replica as much as a good one, and its sender nothing. So what a
-//! connection can make a replica check in vain is bounded by what it has had checked with success.
+//! An invalid signature is as expensive to verify as a valid one, but is free to produce. With this
+//! limit, the work that a connection can waste is bounded by the useful work that it has brought.
 
 use crate::process::Workers;
 use crate::sync::Arc;
@@ -9,18 +10,18 @@ use crate::sync::atomic::{AtomicUsize, Ordering};
 use crate::sync::tasks::{OwnedSemaphorePermit, Semaphore, oneshot};
 use outvote_crypto::Check;
 
-/// Signatures of one connection that are judged at once at most, however many were good.
+/// The upper limit on a connection's credit, regardless of how many valid signatures it has sent.
 const JUDGED_AT_ONCE_MAX: usize = 2048;
 
-/// What one connection has earned.
+/// One connection's credit: the number of its signatures that may be verified at once.
 #[derive(Clone)]
 pub(crate) struct SignatureCredit {
     room: Arc<Semaphore>,
-    /// Places in `room`, taken or not.
+    /// The total number of permits in `room`, whether in use or not.
     total: Arc<AtomicUsize>,
 }
 
-/// Places for signatures that are being judged; given back when this is dropped.
+/// Credit that is in use for signatures being verified. It is returned on drop.
 pub(crate) struct CreditInUse {
     _places: OwnedSemaphorePermit,
     count: usize,
@@ -28,10 +29,10 @@ pub(crate) struct CreditInUse {
 }
 
 impl CreditInUse {
-    /// All of them were good: their places are given back twice.
+    /// Records that all these signatures were valid, which returns twice their credit.
     pub(crate) fn were_good(self) {
         let total = self.credit.total.load(Ordering::Relaxed);
-        // Two at once may lift it a little above the bound, and no more: the next one sees that.
+        // Concurrent calls may exceed the limit slightly, but later calls see that and add nothing.
         let more = self.count.min(JUDGED_AT_ONCE_MAX.saturating_sub(total));
         self.credit.total.fetch_add(more, Ordering::Relaxed);
         self.credit.room.add_permits(more);
@@ -39,7 +40,7 @@ impl CreditInUse {
 }
 
 impl SignatureCredit {
-    /// Of a connection that has shown nothing yet: one at a time.
+    /// Creates the credit of a new connection, which allows one signature at a time.
     pub(crate) fn none() -> Self {
         Self { room: Arc::new(Semaphore::new(1)), total: Arc::new(AtomicUsize::new(1)) }
     }
@@ -48,16 +49,17 @@ impl SignatureCredit {
         self.total.load(Ordering::Relaxed)
     }
 
-    /// Waits until so many may be judged. `None` when the connection ends.
+    /// Waits for the credit to verify `count` signatures. Returns `None` if the connection has
+    /// closed.
     async fn take(&self, count: usize) -> Option<CreditInUse> {
         let places = u32::try_from(count.min(self.total())).ok()?;
         let places = Arc::clone(&self.room).acquire_many_owned(places).await.ok()?;
         Some(CreditInUse { _places: places, count, credit: self.clone() })
     }
 
-    /// Judges as much of these signatures as must be judged before the rest may be: twice as many
-    /// each time. Gives the number of good ones at the front and the places for the rest, or, if
-    /// one was bad, the verdicts so far.
+    /// Verifies leading signatures in batches of doubling size, until the credit covers all
+    /// remaining ones. Returns the number of verified signatures and the credit for the rest. If a
+    /// signature is invalid, returns the results so far as the error.
     pub(crate) async fn judge_first(
         &self,
         checks: &[Check],
@@ -72,9 +74,9 @@ impl SignatureCredit {
                 return Ok((good, judged));
             }
             let (verdicts, told) = oneshot::channel();
-            // Nobody waits for them if the connection has ended.
+            // Sending fails if the connection has closed.
             workers.verify(rest[..next].to_vec(), Box::new(move |found| drop(verdicts.send(found))));
-            // The workers end with the node.
+            // The channel closes only if the node is stopping.
             let found = told.await.unwrap_or_default();
             if found.len() < next || !found.iter().all(|verdict| *verdict) {
                 return Err([vec![true; good], found].concat());

@@ -1,21 +1,21 @@
-//! Which connection waits for the results of which sessions.
+//! Tracks which connections have subscribed to which sessions' results.
 
 use super::ConnectionId;
 use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Sessions that one connection may watch at most.
+/// The maximum number of sessions that one connection may subscribe to.
 const SESSIONS_PER_CONNECTION_MAX: usize = 16_384;
-/// Sessions that one connection may watch however full the table is, so that nobody can fill it for
-/// the others.
+/// The number of subscriptions that a connection is guaranteed even if the table is full, so that
+/// one client cannot lock out the others.
 const SESSIONS_PER_CONNECTION_SURE: usize = 128;
-/// Entries above which a connection gets no more than its sure ones.
+/// Once the table has this many entries, connections get only their guaranteed subscriptions.
 const ENTRIES_MAX: usize = 262_144;
-/// Connections that are told of one session at most. A client has one, and pages hand a user's
-/// requests on from each replica.
+/// The maximum number of connections that receive one session's results. A client uses one
+/// connection, and a web app user may have one for each replica that forwards their requests.
 const TOLD_MAX: usize = 8;
 
-/// Both directions of the table.
+/// The subscriptions, indexed by session and by connection.
 #[derive(Debug, Default)]
 pub(super) struct Subscriptions {
     by_session: BTreeMap<PublicKey, BTreeSet<ConnectionId>>,
@@ -24,7 +24,8 @@ pub(super) struct Subscriptions {
 }
 
 impl Subscriptions {
-    /// B1: what does not fit is left out; its client hears of its results when it asks for them.
+    /// B1: adds subscriptions, ignoring those that exceed the limits. The client can still get
+    /// those results by asking for them.
     pub(super) fn watch(&mut self, id: ConnectionId, sessions: Vec<PublicKey>) {
         let watched = self.by_connection.entry(id).or_default();
         for session in sessions {
@@ -51,9 +52,9 @@ impl Subscriptions {
         }
     }
 
-    /// Who is told of this session. B3: each of its results was told to all who listen, which may
-    /// be a thousand who have nothing to do with it, and all others' results waited. Of a crowd its
-    /// `owner` is told, and those who came last; the rest may ask.
+    /// Returns the connections to notify of this session's results. B3: without a limit, a thousand
+    /// unrelated subscribers to one session could delay everyone else's results. If there are too
+    /// many, the session's `owner` and the newest connections are notified, and the rest must ask.
     pub(super) fn of(
         &self,
         session: &PublicKey,

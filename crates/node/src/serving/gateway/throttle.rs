@@ -1,4 +1,5 @@
-//! Background work lets others have their turn: on its thread, or on its processor.
+//! Throttles background work, so that other tasks on its thread and other threads on its processor
+//! can run.
 
 use crate::process::Activity;
 use outvote_bounds::DutyCycle;
@@ -7,14 +8,15 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::task::yield_now;
 
-/// A thread works for about so long between two rests: nobody waits long for the processor.
+/// The approximate working time between two pauses, so that no other thread waits long for the
+/// processor.
 const WORK: Duration = Duration::from_millis(1);
-/// How many times as long it rests then: it takes at most a quarter of a processor.
+/// The ratio of pause to working time. The thread uses at most a quarter of a processor.
 const RESTS: u32 = 3;
-/// A task works for so long before the others of its thread have their turn.
+/// How long a task works before it yields to the other tasks on its thread.
 const TURN: Duration = Duration::from_millis(5);
 
-/// Rests of a thread whose work can wait while the replica has other work to do.
+/// Pauses a background thread periodically while the replica is busy.
 pub(super) struct Throttle {
     cycle: DutyCycle,
     since: Instant,
@@ -25,14 +27,14 @@ impl Throttle {
         Self { cycle: DutyCycle::new(WORK, RESTS), since: Instant::now() }
     }
 
-    /// Work begins after a wait, which counts as a rest.
+    /// Restarts the cycle after the thread has been idle, which counts as a pause.
     pub(super) fn begin(&mut self) {
         *self = Self::new();
     }
 
-    /// Rests if it is time to, and blocks are being executed: without them the processor is free. A
-    /// low priority alone does not help the others enough: they would wait for this thread's turn
-    /// to end whenever they wake.
+    /// Sleeps if a pause is due and the replica is executing blocks. An idle replica has processor
+    /// time to spare. Low priority alone is not enough, because other threads that wake up would
+    /// still wait for this thread's time slice to end.
     pub(super) fn rest(&mut self, activity: &Activity) {
         let worked = self.since.elapsed();
         if let Some(rest) = self.cycle.worked(worked)
@@ -44,9 +46,9 @@ impl Throttle {
     }
 }
 
-/// Does what `jobs` brings until all senders are gone. B3: what it has for clients is written by
-/// tasks that may have the same thread. If many jobs were done in one go, it would pile up, and
-/// clients that read would be disconnected for it.
+/// Processes `jobs` until all senders have been dropped, yielding every `TURN`. B3: the tasks that
+/// write to clients may share this thread. Without yielding, their queues would grow, and clients
+/// that do read would be disconnected.
 pub(super) async fn in_turns<J>(mut jobs: UnboundedReceiver<J>, mut work: impl FnMut(J)) {
     while let Some(job) = jobs.recv().await {
         let begun = Instant::now();
