@@ -15,7 +15,7 @@ use outvote_crypto::KeyPair;
 use outvote_node::{ApiError, NodeHandle};
 use outvote_types::{Digest, PublicKey, Sequence};
 use std::collections::BTreeSet;
-use std::fs::{self, OpenOptions};
+use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
