@@ -1,4 +1,4 @@
-// First of all: other modules read the browser's storage as they are loaded.
+// These two imports must come first, because other modules read browser storage while they load.
 import './lib/storage.ts';
 import './lib/migrate.ts';
 import { mount } from 'svelte';

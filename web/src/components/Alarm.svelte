@@ -3,7 +3,10 @@
   import { areEqual, toHex } from '../lib/bytes.ts';
 
   let { change, onaccept }: { change: PinCheck & { kind: 'changed' }; onaccept: () => void } = $props();
-  /** H20: neither committee follows from the other, and both from the chat's first one. */
+  /**
+   * H20: a fork. Both committees descend from the chat's first committee, but neither descends from
+   * the other.
+   */
   let isFork = $derived(areEqual(change.pinned.cluster, change.shown.cluster));
 </script>
 

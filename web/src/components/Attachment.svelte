@@ -18,7 +18,10 @@
   };
   let { room, author, file, isStop = true, onopen }: Props = $props();
   const [MOST_WIDTH, MOST_HEIGHT] = [248, 240];
-  /** Of a long screenshot the beginning is shown, and not a thin strip of all of it. */
+  /**
+   * The minimum width. A tall screenshot is cropped to its top instead of shrinking to a thin
+   * strip.
+   */
   const LEAST_WIDTH = 120;
 
   let isShown = $derived(isPicture(file.media) && file.width > 0 && file.height > 0);

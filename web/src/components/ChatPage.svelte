@@ -20,19 +20,22 @@
   const chat = setChat(untrack(() => ready));
   const { rooms } = chat;
   const phone = new MediaQuery(PHONE, false);
-  /** Rooms that are to tell of nothing are not counted. */
+  /** Counts unread messages, except in rooms whose notifications are turned off. */
   const newsIn = (list: readonly RoomInfo[]) =>
     list.reduce((sum, room) => sum + (notices.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
   let news = $derived(newsIn(rooms.list));
   let newsElsewhere = $derived(newsIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
 
-  // The first line is worth seeing slowly, too, and everybody is to hear of a start over.
+  // Start recording at once, so that the Stage can replay even the first message and every user is
+  // warned before the demo restarts.
   if (chat.committee.demo) {
     void import('../stage/recorder.svelte.ts').then(({ recorder }) => recorder.begin(chat));
   }
 
-  /** This browser is on its way to a name that exists, or was removed from one. */
+  /**
+   * Whether this browser is being added to an existing account, or was revoked from its account.
+   */
   let isElsewhere = $derived(chat.devices.way !== null || chat.devices.isStruckOff);
   let isWaiting = $derived(
     later.parts === null &&
@@ -53,7 +56,7 @@
     void chat.notifier.follow();
   });
 
-  /** Another tab has read on, or changed a wish. */
+  /** Reloads stored state after another tab has changed a read position or a preference. */
   function stored() {
     chat.followOtherTabs();
     chat.devices.read();

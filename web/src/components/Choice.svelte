@@ -1,7 +1,7 @@
 <script lang="ts">
   import Icon, { type IconName } from './Icon.svelte';
 
-  /** A row that can be pressed. One that `asks` does nothing before a further step. */
+  /** A clickable row. With `asks`, an arrow shows that clicking only opens a further step. */
   type Props = { icon: IconName; words: string; about?: string; asks?: boolean; disabled?: boolean; onclick: () => unknown };
   let { icon, words, about = '', asks = false, disabled = false, onclick }: Props = $props();
 </script>

@@ -26,12 +26,12 @@
   let caret = $state(0);
 
   let bytes = $derived(utf8(writing.text).length);
-  /** They go with the draft, and never with an edit. */
+  /** The attached files. They are sent with a new message, never with an edit. */
   let attached = $derived(writing.editing === null ? writing.attached : []);
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
   let isReady = $derived(canSend && (writing.text.trim() !== '' || files.length > 0) && bytes <= MOST_BYTES);
   let reply = $derived(writing.reply === null ? undefined : room.lines.item(writing.reply));
-  /** What stands behind an `@` before the caret, while a name may be meant. */
+  /** The partial name between an `@` and the caret, if the user may be typing a mention. */
   let asked = $derived(begunName(writing.text.slice(0, caret)));
   let names = $derived(
     asked === undefined || chat.version === 1
@@ -48,7 +48,7 @@
     void chat.findPeople(asked ?? '');
   });
 
-  // A name may be pasted, or be that of a member who never wrote.
+  // Load the room's members, because a mention may be pasted or name a member who never wrote.
   let hasAt = $derived(chat.version > 1 && AT.test(writing.text));
   let members = $state.raw<readonly { key: string; name: string }[]>([]);
   $effect(() => {
@@ -81,8 +81,8 @@
     chat.isNew = false;
   });
 
-  // It grows with the text, up to eight lines. While a phone shows something else it has no height
-  // to go by, and is measured once it is back.
+  // The field grows with its text, up to eight lines. While a phone shows another screen, the
+  // hidden field has no height, so it is measured again when it reappears.
   $effect(() => {
     void [writing.text, view.isAtList, view.panel];
     if (field !== null) {
@@ -135,8 +135,8 @@
   }
 
   function keyed(event: KeyboardEvent) {
-    // Safari tells of the Enter that ends a composition, as of Chinese or Japanese, only by this
-    // number.
+    // Safari marks the Enter that ends an IME composition (as in Chinese or Japanese) only by this
+    // key code.
     const isComposing = event.isComposing || event.keyCode === 229;
     const name = names[Math.min(chosen, names.length - 1)];
     if (isComposing) {
@@ -163,7 +163,7 @@
 
   function choose() {
     add(picker?.files);
-    // The same one can be chosen again.
+    // Reset the file input, so that the user can pick the same file again.
     if (picker !== null) {
       picker.value = '';
     }
@@ -173,13 +173,13 @@
     if (chosen == null || chosen.length === 0 || chat.version === 1) {
       return false;
     }
-    // A file that is not taken must not be opened by the browser in place of the chat either.
+    // Even if the file is not accepted, stop the browser from opening it in place of the chat.
     if (!canSend) {
       return true;
     }
     view.isTyping = true;
     writing.attached = [...writing.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
-    // Enter sends it.
+    // Focus the text field, so that Enter sends the file.
     leadTo(field);
     return true;
   }
@@ -202,7 +202,7 @@
   {#if names.length > 0}
     <div class="pop names" id="names" role="listbox" aria-label="People">
       {#each names as { key, name }, at (key)}
-        <!-- By keyboard it is chosen from the field. -->
+        <!-- Keyboard users choose an option from the text field. -->
         <!-- svelte-ignore a11y_click_events_have_key_events -->
         <div role="option" id="name-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(name)}>
           <bdi>{chat.people.shown(key, name)}</bdi>
@@ -267,7 +267,7 @@
   >
     <Icon name="smile" />
   </button>
-  <!-- The field keeps the focus, and a phone its keyboard. -->
+  <!-- The text field keeps the focus, so that a phone's keyboard stays open. -->
   <button
     class={['send', { ready: isReady }]}
     aria-label="Send"

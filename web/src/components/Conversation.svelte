@@ -17,7 +17,7 @@
   const chat = getChat();
 
   let { room, newsElsewhere }: { room: Room; newsElsewhere: number } = $props();
-  /** The numbers of muting and banning. */
+  /** The numeric codes of the room changes "mute" and "ban". */
   const SILENCING = [4, 5];
   let messages = $state<Messages | null>(null);
   let composer = $state<Composer | null>(null);
@@ -30,7 +30,7 @@
         ? chat.committee.demo
         : isChipShown(shown.trust, shown.marks, chat.committee.demo, chat.ownMachine !== null)),
   );
-  /** Until when the visitor may not write here, and whether they were put out. */
+  /** The user's mute or ban in this room: when it ends, and whether it is a ban. */
   let silenced = $derived.by(() => {
     const latest = room.lines.recent.findLast(
       (item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === chat.me,
@@ -48,7 +48,7 @@
           : `${plural(info.members, 'person', 'people')}, by invitation`,
   );
   let canSend = $derived(silenced === null && !room.isClosed);
-  /** A user who loses access keeps the field, with its focus and draft, but cannot send. */
+  /** A user who loses access keeps the text field, with its focus and draft, but cannot send. */
   let hasComposer = $derived(canSend || room.writing.text !== '');
 
   function back() {

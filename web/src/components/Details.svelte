@@ -68,7 +68,7 @@
     <svelte:element this={isAlone ? 'h1' : 'h2'} class="grow">Details</svelte:element>
     <button class="icon desk" aria-label="Close details" onclick={() => view.close()}><Icon name="x" /></button>
   </div>
-  <!-- It scrolls by keyboard, too. -->
+  <!-- Focusable, so that keyboard users can scroll the panel. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="scroll" tabindex="0" role="region" aria-label={title}>
     <div class="card">

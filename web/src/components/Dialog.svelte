@@ -3,12 +3,13 @@
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';
 
-  /** With another `step` it shows something else, and the keyboard begins anew. */
+  /** Changing `step` signals that the dialog has new content, and resets the keyboard focus. */
   type Props = { title: string; kind?: string; step?: string; onclose?: () => void; children: Snippet };
   let { title, kind = '', step, onclose, children }: Props = $props();
   let dialog = $state<HTMLDialogElement | null>(null);
   /**
-   * Whether a press began outside: one that began inside, as when text is marked, closes nothing.
+   * Whether the click started outside the dialog. A drag that starts inside, such as a text
+   * selection, must not close it.
    */
   let isOutside = false;
   const owner = view.dialog;
@@ -20,7 +21,7 @@
     if (dialog?.open === false) {
       dialog.showModal();
     }
-    // The browser would begin with the first button, which closes it.
+    // By default the browser would focus the first button, which is the close button.
     ((interruptsTyping ? null : dialog?.querySelector<HTMLElement>('[data-first]')) ?? dialog)?.focus();
   });
 
@@ -30,7 +31,7 @@
   }
 </script>
 
-<!-- A press outside closes it; by keyboard Escape does. -->
+<!-- Clicking outside closes the dialog. Keyboard users press Escape. -->
 <dialog
   bind:this={dialog}
   class={kind}

@@ -38,7 +38,8 @@
   let room = $derived(dialog !== null && 'index' in dialog ? chat.rooms.room(dialog.room) : undefined);
   let item = $derived(dialog !== null && 'index' in dialog ? room?.lines.item(dialog.index) : undefined);
 
-  // The page's own machine may be away when these are needed, and no other one may serve scripts.
+  // Prefetch these modules. The replica that served the web app may be offline when they are
+  // needed, and scripts may not be loaded from other replicas.
   $effect(() => {
     const timer = setTimeout(() => void Promise.allSettled([loadViewer(), import('../lib/pictures/prepare.ts')]), PREFETCH_MS);
     return () => clearTimeout(timer);

@@ -3,7 +3,7 @@
 
   let { onpick }: { onpick: (symbol: string) => void } = $props();
   let wanted = $state('');
-  /** Any other one comes from the keyboard. */
+  /** Emoji typed into the search field. This lets the user pick emoji that are not in the list. */
   let typed = $derived(emojiIn(wanted).map((symbol) => ({ symbol, word: wordFor(symbol) })));
   let found = $derived(
     typed.length > 0 ? typed : EMOJI.filter(({ word }) => word.toLowerCase().includes(wanted.trim().toLowerCase())),

@@ -11,13 +11,13 @@
   const chat = getChat();
 
   let { room }: { room: Room } = $props();
-  /** Grey bars only for who waits: an answer takes a moment. */
+  /** The delay before loading placeholders appear, so that a fast response shows none. */
   const LATE_MS = 300;
   let isLate = $state(false);
   const COPIED_MS = 2_000;
   let info = $derived(chat.rooms.info(room.name));
   let direct = $derived(info?.direct);
-  /** Whether the room's address alone lets a friend in. */
+  /** Whether anyone can join with only the room's URL, without an invitation. */
   let isPublic = $derived(info?.access === 'public' && !chat.isShut);
   let hasLink = $derived(isPublic || (chat.version > 2 && (info?.role ?? 'member') !== 'member'));
   let isCopied = $state(false);
@@ -33,7 +33,8 @@
       [isCopied, isLocalLink] = [true, isLocal(url)];
       setTimeout(() => (isCopied = false), COPIED_MS);
     } else {
-      // Some browsers copy only at once after a press. The dialog has the link ready.
+      // Some browsers allow copying only immediately after a click. Fall back to the invitation
+      // dialog, which shows the link.
       invite();
     }
   }

@@ -16,7 +16,7 @@
   let ids = $derived(storiesIn(shown?.said.proof ?? ''));
 
   const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
-  /** To whom each went, where this page heard it. */
+  /** The recipients of each conflicting message, if the web app recorded them. */
   let told = $state.raw<Told[] | null>(null);
   let stories = $derived(
     (ids ?? ['', '']).map((hash, at) => ({

@@ -5,7 +5,7 @@
   type Props = { name: string; kind?: 'person' | 'room'; size?: '' | 's' | 'l'; look?: Look | undefined };
   let { name, kind = 'person', size = '', look }: Props = $props();
   const HUES = 11;
-  /** The same for the same name, everywhere. */
+  /** The avatar's hue. It depends only on the name, so it is the same on every device. */
   let hue = $derived(
     (([...name].reduce((sum, character) => (sum * 59 + (character.codePointAt(0) ?? 0)) % 3_600, 7) % HUES) * 360) / HUES,
   );

@@ -2,7 +2,7 @@
   import type { Snippet } from 'svelte';
   import Mark from './Mark.svelte';
 
-  /** A screen that stands before the chat. */
+  /** The layout of the screens that appear before the user enters the chat. */
   let { children }: { children: Snippet } = $props();
 </script>
 

@@ -15,10 +15,10 @@
   let roomUrl = $derived(`${linkAddress(chat.description)}/#${encodeURIComponent(room)}`);
   let isPublic = $derived(info?.access !== 'invite-only');
   let hosts = $derived((info?.moderators ?? []).map((key) => chat.people.shown(key)).filter((name) => name !== ''));
-  /** Older replicas know no links that end. */
+  /** Replicas with older rules versions do not support invitation links that expire. */
   let hasLinks = $derived(chat.version > 2);
 
-  // They may have learned it since the page came.
+  // The replicas may have upgraded their rules version since the web app loaded.
   void chat.learnVersion();
 </script>
 

@@ -19,7 +19,10 @@
   ] as const;
 
   let terms = $derived(links.shown ?? usualTerms());
-  /** Somebody may have the link that is shown: it stays open beside another one. */
+  /**
+   * Whether the displayed link may have been shared. If so, it stays valid when the user creates
+   * another link.
+   */
   let isGiven = $derived(links.inUse.some(({ key }) => key === links.shown?.key));
   let isChanging = $state(false);
   let uses = $state(5);
@@ -29,7 +32,8 @@
   let isSealed = $derived(chat.sealed.isSealed(room));
   let members = $derived(chat.rooms.info(room)?.members);
 
-  // Somebody may come while this is open.
+  // Refresh the links when the member count changes, because someone may join while the dialog is
+  // open.
   $effect(() => {
     void members;
     void isBegun.then(() => links.refresh());

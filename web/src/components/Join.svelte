@@ -6,7 +6,10 @@
 
   const chat = getChat();
 
-  /** Somebody who has a name opened an invitation link: others will see that they came. */
+  /**
+   * Asks a registered user who opened an invitation link to confirm, because others will see that
+   * they joined.
+   */
   const { arrival } = chat;
   let inviter = $derived(chat.people.shown(arrival.inviter));
   let room = $derived(arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null }, arrival.look));

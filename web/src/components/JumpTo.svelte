@@ -4,7 +4,9 @@
 
   const chat = getChat();
 
-  /** Jumps to the beginning of a room or to a date. `onjump` uncovers the messages. */
+  /**
+   * Jumps to the beginning of a room or to a date. `onjump` closes whatever covers the messages.
+   */
   let { room, onjump }: { room: string; onjump: () => void } = $props();
   let day = $state('');
   let status = $state<'idle' | 'busy' | 'failed'>('idle');

@@ -21,7 +21,7 @@
   let trouble = $state('');
   let isBusy = $state(false);
   let info = $derived(chat.rooms.info(room));
-  /** Why the visitor may not want to hand the room to this person; `''` if nothing says so. */
+  /** Returns a reason not to make this person the room's owner, or `''` if there is none. */
   const doubtOf = ({ key, mutedUntilUs }: Person) =>
     blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'stopped from writing' : '';
   let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me, (person) => doubtOf(person) !== '') : []);

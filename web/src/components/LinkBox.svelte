@@ -12,13 +12,13 @@
   type Props = { url: string; isMain?: boolean; ongive?: () => void; children: Snippet };
   let { url, isMain = true, ongive, children }: Props = $props();
   let address = $derived(url || home());
-  /** A phone cannot open such a link, so it gets no QR code. */
+  /** A phone cannot open a link to a local address, so such a link gets no QR code. */
   let isLocal = $derived(isLocalAddress(address));
   /** A browser does not need the replicas' addresses, and a shorter code is easier to scan. */
   let browserUrl = $derived(url.replace(/(#[\w-]{154,})\.\w+$/, '$1'));
   let isCopied = $state(false);
 
-  // There is no way to know whether a phone has scanned the code.
+  // Treat the link as shared once its QR code is visible, because a scan cannot be detected.
   $effect(() => {
     if (!isLocal && url !== '') {
       untrack(() => ongive?.());

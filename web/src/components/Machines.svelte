@@ -19,7 +19,9 @@
 
   const chat = getChat();
 
-  /** It hangs below the chip, or is a dialog where the profile led to it. */
+  /**
+   * The list of replicas: a popover below the status chip, or a dialog if opened from the profile.
+   */
   let { isDialog = false }: { isDialog?: boolean } = $props();
   const { cluster, committee } = chat;
   const changes = changesOf(chat);
@@ -28,7 +30,10 @@
   let agreeing = $derived(cluster.sides.filter((side) => side === 'agrees').length);
   let chosen = $state<number | null>(null);
   let isMore = $state(false);
-  /** Why something was refused, and who was broken then: once that changes, it is over. */
+  /**
+   * Why a request was refused, and which replicas were faulty at the time. The error is hidden once
+   * the faulty replicas change.
+   */
   let refused = $state.raw({ why: '', broken: '' });
   let broken = $derived(cluster.broken.map(({ id, behaviour }) => `${id} ${behaviour}`).join());
   let answer = $derived(refused.broken === broken ? refused.why : '');
@@ -72,7 +77,7 @@
   async function tell(behaviour: string) {
     if (chosen !== null) {
       const id = chosen;
-      // Whatever comes of it is to be seen.
+      // Close the menu, so that the user can see the result.
       [chosen, isMore] = [null, false];
       await ask(id, behaviour);
     }
@@ -84,7 +89,7 @@
 
   function seeThemVote() {
     view.dismiss();
-    // On a phone the Stage lies above a room.
+    // On a phone the Stage is a sheet over a room, so a room must be open.
     if (view.isAtList && chat.rooms.current !== null) {
       chat.open(chat.rooms.current.name);
     }
@@ -93,7 +98,7 @@
 
   function keyed(event: KeyboardEvent) {
     if (event.key === 'Escape' && document.querySelector('dialog[open]') === null) {
-      // What lies below it stays open.
+      // Close only this popover, and leave the panel below it open.
       event.stopPropagation();
       view.isAskingMachines = false;
       document.querySelector<HTMLElement>('.chip')?.focus();

@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { Mark } from '../lib/trust.ts';
 
-  /** The machines as they stand on the Stage: the same places, the same shapes. */
+  /** A small icon of the replicas, with the same positions and shapes as on the Stage. */
   let { marks, size = 16, isLogo = false }: { marks: readonly Mark[]; size?: number; isLogo?: boolean } = $props();
   let columns = $derived(Math.ceil(Math.sqrt(marks.length)));
   let side = $derived(columns * 9 - 2);

@@ -8,7 +8,10 @@
 
   const chat = getChat();
 
-  /** For the pointer. By keyboard Enter on the message leads to the same, and more. */
+  /**
+   * A message's buttons for mouse users. Keyboard users press Enter on the message to get a menu
+   * with these actions and more.
+   */
   let { room, item }: { room: Room; item: MessageItem } = $props();
   let place = $derived({ room: room.name, index: item.index });
 </script>

@@ -13,7 +13,7 @@
 
   const chat = getChat();
 
-  /** All that can be done with a message: for fingers, and by keyboard. */
+  /** The menu of all actions on a message, for touch and keyboard users. */
   let { room, item }: { room: Room; item: MessageItem } = $props();
   const DAY_MS = 24 * 3_600 * 1_000;
   let isNew = $derived(chat.version > 1 && !item.isDeleted);
@@ -21,13 +21,13 @@
   let role = $derived(chat.rooms.info(room.name)?.role);
   let isAsking = $state(false);
   let isInCharge = $derived(role === 'owner' || role === 'moderator');
-  /** Who looks after the room alone needs no report. */
+  /** A user who is the room's only moderator has nobody to report a message to. */
   let mayReport = $derived(
     isNew && !isOwn && chat.rooms.info(room.name)?.direct === null && (!isInCharge || reportGoesTo(chat, room, item).length > 0),
   );
   let name = $derived(chat.people.shown(item.key, item.author));
 
-  /** First what is to be done: with the dialog its message is gone. */
+  /** Runs the action before closing the dialog, because closing it clears the `item` prop. */
   function then(action: () => unknown) {
     action();
     view.dismiss();

@@ -24,26 +24,28 @@
     item: Item;
     /** All rows of the room. */
     items: readonly Item[];
-    /** Whether the line "New" stands above it. */
+    /** Whether the "New" divider appears above this row. */
     isFirstNew: boolean;
-    /** Whether the pointer or the keyboard is on it. */
+    /** Whether this row is hovered or has the keyboard focus. */
     isActive: boolean;
-    /** Whether it is the visitor's latest one: what became of it stands below. */
+    /** Whether this is the user's latest message, which shows its delivery status below it. */
     isLatestOwn: boolean;
     ongo: (index: number) => void;
   };
   let { room, item, items, isFirstNew, isActive, isLatestOwn, ongo }: Props = $props();
-  /** One face, one name and one time stand for what somebody writes within this time. */
+  /** Consecutive messages by an author within this interval share an avatar, name and timestamp. */
   const JOINED_US = 5 * 60 * 1_000_000;
 
-  /** How it begins and ends is decided by what stands beside it. */
+  /**
+   * Whether this row starts a new day, and whether it is grouped with the rows before and after it.
+   */
   let place = $derived.by(() => {
     const at = placeOf(items, item.index);
     const [before, after] = [items[at - 1], items[at + 1]];
     const isNewDay = before === undefined ? !room.hasEarlier : dayOf(before.timeUs) !== dayOf(item.timeUs);
     return { isNewDay, isJoined: !isFirstNew && !isNewDay && belongs(before, item), hasMore: belongs(item, after) };
   });
-  /** What was brought in from elsewhere stands under the nick that it had there. */
+  /** An imported message is shown under the nickname that its author had in the original chat. */
   let nick = $derived(item.kind === 'message' ? item.nick : undefined);
   let isOwn = $derived(item.key === chat.me && nick === undefined);
   let isRevealed = $state(false);
@@ -58,7 +60,7 @@
       number,
       number,
     ];
-    // Right above a picture, "Deleted by" would be read as its caption.
+    // Directly above a picture, "Deleted by" would look like its caption, so do not group the two.
     const isMisread = isSameAuthor && earlier.isDeleted && next.file !== null;
     return isSameAuthor && !isMisread && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
@@ -68,7 +70,10 @@
   const said = (message: MessageItem) => message.text || message.file?.name || '';
   const spoken = () => `${nick === undefined ? '' : `${escapeName(nick)}, via `}${shown}, ${clock(item.timeUs)}:`;
 
-  /** Nothing but words, as most are: these are made with less work. */
+  /**
+   * Returns true for a plain text message. Most messages are plain, and take a cheaper rendering
+   * path.
+   */
   function isBare({ text, reply, file, reported, isDeleted, isUnknown, isEdited }: MessageItem): boolean {
     return !isDeleted && !isUnknown && !isEdited && reply === null && file === null && reported === null && isPlain(text);
   }

@@ -23,11 +23,11 @@
   }
 </script>
 
-<!-- Blanks count in a text. -->
+<!-- Whitespace in this markup would be visible in the message. -->
 {#each parts as block, at (at)}
   {#if block.kind === 'code'}
     <div class="code">
-      <!-- A long line is scrolled to by keyboard, too. -->
+      <!-- Focusable, so that keyboard users can scroll long lines. -->
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <pre tabindex="0" role="group" aria-label="Code" class="words">{block.text}</pre>
       <button

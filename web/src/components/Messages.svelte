@@ -20,13 +20,13 @@
   const chat = getChat();
 
   let { room, title, onleave }: { room: Room; title: string; onleave: () => void } = $props();
-  /** So near to the end, what comes is followed. */
+  /** Within this many pixels of the bottom, the list scrolls automatically to show new messages. */
   const NEAR = 60;
-  /** So far below the upper edge stands what somebody is led to. */
+  /** The distance in pixels between the top of the list and the target of a jump. */
   const BELOW = 96;
-  /** Somebody who scrolls has stopped after so long. What else is to be done waits for that. */
+  /** Scrolling counts as finished after this pause. Other work is deferred until then. */
   const REST_MS = 100;
-  /** Who scrolls on and on may read meanwhile. */
+  /** During continuous scrolling, visible messages are still marked as read at this interval. */
   const LOOK_MS = 1_000;
 
   let scroller = $state<HTMLElement | null>(null);
@@ -66,7 +66,7 @@
   let resting: ReturnType<typeof setTimeout> | undefined;
   let lookedAtMs = 0;
 
-  /** Called for each frame while somebody scrolls. */
+  /** Handles scrolling. It runs once per frame while the user scrolls. */
   function scrolled() {
     if (scroller === null) {
       return;
@@ -85,7 +85,7 @@
   function rest() {
     resting = undefined;
     if (scroller !== null && viewport.height > 0) {
-      // A list that fits into its window is at its end.
+      // A list that is too short to scroll counts as scrolled to the end.
       viewport.isAtEnd ||= !room.hasLater && scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < NEAR;
     }
     viewport.isMoving = false;
@@ -96,7 +96,7 @@
     look();
   }
 
-  /** What is in sight was read. */
+  /** Marks the visible messages as read. */
   function look() {
     lookedAtMs = Date.now();
     visibleRows.look(viewport.shown, viewport.isMoving);
@@ -155,7 +155,10 @@
     }
   }
 
-  /** Scrolls to where the window is to stand, unless the rows came to it. */
+  /**
+   * Sets the scroll offset that the viewport asks for, unless the rows were shifted instead
+   * (`viewport.drift`).
+   */
   function place() {
     if (scroller === null || viewport.drift !== 0) {
       return;
@@ -175,7 +178,7 @@
     untrack(() => viewport.isAtEnd && !room.hasLater && viewport.follow());
   });
   $effect(() => {
-    // Also once a page has come: it may have brought nothing that is seen.
+    // Also rerun after a page of entries has loaded, because it may contain no visible rows.
     void [
       viewport.shown,
       viewport.above,
@@ -206,7 +209,7 @@
     return () => observer.unobserve(row);
   }
 
-  // A room with news begins with the first of them.
+  // A room with unread messages opens at the first unread message.
   let hasBegun = false;
   $effect(() => {
     if (!hasBegun && room.isLoaded && items.length > 0) {
@@ -277,7 +280,7 @@
     return row === null ? null : Number(row.dataset['index']);
   }
 
-  /** The row that came below the pointer while somebody scrolled. */
+  /** The row that moved under the mouse pointer during scrolling. */
   let pointed: number | null | undefined;
   function over(event: PointerEvent) {
     if (event.pointerType === 'mouse' && viewport.isMoving) {
@@ -296,7 +299,7 @@
 
 <svelte:document bind:visibilityState={visibility} />
 
-<!-- The list scrolls by keyboard, too, and arrows move from message to message. -->
+<!-- Focusable, so that keyboard users can scroll. Arrow keys move between messages. -->
 <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
 <div
   class="log"
@@ -350,7 +353,7 @@
     </ol>
   {/if}
 </div>
-<!-- What is read aloud as it comes. The list itself changes with each scroll. -->
+<!-- Announces new messages to screen readers. The main list changes on every scroll. -->
 <div class="sr" role="log" aria-label="Newest messages">
   {#each recent.slice(-3) as item (item.index)}
     {#if item.kind === 'message' && !item.isDeleted && !blocked.has(item.key)}<p>

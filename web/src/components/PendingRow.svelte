@@ -13,8 +13,8 @@
   const chat = getChat();
 
   /**
-   * What the visitor wrote and the replicas have not agreed on: it stands at once, and says only
-   * what takes long.
+   * A message of the user's that the replicas have not committed yet. It appears immediately, and
+   * shows a status only if sending is slow.
    */
   let { room, one }: { room: Room; one: Sending } = $props();
   let text = $derived(one.said.kind === 'text' || one.said.kind === 'file' ? one.said.text : '');
@@ -40,7 +40,7 @@
     chat.sender.dismiss(one);
   }
 
-  /** Back to where it was written, before what was begun since. */
+  /** Moves the text back into the composer, in front of any newer draft. */
   function edit() {
     room.writing.putBack(text);
     dismiss();

@@ -20,7 +20,10 @@
 
   const chat = getChat();
 
-  /** Somebody in a room. What is done to them before everybody stands apart, behind a question. */
+  /**
+   * The dialog about a room member. Actions that the whole room will see are listed separately and
+   * require confirmation.
+   */
   let { room, key }: { room: string; key: string } = $props();
   const members = untrack(() => new Members(chat, room));
   const ROLES: readonly [Role, string, string][] = [
@@ -28,7 +31,7 @@
     ['moderator', 'Moderator', 'Also invites, deletes messages, and stops members.'],
     ['owner', 'Owner', 'Can do all that you can. You cannot undo it.'],
   ];
-  /** In hours. */
+  /** The durations offered for a mute (`stop`) and a ban (`out`), in hours. */
   const LENGTHS = {
     stop: { 'An hour': 1, 'A day': 24, 'Until I allow it': Infinity },
     out: { 'A day': 24, 'A week': 7 * 24, 'Until I allow it': Infinity },
@@ -52,7 +55,7 @@
   let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role) && (hasRoles || !isPublic));
   let encrypted = $derived(info?.direct === null ? chat.sealed.known(room) : undefined);
   let isCoOwner = $derived(own === 'owner' && person?.role === 'owner' && key !== chat.me && info?.direct === null);
-  /** Whether this device has keys from before the person was invited. */
+  /** Whether this device has room keys from before the person was invited. */
   let hasOlderKeys = $derived.by(() => {
     const seat = encrypted?.checked.seats.find((one) => one.person === key);
     return own !== 'member' && person !== undefined && key !== chat.me && encrypted?.held(1, (seat?.firstKey ?? 1) - 1).length;
@@ -111,7 +114,7 @@
     } else if (step === 'role') {
       void change({ kind: 'set-role', room, person: bytes, role });
     } else if (step === 'stop' || isPublic) {
-      // Who is merely removed from a public room walks in again.
+      // Removal from a public room is a ban, because the person could otherwise rejoin at once.
       void restrict(step === 'stop' ? 'mute' : 'ban', untilUs);
     } else {
       void change({ kind: 'remove', room, member: bytes });
@@ -185,7 +188,7 @@
       {:else}
         <p>
           {name} gets no new messages from here. Only a new invitation brings {name} back.
-          <!-- They may know the links. -->
+          <!-- The removed person may know the invitation links. -->
           {#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room end, too.{/if}{/await}
         </p>
       {/if}

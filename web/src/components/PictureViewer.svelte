@@ -15,9 +15,12 @@
   const chat = getChat();
   const owner = view.dialog;
 
-  /** An opened picture. Two fingers or a double press enlarge it, and one pull down closes it. */
+  /** The picture viewer. Pinch or double-tap to zoom, and swipe down to close. */
   let { room, index: first }: { room: Room; index: number } = $props();
-  /** A pull so long closes it, or leads to the next picture. A press moves less than `STILL`. */
+  /**
+   * A swipe of `PULL` pixels closes the viewer or moves to the next picture. A movement of less
+   * than `STILL` pixels counts as a tap.
+   */
   const [PULL, STILL] = [80, 10];
   const DOUBLE_MS = 350;
   const [KEY_FACTOR, KEY_STEP] = [1.5, 80];
@@ -38,11 +41,14 @@
   let source = $derived(item && chat.attachments.picture(room.name, item.key, item.file));
   let dialog = $state<HTMLDialogElement | null>(null);
   let space = $state({ width: 1, height: 1 });
-  /** As the browser draws it: the message's word may be wrong, or from before it was turned. */
+  /**
+   * The picture's size as the browser decoded it. The size stated in the message may be wrong, or
+   * may ignore the picture's rotation.
+   */
   let natural = $state({ width: 1, height: 1 });
   let shown = $derived(fitted(natural, space));
   let zoom = $state.raw(WHOLE);
-  /** How far a picture that is seen whole was pulled. */
+  /** How far the user has dragged the picture while it is not zoomed. */
   let pull = $state.raw(MIDDLE);
   let trouble = $state('');
   const fingers = new Map<number, Point>();
@@ -53,7 +59,7 @@
     dialog?.showModal();
     dialog?.focus();
   });
-  // It was deleted.
+  // Close the viewer if the picture's message was deleted.
   $effect(() => {
     if (item === undefined) {
       view.dismiss();
@@ -119,7 +125,7 @@
     }
   }
 
-  /** Two fingers on a touchpad come as a wheel with Ctrl. */
+  /** Handles wheel events. Browsers report a touchpad pinch as a wheel event with Ctrl held. */
   function wheel(event: WheelEvent) {
     event.preventDefault();
     if (event.ctrlKey || zoom.scale === 1) {
@@ -137,7 +143,7 @@
     }
   }
 
-  /** In this order: with the dialog its room is gone. */
+  /** Starts a reply before closing the dialog, because closing it clears the `room` prop. */
   function answer() {
     room.writing.answer(index);
     view.dismiss();

@@ -17,7 +17,7 @@
   let isOwn = $derived(item?.key === chat.me);
   let author = $derived(item === undefined ? '' : chat.people.shown(item.key, item.author));
 
-  // Where nobody had a proof, somebody may have one by now.
+  // Request the receipt again: even if no replica had it earlier, one may have it now.
   $effect(() => {
     const one = line;
     untrack(() => one !== undefined && void room.receipt(index));

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { encode } from 'uqr';
 
-  /** It keeps its place while the address is on its way. */
+  /** A QR code. It reserves its space in the layout while the URL is still being created. */
   let { url, label }: { url: string; label: string } = $props();
   let code = $derived(encode(url, { border: 0 }));
   let path = $derived(code.data.flatMap((row, y) => row.flatMap((isDark, x) => (isDark ? [`M${x} ${y}h1v1h-1z`] : []))).join(''));

@@ -12,9 +12,11 @@
 
   let { room, item, isStop }: { room: Room; item: MessageItem; isStop: boolean } = $props();
   const MOST_NAMED = 8;
-  /** The sign at which the mouse or the keyboard points. */
+  /** The reaction emoji that is hovered or has the keyboard focus. */
   let pointed = $state<string | null>(null);
-  /** Until the names have loaded, a screen reader announces the emoji itself. */
+  /**
+   * Returns an emoji's name. Until the names have loaded, a screen reader gets the emoji itself.
+   */
   const wordFor = (symbol: string) => later.parts?.wordFor(symbol) ?? symbol;
   const isMine = (keys: readonly string[]) => keys.includes(chat.me);
   const named = (keys: readonly string[]) => keys.filter((key) => key !== chat.me).slice(0, MOST_NAMED);
@@ -29,7 +31,7 @@
     return list(names.length < keys.length ? [...names, `${keys.length - names.length} more`] : names);
   }
 
-  /** A finger cannot point, so its press shows the names first. */
+  /** Touch screens have no hover, so a tap first shows who reacted. */
   function press(symbol: string) {
     if (isTouched) {
       view.dialog = { kind: 'reactors', room: room.name, index: item.index, symbol };

@@ -11,7 +11,7 @@
 
   const chat = getChat();
 
-  /** Who put a sign below a message. */
+  /** Lists the people who reacted to a message with `symbol`. */
   let { room, item, symbol }: { room: Room; item: MessageItem; symbol: string } = $props();
   const MOST_NAMED = 50;
   let keys = $derived(item.reactions.find((one) => isSameEmoji(one.symbol, symbol))?.keys ?? []);

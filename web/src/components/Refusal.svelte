@@ -7,7 +7,7 @@
 
   const chat = getChat();
 
-  /** The proof that a message was refused, and by whom. */
+  /** Shows the proof that a message was rejected, and which replicas signed the rejection. */
   let { nonce }: { nonce: number } = $props();
   let one = $derived(chat.sender.waiting.find((sending) => sending.nonce === nonce));
   let state = $derived(one?.state.kind === 'rejected' ? one.state : null);

@@ -23,7 +23,7 @@
   let typed = $state(before?.title || plain);
   let sign = $state(before?.sign ?? '');
   let hue = $state(before?.hue ?? null);
-  /** One that was picked elsewhere takes the last place. */
+  /** The suggested emoji. A chosen emoji that is not among them replaces the last suggestion. */
   let signs = $state(offered(before?.sign ?? ''));
   let isPicking = $state(false);
   let trouble = $state('');

@@ -15,7 +15,7 @@
   const MOST_NAMED = 3;
   let why = $state('');
   let isBusy = $state(false);
-  /** Who has it, once it was sent. */
+  /** The recipients of the report, or `null` until it has been sent. */
   let told = $state.raw<readonly string[] | null>(null);
   let isDone = $derived(told !== null && told.length > 0);
   let info = $derived(chat.rooms.info(room.name));

@@ -4,13 +4,15 @@
   import { demo } from '../state/demo.svelte.ts';
   import { keepChat } from '../state/traitor.ts';
 
-  /** Everybody sees that the demonstration is about to start over, and anybody can stop that. */
+  /**
+   * Warns every user that the demo is about to restart, and lets any of them cancel the restart.
+   */
   const chat = getChat();
   let trouble = $state('');
 </script>
 
 {#if demo.restart !== null && demo.restart.inS > 0}
-  <!-- Readers would speak each second anew. -->
+  <!-- The countdown is hidden from screen readers, which would announce it every second. -->
   <span>
     <b>
       <bdi>{escapeName(demo.restart.by) || 'Somebody'}</bdi> starts over<span aria-hidden="true">

@@ -22,15 +22,18 @@
 
   let { rooms, isAlone }: { rooms: Rooms; isAlone: boolean } = $props();
   let name = $derived(chat.name ?? '');
-  /** The list is one stop of the keyboard; arrows move inside. */
+  /** The room list is a single tab stop. The arrow keys move between its rooms. */
   let stop = $derived(rooms.current?.name ?? rooms.list[0]?.name);
 
-  // Whose rooms these are is known like those who write.
+  // Record the names of direct message partners, in the same way as those of message authors.
   $effect(() => {
     rooms.list.forEach(({ direct }) => direct !== null && chat.people.hear(direct.key, direct.name));
   });
 
-  /** Replicas list the newest message only for who is in a room. */
+  /**
+   * Returns true if a room has no messages. Replicas send the latest message only to members, so
+   * its absence alone is not enough.
+   */
   const isEmpty = ({ latest, nextIndex, role }: RoomInfo) => latest === null && (nextIndex === 0 || role !== null);
 
   function preview(room: RoomInfo): string {
@@ -88,7 +91,7 @@
   <button class="find" onclick={() => (view.dialog = { kind: 'search' })}>
     <Icon name="find" small />Search or jump to<kbd class="desk">Ctrl K</kbd>
   </button>
-  <!-- Arrows are a help on top of links that work by themselves. -->
+  <!-- The arrow keys are only a shortcut: the links also work without this handler. -->
   <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
   <nav aria-label="Rooms, latest first" onkeydown={move}>
     <ul>

@@ -97,8 +97,8 @@
         }),
   );
   /**
-   * A link that was pasted is followed. Of very many rooms not all are listed: the others are
-   * opened by their names.
+   * An extra result for a pasted link or an exact room name. A very long room list is incomplete,
+   * so unlisted rooms must be opened by name.
    */
   let other = $derived.by((): Hit[] => {
     const [name, place] = [wanted.trim(), placeIn(wanted)];
@@ -147,7 +147,7 @@
 
   let unfinished = $derived(isSearching ? searching.unfinished : []);
   let locked = $derived(isSearching ? searching.locked : 0);
-  /** Says how far the search got, if it has not covered everything. */
+  /** Describes how far the search got, if it has not covered all messages. */
   let reached = $derived.by(() => {
     const [first, ...more] = unfinished;
     if (first === undefined) {
@@ -195,7 +195,7 @@
     }
   }
 
-  /** The text in three parts: before, the words that were found, and behind. */
+  /** Splits the text into the part before the match, the match, and the part after it. */
   function parts(text: string): [string, string, string] {
     const at = sought === '' ? -1 : text.toLocaleLowerCase().indexOf(sought);
     return at < 0 ? [text, '', ''] : [text.slice(0, at), text.slice(at, at + sought.length), text.slice(at + sought.length)];
@@ -229,7 +229,7 @@
     {#each hits as hit, at (hit.id)}
       {#if hit.group !== hits[at - 1]?.group}<div class="h" role="presentation">{hit.group}</div>{/if}
       {@const [before, found, behind] = parts(hit.text)}
-      <!-- By keyboard it is chosen from the field. -->
+      <!-- Keyboard users choose a result from the search field. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>
         <Face name={hit.name} kind={hit.kind} look={hit.look} />

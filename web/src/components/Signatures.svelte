@@ -16,7 +16,7 @@
 
   const chat = getChat();
 
-  /** Who signed, what that proves, and the proof itself. */
+  /** Shows which replicas signed a receipt, what their signatures prove, and the receipt itself. */
   type Props = {
     verdict: VerifiedReceipt;
     receipt: Json;
@@ -24,22 +24,28 @@
     hint?: string;
     line?: LineAddress;
     person?: string;
-    /** Decrypts this one message. It is saved with the proof, which then proves the text. */
+    /**
+     * The key for this message alone. It is saved with the receipt, which then proves the plain
+     * text.
+     */
     secret?: string | undefined;
     more?: Snippet;
   };
   let { verdict, receipt, about, hint, line, person = chat.me, secret, more }: Props = $props();
   const { committee } = chat;
-  /** The proof's numbers are those of its block's committee. */
+  /** Maps a replica ID from the committee of the receipt's block to the current committee. */
   const placeNow = (id: number) => placeIn(committee, verdict.committee, id);
-  /** In which block each liar was caught first. */
+  /** The first block in which each liar was proven to have lied. */
   let lies = $derived.by(() => {
     const proven = chat.cluster.evidence.flatMap(({ check }) => (check?.kind === 'proven' ? [check] : []));
     return new Map(
       proven.sort((a, b) => Number(b.sequence - a.sequence)).map(({ accused, sequence }) => [accused, Number(sequence)]),
     );
   });
-  /** A proof names a device. It is its person's if one of that person's lists had it. */
+  /**
+   * A receipt names a device. This is the key of the device's owner, if any of that person's device
+   * lists included the device.
+   */
   let vouched = $state('');
   let author = $derived(chat.people.nameOf(vouched || toHex(verdict.author)));
   $effect(() => {
@@ -51,14 +57,15 @@
   });
   const SHAPES = {
     signed: 'M1.5.5h7a1 1 0 0 1 1 1v7a1 1 0 0 1-1 1h-7a1 1 0 0 1-1-1v-7a1 1 0 0 1 1-1z',
-    // A proof has as many signatures as decide. More would prove nothing more.
+    // A receipt holds only the required number of signatures, because more would prove nothing
+    // more.
     'not needed': 'M1 1h8v8H1zM2.2 2.2v5.6h5.6V2.2z',
     'told two stories': 'M5 .3 10 9.5H0z',
     'signed both stories': 'M5 .3 10 9.5H0z',
     'has lost its vote': 'M5 .3 10 9.5H0z',
   };
 
-  /** Eight digits at a time, as people compare them. */
+  /** Formats bytes as groups of eight hex digits, which are easier to compare by eye. */
   const grouped = (bytes: Uint8Array) => toHex(bytes).match(/.{8}/g)?.join(' ');
 
   function wordFor(id: number): keyof typeof SHAPES {
@@ -70,12 +77,12 @@
     if (lied < here && !hasSigned) {
       return 'has lost its vote';
     }
-    // What it signed before it lied is as good as any.
+    // Signatures that a replica made before it lied remain valid.
     return lied !== here ? (hasSigned ? 'signed' : 'not needed') : hasSigned ? 'signed both stories' : 'told two stories';
   }
 
   function seeVotes() {
-    const shown = line; // With the dialog it is gone.
+    const shown = line; // Read first, because closing the dialog clears `line`.
     view.dismiss();
     view.open('stage', null, shown);
   }

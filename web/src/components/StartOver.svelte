@@ -10,15 +10,19 @@
   const chat = getChat();
 
   /**
-   * Makes a demonstration whole: mends a machine that can be mended, and begins again only where a
-   * vote is lost for good. Everybody in the chat is told first, and can keep it.
+   * Restores a healthy demo. It repairs a faulty replica where possible, and restarts the demo only
+   * if a replica has permanently lost its vote. All users are warned first and can cancel the
+   * restart.
    */
   const { cluster } = chat;
   let trouble = $state('');
   let mendable = $derived(cluster.broken.filter((replica) => !cluster.isLost(replica)));
   let isLost = $derived(cluster.broken.some((replica) => cluster.isLost(replica)));
 
-  /** All messages go, so it is for an owner of the Lobby, if it has one. */
+  /**
+   * A restart deletes all messages, so only an owner of the Lobby may request it, if the Lobby has
+   * an owner.
+   */
   let lobby = $derived(chat.rooms.info(LOBBY));
   let owner = $derived(lobby?.role === 'owner' ? null : (lobby?.owner ?? null));
 </script>

@@ -12,20 +12,26 @@
 
   const chat = getChat();
 
-  /** One calm line; its place is always kept, so nothing jumps. */
+  /** A single line of status text. Its space is always reserved, so the layout does not shift. */
   let { room }: { room: Room } = $props();
   const { cluster } = chat;
   let shown = $derived(cluster.shown);
   let isTrusting = $derived(chat.committee.mode === 'federated');
   let isDemo = $derived(chat.committee.demo);
   let lying = $derived(shown?.marks.filter((mark) => mark === 'lies').length ?? 0);
-  /** Whom the page hears while its own machine is silent. */
+  /**
+   * The name of the replica that supplies the status while the web app's own replica is
+   * unreachable.
+   */
   let other = $derived(
     cluster.reporter === null || cluster.reporter.id === cluster.me || !cluster.isAtOwnAddress(cluster.reporter.id)
       ? 'another machine'
       : within(cluster.nameOf(cluster.reporter.id)),
   );
-  /** In a demonstration, while it is the latest, and nothing else waits or was refused. */
+  /**
+   * In a demo, the user's first committed message, as long as it is the room's latest message and
+   * no other message is pending or rejected.
+   */
   let first = $derived.by(() => {
     const { agreed } = chat;
     const isLatest =
@@ -34,7 +40,7 @@
       !chat.sender.waiting.some((one) => one.room === room.name);
     return isDemo && agreed?.isFirst === true && isLatest ? agreed : null;
   });
-  /** A machine that this page itself caught, the latest first. */
+  /** The latest replica that this web app itself caught lying, with the reasons. */
   let caught = $derived(Object.entries(cluster.caught).findLast(([, reasons]) => reasons.length > 0));
 
   function showEvidence() {

@@ -11,7 +11,7 @@
 
   const chat = getChat();
 
-  /** A file that was sent, and is not all there yet. */
+  /** A file that the user has sent, but whose upload has not finished. */
   let { room, one }: { room: Room; one: Upload } = $props();
   let { ready } = $derived(one);
 </script>

@@ -2,7 +2,7 @@
   import { escapeName } from '../lib/escape.ts';
   import type { Upload } from '../state/upload.svelte.ts';
 
-  /** Why a file does not leave. */
+  /** Explains why a file cannot be uploaded. */
   let { upload }: { upload: Upload } = $props();
 </script>
 

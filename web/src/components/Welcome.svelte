@@ -14,7 +14,7 @@
 
   const chat = getChat();
 
-  /** What is tried where a name is taken. */
+  /** Limits the search for a numbered alternative to a name that is taken. */
   const MOST_TRIES = 20;
   const MOST_OTHERS = 3;
 
@@ -24,18 +24,21 @@
   let sending = $derived(registering ?? chat.arrival.sending);
   let isBusy = $state(false);
   let trouble = $state('');
-  /** A name like the wanted one that nobody has. */
+  /** An available name that is similar to the requested name. */
   let free = $state('');
   let taken = $state('');
-  /** Whether the visitor says that the taken name is their own. */
+  /** Whether the visitor claims that the taken name is their own. */
   let isSame = $state(false);
-  /** Browsers keep a name for one address, and each machine has its own. */
+  /**
+   * The URLs of other replicas. Browser storage is per origin, so the visitor's key may be stored
+   * under one of them.
+   */
   let others = $derived(chat.replicas.origins.filter(({ url }) => url !== home()).slice(0, MOST_OTHERS));
 
   const { committee } = chat;
   let isTrusting = $derived(committee.mode === 'federated');
 
-  /** Who invites, if they are known here. */
+  /** The inviter's display name, if it is known. */
   let inviter = $derived(chat.people.shown(chat.arrival.inviter));
   let isGuest = $derived(chat.arrival.invitation !== null);
   let { isSeat } = $derived(chat.arrival);
@@ -43,7 +46,10 @@
 
   $effect(() => untrack(() => field)?.focus());
 
-  /** The wanted name with a number, unless somebody has it or one that looks like it. */
+  /**
+   * Returns the requested name with a number appended, skipping names that are taken or look like a
+   * taken name.
+   */
   async function findFree(wanted: string): Promise<string> {
     for (let at = 2; at < MOST_TRIES; at += 1) {
       const free = `${wanted}${at}`;
@@ -74,7 +80,8 @@
     const { invitation } = arrival;
     const { end, room } = invitation === null ? await register(wanted) : await arrival.redeem(chat, invitation, wanted);
     if (end.kind === 'agreed') {
-      // Replicas keep a name in one form, and their answer to a link does not tell it.
+      // Replicas normalize names. Their reply to redeeming an invitation omits the normalized name,
+      // so it is queried in that case.
       const { answer } = end.verdict;
       const kept = ('done' in answer && readRegistered(answer.done)) || (await chat.source.nameOf(chat.me));
       await chat.welcome(kept ?? wanted, room);
@@ -86,7 +93,7 @@
     isBusy = false;
   }
 
-  // After a new beginning the visitor is who they were.
+  // After the demo restarts, reuse the visitor's previous name.
   $effect(() => {
     const before = untrack(nameFromBefore);
     if (before !== '') {

@@ -1,4 +1,7 @@
-/** What no first screen shows. It is one file, fetched once the page has nothing else to do. */
+/**
+ * Components that the first screen does not need. They form one bundle, which is fetched when the
+ * web app is idle.
+ */
 
 export { default as Alarm } from './Alarm.svelte';
 export { default as AttachedFile } from './AttachedFile.svelte';

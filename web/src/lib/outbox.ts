@@ -197,7 +197,7 @@ export class Outbox {
       const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
       for (const { nonce: old, payload, letter } of await wait<OutboxEntry[]>(store('outbox').getAll(before.#range()))) {
         if (payload === null) {
-          continue; // Its tab may sign it yet.
+          continue; // The tab that created this entry may still sign it.
         }
         if (old >= first) {
           const nonce = freeNonce(next, entries, nowMs);

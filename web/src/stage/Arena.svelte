@@ -3,19 +3,22 @@
   import Ballot from './Ballot.svelte';
   import Box from './Box.svelte';
 
-  /** The machines of a picture, and the votes between them. The style sheet does the moving. */
+  /** Draws the replicas and the votes that travel between them. CSS performs the animation. */
   type Props = {
     picture: Picture;
     answers: Answers;
-    /** With it votes fly. It holds the seats as they were before. */
+    /** The seats (received votes) in the previous step. Votes are animated only if this is set. */
     before?: readonly string[] | undefined;
-    /** In the game: a card on a wire is pressed, and the two honest machines compare. */
+    /**
+     * For the game: `onturn` handles a click on a vote in transit, and `isCompared` is set when the
+     * two honest replicas compare their votes.
+     */
     onturn?: (to: number) => void;
     isCompared?: boolean;
   };
   let { picture, answers, before, onturn, isCompared = false }: Props = $props();
 
-  /** A step stands still first. Then its votes leave one after the other. */
+  /** Each step starts with a pause, after which its votes are sent one after another. */
   const [STILL_MS, GAP_MS, FLIGHT_MS] = [700, 110, 1_000];
 
   let arena = $state<HTMLElement>();
@@ -29,14 +32,17 @@
   let flights = $derived(
     (before === undefined ? [] : (picture.fly ?? [])).map((vote, at, all) => ({
       ...vote,
-      // Many machines have no longer than four.
+      // Shorten the gaps in large clusters, so that a step takes no longer than with four replicas.
       leavesMs: STILL_MS + at * GAP_MS * Math.min(1, 12 / all.length),
     })),
   );
   let wires = $derived((picture.rest ?? []).flatMap((vote) => wireOf(vote) ?? []));
   let comparison = $derived(isCompared ? wireOf({ from: 1, to: 2, card: 'b' }) : null);
 
-  /** From edge to edge. */
+  /**
+   * Returns the line along which a vote travels, from the edge of the sender's box to the edge of
+   * the receiver's.
+   */
   function wireOf(vote: Vote) {
     const [a, b] = [boxes[vote.from], boxes[vote.to]];
     if (a === undefined || b === undefined) {
@@ -50,7 +56,7 @@
     return { ...vote, kind, tip, path: `M${at(inside)}L${at(1 - inside)}`, x: a.x + dx / 2, y: a.y + dy / 2 };
   }
 
-  /** Where a machine's box has the seat of this voter. */
+  /** Returns the position of the slot for the vote of replica `from` in the box of replica `id`. */
   function seatIn(id: number, from: number): string {
     const { x = 0, y = 0, halfWidth = 0, halfHeight = 0 } = boxes[id] ?? {};
     return `${x + (from % 2 === 0 ? -0.45 : 0.45) * halfWidth}px ${y - halfHeight + 45 + 26 * Math.floor(from / 2)}px`;

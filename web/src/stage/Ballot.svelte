@@ -1,5 +1,8 @@
 <script lang="ts">
-  /** A vote: outlined in round one, filled and ticked in round two. `from` is the voter. */
+  /**
+   * Draws a vote: outlined in the first round, filled and ticked in the second. `from` is the
+   * voter.
+   */
   type Props = { card: string; word: string; from?: number; kind?: string };
   let { card, word, from, kind = '' }: Props = $props();
 </script>

@@ -3,17 +3,22 @@
   import Ballot from './Ballot.svelte';
   import Heading from './Heading.svelte';
 
-  /** A machine in a picture: a seat for what each machine has told it, or a note. */
+  /**
+   * Draws a replica, with either a note or a slot ("seat") for the vote received from each replica.
+   */
   type Props = {
     id: number;
     picture: Picture;
     answers: Answers;
-    /** What a seat shows until its vote has landed, and when that is. */
+    /**
+     * Returns the content of a slot while its vote is still in transit, and the vote's arrival
+     * time.
+     */
     waiting: (from: number) => { card: string; untilMs: number } | undefined;
   };
   let { id, picture, answers, waiting }: Props = $props();
 
-  /** What a note calls the two answers. */
+  /** Matches the phrases that notes use for the two conflicting proposals. */
   const NAMED = /(at [79]|\w+ line|another one|something else)/;
 
   let { liars, silent, leader, cut } = $derived(picture);
@@ -25,7 +30,7 @@
   );
   let note = $derived(picture.notes?.[id] ?? 'No word from it.');
   let said = $derived(verdict(picture, id, answers));
-  /** Phones leave the count out. */
+  /** Splits the vote count from the rest of the verdict, because phones omit the count. */
   let [, count, rest] = $derived(/^(.*: (?=keeps|learns))?(.*)/.exec(said) ?? []);
 
   const word = (card: string, from: number) =>

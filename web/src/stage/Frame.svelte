@@ -1,7 +1,10 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
 
-  /** All that is not now stands in a frame, whose dark head says what it is. */
+  /**
+   * A frame around any content that is not live, such as a replay. Its dark header names the
+   * content.
+   */
   let { title, how, children }: { title: string; how: string; children: Snippet } = $props();
 </script>
 

@@ -5,7 +5,7 @@
 
   const chat = getChat();
 
-  /** What a machine of a demonstration should do. */
+  /** The menu that sets the behaviour of a replica in the demo. */
   let { id, onchoose, onclose }: { id: number; onchoose: (behaviour: string) => void; onclose: () => void } = $props();
   let isMore = $state(false);
   let now = $derived(chat.cluster.status?.replicas.find((replica) => replica.id === id));
@@ -32,7 +32,10 @@
     }
   }
 
-  /** A machine's box opens and closes its menu by itself. */
+  /**
+   * Closes the menu on an outside click. Clicks on a replica's box are ignored, because the box
+   * toggles the menu itself.
+   */
   function pressed({ target }: PointerEvent) {
     if (target instanceof Element && target.closest('.machine-menu, .machine') === null) {
       onclose();

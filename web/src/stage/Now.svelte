@@ -6,11 +6,11 @@
   import Scenes from './Scenes.svelte';
   import Words from './Words.svelte';
 
-  /** The machines at this moment: on paper, without a frame. */
+  /** The live view of the replicas. It has a plain background and no frame. */
   type Props = {
     facts: Facts;
     notices: readonly Notice[];
-    /** The machine whose menu is open. */
+    /** The ID of the replica whose menu is open. */
     menu: number | null;
     onact: (action: Action) => void;
     onscene: (scene: number) => void;

@@ -2,7 +2,10 @@
   import Icon from '../components/Icon.svelte';
   import { SCENES } from './tour.ts';
 
-  /** The tour: in full under "Now", and in short below the scene that is `current`. */
+  /**
+   * Lists the scenes of the tour: in full in the live view, and compactly below the `current`
+   * scene.
+   */
   let { current, onopen }: { current?: number; onopen: (scene: number) => void } = $props();
   let isShort = $derived(current !== undefined);
 </script>

@@ -11,7 +11,7 @@
   import Frame from './Frame.svelte';
   import Words from './Words.svelte';
 
-  /** One step of a film, with the buttons that lead through it. */
+  /** Shows one step of a replay (a "film"), with the playback controls. */
   let { screening, player, onward }: { screening: Screening; player: Player; onward: string } = $props();
 
   const chat = getChat();
@@ -19,15 +19,21 @@
   let { answers, steps } = $derived(film);
   let step = $derived(steps[at] as Step);
   let isLast = $derived(at === steps.length - 1);
-  /** The step whose two signatures are open. */
+  /** The step whose two conflicting signatures are being displayed. */
   let signed = $state.raw<Step | null>(null);
 
-  /** The old leader, the new one, and on until the first comes again that may lead. */
+  /**
+   * Returns the order of leaders: the old leader, the new leader, and their successors, until the
+   * rotation returns to the first eligible replica.
+   */
   function orderOf({ leader, liars, seats: { length } }: Step): number[] {
     return Array.from({ length: length + 1 + liars.length }, (_, turn) => (leader + length - 1 + turn) % length);
   }
 
-  /** Of a lie in this chat the page has the real evidence, which can be saved. */
+  /**
+   * Shows the conflicting signatures. For a lie in this chat, it shows the real evidence, which the
+   * user can save.
+   */
   function showSignatures() {
     player.goTo(at);
     const evidence = chat.cluster.evidence.find(({ check }) => check?.kind === 'proven' && check.accused === step.liars[0]);
@@ -55,7 +61,7 @@
     {/if}
   </div>
   <Arena picture={step} {answers} before={isFlying ? (steps[at - 1]?.seats ?? []) : undefined} />
-  <!-- The words of all steps lie on top of each other, so that "Next" keeps its place. -->
+  <!-- The captions of all steps are stacked, so that the "Next" button does not move. -->
   <div class="narrator">
     {#each steps as one (one)}
       <div class={{ current: one === step }}>

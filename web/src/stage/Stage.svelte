@@ -43,11 +43,14 @@
   let offered = $state.raw(player.offered);
   let game = $state.raw(ONE_LIAR);
   let menu = $state<number | null>(null);
-  /** The answer to something that the visitor did, in place of the news. */
+  /** Feedback on the user's last action. It replaces the regular status notice. */
   let aside = $state.raw<Notice | null>(null);
-  /** Finds the story for which the visitor came. It may be told a moment after the Stage opens. */
+  /**
+   * Finds the replay that the user opened the Stage to see. Its events may arrive shortly after the
+   * Stage opens.
+   */
   let sought = $state.raw<(() => Story | undefined) | null>(null);
-  /** The trace that was dropped here. */
+  /** The notice for a trace file that the user dropped on the Stage. */
   let dropped = $state.raw<Notice | null>(null);
   let back = $state<number | null>(null);
   let told = $state<number | null>(null);
@@ -78,7 +81,8 @@
     };
   });
 
-  // An aside, and a machine that came back, are news until the next line or the next change.
+  // The `aside` and the notice that a replica is back online last until the next message or the
+  // next change of a replica's state.
   let situation = $derived(
     [chat.rooms.current?.items.length, ...facts.machines.map(({ state, behaviour }) => state + behaviour)].join(),
   );
@@ -87,21 +91,22 @@
     void situation;
     untrack(() => {
       const { machines } = facts;
-      // Where all were away, it was the page that was.
+      // If all replicas seemed offline, it was the web app that had lost its connection.
       const wasAway = (id: number) => before[id]?.state === 'away' && before.some(({ state }) => state !== 'away');
       back = machines.find(({ id, state }) => state === 'here' && wasAway(id))?.id ?? null;
       [before, aside] = [machines, null];
     });
   });
 
-  // The chat leads here: from a line's proof, or from an offer in its status line.
+  // Handle links from the chat: from a message's proof, or from an offer in the status line.
   $effect(() => {
     const { scene: wanted, line: proven } = view;
     untrack(() => {
       const line = proven ?? (wanted === 'agree' ? chat.agreed : null);
       if (line !== null) {
         player.backToNow();
-        // A change of leaders has the place of the first block after it, whose own story is wanted.
+        // Skip view changes. They have the same position as the first block after them, and that
+        // block's replay is the one to show.
         const isOfLine = ({ kind, place }: Story) => kind !== 'dies' && place === placeOf(chat, line);
         sought = () => [...recorder.news, ...recorder.plain].find(isOfLine);
         aside = {
@@ -151,10 +156,13 @@
     }
   }
 
-  /** Plays the first story of a trace. "Now" lists all of them afterwards. */
+  /**
+   * Plays the first replay in a dropped trace file. The live view lists all of its replays
+   * afterwards.
+   */
   async function drop(event: DragEvent) {
     event.preventDefault();
-    // The chat would take it for a file to be sent.
+    // Otherwise the chat would treat the dropped file as an attachment.
     event.stopPropagation();
     const file = event.dataTransfer?.files[0];
     if (file !== undefined) {
@@ -184,7 +192,7 @@
     }
   }
 
-  // A button that was pressed may be gone afterwards. The keyboard then stays on the Stage.
+  // A button may disappear after it is pressed. In that case, keep the keyboard focus on the Stage.
   let focused: EventTarget | null = null;
   $effect(() => {
     void [showing, menu, notice, footer];
@@ -194,7 +202,7 @@
     }
   });
 
-  // Each scene begins at its top.
+  // Scroll to the top whenever the scene changes.
   let kind = $derived(`${showing.kind} ${scene}`);
   $effect(() => {
     void kind;

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** What happened, and why that is so. */
+  /** A caption that describes what happened and why. */
   let { what, why }: { what: string; why: string } = $props();
   const unbroken = (text: string) => text.replace(/\b(at|machines?) (\d)/gi, '$1\u00a0$2');
 </script>

@@ -1,4 +1,4 @@
-/** Traces of the simulator that somebody drops on the Stage. */
+/** Reads simulator trace files that the user drops on the Stage. */
 
 import { escapeName } from '../lib/escape.ts';
 import { findStories, isNews } from '../lib/stage/chronicle.ts';
@@ -7,10 +7,13 @@ import type { Action, Notice } from '../lib/stage/present.ts';
 import { readTrace } from '../lib/stage/record.ts';
 import { summary } from '../lib/stage/story.ts';
 
-/** How much of a trace is read, the most machines that are drawn, and the most stories. */
+/** Limits on the bytes read from a trace, the replicas drawn, and the replays offered. */
 const [MOST_BYTES, MOST_MEMBERS, MOST_STORIES] = [2 * 1024 * 1024, 16, 20];
 
-/** Offers what goes wrong in a trace, or else its first block. */
+/**
+ * Returns a notice that offers replays of the faults in a trace, or of its first block if it has no
+ * faults.
+ */
 export async function noticeOfTrace(file: File): Promise<Notice> {
   const name = escapeName(file.name);
   const heard = readTrace(await file.slice(0, MOST_BYTES).text());

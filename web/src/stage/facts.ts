@@ -1,4 +1,4 @@
-/** What the page knows of the machines at this moment, as "Now" needs it. */
+/** Collects the current state of the replicas for the live ("Now") view. */
 
 import type { Facts, Machine } from '../lib/stage/present.ts';
 import type { ReplicaStatus } from '../lib/status.ts';
@@ -8,7 +8,10 @@ import type { Chat } from '../state/chat.svelte.ts';
 import { placeOf } from './lines.ts';
 import { recorder } from './recorder.svelte.ts';
 
-/** A machine lies once it has lied, whatever it was told. */
+/**
+ * Returns a replica's state. A replica counts as a liar only after it has been seen lying, not when
+ * it is instructed to lie.
+ */
 function stateOf({ cluster }: Chat, replica: ReplicaStatus): Machine['state'] {
   const { id } = replica;
   const side = cluster.side(replica);

@@ -1,4 +1,4 @@
-/** What the votes are about: lines of the chat, as far as this page has them. */
+/** Links the blocks that replicas vote on to the chat messages that the web app has loaded. */
 
 import type { LineAddress } from '../lib/chat/content.ts';
 import type { Line } from '../lib/stage/film.ts';
@@ -6,13 +6,13 @@ import { list } from '../lib/words.ts';
 import type { Chat } from '../state/chat.svelte.ts';
 import { recorder } from './recorder.svelte.ts';
 
-/** The block in which this line stands. */
+/** Returns the position of the block that contains this message, if the message is loaded. */
 export function placeOf(chat: Chat, { room, index }: LineAddress): number | undefined {
   const sequence = chat.rooms.room(room).lines.at(index)?.entry.sequence;
   return sequence === undefined ? undefined : sequence - chat.blocksBefore;
 }
 
-/** What the open room has of the block at this place. */
+/** Returns the open room's message from the block at position `place`, if there is one. */
 export function lineAt(chat: Chat, place: number): Line | null {
   const room = chat.rooms.current;
   const item = room?.items.findLast(
@@ -26,8 +26,8 @@ export function lineAt(chat: Chat, place: number): Line | null {
 export type Told = { to: string; what: string; isLine: boolean };
 
 /**
- * To whom a liar told each of its two stories, and what that was; `null` if this page did not hear
- * of both.
+ * Returns the recipients and content of each of a liar's two conflicting votes, or `null` if the
+ * web app did not record both.
  */
 export function storiesOf(chat: Chat, liar: number, ids: readonly string[]): Told[] | null {
   for (const story of recorder.news) {

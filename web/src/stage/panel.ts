@@ -1,7 +1,6 @@
 /**
- * The Stage's place in the page: the third column, on phones a sheet. It is loaded when somebody
- * looks. Styles of the whole page (`styles/`) hold inside: `.bar` with an `h2`, `.scroll`, `.pop`,
- * `.menu`.
+ * Loads the Stage on demand. It appears as the third column, or as a sheet on phones. The global
+ * styles in `styles/` also apply inside it: `.bar` with an `h2`, `.scroll`, `.pop` and `.menu`.
  */
 
 import type { Component } from 'svelte';

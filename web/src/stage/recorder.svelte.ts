@@ -1,4 +1,7 @@
-/** Listens to the replicas of a demonstration, and keeps what is worth being seen again. */
+/**
+ * Subscribes to the event streams of the demo's replicas, and keeps the events that are worth
+ * replaying.
+ */
 
 import { toHex } from '../lib/bytes.ts';
 import { SharedStream } from '../lib/shared-stream.ts';
@@ -10,10 +13,13 @@ import { demo } from '../state/demo.svelte.ts';
 const EVENTS = ['heard', 'start-over'];
 
 class Recorder {
-  /** Lies and changes of leaders, and blocks that were simply kept; the latest first. */
+  /**
+   * Replays, newest first. `news` holds lies and view changes, and `plain` holds blocks that
+   * committed normally.
+   */
   news = $state.raw<readonly Story[]>([]);
   plain = $state.raw<readonly Story[]>([]);
-  /** The Stage while it is open. */
+  /** Called for each new entry in `news`. The Stage sets this callback while it is open. */
   onnews: ((story: Story) => void) | null = null;
 
   begin({ committee, replicas, hasStage }: Chat): void {
@@ -34,7 +40,7 @@ class Recorder {
       },
       hear: ([event, data]) => (event === 'heard' ? hasStage && this.#hear(chronicle, key, data) : demo.hearRestart(data)),
     });
-    // The replicas tell it while somebody looks.
+    // Keep the event streams open only while the tab is visible.
     const look = () => (document.visibilityState === 'visible' ? stream.start() : stream.stop());
     document.addEventListener('visibilitychange', look);
     look();
@@ -50,7 +56,7 @@ class Recorder {
     stored(() => localStorage.setItem(key, chronicle.save()));
     for (const story of this.news.filter((one) => !known.includes(one)).reverse()) {
       this.onnews?.(story);
-      // Of a proven lie the status line tells by itself.
+      // Proven lies need no offer, because the status line already reports them.
       if (this.onnews === null && (story.kind === 'dies' || story.kind === 'made')) {
         demo.offer(summary(story));
       }
@@ -58,7 +64,10 @@ class Recorder {
   }
 }
 
-/** Without storage, nothing is there after a reload. */
+/**
+ * Runs a storage operation and returns `null` if it fails. Without storage, replays are lost on
+ * reload.
+ */
 function stored<T>(use: () => T): T | null {
   try {
     return use();

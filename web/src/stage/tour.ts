@@ -1,4 +1,7 @@
-/** The scenes, with their recordings. The first line of each says which run it was cut from. */
+/**
+ * The scenes of the tour and their recordings. The first line of each recording names the run that
+ * it came from.
+ */
 
 import { scenesOf } from '../lib/stage/scenes.ts';
 import agree from './recordings/agree.txt?raw';

@@ -295,7 +295,7 @@ export class Chat {
     if (arrival.invitation === null) {
       this.follow();
     } else if (arrival.invitation !== invitation) {
-      return; // Another link was opened meanwhile, and has its own question.
+      return; // Another invitation link was opened meanwhile and is handled separately.
     } else if (arrival.isAsking) {
       showRoom(this, null);
     } else {

@@ -50,7 +50,7 @@ export class Looks {
     for (const [name, question] of questions) {
       const look = found?.get(name);
       if (this.#asked.get(name) !== question) {
-        continue; // A later answer counts.
+        continue; // A newer query for this room supersedes this response.
       } else if (found === null) {
         this.#asked.delete(name);
       } else if (look === undefined) {

@@ -96,7 +96,7 @@ export class Rooms {
   unread({ name, nextIndex, unread, mentions, latest, floor = 0 }: RoomInfo): number {
     const entries = this.#rooms.get(name)?.isClosed ? 0 : Math.min(this.reading.newIn(name, nextIndex), nextIndex - floor);
     if (this.#source.version === 1) {
-      return entries; // Under the first rules every entry is a message.
+      return entries; // In rules version 1, every entry is a message.
     }
     // The replicas' count may date from before the newest message was read.
     const isRead = latest !== null && latest.index < this.reading.next(name) && mentions === 0;

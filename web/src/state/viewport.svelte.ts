@@ -94,7 +94,7 @@ export class Viewport<T extends { index: number }> {
   /** Handles a scroll event with the new scroll offset. */
   scrolled(top: number, isAtEnd: boolean): void {
     if (Math.abs(top - this.top) <= 1) {
-      this.isAtEnd ||= isAtEnd; // It did as it was told.
+      this.isAtEnd ||= isAtEnd; // The app set this offset itself; the user did not scroll.
       return;
     }
     const edge = top - this.drift;

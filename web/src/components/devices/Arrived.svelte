@@ -6,7 +6,7 @@
   import { view } from '../../state/view.svelte.ts';
   import SafariHint from './SafariHint.svelte';
 
-  /** Below the rooms, once this browser has become somebody's device. */
+  /** A notice below the room list, shown after this browser has been added to an account. */
   const chat = getChat();
   const { devices } = chat;
   const TOLD_MS = 10_000;

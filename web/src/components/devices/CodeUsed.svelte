@@ -13,7 +13,7 @@
   const chat = getChat();
   const { devices } = chat;
 
-  /** Of the list that the code signed. */
+  /** `number` identifies the device list that the recovery code signed. */
   let props: { number: number } = $props();
   const number = untrack(() => props.number);
   const use = devices.codeUses.find((one) => one.list === number);

@@ -4,7 +4,7 @@
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
 
-  /** What the status line asks about devices, while it has nothing else to say. */
+  /** A reminder about the user's devices, shown while the status line is otherwise empty. */
   const { devices } = getChat();
   let { sleeper } = $derived(devices);
 </script>

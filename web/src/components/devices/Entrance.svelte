@@ -12,7 +12,10 @@
   import StorageWarning from './StorageWarning.svelte';
   import StruckOff from './StruckOff.svelte';
 
-  /** The ways to a name that exists: another device, or the recovery code. */
+  /**
+   * Offers two ways to sign in to an existing account: with another device, or with the recovery
+   * code.
+   */
   const chat = getChat();
   const { devices } = chat;
   const joining = new Joining(chat);
@@ -21,7 +24,7 @@
 
   const go = (isSure = false) => (way === 'code' ? joining.byCode(typed, isSure) : joining.byDevice(typed, isSure));
 
-  // A code that was scanned needs no press.
+  // A scanned code is submitted automatically, without a click.
   $effect(() => {
     void way;
     typed = readOfferCode(offered) ?? offered.replace(/^#device=/i, '');

@@ -11,10 +11,16 @@
   const chat = getChat();
   const { devices } = chat;
 
-  /** It is made here, and never stored. It counts once the visitor has it on paper. */
+  /**
+   * The recovery code is generated in the browser and never stored. It is activated only after the
+   * user has written it down.
+   */
   const code = newRecoveryCode();
   const old = devices.listed.find(({ isCode }) => isCode);
-  /** G40: only a code that a person's only device made can override a thief at once. */
+  /**
+   * G40: a recovery code can override a thief immediately only if it was created when its owner had
+   * a single device.
+   */
   let isYoung = $derived(devices.others.length > 0);
   let isAsking = $state(old !== undefined);
   let isBusy = $state(false);

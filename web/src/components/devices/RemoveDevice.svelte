@@ -15,7 +15,10 @@
   let lost = $derived(lists?.ever.get(key));
   let noun = $derived(nounOf(lost?.label ?? ''));
   let brought = $derived(lists === null ? [] : letInBy(lists, key).filter((one) => one.key !== chat.device));
-  /** What the visitor chose for those. What is new goes, too, unless they say otherwise. */
+  /**
+   * The user's choice to remove or keep each device in `brought`. Recently added devices are
+   * removed by default.
+   */
   let choices = $state<Record<string, boolean>>({});
   let suspected = $derived(lists === null ? [] : suspects(lists, key, chat.device, chat.source.nowUs).map((one) => one.key));
   let isBusy = $state(false);

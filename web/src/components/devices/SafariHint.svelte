@@ -2,7 +2,7 @@
   import { forgetful } from '../../lib/home-screen.ts';
   import Icon from '../Icon.svelte';
 
-  /** Tells Safari users that it deletes their key, and how to prevent that. */
+  /** Warns Safari users that the browser may delete their key, and explains how to prevent that. */
   const browser = forgetful(navigator);
 </script>
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** A code or a number, in groups for the eye, and sign by sign for the ear. */
+  /** Displays a code or number in groups. Screen readers read it one character at a time. */
   let { signs, kind = '' }: { signs: string; kind?: '' | 'digits' | 'long' } = $props();
   let groups = $derived(signs.match(kind === 'digits' ? /.{1,3}/g : /.{1,4}/g) ?? ['\u00a0']);
 </script>

@@ -5,7 +5,10 @@
   import { getChat } from '../../state/context.ts';
   import SafariHint from './SafariHint.svelte';
 
-  /** Warns that the browser may lose a name and, unless `isReturning`, that it has lost one. */
+  /**
+   * Warns that the browser may lose the user's key. Unless `isReturning` is set, it also reports a
+   * key that was already lost.
+   */
   let { isReturning = false }: { isReturning?: boolean } = $props();
   const { key, devices, committee, arrival } = getChat();
   const lost = list(devices.lostNames.map(escapeName));

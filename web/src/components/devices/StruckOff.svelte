@@ -9,7 +9,10 @@
   import { getChat } from '../../state/context.ts';
   import { changeList } from '../../state/devices/changes.ts';
 
-  /** It deletes nothing: a thief with one phone could else empty all others. */
+  /**
+   * The screen of a revoked device. It deletes no data, because a thief with one phone could
+   * otherwise wipe all the other devices.
+   */
   const chat = getChat();
   const { devices } = chat;
   let { own, lists, mine } = $derived(devices);
@@ -27,10 +30,13 @@
     });
   });
 
-  /** The list that undoes the revocation. It is built here, from keys that were verified. */
+  /** The device list that undoes the revocation. It is built locally, from verified keys. */
   let wish = $derived(lists === null || own === undefined ? null : overrideList(lists, own, ballots));
   let staying = $derived(wish === null ? [] : keysOf(wish).flatMap((key) => lists?.ever.get(key) ?? []));
-  /** Devices that can vote with this one. Against a code, both must be older than it. */
+  /**
+   * The devices that can take part in a recovery override. To override a recovery code, both voting
+   * devices must be older than the code.
+   */
   let voters = $derived(staying.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));
   let canUndo = $derived(voters.length > 1 && voters.some(({ key }) => key === chat.device));
   let said = $state('');

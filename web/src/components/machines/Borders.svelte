@@ -6,7 +6,7 @@
   import { fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
 
-  /** The latest change of the members, a fork, or this machine's leaving. */
+  /** Reports the latest membership change, a fork, or the removal of this replica. */
   const chat = getChat();
   const { cluster, committee, following } = chat;
   const NEWS_US = 7 * 24 * 3_600e6;

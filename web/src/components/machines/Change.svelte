@@ -17,7 +17,7 @@
 
   const chat = getChat();
 
-  /** An open change with this `id`, or a proposal to replace the member `leave`. */
+  /** Shows the pending membership change `id`, or proposes to replace the replica `leave`. */
   let { id = '', leave = -1 }: { id?: string; leave?: number } = $props();
   const { cluster, committee } = chat;
   const [changes, epoch] = [changesOf(chat), committee.epoch];
@@ -50,7 +50,8 @@ cp committee.toml chat/config/ && outvote start --home chat`;
     void chat.sealed.hosts.learn(true);
   }
   $effect(() => {
-    // It has happened, or its numbers are other machines' now.
+    // After an epoch change, this change has either been applied or its replica IDs are out of
+    // date.
     if (committee.epoch !== epoch) {
       view.dialog = { kind: 'machines' };
     }

@@ -11,7 +11,10 @@
 
   const chat = getChat();
 
-  /** Who leaves and comes, the codes to compare, and who has said yes. */
+  /**
+   * Summarizes a membership change: the replicas that leave and join, the codes to compare, and the
+   * approvals so far.
+   */
   let { change }: { change: Pick<OpenChange, 'mode' | 'leave' | 'come' | 'approvedBy'> } = $props();
   const { cluster, committee } = chat;
   let now = $derived(

@@ -12,7 +12,10 @@
   import Hello from '../Hello.svelte';
   import Yeses from './Yeses.svelte';
 
-  /** The page of a machine that is not a member yet. Its code and its progress are its own word. */
+  /**
+   * The screen served by a replica that is not a member yet. Its code and progress come from that
+   * replica and are not verified.
+   */
   let { description, committee }: { description: Json; committee: Committee } = $props();
   const LOOK_MS = 1_000;
   const own = { id: 0, url: home() };
@@ -32,7 +35,7 @@
     isLooking = true;
     const [report, changes] = await Promise.all([get('/status'), get('/api/v1/changes')]);
     if (field(report, 'standing') === 'member') {
-      // The page of a member may ask the others.
+      // Reload, because only a web app served by a member may contact the other replicas.
       location.reload();
     } else if (changes !== null) {
       status = report;

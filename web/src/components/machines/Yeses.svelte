@@ -1,7 +1,7 @@
 <script lang="ts">
   import { capital } from '../../lib/words.ts';
 
-  /** Each member's word on a change. */
+  /** Lists whether each member has approved a membership change. */
   let { words, needed }: { words: { name: string; word: string }[]; needed: number } = $props();
 </script>
 

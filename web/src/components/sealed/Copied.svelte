@@ -2,7 +2,10 @@
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
 
-  /** K11: somebody has acted as this device, and it does not know of that. */
+  /**
+   * K11: warns that someone has used this device's key for an action that this device has no record
+   * of.
+   */
   const { ownKey } = getChat().sealed;
 </script>
 

@@ -6,7 +6,10 @@
 
   const chat = getChat();
 
-  /** K1: stands in the composer's place. */
+  /**
+   * K1: replaces the composer when an encrypted room fails verification, so that nothing more is
+   * sent.
+   */
   let { room }: { room: string } = $props();
   let count = $derived(Math.min(chat.sealed.known(room)?.checked.seats.length ?? 0, chat.rooms.info(room)?.members ?? 0));
   let isBusy = $state(false);

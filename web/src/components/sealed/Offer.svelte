@@ -8,7 +8,7 @@
 
   const chat = getChat();
 
-  /** Tells the owner of a closed room that is not sealed who else could read it, if anybody. */
+  /** Tells the owner of an unencrypted private room which non-members could read it, if any. */
   let { room, children }: { room: string; children: Snippet } = $props();
   const members = untrack(() => new Members(chat, room));
   let names = $derived(members.isKnown ? chat.sealed.hosts.outsiders(members.all) : []);

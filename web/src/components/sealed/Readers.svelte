@@ -9,11 +9,15 @@
 
   const chat = getChat();
 
-  /** Who could read a closed room beside its people, and the proof for whoever asks. */
+  /**
+   * Shows who could read a private room besides its members, with the proof available on request.
+   */
   let { room }: { room: string } = $props();
   let sealed = $derived(chat.sealed.known(room));
   let host = $derived(chat.sealed.hosts.outsiderServing(room));
-  /** A machine chooses its own name, so only the owner that the chat has recorded counts. */
+  /**
+   * A replica chooses its own name, so trust only the replica owner that is recorded in the chat.
+   */
   let isServerKnown = $derived.by(() => {
     const { serving } = chat.cluster;
     return chat.committee.demo || (serving !== null && (isLocal() || chat.sealed.hosts.ownerOf(serving) !== null));
@@ -22,7 +26,9 @@
   let isBusy = $state(false);
   let trouble = $state('');
   let digits = $derived(sealed === undefined || sealed.number === 0 ? '' : roomDigits(newestId(sealed.checked)));
-  /** K9: the newest key that is due to this device, and has not opened. */
+  /**
+   * K9: the newest room key that this device should have received but has not been able to decrypt.
+   */
   let missing = $derived.by(() => {
     const number = isAsked ? sealed?.missing.at(-1) : undefined;
     const maker = sealed?.checked.rotations[(number ?? 0) - 1]?.person;

@@ -61,7 +61,7 @@ function entry(reader: Reader, room: string): Entry {
 
 function message(reader: Reader, room: string): Entry {
   const at = place(reader);
-  text(reader); // The room.
+  text(reader); // Skip the room's name.
   const head = { room, ...at, ...writer(reader) };
   const [said, , isHidden] = [text(reader), reader.bool(), reader.bool()];
   return { ...head, notify: [], content: isHidden ? '00' : toHex(contentOfText(said)), isHidden };
@@ -97,7 +97,7 @@ function view(reader: Reader): RoomInfo {
 function summary(reader: Reader): RoomInfo {
   const head = { name: text(reader), access: oneOf(ACCESS, reader), direct: reader.option(named) };
   const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader), role: reader.option(role) };
-  reader.fixed(16); // Until when the reader is muted, and banned.
+  reader.fixed(16); // Skip the end times of the user's mute and ban.
   const [owners, moderators] = [reader.list(MOST, named), reader.list(MOST, named)];
   return {
     ...head,
@@ -127,7 +127,7 @@ const member = (reader: Reader) => ({ ...named(reader), sinceUs: number(reader) 
 
 function personInRoom(reader: Reader): Person {
   const [who, may] = [named(reader), role(reader)];
-  reader.u64(); // Since when.
+  reader.u64(); // Skip the time at which the person joined.
   return { ...PLAIN, ...who, role: may, mutedUntilUs: number(reader) };
 }
 
@@ -142,7 +142,7 @@ export function readPeople(answer: Uint8Array): Person[] {
 
 function identity(reader: Reader): Named {
   const who = { name: text(reader), key: key(reader) };
-  reader.u64(); // Since when.
+  reader.u64(); // Skip the registration time.
   return who;
 }
 
@@ -167,7 +167,7 @@ export function readFile(answer: Uint8Array): { size: number; data: Uint8Array; 
 
 function issuedInvitation(reader: Reader): IssuedInvitation {
   const head = { key: key(reader), label: text(reader), by: named(reader).key };
-  reader.u64(); // When it was made.
+  reader.u64(); // Skip the creation time.
   const state = oneOf(STATES, reader);
   const terms = { isOpen: state === 'open', isUsedUp: state === 'used-up', uses: reader.u16(), untilUs: number(reader) };
   return { ...head, ...terms, came: reader.list(MOST, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
@@ -182,7 +182,7 @@ export function readInvitation(answer: Uint8Array): Invitation {
   return read(answer, {
     142: (reader) => {
       const state = oneOf(STATES, reader);
-      reader.fixed(12); // For how many it is, how many came, and until when it works.
+      reader.fixed(12); // Skip the use limit, the use count and the expiry time.
       return { state, room: reader.option(text) ?? '', by: reader.option(named) };
     },
   });

@@ -73,7 +73,7 @@ export function readSeals(answer: Uint8Array): Seal[] {
   return begin(answer, 153).list(MOST, (reader) => {
     const head = { room: reader.string(MOST), number: number(reader), id: key(reader) };
     const age = { isOutdated: reader.bool(), untilUs: number(reader) };
-    reader.u64(); // Since which entry it is sealed: the first rotation says that, too.
+    reader.u64(); // Skip the first encrypted entry's index, which the first rotation also has.
     return { ...head, ...age, firstKey: number(reader), requests: number(reader), shares: number(reader) };
   });
 }

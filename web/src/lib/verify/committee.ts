@@ -102,13 +102,13 @@ export function sizes(mode: Committee['mode'], n: number) {
 function fields(bytes: Uint8Array) {
   try {
     const reader = new Reader(bytes);
-    reader.fixed(32); // The salt only makes the digest differ.
+    reader.fixed(32); // Skip the salt, which only makes the digest unique.
     const epoch = reader.u64();
     const mode = MODES[reader.u8()];
     const demo = reader.bool();
     const checkpoints = [reader.u64(), reader.u64()];
-    reader.u64(); // After how many blocks leaders take turns,
-    reader.u64(); // and after how long: no receipt depends on it.
+    reader.u64(); // Skip the leader rotation interval in blocks. Receipts do not depend on it.
+    reader.u64(); // Skip the leader rotation interval in time, for the same reason.
     const members = reader.list(MOST_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
     // H11: from epoch 1 on, the encoding ends with the cluster ID.
     const named = epoch === 0n ? null : reader.fixed(32);

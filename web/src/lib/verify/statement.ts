@@ -42,10 +42,10 @@ const members = (reader: Reader) => reader.list(MOST_MEMBERS, () => reader.u16()
 
 function read(reader: Reader): Statement {
   const head = { replica: reader.u16(), challenge: toHex(reader.fixed(16)), timeUs: number(reader), executed: number(reader) };
-  reader.u64(); // The block that it has locked.
+  reader.u64(); // Skip the number of the replica's locked block.
   const [committed, view] = [number(reader), number(reader)];
   const duty = { mayVote: reader.bool(), isSittingOut: reader.bool(), isRepairing: reader.bool() };
-  reader.bool(); // Whether its disk is stuck.
+  reader.bool(); // Skip the flag that reports a stalled disk.
   return {
     ...head,
     committed,
