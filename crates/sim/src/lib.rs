@@ -1,10 +1,12 @@
-//! A virtual network, clock and disk for whole clusters, checkers that are separate from what they
-//! check, and the abstract model of the protocol.
+//! A deterministic simulator for whole clusters, with a virtual network, clock and disk. The crate
+//! also contains independent invariant checkers and an abstract model of the protocol. It is
+//! internal to Outvote.
 //!
-//! Rings 1 and 2 run here exactly as shipped, with execution, liars and clients, on one thread and
-//! from one seed: the same seed gives the same trace, byte for byte. [`campaign()`] runs many
-//! seeds, several at once, [`replay`] one of them with the text of what happened; [`World`] is the
-//! stage for scenarios.
+//! The production protocol and replica code (rings 1 and 2) runs here unchanged, together with
+//! execution, liars and clients. Everything runs on one thread and is driven by one seed, so the
+//! same seed produces a byte-identical trace. [`campaign()`] runs many seeds in parallel,
+//! [`replay`] runs one seed and records its events as text, and [`World`] lets tests script their
+//! own scenarios.
 
 pub mod random;
 
