@@ -112,7 +112,7 @@ pub fn missing_bans(text: &str, root: &str) -> Vec<String> {
     };
     let mut found: Vec<String> = root
         .iter()
-        .filter(|(key, value)| own.get(*key) != Some(*value))
+        .filter(|(key, value)| !own.get(*key).is_some_and(|own| repeats(own, value)))
         .map(|(key, value)| format!("must repeat the root's `{key} = {value}`: clippy reads one file only"))
         .collect();
     for (list, wanted) in [("disallowed-types", BANNED_TYPES), ("disallowed-methods", BANNED_METHODS)] {
@@ -121,6 +121,14 @@ pub fn missing_bans(text: &str, root: &str) -> Vec<String> {
         }
     }
     found
+}
+
+/// Returns true if a crate's setting equals the root's. A list may have further entries.
+fn repeats(own: &toml::Value, root: &toml::Value) -> bool {
+    match (own.as_array(), root.as_array()) {
+        (Some(own), Some(root)) => root.iter().all(|entry| own.contains(entry)),
+        _ => own == root,
+    }
 }
 
 fn bans(table: &Table, list: &str, path: &str) -> bool {

@@ -30,6 +30,9 @@ fn the_root_keys_must_be_repeated() {
     let complaints = missing_bans(&own, "allow-unwrap-in-tests = true\nmsrv = \"1.95\"\n");
     assert_eq!(complaints.len(), 1, "{complaints:?}");
     assert!(complaints[0].contains("msrv"), "{complaints:?}");
+    let complaints = missing_bans(&own, "disallowed-methods = [{ path = \"std::process::exit\" }]\n");
+    assert_eq!(complaints.len(), 1, "{complaints:?}");
+    assert!(complaints[0].contains("std::process::exit"), "{complaints:?}");
 }
 
 // Faults: F-X10
