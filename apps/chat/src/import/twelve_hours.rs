@@ -68,7 +68,8 @@ impl TwelveHours {
         self.is_after_noon = true;
     }
 
-    /// Handles a date header. The following lines are assumed to start before noon.
+    /// Handles a date header. The next lines start before noon, unless no message has been read yet
+    /// and `begin_after_noon` was called.
     pub(super) fn begin_day(&mut self, day: Option<LogDay>) {
         self.days.begin(day);
         if self.last.take().is_some() {

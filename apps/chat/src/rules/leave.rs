@@ -9,7 +9,8 @@ use crate::store::Writer;
 use outvote_ledger::Context;
 use outvote_types::WallTime;
 
-/// G9: any member can leave, except the last owner of a room that has other members.
+/// G9: a member can leave any room except a direct conversation. The last owner cannot leave while
+/// other members remain.
 pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
     let who = context.author;

@@ -1,4 +1,4 @@
-//! The chat's rules, with one file per user action. `docs/reference/chat.md` specifies the rules,
+//! The chat's rules, grouped by user action. `docs/reference/chat.md` specifies the rules,
 //! and comments cite them by number.
 //!
 //! A rule that differs between rules versions tests a named predicate, such as
@@ -12,7 +12,7 @@ mod rights;
 mod room;
 mod sealing;
 
-// One module per user action.
+// One module per user action or group of related actions.
 mod admit;
 mod claim;
 mod create_room;

@@ -78,7 +78,7 @@ impl Outbox {
         });
     }
 
-    /// Removes a rejected message. A pending message is kept.
+    /// Removes a rejected or committed message. A pending message is kept.
     pub fn dismiss(&mut self, id: u64) {
         self.messages.retain(|message| message.id != id || message.is_open());
     }
