@@ -1,7 +1,7 @@
 //! Recognising which program wrote a file, so that no parser is given another program's format.
 
 use super::forms::form_of;
-use super::transcript::read_heading;
+use super::transcript::{TranscriptMessage, is_note, read_heading};
 use super::whatsapp::header::{Delimiter, Header};
 
 /// How many bytes at the start of a file [`Format::detect`] examines.
@@ -140,7 +140,8 @@ impl Format {
                 _ => {}
             }
         }
-        if lines.iter().any(|line| read_heading(line).is_some()) { Self::OutvoteText } else { Self::IrcLog }
+        let has_heading = lines.iter().any(|line| read_heading(line).is_some());
+        if has_heading || is_transcript_excerpt(lines) { Self::OutvoteText } else { Self::IrcLog }
     }
 
     /// Several programs write timestamps that resemble WhatsApp's.
@@ -167,6 +168,17 @@ impl Format {
         let is_whatsapp = first.has_comma || senders().any(|sender| sender.contains(' '));
         if is_whatsapp && !headers.iter().any(is_irc_body) { Self::WhatsApp } else { Self::IrcLog }
     }
+}
+
+/// Returns true for the output of `chat history` without a date header, as `tail` or `grep` leave
+/// it. It may come from a private room, so it must not be taken for a public IRC log.
+fn is_transcript_excerpt(lines: &[&str]) -> bool {
+    let is_message = |line: &str| {
+        TranscriptMessage::read(line, 0)
+            .is_some_and(|message| !message.name.starts_with(['<', '*', '-', '=', ' ']))
+    };
+    lines.iter().any(|line| is_message(line))
+        && lines.iter().all(|line| line.starts_with(' ') || is_note(line) || is_message(line))
 }
 
 fn is_irc_body(header: &Header<'_>) -> bool {

@@ -38,6 +38,7 @@ fn whatsapp_timestamps_are_read_in_the_common_locales() {
         "2026-12-14 20 h 01 - ",
         "2026/12/14 晚上8:01 - ",
         "2026. 12. 14. 오후 8:01 - ",
+        "26. 12. 14. 오후 8:01 - ",
         "14/12/2569 20:01 - ",
         "١٤\u{200f}/١٢\u{200f}/٢٠٢٦، ٨:٠١ م - ",
         "[20:01, 14/12/2026] ",
@@ -92,6 +93,20 @@ fn an_android_export_is_read_whole() {
 }
 
 #[test]
+fn text_that_resembles_a_system_notice_is_not_lost() {
+    for message in [
+        "Sam 27\": hello",
+        "Tom: plan\n14.12.26, 19:00 - Dinner",
+        "Tom: plan\n14.12.26, 08:02 - Departure\nbring wine",
+    ] {
+        let chat = read(&format!("14.12.26, 08:01 - {message}\n14.12.26, 08:03 - Mia: ok\n"));
+        assert_eq!(lines(&chat), [format!("2026-12-14 08:01 {message}"), "2026-12-14 08:03 Mia: ok".into()]);
+    }
+    let chat = read("14.12.26, 08:01 - Departure\nbring wine\n14.12.26, 08:03 - Mia: ok\n");
+    assert_eq!((chat.notices, chat.unreadable), (0, 1));
+}
+
+#[test]
 fn an_iphone_export_is_read_whole() {
     let chat = read(
         "[14.12.26, 19:58:00] Hut: \u{200e}Viestit ja puhelut on salattu.\r\n\
@@ -123,6 +138,7 @@ fn the_date_order_comes_from_the_whole_file_or_from_the_user() {
         (&["01.02.26"], "2026-02-01"),
         (&["03/03/26"], "2026-03-03"),
         (&["26/01/30", "26/02/01", "26/02/27", "26/03/02"], "2026-01-30"),
+        (&["26/12/14", "26/12/15"], "2026-12-14"),
     ] {
         assert!(lines(&read(&export(dates)))[0].starts_with(first_day), "{dates:?}");
     }
@@ -181,6 +197,8 @@ fn other_programs_are_recognised_by_name() {
         (Format::Telegram, r#"{"name": "Hut", "type": "private_group", "id": 1, "messages": []}"#),
         (Format::OutvoteJson, r#"{"messages": [{"text": "\"ts\": 1", "time_us": 1}]}"#),
         (Format::OutvoteText, "--- 2026-12-14 (UTC) ---\n20:01 ada: hi\n"),
+        (Format::OutvoteText, "20:01 ada: hi\n           there\n20:02 bob: yes\n"),
+        (Format::IrcLog, "20:01 <rose> note: hi\n"),
         (Format::IrcLog, "[2026-12-14 20:01:07] <rose> note: hi\n"),
         (Format::IrcLog, "[2026-12-14 20:01:07] rose: hi\n"),
         (Format::IrcLog, "2026-12-14 20:01:07\trose\ta - b: c\n"),

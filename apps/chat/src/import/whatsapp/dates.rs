@@ -77,6 +77,12 @@ impl DateOrder {
         if year < day.min(month) && (year.0 < day.0.min(month.0) || day.min(month).1 > year.1 + 1) {
             return Ok(Self::YearFirst);
         }
+        // Dates that differ in their last number but never in their first are days of one year.
+        let varies = |at: usize| headers.windows(2).any(|pair| pair[0].date[at] != pair[1].date[at]);
+        let is_one_year = year <= day.min(month) && !varies(0) && varies(2);
+        if year.0 == 0 && (is_one_year || headers.iter().any(|header| header.is_year_first)) {
+            return Ok(Self::YearFirst);
+        }
         if day != month {
             let has_dots = headers.first().is_some_and(|header| header.layout.date_separator == '.');
             let is_day_first = day < month || has_dots && day.0 == month.0;

@@ -65,6 +65,8 @@ pub(in crate::import) struct Header<'l> {
     pub(in crate::import) has_comma: bool,
     /// Whether the timestamp names a part of the day, or contains an unknown word.
     pub(super) has_period: bool,
+    /// Whether the timestamp is Korean or marks its year with `年`. Such dates begin with the year.
+    pub(super) is_year_first: bool,
     /// The line after the timestamp.
     pub(in crate::import) rest: &'l str,
 }
@@ -125,6 +127,7 @@ impl<'l> Header<'l> {
             second: if time_count == 3 { Some(time(2)?) } else { None },
             has_comma: middle.contains([',', '،']),
             has_period: !word.is_empty(),
+            is_year_first: stamp.contains(['年', '오']),
             rest,
         })
     }
@@ -135,8 +138,10 @@ impl<'l> Header<'l> {
         let parts = rest.split_once(": ").or_else(|| rest.split_once(":\u{a0}"));
         let (sender, text) = parts.or_else(|| Some((rest.strip_suffix(':')?, "")))?;
         // In `Rose created group "Trip: Alps"` the colon is inside the quotation marks.
-        let quotes = sender.matches(['"', '“', '”', '„', '«', '»', '「', '」']).count();
-        quotes.is_multiple_of(2).then_some((sender, text))
+        // A name such as `Sam 27"` has a quotation mark too, but the text does not close it.
+        let is_balanced =
+            |part: &str| part.matches(['"', '“', '”', '„', '«', '»', '「', '」']).count().is_multiple_of(2);
+        (is_balanced(sender) || is_balanced(text)).then_some((sender, text))
     }
 }
 

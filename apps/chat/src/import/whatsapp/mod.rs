@@ -80,7 +80,7 @@ impl WhatsAppChat {
         let mut chat = Self { is_encoding_guessed, ..Self::default() };
         let entries = chat.find_entries(&text, messages_max)?;
         let order = order.map_or_else(|| detect_order(&entries), Ok)?;
-        let entries = chat.without_timetables(entries, order);
+        let entries = chat.without_timetables(entries, order, &text);
         chat.date_order = Some(order);
         let preamble = &text[..entries.first().map_or(text.len(), |entry| entry.start)];
         for (line, number) in preamble.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()) {
@@ -100,7 +100,12 @@ impl WhatsAppChat {
                 continue;
             };
             let Some((sender, start)) = entry.header.sender_and_text() else {
-                chat.notices += 1;
+                if more.trim().is_empty() {
+                    chat.notices += 1;
+                } else {
+                    // A notice has a single line, so leaving this out would lose somebody's text.
+                    chat.add_unreadable(file, entry.line, first_line, Why::Form);
+                }
                 continue;
             };
             let (name, said) = (markers::sender_name(sender), markers::cleaned(&[start, more].concat()));
@@ -144,19 +149,29 @@ impl WhatsAppChat {
         Ok(entries)
     }
 
-    /// A line such as `20.12.26, 09:00 - Departure` looks like a system notice. If its date does
-    /// not lie between those of the surrounding messages, it is part of the preceding message.
-    fn without_timetables<'t>(&mut self, entries: Vec<Entry<'t>>, order: DateOrder) -> Vec<Entry<'t>> {
-        let day = |entry: &Entry<'_>| order.day(&entry.header).map(sort_key);
+    /// A line such as `20.12.26, 09:00 - Departure` looks like a system notice. It is part of the
+    /// preceding message if more text follows it, or if its date and hour do not lie between those
+    /// of the surrounding messages.
+    fn without_timetables<'t>(
+        &mut self,
+        entries: Vec<Entry<'t>>,
+        order: DateOrder,
+        text: &str,
+    ) -> Vec<Entry<'t>> {
+        let hour = |entry: &Entry<'_>| order.day(&entry.header).map(|day| (sort_key(day), entry.header.hour));
         let (mut kept, mut notices, mut previous) = (Vec::new(), Vec::new(), None);
         for entry in entries {
             if entry.header.sender_and_text().is_none() {
-                notices.push(entry);
+                if previous.is_some() && entry.is_continued(text) {
+                    self.quoted_lines.push(entry.line);
+                } else {
+                    notices.push(entry);
+                }
                 continue;
             }
-            let next = day(&entry);
+            let next = hour(&entry);
             for notice in notices.drain(..) {
-                if previous.is_none() || previous > next || (previous..=next).contains(&day(&notice)) {
+                if previous.is_none() || previous > next || (previous..=next).contains(&hour(&notice)) {
                     kept.push(notice);
                 } else {
                     self.quoted_lines.push(notice.line);
@@ -183,6 +198,12 @@ impl Entry<'_> {
     fn time(&self, order: DateOrder) -> Option<LogTime> {
         let Header { hour, minute, second, .. } = self.header;
         Some(LogTime { day: Some(order.day(&self.header)?), hour: hour?, minute, second })
+    }
+
+    /// Returns true if the next line that is not empty has no timestamp.
+    fn is_continued(&self, text: &str) -> bool {
+        let next = text[self.end..].lines().find(|line| !line.trim().is_empty());
+        next.is_some_and(|line| Header::parse(line).is_none())
     }
 
     /// Returns true if an iPhone wrote the text and it is not an attachment. Attachments have the
