@@ -182,7 +182,10 @@ impl Parts {
         let after_signs =
             |is_sign: fn(char) -> bool| text.match_indices(is_sign).map(|(at, sign)| at + sign.len());
         let starts = after_signs(|sign| sign == '#').chain([0]);
-        starts.chain(after_signs(|sign| !sign.is_ascii_alphanumeric())).find_map(|start| {
+        // Starting only at words keeps the search linear in a text such as `- - - -`.
+        let words = after_signs(|sign| !sign.is_ascii_alphanumeric())
+            .filter(|start| text[*start..].starts_with(|sign: char| sign.is_ascii_alphanumeric()));
+        starts.chain(words).find_map(|start| {
             let rest = &text[start..];
             let is_wrap = |at: usize| rest[at..].starts_with(' ') || rest[at..].starts_with("- ");
             let signs = rest.char_indices().filter(|(at, _)| !is_wrap(*at));
