@@ -18,7 +18,7 @@ pub(super) fn identity_in(text: &str) -> Result<String, &'static str> {
     if let [start] = starts[..] {
         return Ok(line_from(&words, start));
     }
-    let open = joined.find("{\"").ok_or("no keys were found in it")?;
+    let open = joined.find("{\"").ok_or("no keys were found in it; a key has 64 hexadecimal digits")?;
     // Without a closing brace, the JSON parser reports the truncation.
     let close = joined[open..].rfind('}').map_or(joined.len(), |at| open + at + 1);
     Ok(joined[open..close].into())
