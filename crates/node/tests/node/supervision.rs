@@ -112,9 +112,16 @@ fn whoever_works_for_a_replica_is_started_by_the_supervisor() {
     starters.sort();
     // The first compares two numbers every few seconds for `/readyz`, and decides nothing. The
     // second has the state's commits: should it break off, that is an error of the execution
-    // thread, which waits for it and is watched. The third runs in tests alone.
+    // thread, which waits for it and is watched. The third runs in tests alone. The fifth
+    // answers a single query of one connection, and its panic loses only that response.
     assert_eq!(
         starters,
-        ["execution/committer.rs", "http/health.rs", "probes/mod.rs", "process/supervisor.rs"]
+        [
+            "execution/committer.rs",
+            "http/health.rs",
+            "probes/mod.rs",
+            "process/supervisor.rs",
+            "serving/gateway/connection.rs"
+        ]
     );
 }
