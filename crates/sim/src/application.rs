@@ -1,4 +1,4 @@
-//! A small application whose state shows every operation that ran.
+//! A small test application whose state reflects every operation that was executed.
 
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 

@@ -1,4 +1,4 @@
-//! Carries out what befalls disks.
+//! Injects disk faults into the simulation.
 
 use crate::event_queue::{Happening, Local};
 use crate::fault::Fault;

@@ -1,4 +1,4 @@
-//! Carries out faults, and mends them.
+//! Injects faults into the simulation, and repairs them.
 
 use crate::coverage::State;
 use crate::plan::{Fault, Network, lie};

@@ -1,14 +1,16 @@
-//! Who made a fork: judged offline from what honest replicas hold together.
+//! An offline audit that identifies the replicas that caused a fork, by comparing the honest
+//! replicas' logs.
 //!
-//! One replica alone sees one side of a fork, and the votes on its side contradict nothing. Side by
-//! side they do. If two certificates of one slot name different blocks, the signers of both have
-//! voted twice. If the blocks were certified in different views, the later view was opened by heads
-//! of VIEWCHANGE, and who claims in one of these to hold less than it had sent COMMIT for has
-//! forgotten its lock, which no correct replica ever does (D1, D21). Two quorums share `f + 1`
-//! members, so a fork leaves as many culprits.
+//! A single replica sees only one side of a fork, and the votes on that side are consistent.
+//! Contradictions appear when both sides are compared. If two certificates for one slot name
+//! different blocks, the replicas that signed both voted twice. If the blocks were certified in
+//! different views, the later view was started from signed VIEWCHANGE heads. A replica whose head
+//! claims a lower lock than a block it sent COMMIT for has forgotten its lock, which an honest
+//! replica never does (D1, D21). Two quorums overlap in `f + 1` members, so a fork exposes that
+//! many culprits.
 //!
-//! This shares no code with ring 1: it reads signed bytes, checks each signature against the
-//! committee, and believes nobody.
+//! The audit shares no code with the protocol core (ring 1). It trusts no replica: it reads the
+//! signed bytes and verifies each signature against the committee.
 
 use outvote_crypto::{Check, Keyring, Scheme};
 use outvote_replica::{Justification, Record};

@@ -1,10 +1,10 @@
-//! Damage to disks, kept within what the protocol promises to survive.
+//! Limits disk corruption to the amount that the protocol claims to survive.
 //!
-//! The bound: of each record that cannot be made anew one good copy stays on a correct replica's
-//! disk, and promises and locks, which no peer can give back, are lost only on disks whose replicas
-//! count among the `f` faulty. Within it every record is repaired from peers. Beyond it
-//! ([`Plan::beyond_bound`](crate::Plan::beyond_bound)) a replica may stop for good, but it says
-//! what it lacks, and nothing ever diverges.
+//! The limit has two parts. Each record that cannot be recreated keeps one intact copy on an honest
+//! replica's disk. Persisted voting state and locks, which no peer can restore, are lost only by
+//! replicas that count among the `f` faulty ones. Within the limit, every record is repaired from
+//! peers. Beyond the limit ([`Plan::beyond_bound`](crate::Plan::beyond_bound)), a replica may stop
+//! permanently, but it must report which data is missing, and replicas must never diverge.
 
 use crate::disk::Rotten;
 use crate::machine::Machine;

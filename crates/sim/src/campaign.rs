@@ -1,4 +1,4 @@
-//! Many seeds, one verdict each.
+//! Runs the simulation for many seeds, and reports whether each seed passed.
 
 use crate::coverage::Coverage;
 use crate::outcome::{Mode, Outcome, Run};

@@ -1,4 +1,5 @@
-//! Scripted clients: they submit, retry, and weigh signed answers as any client must (R2, R4).
+//! Scripted clients that submit requests, retry them and check the signed responses, as every
+//! client must (R2, R4).
 
 use outvote_crypto::{Check, Scheme, sign_request};
 use outvote_types::client::{Bundle, OperationOutcome, ProvenResult};

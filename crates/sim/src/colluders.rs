@@ -1,11 +1,11 @@
-//! More liars than any protocol survives: `f + 1` to `2f` members play a game of their own with
-//! each half of the honest ones.
+//! Simulates more liars than the protocol tolerates: `f + 1` to `2f` colluding members make each
+//! half of the honest replicas commit a different chain.
 //!
-//! Each liar runs two instances behind one key (twins), both honest, and the two halves of the
-//! honest members never hear of each other. So the two sides are two worlds of the same committee,
-//! alike until they part. On each side there is a quorum, so both go on, and they fork. Then the
-//! logs of the honest members are put together, and an [audit](crate::audit) must name `f + 1` of
-//! the liars, and nobody else.
+//! Each liar runs two honest instances with the same key (twins), and the two halves of the honest
+//! replicas cannot reach each other. The two sides are therefore simulated as two worlds with the
+//! same committee, identical until the split. Each side has a quorum, so both keep committing,
+//! which causes a fork. An [audit](crate::audit) of the honest replicas' combined logs must then
+//! identify `f + 1` of the liars, and no honest replica.
 
 use crate::audit::{Held, culprits};
 use crate::checkers::Violation;

@@ -1,10 +1,10 @@
-//! What met what: the kind of a message, the state of who receives it, and the fault that was at
-//! work.
+//! Measures simulation coverage: which kinds of message arrived in which receiver states, and
+//! during which faults.
 //!
-//! A generator of faults that never lets two things meet tests less than it seems to. Every
-//! delivered frame is counted under its kind, its receiver's state and each fault that is active; a
-//! campaign adds the counts of its seeds. Pairs that were never seen together fail a campaign that
-//! is asked for it, but for those of [`IMPOSSIBLE`].
+//! A fault generator that never produces some combination tests less than it appears to. Every
+//! delivered frame is therefore counted by its kind, its receiver's state and each active fault,
+//! and a campaign sums the counts over its seeds. If a campaign requires coverage, it fails when a
+//! pair never occurred, unless the pair is listed in [`IMPOSSIBLE`].
 
 use crate::fault::{Fault, lie};
 use crate::network::Kind;

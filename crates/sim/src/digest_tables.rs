@@ -1,5 +1,5 @@
-//! Tables by replica and by digest, and the identities of headers, each worked out once for all who
-//! ask.
+//! Tables indexed by replica and by digest, and a shared cache so that each block header's identity
+//! is computed only once.
 
 use outvote_types::{Digest, Header, ReplicaId};
 use std::cell::RefCell;

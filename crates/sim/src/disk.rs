@@ -1,4 +1,5 @@
-//! One replica's log as shipped, on a simulated disk, and what the checkers ask of it.
+//! One replica's production write-ahead log on a simulated disk, with the queries that the checkers
+//! need.
 
 mod damage;
 

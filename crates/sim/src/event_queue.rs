@@ -1,4 +1,4 @@
-//! What will happen, in the order of time.
+//! The queue of future simulation events, ordered by time.
 
 use crate::plan::Fault;
 use outvote_replica::{Event, SharedFrame};

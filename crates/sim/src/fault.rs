@@ -1,4 +1,4 @@
-//! What can go wrong, and right again.
+//! The kinds of fault that the simulator can inject and repair.
 
 use crate::network::Kind;
 use crate::plan::{Network, STUCK_US};

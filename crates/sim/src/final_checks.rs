@@ -1,4 +1,5 @@
-//! What is looked at when a process or a run ends: for each step it would cost too much.
+//! Checks that run only when a process or a simulation ends, because they are too expensive to run
+//! after every step.
 
 use crate::world::World;
 use outvote_ledger::Ledger;

@@ -1,5 +1,5 @@
-//! Between sessions and replicas: their links, and what a replica's gateway does with what a
-//! session says.
+//! Simulates the connections between client sessions and replicas, and how a replica's gateway
+//! handles a session's messages.
 
 use crate::event_queue::Happening;
 use crate::keys;

@@ -1,4 +1,4 @@
-//! What judges and tests ask of a machine.
+//! Accessors that let checkers and tests inspect a simulated machine.
 
 use crate::machine::{Machine, archive_of};
 use outvote_ledger::{Executor, MemoryBackend};

@@ -1,8 +1,8 @@
-//! Signatures that cost next to nothing.
+//! A fake signature scheme that is very cheap to compute.
 //!
-//! A tag is a keyed hash of the signed bytes. It can be computed by anyone who has the key's
-//! number, so it would be worthless outside; in here every actor is code of ours that signs only
-//! through the [`Scheme`] it was given.
+//! A signature ("tag") is a keyed hash of the signed bytes. Anyone who knows the key's number can
+//! compute it, so the scheme is insecure outside the simulator. It suffices here because every
+//! simulated actor signs only through the [`Scheme`] that it was given.
 
 use crate::random::little_endian;
 use outvote_crypto::{Check, Ed25519, KeyPair, Scheme};

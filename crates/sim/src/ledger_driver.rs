@@ -1,4 +1,4 @@
-//! Drives each replica's ledger as a node's thread does: one input after the other.
+//! Feeds inputs to each replica's ledger one at a time, as the ledger thread of a real node does.
 
 use crate::event_queue::Local;
 use crate::world::World;

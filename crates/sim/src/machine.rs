@@ -1,4 +1,4 @@
-//! One replica with everything that a process would have around it: disk, ledger, gateway.
+//! A simulated machine: one replica with the disk, ledger and gateway that its process would have.
 
 use crate::application::Cells;
 use crate::coverage::State;

@@ -1,4 +1,5 @@
-//! The links between replicas, and rules for scenarios: drop, hold, release.
+//! The simulated network between replicas, with rules that let a scenario drop, hold and release
+//! messages.
 
 use crate::digest_tables::place_of;
 use crate::plan::Network;

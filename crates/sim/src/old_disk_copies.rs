@@ -1,5 +1,5 @@
-//! Old copies of a disk: taken, put back, and planned for replicas that then count among the liars
-//! (D18, D22).
+//! Takes and restores old copies of a replica's disk, and plans these rollbacks. A replica that is
+//! rolled back counts among the liars (D18, D22).
 
 use crate::disk::Disk;
 use crate::machine::{Applied, Machine, archive_of};

@@ -1,5 +1,5 @@
-//! One seed: its plan, the faults, the healing, the wait for all work to be done, and what came of
-//! it.
+//! Runs one seed and reports its outcome: builds the plan, injects the faults, repairs them, and
+//! waits for all requests to complete.
 
 use crate::campaign::cluster_of;
 use crate::checkers::Violation;

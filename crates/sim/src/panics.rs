@@ -1,4 +1,4 @@
-//! A panic of a replica is a finding like any other.
+//! Catches a replica's panic and reports it like any other failed check.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

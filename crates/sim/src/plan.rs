@@ -1,4 +1,5 @@
-//! What one seed does to a cluster: sizes, tunables, the network's moods, and a list of faults.
+//! The test plan generated from one seed: sizes, tuning parameters, network conditions and a list
+//! of faults.
 
 pub use crate::fault::{Fault, Step, Trap, lie};
 use crate::keys;

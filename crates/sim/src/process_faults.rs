@@ -1,4 +1,4 @@
-//! Processes that are stopped for a while, and processes that die at a step of the protocol.
+//! Faults that pause a replica's process for a while, or kill it at a chosen protocol step.
 
 use crate::event_queue::Happening;
 use crate::fault::{Fault, Step, Trap};

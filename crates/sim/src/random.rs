@@ -1,4 +1,5 @@
-//! The simulator's own generator: small, fast and the same everywhere.
+//! The simulator's random number generator. It is small and fast, and produces the same sequence on
+//! every platform.
 
 /// xoshiro256++ (Blackman and Vigna), seeded through splitmix64.
 #[derive(Clone, Debug)]

@@ -1,4 +1,4 @@
-//! Carries out what replicas ask for.
+//! Performs the actions that simulated replicas request.
 
 use crate::coverage::State;
 use crate::event_queue::{Happening, Local};

@@ -1,4 +1,4 @@
-//! Between clients and replicas: requests one way, results the other.
+//! Delivers requests from clients to replicas, and results back to the clients.
 
 use crate::client::Client;
 use crate::event_queue::Happening;

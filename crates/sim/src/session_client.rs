@@ -1,5 +1,5 @@
-//! A client as shipped: `outvote-session`'s own half of the protocol, with operations to submit and
-//! questions to ask.
+//! A simulated client that submits operations and queries through the production client protocol in
+//! `outvote-session`.
 
 use crate::client::Accepted;
 use outvote_session::tunables::Tunables;

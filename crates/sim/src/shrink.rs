@@ -1,4 +1,4 @@
-//! From a seed that fails to the few faults that make it fail.
+//! Reduces a failing seed to the few faults that are needed to reproduce the failure.
 
 use crate::fault::Fault;
 use crate::outcome::{Outcome, Run};

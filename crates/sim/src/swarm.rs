@@ -1,8 +1,9 @@
-//! The rest of the swarm: misfortunes of which each seed knows a few, so that each gets time to
-//! unfold.
+//! Further groups of faults for swarm testing. Each seed enables only a few groups, so that each
+//! has time to take effect.
 //!
-//! Every group draws from a generator of its own: a new one changes nothing of what a seed meant
-//! before. The numbers at the groups are rows of the fault catalogue.
+//! Every group has its own random number generator, so adding a group does not change what the
+//! others do in a seed. The codes in the groups' comments refer to rows of the fault catalogue,
+//! `tests/faults.md`.
 
 use crate::fault::{Fault, Step, Trap};
 use crate::network::ZONES_US;

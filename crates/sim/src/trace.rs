@@ -1,4 +1,4 @@
-//! What happened, as a hash that always runs and as text when asked for.
+//! Records the events of a run: always as a running hash, and as text on request.
 
 use crate::random::little_endian;
 use outvote_types::Digest;

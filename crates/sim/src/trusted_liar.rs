@@ -1,8 +1,9 @@
-//! One liar among three members that trust each other: a majority decides, and a leader that tells
-//! two stories has one on both sides.
+//! Simulates one liar among three replicas in crash-tolerant mode. A simple majority decides in
+//! that mode, so a leader that sends a different block to each follower gets a majority for both
+//! blocks.
 //!
-//! Nothing else goes wrong. The honest two fork, and what they hold together must name the liar by
-//! both its votes, and nobody else.
+//! No other fault is injected. The two honest replicas fork, and an audit of their combined logs
+//! must identify the liar, and only the liar, by its two conflicting votes.
 
 use crate::audit::Held;
 use crate::colluders;

@@ -1,4 +1,4 @@
-//! Seeds on several threads at once, told of in their order all the same.
+//! Runs seeds on several threads, but reports their results in seed order.
 
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Sender, channel};

@@ -1,4 +1,4 @@
-//! How a game ends: everything is mended, and work must be done.
+//! The last phase of a game: all faults are repaired, and all requests must then complete.
 
 use super::Arena;
 use crate::outcome::describe;

@@ -1,5 +1,5 @@
-//! What all games of one size share: the committee, its keys, and signed requests. Made once, used
-//! by every thread.
+//! Data shared by all games of one cluster size: the committee, its keys and signed requests. The
+//! data is built once and used by every thread.
 
 use crate::keys;
 use crate::plan::{Network, Plan};

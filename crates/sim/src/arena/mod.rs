@@ -1,8 +1,10 @@
-//! The arena: a [`World`] that is played in rounds, for millions of short games.
+//! The arena: a [`World`] that advances in rounds, so that millions of short scenarios ("games")
+//! can be run.
 //!
-//! Disks and execution take no time here, and links next to none. A game says who hears whom, and
-//! then lets all happen that follows from it. A seat is a machine's place in the world: one for
-//! each member in order, then the second instances of twins.
+//! Disk operations and execution take no simulated time here, and network delivery almost none. A
+//! game chooses which replicas can reach each other, and then runs all resulting events. A "seat"
+//! is a machine's index in the world: first one for each member in order, then one for the second
+//! instance of each twin.
 
 mod ending;
 mod kit;

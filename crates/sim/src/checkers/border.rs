@@ -1,5 +1,5 @@
-//! Only approved changes are ordered, and above one nobody correct votes for more than the empty
-//! block that begins a view (H5, H8).
+//! Checks that only approved membership changes are ordered, and that after such a change honest
+//! replicas vote only for the empty block that starts a view (H5, H8).
 
 use super::CheckResult;
 use outvote_types::{Control, Digest, Header, Message, ReplicaId, View};

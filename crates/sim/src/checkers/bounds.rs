@@ -1,5 +1,6 @@
-//! No table grows beyond its named bound (B1, B2). The bounds are stated here once more, so that a
-//! constant that is changed or forgotten over there is noticed.
+//! Checks that no table in a replica exceeds its size limit (B1, B2). The limits are deliberately
+//! repeated here, so that the check notices if a constant in the replica's code is changed or not
+//! enforced.
 
 use super::CheckResult;
 use outvote_replica::{Sizes, Tunables};

@@ -1,4 +1,5 @@
-//! One chain, sound certificates, equal results, durable commits.
+//! Checks that committed blocks form a single chain, certificates are valid, replicas compute equal
+//! results, and commits are durable.
 
 use super::CheckResult;
 use super::votes::Votes;

@@ -1,4 +1,5 @@
-//! What clients were promised: only what they signed, once, in their order, and never lost.
+//! Checks the guarantees given to clients: only requests that a client signed are executed, each
+//! once and in the client's order, and none is lost.
 
 use super::CheckResult;
 use crate::client::Accepted;

@@ -1,4 +1,5 @@
-//! Nothing that D1 to D5 name leaves before it is durable.
+//! Checks that a replica sends none of the messages listed in rules D1 to D5 before the state
+//! behind the message is on disk.
 
 use super::CheckResult;
 use crate::disk::Disk;

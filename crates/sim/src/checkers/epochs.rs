@@ -1,4 +1,4 @@
-//! What checkers know of changes of the members, and carry from one epoch to the next.
+//! The checkers' record of membership changes, which is carried from one epoch to the next.
 
 use super::Checkers;
 use outvote_types::{BorderProof, Digest, ReplicaId};

@@ -1,5 +1,5 @@
-//! Judges of what the replicas do. They share no code with what they judge but the message types:
-//! quorum sizes, chains and orders are worked out here once more.
+//! Checkers that verify invariants of the replicas' behaviour. They share only the message types
+//! with the code under test, and compute quorum sizes, chains and orderings independently.
 
 mod border;
 mod bounds;

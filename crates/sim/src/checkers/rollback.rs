@@ -1,5 +1,6 @@
-//! Who has an old copy of its disk is shown what it forgot by those who relied upon it, and
-//! believes it; nobody else is ever silenced.
+//! Checks rollback detection. A replica that restarts from an old copy of its disk must receive and
+//! accept evidence of its forgotten messages from the peers that relied on them. No other replica
+//! may be silenced in this way.
 
 use super::CheckResult;
 use crate::digest_tables::place_of;

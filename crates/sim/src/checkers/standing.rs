@@ -1,6 +1,7 @@
-//! View, lock and committed sequence only rise; a restart goes back to the disk's promises at most,
-//! and the committed sequence to the state that was put in place (C7). What a replica sent COMMIT
-//! for it claims to the leaders of all later views (V14).
+//! Checks that a replica's view, lock and committed sequence number never decrease. A restart may
+//! go back no further than the voting state on disk, and the committed sequence number no further
+//! than the installed state (C7). A replica that sent COMMIT for a block must report that lock to
+//! the leaders of all later views (V14).
 
 use super::CheckResult;
 use crate::digest_tables::place_of;

@@ -1,5 +1,5 @@
-//! What replicas that trust each other promise: the five guarantees by which Raft is known, under
-//! their names. A term is a view here, and a log a chain of blocks.
+//! Checks Raft's five safety properties, under their usual names, in crash-tolerant mode. A Raft
+//! term corresponds to a view, and a Raft log to a chain of blocks.
 
 use super::CheckResult;
 use crate::digest_tables::{ByDigest, id_of};

@@ -1,4 +1,5 @@
-//! No correct replica signs two different things for one slot or view, in all its lives.
+//! Checks that no honest replica signs two conflicting messages for one slot or view, even across
+//! restarts.
 
 use super::CheckResult;
 use crate::digest_tables::id_of;

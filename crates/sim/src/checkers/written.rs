@@ -1,9 +1,10 @@
-//! What goes to the log (B2): of blocks that nobody correct has voted for, one for each slot, and
-//! only of the view that the replica is in.
+//! Checks the limit on log writes (B2). Among blocks that no honest replica has voted for, a
+//! replica may write only one per slot, and only for its current view.
 //!
-//! Whatever is certified, and whatever `f + 1` members vouch for, somebody correct has prepared,
-//! and so has been all that it stands on. The rest was sent by liars, and no checkpoint counts its
-//! bytes: a leader could have everybody write 4 MiB with each of its messages.
+//! If a block is certified, or `f + 1` members vouch for it, then an honest replica has prepared
+//! the block and all its ancestors. All other blocks came from liars, and their bytes do not count
+//! towards any checkpoint. Without the limit, a leader could make every replica write 4 MiB with
+//! each message.
 
 use super::CheckResult;
 use super::votes::Votes;

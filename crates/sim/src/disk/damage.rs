@@ -1,5 +1,5 @@
-//! What befalls a disk beside crashes: sectors break, writes are lost or land elsewhere. Only bytes
-//! are changed here. The log as shipped says what is left.
+//! Disk faults other than crashes: corrupt sectors, lost writes and misdirected writes. This module
+//! only changes bytes. The production log reader then determines which records survived.
 
 use super::{Disk, new_log, sound, write};
 use crate::digest_tables::id_of;

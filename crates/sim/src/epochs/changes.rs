@@ -1,4 +1,5 @@
-//! Operators approve changes, and a proof begins the world of the next epoch.
+//! Simulates operators approving membership changes, and starts the next epoch's world once there
+//! is a proof of the change.
 
 use super::Epochs;
 use super::home::Home;

@@ -1,4 +1,5 @@
-//! What a home does beside its replica: it takes proofs, copies a state, and enters (H13 to H21).
+//! Simulates a member's steps between epochs: accepting proofs of a membership change, copying the
+//! state, and entering the new epoch (H13 to H21).
 
 use super::Epochs;
 use super::home::Store;

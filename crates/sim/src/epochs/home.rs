@@ -1,4 +1,5 @@
-//! What a member keeps from one epoch to the next: its keys, proofs, logs and state.
+//! A simulated replica directory (`Home`): the keys, proofs, logs and state that a member keeps
+//! across epochs.
 
 use crate::disk::Disk;
 use crate::keys;

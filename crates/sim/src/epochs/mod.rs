@@ -1,12 +1,14 @@
-//! A cluster whose members change.
+//! Simulates a cluster whose membership changes.
 //!
-//! A link joins members of one epoch, and no vote counts in two. So each epoch is a [`World`] of
-//! its own, with all the faults, liars and checkers that a world has, and all of them share a
-//! clock. What crosses a border is here: homes with their logs and states, proofs, clients, and the
-//! checkers' one chain. Homes decide by the [`entry`](outvote_replica::entry) that ships.
+//! Connections only join members of the same epoch, and a vote is valid in only one epoch. Each
+//! epoch is therefore a separate [`World`] with its own faults, liars and checkers, and all the
+//! worlds share a clock. This module holds the data that outlives an epoch: replica directories
+//! with their logs and states, proofs, clients, and the single chain that the checkers track.
+//! Members decide when to switch epochs with the production [`entry`](outvote_replica::entry) code.
 //!
-//! Three things stand in for what a node does over the clients' port: homes ask each other for
-//! proofs, operators' changes are shown to replicas, and a state is copied as a whole disk.
+//! Three shortcuts replace work that a real node does over the client port: members fetch proofs
+//! directly from each other, operators' changes are handed directly to replicas, and state transfer
+//! copies a whole disk.
 
 mod changes;
 mod entering;

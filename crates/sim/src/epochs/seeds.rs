@@ -1,4 +1,5 @@
-//! One seed of changes: a cluster as any seed draws it, and a few changes while its faults strike.
+//! Runs one seed of the membership change test: a randomly generated cluster goes through a few
+//! changes while faults are injected.
 
 use super::Epochs;
 use crate::campaign::cluster_of;

@@ -1,10 +1,10 @@
-//! The abstract protocol, searched state by state.
+//! A model checker that explores every state of an abstract version of the protocol.
 //!
-//! What is modelled: the normal case with hash-chained blocks, locks, COMMIT votes, the change of
-//! view with its NEWVIEW, fast-forward, and restarts under the vote lease. What is left out: time,
-//! data, disks beyond "durable or not". Every message that was ever sent can be received by anybody
-//! at any later time, or never. Quorum sizes come from [`outvote_types::Quorum`] and ranks from
-//! [`outvote_types::Rank`], the code that replicas run.
+//! The model covers normal operation with hash-chained blocks, locks, COMMIT votes, view changes
+//! with NEWVIEW, fast-forward, and restarts under the vote lease. It omits time and block contents,
+//! and models disks only as "durable or not". Any replica can receive any sent message at any later
+//! time, or never. Quorum sizes come from [`outvote_types::Quorum`] and ranks from
+//! [`outvote_types::Rank`], which real replicas also use.
 //!
 //! The adversary is as strong as the rules allow, and stronger where that makes the model smaller:
 //!
@@ -18,8 +18,8 @@
 //!   head of each replica limits the bases;
 //! - restarts are unlimited, and the lease is the tightest possible one: exactly what was prepared.
 //!
-//! Where members trust each other (`one_round`), nobody lies: a leader proposes one chain, on any
-//! base that a quorum of heads allows, and each of its blocks is certified by that.
+//! In crash-tolerant mode (`one_round`), no replica lies. A leader proposes one chain, on any base
+//! that a quorum of VIEWCHANGE heads allows, and its proposal alone certifies each block.
 //!
 //! Since leaders have no state here, the correct replicas are interchangeable, and so are two
 //! blocks of one view with one parent. States are stored in a canonical form under both symmetries.
@@ -55,10 +55,11 @@
 //! | free, 2 views of 1 block | 191,000 | 21 | exhausted, no fork |
 //! | free, 2 views of 2 blocks | 90,000,005 | 19 | bound reached, no fork |
 //!
-//! One round is of three replicas, and forks with each of its six mutants. Each of the eleven
-//! others forks, within 1,915 (commit after PREPAREs) to 2,116,541 states (rank by sequence); two
-//! liars among four fork within 161. Seven replicas are walked at random, not searched. The smaller
-//! rows and all mutants run in the tests.
+//! The `one round` rows use three replicas, and each of that mode's six mutants (deliberate bugs)
+//! causes a fork. Each of the eleven other mutants also causes a fork, found within 1,915 states
+//! (commit after PREPAREs) to 2,116,541 states (rank by sequence). Two liars among four replicas
+//! cause a fork within 161 states. Clusters of seven are explored by random walks, not
+//! exhaustively. The tests run the smaller configurations and all mutants.
 
 pub mod epochs;
 mod mutant;

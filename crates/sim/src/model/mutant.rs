@@ -1,4 +1,5 @@
-//! Mistakes that must make the model fork; if one does not, the model itself is broken.
+//! Deliberate protocol bugs that must each cause a fork in the model. If a bug causes no fork, the
+//! model itself is wrong.
 
 /// One rule broken on purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,5 @@
-//! What is different where replicas trust each other: one process leads a view, and what it
-//! proposes is certified by that.
+//! The model's rules for crash-tolerant mode, where a single process leads each view and its
+//! proposal alone certifies a block.
 
 use super::mutant::Mutant;
 use super::rules::Context;

@@ -1,4 +1,4 @@
-//! Everything that may happen next.
+//! Enumerates the possible transitions from a state of the model.
 
 use super::mutant::Mutant;
 use super::state::{ABSENT, Block, Configuration, Local, Order, Position, State};

@@ -1,4 +1,4 @@
-//! Many games with mutators on several threads.
+//! Runs many message mutation scenarios on several threads.
 
 use super::play::{Game, GameResult, kit, play};
 use crate::arena::Kit;

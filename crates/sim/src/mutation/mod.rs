@@ -1,11 +1,11 @@
-//! Small-scope mutation: liars that follow the protocol, but for a field now and then, correctly
-//! signed (ByzzFuzz).
+//! Message mutation tests, based on ByzzFuzz: liars follow the protocol, but occasionally change
+//! one field of a message and sign the result correctly.
 //!
-//! Each seed plays a short game on the [`crate::arena`]: some rounds with divisions, leaders,
-//! losses and clocks as it says, in which up to `f` liars change some of their messages
-//! ([`Mutator`](outvote_adversary::Mutator)); then everything is mended, the liars go on, and work
-//! must be done all the same. What was changed is counted, so that a field that is never reached is
-//! noticed.
+//! Each seed runs a short scenario on the [`crate::arena`]. The seed chooses the partitions,
+//! leaders, message losses and clocks for a few rounds, in which up to `f` liars change some of
+//! their messages ([`Mutator`](outvote_adversary::Mutator)). Then all faults are repaired, and all
+//! requests must complete although the liars continue. Mutations are counted, to reveal any field
+//! that is never mutated.
 
 mod campaign;
 mod play;

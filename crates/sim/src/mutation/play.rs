@@ -1,4 +1,4 @@
-//! One game with mutators, as a seed says.
+//! Runs the message mutation scenario that one seed generates.
 
 use crate::arena::{Arena, Ending, Kit, failure_of};
 use crate::network::Kind;

@@ -1,4 +1,4 @@
-//! Many scenarios on several threads.
+//! Runs many Twins scenarios on several threads.
 
 use super::orbits::{Alphabet, Orbits};
 use super::play::{GameResult, ROUNDS_MAX, kit, play};

@@ -1,16 +1,18 @@
-//! Twins: two instances behind one key, among which partitions divide the world.
+//! Twins testing: simulates a liar by running two honest instances with the same key in different
+//! network partitions.
 //!
-//! Whatever two such instances do together one liar could do, and most attacks on agreement can be
-//! played by them (Bano et al., "Twins: BFT systems made robust"). A [`Scenario`] says, round after
-//! round, who leads and who hears whom. Short ones are played completely, one for each class of
-//! those that differ only in names ([`Orbits`]); longer and less regular ones are drawn by seeds
-//! ([`sample`]). All of them are played on the [`crate::arena`] by [`play()`], on several threads
-//! by [`campaign()`]; [`whole`] plays a few in which time passes, and views end by themselves.
+//! One liar could do anything that the two instances do together, and they can reproduce most
+//! attacks on agreement (Bano et al., "Twins: BFT systems made robust"). A [`Scenario`] gives the
+//! leader and the partition for each round. Short scenarios are enumerated exhaustively, running
+//! one from each class of scenarios that differ only in replica names ([`Orbits`]). Longer and less
+//! regular scenarios are generated from seeds ([`sample`]). [`play()`] runs a scenario on the
+//! [`crate::arena`], and [`campaign()`] runs many on several threads. [`whole`] runs a few
+//! scenarios in which time passes and views time out.
 //!
-//! Leaders follow from views (Q6), so a scenario chooses them by choosing views: a round begins
-//! with a certificate that a quorum has given up the view before the next one of the wanted leader.
-//! It is made of the suspicions that the instances would have signed, had each view in between
-//! ended by itself with all else lost.
+//! The view number determines the leader (Q6), so a scenario chooses a leader by choosing a view.
+//! Each round starts with a certificate that a quorum has abandoned the view just before the
+//! desired leader's next view. The certificate consists of the suspicions that the instances would
+//! have signed if every view in between had timed out with all other messages lost.
 
 mod campaign;
 mod orbits;

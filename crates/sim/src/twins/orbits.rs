@@ -1,12 +1,13 @@
-//! Which scenarios are the same but for names, and one of each.
+//! Groups scenarios that differ only in replica names into classes (orbits), and picks one scenario
+//! from each class.
 //!
-//! A scenario is a word: one letter a round, a letter being a leader, a division of the seats, and
-//! whether COMMITs get lost. Two words are the same when a renaming of the identities (twins among
-//! twins, others among others) together with a swap of the two instances of some twins turns one
-//! into the other; sets have no names at all. Of each class the first word in alphabetical order is
-//! played. A word is that first one exactly when each of its letters is the first among those into
-//! which the renamings that leave the letters before it alone can turn it, so the words can be
-//! counted, and the one with a given number found, without listing them.
+//! A scenario is treated as a word with one letter per round. A letter encodes the leader, the
+//! partition of the instances, and whether COMMITs are lost. Two words are equivalent if one
+//! becomes the other by renaming replicas (twinned ones among themselves, the others likewise) and
+//! swapping the two instances of some twins. The sides of a partition are unnamed. Only the
+//! alphabetically first word of each class is run. A word is first exactly when each letter is the
+//! smallest that it can become under the renamings that keep all earlier letters unchanged. The
+//! classes can therefore be counted, and a class found by its index, without listing them.
 
 use super::scenario::{Lead, Round, Scenario, Split};
 use outvote_types::ReplicaId;

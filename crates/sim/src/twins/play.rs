@@ -1,4 +1,4 @@
-//! Plays one scenario.
+//! Runs one Twins scenario.
 
 use super::scenario::{Lead, Round, Scenario};
 use crate::arena::{Arena, Ending, Kit, failure_of};

@@ -1,4 +1,5 @@
-//! Scenarios drawn by a seed: longer, wider and less regular than any complete list.
+//! Generates random Twins scenarios from a seed. They are longer, larger and less regular than
+//! those that can be enumerated exhaustively.
 
 use super::orbits::canonical;
 use super::scenario::{Lead, Round, Scenario, Split};

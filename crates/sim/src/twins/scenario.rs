@@ -1,5 +1,5 @@
-//! One scenario: who has a twin, who leads each round, how the world is divided meanwhile, and what
-//! gets lost on top.
+//! A Twins scenario: which replicas have a twin and, for each round, the leader, the network
+//! partition and any further message losses.
 //!
 //! The text form is short enough for a command line:
 //!
@@ -7,11 +7,12 @@
 //! REPLICAS:TWINS:ROUND-ROUND-...[:oSEED][:f]
 //! ```
 //!
-//! A round is the leader, a dot, one digit for the set of each seat (identities in order, then the
-//! second instances), and what else is lost in it: `c` all COMMITs; `pM` PREPAREs but for the seats
-//! of the bits M; `dFT` what seat F says to seat T; `lM` the seats of the bits M do not hear that
-//! the view before has ended. `=` for the leader stays in the view. `oSEED` lets messages overtake
-//! each other and come late; `f` fences the twins: they stop voting when they notice each other.
+//! A round is written as the leader, a dot, and one digit per instance ("seat") giving its
+//! partition. The replicas come in order, followed by the twins' second instances. Suffixes add
+//! losses: `c` drops all COMMITs; `pM` drops PREPAREs except for the seats in bit mask M; `dFT`
+//! drops messages from seat F to seat T; `lM` keeps the seats in bit mask M from learning that the
+//! previous view ended. `=` in place of the leader keeps the current view. `oSEED` reorders and
+//! delays messages. `f` fences the twins, so that they stop voting when they detect each other.
 
 use outvote_types::ReplicaId;
 use std::fmt;

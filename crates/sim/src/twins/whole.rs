@@ -1,10 +1,10 @@
-//! Twins in rounds of real time: views end by themselves, a client retries, and links, disks and
-//! execution take their time. Few scenarios, each as close to a real cluster as the simulator
-//! comes.
+//! Twins scenarios in which simulated time passes: views time out, a client retries, and the
+//! network, disks and execution have delays. There are few such scenarios, but each is as realistic
+//! as the simulator allows.
 //!
-//! The scenarios are not random: all ways to divide the replicas and the second instance into sets,
-//! round after round, for each identity that may have a twin. What differs only in which of the two
-//! instances is called the second is played once.
+//! The scenarios are enumerated, not random. For each replica that may have a twin, they cover
+//! every partition of the replicas and the second instance in every round. Scenarios that differ
+//! only by swapping the two instances are run once.
 
 use crate::plan::Plan;
 use crate::world::World;

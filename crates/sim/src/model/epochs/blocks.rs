@@ -1,4 +1,4 @@
-//! All blocks that one epoch can have. A set of them is the bits of a number.
+//! Enumerates all possible blocks of one epoch. A set of blocks is stored as a bit mask.
 
 use super::mutant::Mutant;
 use super::setup::Epoch;

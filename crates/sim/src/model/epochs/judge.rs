@@ -1,4 +1,4 @@
-//! What must hold in every state.
+//! The invariants that must hold in every state of the membership model.
 
 use super::blocks::{Load, each};
 use super::state::{Disk, State, World};

@@ -1,4 +1,4 @@
-//! Rules of a change, broken one at a time.
+//! Deliberate bugs for the model, each of which breaks one rule of membership changes.
 
 /// A mistake that the search must find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! The committees that are searched.
+//! The committee configurations that the model checker explores.
 
 use outvote_types::Mode;
 

@@ -1,4 +1,5 @@
-//! One moment, and what follows from it: certificates, decisions and borders.
+//! A state of the membership model, and the facts derived from it: certificates, decisions and the
+//! final blocks of epochs.
 
 use super::blocks::{Blocks, Tree, each};
 use super::mutant::Mutant;

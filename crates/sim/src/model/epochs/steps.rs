@@ -1,4 +1,4 @@
-//! All that can happen next: votes, borders, and what befalls disks.
+//! Enumerates the transitions from a state: votes, epoch changes and disk faults.
 
 use super::mutant::Mutant;
 use super::state::{Committee, Disk, Part, State, World};

@@ -1,4 +1,4 @@
-//! Steps within one epoch.
+//! The model's voting transitions within one epoch.
 
 use super::blocks::{Blocks, Load, each};
 use super::mutant::Mutant;
