@@ -1,5 +1,5 @@
-//! What pages of measurements share: a section between markers, tables, numbers in words, the day
-//! and the machine.
+//! Helpers for generated benchmark pages: replacing a section between markers, and formatting
+//! tables, numbers, the date and the machine description.
 
 use crate::error::BenchError;
 use std::path::Path;

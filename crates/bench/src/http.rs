@@ -1,4 +1,4 @@
-//! Questions to a replica's page, as programs ask them: one connection each.
+//! A minimal client for a replica's HTTP API, which opens one connection per request.
 
 use std::io;
 use std::time::Duration;

@@ -1,12 +1,13 @@
-//! Measures clusters of real processes: TLS, fsync, every answer checked.
+//! Benchmarks clusters of real processes, with TLS and fsync enabled and every response verified.
+//! This crate is internal to Outvote.
 //!
-//! The load generator and the replicas are different processes, so that their processor time is
-//! told apart. Reading order: `options` is what was asked; `cluster` runs replicas, for whatever
-//! else needs them as processes, too; `load` is what clients do, and records it; `costs` says what
-//! was used, and `limit` what this machine could do at best; `measurements` puts these together.
-//! `pages` measures what people who look at a page see of a chat, `signing` what their signed
-//! answers cost. `document` and `svg` are what pages of figures are made of; `attack` measures what
-//! users lose while somebody attacks, `growth` how all of it grows.
+//! The load generator and the replicas are separate processes, so that their CPU time can be
+//! measured separately. `options` holds the settings. `cluster` runs replicas as processes, also
+//! for other tools. `load` generates and records client traffic. `costs` measures resource use,
+//! `limit` estimates the machine's maximum throughput, and `measurements` combines these. `pages`
+//! measures the chat as web app users see it, and `signing` the cost of signed responses.
+//! `document` and `svg` help generate result pages. `attack` measures performance under attack, and
+//! `growth` measures scaling.
 
 mod error;
 

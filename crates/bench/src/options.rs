@@ -1,4 +1,4 @@
-//! What is measured.
+//! The settings of a benchmark run.
 
 use crate::error::BenchError;
 use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, NONCE_WINDOW};

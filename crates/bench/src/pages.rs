@@ -1,6 +1,8 @@
-//! What people see of a chat: many pages look at one replica while others write.
+//! Measures the chat as its readers see it: many simulated web apps follow one replica while other
+//! users write.
 //!
-//! A page holds a stream of events, as a browser does, and sees a message when its text is there.
+//! Each simulated web app holds an event stream open, as a browser does. A message counts as seen
+//! when its text arrives.
 
 use crate::cluster::Cluster;
 use crate::costs::Usage;

@@ -1,8 +1,9 @@
-//! What signed answers and questions cost: the same pages and the same messages, in pairs of runs.
+//! Measures the cost of signed queries and responses, using pairs of runs with the same simulated
+//! web apps and messages.
 //!
-//! A page holds its stream, and every two seconds asks for its own rooms, with a question that no
-//! other page has, and for the public ones. In one run of a pair it takes one replica's word for
-//! all of that, in the other it gets everything signed.
+//! Each web app holds an event stream open. Every two seconds it queries the public rooms, and its
+//! own rooms with a query that no other web app shares. In one run of a pair it trusts a single
+//! replica's responses, and in the other run everything is signed.
 
 use crate::cluster::Cluster;
 use crate::error::BenchError;

@@ -1,4 +1,4 @@
-//! Drawings as SVG text: rectangles, lines and words, and nothing that could run.
+//! Builds SVG drawings from rectangles, lines and text, without any scripts.
 
 use std::fmt::Write as _;
 

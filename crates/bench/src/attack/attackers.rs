@@ -1,4 +1,4 @@
-//! Lets liars loose, and calls them back.
+//! Starts and stops the attackers.
 
 use super::crowd::CrowdCounts;
 use super::rows::Attacker;

@@ -1,4 +1,4 @@
-//! All attacks, one after the other, each on fresh replicas of the same build.
+//! Runs all attack benchmarks in sequence, each on fresh replicas of the same build.
 
 use super::attackers::ProcessorShare;
 use super::experiment;

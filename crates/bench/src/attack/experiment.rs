@@ -1,4 +1,4 @@
-//! One attack: baseline and attack in turn, under a load that does not stop in between.
+//! Measures one attack, alternating baseline and attack periods under a continuous load.
 
 use super::attackers::Attackers;
 use super::campaign::Setting;

@@ -1,4 +1,5 @@
-//! From samples to figures: kept share, latency, recovery and hangover. Pure arithmetic.
+//! Pure functions that turn samples into results: the share of throughput retained, latency,
+//! recovery time, and how long latency stays raised after an attack ("hangover").
 
 use crate::load::recorder::Sample;
 use std::collections::BTreeMap;

@@ -1,10 +1,10 @@
-//! What users lose under attack: each attack and its baseline in one run, on the same replicas, at
-//! the same rate.
+//! Measures how much performance honest users lose under attack. Each attack and its baseline are
+//! measured in one run, on the same replicas and at the same request rate.
 //!
-//! Reading order: `rows` is the table of attacks; `crowd` are liars from outside, and `attackers`
-//! lets all liars loose; `users` are those who lose something; `figures` is the arithmetic;
-//! `experiment` runs one attack, `campaign` all of them; `report` is the printed shape, `page` the
-//! document with its `plots`.
+//! `rows` lists the attacks. `crowd` implements external attackers, `attackers` starts all kinds of
+//! attacker, and `users` generates the honest load. `figures` computes the results. `experiment`
+//! runs one attack and `campaign` runs all of them. `report` defines the output format, and `page`
+//! writes the documentation page with its `plots`.
 
 pub mod crowd;
 pub mod rows;

@@ -1,5 +1,5 @@
-//! The page about attacks: the figures of a run between its markers, and drawings beside it. What
-//! they mean stands before them, and is written by people.
+//! Updates the documentation page about attacks: writes a run's results between the page's markers,
+//! and the plots beside it. The explanation above the markers is not generated.
 
 use super::plots;
 use super::report::{AttackReport, GoalResult, RSS_MAX_MIB, RowReport};

@@ -1,4 +1,4 @@
-//! The plots: kept shares as bars with their goals, and throughput over time.
+//! Draws the attack plots: bars of retained throughput with their goals, and throughput over time.
 
 use super::report::{AttackReport, GoalResult, RowReport};
 use super::rows::fault_numbers;

@@ -1,4 +1,4 @@
-//! The printed shapes of attack figures, and the verdict on each row.
+//! The output formats for attack results, and whether each attack met its goal.
 
 use super::rows::fault_numbers;
 use super::rows::{Goal, Row};

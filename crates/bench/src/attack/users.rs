@@ -1,4 +1,5 @@
-//! The honest users of a row: an even rate that never waits, or as much as there is.
+//! The honest load during an attack: either a fixed request rate that does not wait for responses,
+//! or as many requests as the cluster can serve.
 
 use crate::error::BenchError;
 use crate::load::loops::{Schedule, open};

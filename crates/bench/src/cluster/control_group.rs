@@ -1,4 +1,4 @@
-//! Control groups: bounds on what processes may use, where this machine lets us set some.
+//! Limits the resources of processes with Linux control groups, if the host permits it.
 
 use crate::error::BenchError;
 use std::fs;

@@ -1,4 +1,4 @@
-//! What a cluster on this machine has on its disk, as `outvote testnet` makes it.
+//! The files of a local cluster, as created by `outvote testnet`.
 
 use crate::error::BenchError;
 use outvote_client::CommitteeFile;

@@ -1,4 +1,4 @@
-//! How a replica's process is started, and what can be done to one that runs.
+//! Options for starting a replica's process, and operations on a running process.
 
 use std::ffi::OsStr;
 use std::io;

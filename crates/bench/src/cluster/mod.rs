@@ -1,9 +1,9 @@
-//! Clusters of real processes. All that measures one or tries to break it runs it by this.
+//! Runs clusters of real processes, for all benchmarks and fault injection tools.
 //!
-//! Reading order: `ports` and `files` are what a cluster stands on; `launch` says how a replica's
-//! process is started, `process` is one that runs; this file has all of them, and `status` what
-//! they say of themselves. `proxies` are a bad network between them, `control_group` bounds what
-//! they may use.
+//! `ports` and `files` provide a cluster's ports and directories. `launch` describes how to start a
+//! replica, and `process` represents a running one. This file manages the whole set, and `status`
+//! reads the replicas' status reports. `proxies` injects network faults between replicas, and
+//! `control_group` limits their resources.
 
 mod files;
 mod ports;

@@ -1,5 +1,5 @@
-//! Free ports, below those that the kernel gives to outgoing connections: a replica that was killed
-//! finds its own free again.
+//! Allocates free ports below the kernel's ephemeral range, so that no outgoing connection takes a
+//! killed replica's port before it restarts.
 
 use crate::error::BenchError;
 use std::collections::VecDeque;

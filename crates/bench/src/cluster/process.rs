@@ -1,4 +1,4 @@
-//! One process that ends with this program.
+//! A child process that is terminated when this program ends.
 
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File};

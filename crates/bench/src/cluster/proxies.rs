@@ -1,4 +1,5 @@
-//! A proxy on every link: between each two replicas, and between the clients and each replica.
+//! Puts a proxy on every connection: between each pair of replicas, and between the clients and
+//! each replica.
 
 use outvote_chaos::{Conditions, Control, Counts, Direction, Flow, Link, Proxy};
 use outvote_client::CommitteeFile;

@@ -1,4 +1,4 @@
-//! What replicas say of themselves.
+//! Reads the replicas' status reports.
 
 use super::Cluster;
 use crate::error::BenchError;

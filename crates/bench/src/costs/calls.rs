@@ -1,5 +1,5 @@
-//! What threads ask of the kernel, as `strace` shows it: frames, wake-ups of other threads, and
-//! syncs.
+//! Parses `strace` output into the system calls of each thread: network frames, wake-ups of other
+//! threads, and fsyncs.
 
 use std::collections::BTreeMap;
 

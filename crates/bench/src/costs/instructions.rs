@@ -1,10 +1,9 @@
-//! What the processors did for an operation, by kind of instructions: a sample of them, put in
-//! order by their functions' names.
+//! Profiles the CPU time of an operation, grouping samples into kinds of work by function name.
 //!
-//! The threads (`breakdown`) say who works; this says at what. Samples are taken by Linux's `perf`,
-//! from outside and for all processes alike, so nothing in the program is slowed down by being
-//! measured. Where there is no `perf`, or this process may not use it, there is no such table, and
-//! the reason is said.
+//! The per-thread `breakdown` shows which threads use the time, while this profile shows what they
+//! spend it on. Linux `perf` samples all processes alike from outside, so the program needs no
+//! instrumentation that would slow it down. If `perf` is missing or not permitted, the table is
+//! omitted and the reason is reported.
 
 use serde::Serialize;
 use std::collections::BTreeMap;

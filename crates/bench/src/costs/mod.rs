@@ -1,6 +1,6 @@
-//! What replicas and clients use of a machine: `usage` is what the kernel counted, `threads` tells
-//! it apart by who worked, and `instructions` by what was done. `calls` are what threads asked the
-//! kernel for.
+//! Measures the resources that replicas and clients use. `usage` reads the kernel's counters,
+//! `threads` splits CPU time by thread, `instructions` splits it by kind of work, and `calls` lists
+//! system calls.
 
 mod calls;
 mod instructions;

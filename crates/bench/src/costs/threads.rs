@@ -1,5 +1,4 @@
-//! Where the processor time of an operation goes: by the threads that do the work, as the kernel
-//! counts them.
+//! Splits the CPU time of an operation by thread, using the kernel's counters.
 
 use super::usage::{TICKS_PER_SECOND, ticks_of_stat};
 use serde::Serialize;

@@ -1,4 +1,4 @@
-//! What the kernel counted for processes: processor time, resident memory, and what they wrote.
+//! Reads the kernel's counters for processes: CPU time, resident memory and bytes written.
 
 use std::fs;
 use std::ops::Sub;

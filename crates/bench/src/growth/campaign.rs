@@ -1,4 +1,4 @@
-//! All series in turn, each kept as soon as it is measured.
+//! Runs all scaling series in sequence, and saves each as soon as it is measured.
 
 use super::plan::{Growth, Plan};
 use super::record::{Record, Records, Rows, Skipped};

@@ -1,5 +1,5 @@
-//! A replica that lost its disk comes back under load: how much faster than the load it gets
-//! through what it missed.
+//! Measures how fast a replica that lost its disk catches up under load, relative to the rate of
+//! new writes.
 
 use super::campaign::{Field, Measured};
 use super::record::{CatchUpRow, Rows, Skipped};

@@ -1,4 +1,5 @@
-//! A long history: memory and disk while it grows, and the restart of a replica at its end.
+//! Measures memory and disk use while a long history accumulates, and then the time to restart a
+//! replica.
 
 use super::campaign::{Field, Measured};
 use super::record::{HistoryRow, HistorySample, Rows, Skipped};

@@ -1,4 +1,4 @@
-//! Series that load a fresh cluster for each point.
+//! The scaling series that start a fresh cluster for each data point.
 
 use super::campaign::Field;
 use super::plan::Growth;

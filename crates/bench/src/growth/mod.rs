@@ -1,10 +1,10 @@
-//! How it grows: with members, payload, batch, clients and history, and how a replica that lost all
-//! catches up, on real processes.
+//! Measures, with real processes, how a cluster scales with the number of replicas, payload size,
+//! batch size, clients and history, and how fast a wiped replica catches up.
 //!
-//! Reading order: `plan` is what was asked; `record` is what is kept of each series, as JSON, so
-//! that one can be measured anew without the others; `loads` are the series that load a fresh
-//! cluster for each point; `history` and `catch_up` are the long ones; `campaign` runs them in
-//! turn; `page` is the section of the document, with its `tables` and `plots`.
+//! `plan` holds the options. `record` saves each series as JSON, so that one series can be measured
+//! again without the others. `loads` has the series that use a fresh cluster per data point, and
+//! `history` and `catch_up` are the long-running ones. `campaign` runs them in sequence. `page`
+//! writes the documentation section with its `tables` and `plots`.
 
 mod plan;
 mod record;

@@ -1,5 +1,5 @@
-//! The section of the page about performance: what each series came to, with its command, and
-//! drawings beside it.
+//! Writes the scaling section of the performance documentation: each series' results, its command
+//! and its plots.
 
 use super::plan::Growth;
 use super::plots::{Axis, Curve, curves};

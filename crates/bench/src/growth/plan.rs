@@ -1,4 +1,4 @@
-//! What is measured, and for how long.
+//! Selects which series to measure, and for how long.
 
 use std::time::Duration;
 

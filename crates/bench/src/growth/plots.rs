@@ -1,4 +1,4 @@
-//! Curves over what a series varies, on two logarithmic scales or over time.
+//! Plots each series, either against its varied parameter on log-log axes or against time.
 
 use crate::document::grouped;
 use crate::svg::{Anchor, Svg};

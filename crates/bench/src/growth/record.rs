@@ -1,5 +1,5 @@
-//! What is kept of each series: one file of JSON. Fields are added freely, renamed or dropped never
-//! without a line in the changelog.
+//! The JSON file saved for each series. Fields may be added freely, but renaming or removing one
+//! requires a changelog entry.
 
 use super::plan::{Growth, Plan};
 use crate::document::{host, today};

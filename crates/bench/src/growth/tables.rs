@@ -1,4 +1,4 @@
-//! One table for each series, in the words of people.
+//! Formats each series as a human-readable table.
 
 use super::record::{CatchUpRow, HistoryRow, HistorySample, LoadRow};
 use crate::document::{grouped, milliseconds, table};

@@ -1,5 +1,5 @@
-//! What the machine could commit at best: the work that the protocol cannot do without, and nothing
-//! else.
+//! Estimates the machine's maximum commit rate, counting only the work that the protocol cannot
+//! avoid.
 
 mod rates;
 

@@ -1,5 +1,5 @@
-//! What this machine does per second and core, measured on the very code that replicas and clients
-//! run.
+//! Measures this machine's per-core speed at basic operations, using the production code of
+//! replicas and clients.
 
 use outvote_crypto::{Check, KeyPair, Verifier};
 use std::fs;

@@ -1,4 +1,4 @@
-//! Clients of the key-value application: each with a key, a session and a counter of its own.
+//! Clients of the key-value application, each with its own key, session and counter.
 
 use super::loops::{self, Schedule};
 use super::payloads::Payloads;

@@ -1,4 +1,5 @@
-//! Closed and open loops: when requests begin, and that all of them come to an end.
+//! Closed-loop and open-loop load drivers, which decide when requests start and ensure that all of
+//! them finish.
 
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use std::future::Future;

@@ -1,8 +1,8 @@
-//! The load: clients that submit, each with a key, a session and a counter of its own.
+//! The load generator: clients that submit requests, each with its own key, session and counter.
 //!
-//! `loops` drives closed and open loops and `recorder` keeps what came of them. Both know nothing
-//! of Outvote: the program that loads other systems (`bench-peers`) is built from the same two
-//! files. `payloads` makes operations, `clients` submits them, and `readers` ask.
+//! `loops` drives closed and open loops, and `recorder` stores the results. Neither depends on
+//! Outvote, because `bench-peers` compiles the same two files to benchmark other systems.
+//! `payloads` builds operations, `clients` submits them, and `readers` sends queries.
 
 pub mod loops;
 pub mod recorder;

@@ -1,5 +1,4 @@
-//! Operations of the key-value application with an exact size, or with the lines of a file as
-//! values.
+//! Builds key-value operations that have an exact size, or that use the lines of a file as values.
 
 use crate::error::BenchError;
 use crate::options::{Options, PAYLOAD_MIN};

@@ -1,4 +1,5 @@
-//! Readers of the key-value application, and the keys that were written for them.
+//! Clients that read from the key-value application, and the keys that are written for them
+//! beforehand.
 
 use super::clients::{connect, open_sessions, outcome, reach_all};
 use super::payloads::{filler, mix};

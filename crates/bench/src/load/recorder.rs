@@ -1,5 +1,5 @@
-//! What all clients of a load record into: when each request should have started, and when it
-//! ended.
+//! A recorder shared by all clients of a load. It stores each request's intended start time and its
+//! completion time.
 
 use hdrhistogram::Histogram;
 use serde::Serialize;

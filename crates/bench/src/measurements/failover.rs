@@ -1,4 +1,4 @@
-//! The time from a leader's loss to the next commit.
+//! Measures the time from the loss of a leader to the next commit.
 
 use super::{Measuring, Progress};
 use crate::cluster::Cluster;

@@ -1,4 +1,4 @@
-//! What a cluster takes to start, and what it costs while it has nothing to do.
+//! Measures a cluster's startup time and its resource use while idle.
 
 use super::{Measuring, Progress};
 use crate::cluster::Cluster;

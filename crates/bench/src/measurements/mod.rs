@@ -1,4 +1,4 @@
-//! Whole measurements of a cluster that runs already.
+//! Complete benchmarks that run against an already started cluster.
 
 mod failover;
 mod idle;

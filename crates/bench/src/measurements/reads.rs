@@ -1,4 +1,4 @@
-//! Reads: how many, how quick, and what they cost, alone or while others write.
+//! Measures the throughput, latency and cost of reads, with and without concurrent writes.
 
 use super::throughput::work_until;
 use super::throughput_report::{CpuSeconds, costs_in_words};

@@ -1,5 +1,5 @@
-//! The printed shape of a throughput measurement. Fields are added freely, renamed or dropped never
-//! without a line in the changelog.
+//! The output format of a throughput measurement. Fields may be added freely, but renaming or
+//! removing one requires a changelog entry.
 
 use crate::costs::{Cost, Kind};
 use crate::load::recorder::Latency;

@@ -1,5 +1,5 @@
-//! The way of one operation that is alone, from the client's call to its answer, and what threads
-//! ask of the kernel for it.
+//! Traces a single operation on an otherwise idle cluster, from the client's call to the response,
+//! including each thread's system calls.
 
 use super::{Measuring, Progress, median};
 use crate::cluster::{Cluster, Process};

@@ -1,4 +1,4 @@
-//! Floods of HTTP.
+//! Attackers that flood replicas with HTTP requests.
 
 use super::links::crowd;
 use super::{Targets, pause};

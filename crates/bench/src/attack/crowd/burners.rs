@@ -1,4 +1,4 @@
-//! Other work on the same machine.
+//! Threads that compete with the replicas for CPU time on the same machine.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

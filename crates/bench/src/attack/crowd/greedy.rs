@@ -1,4 +1,4 @@
-//! One user who writes as fast as it is served, whatever replicas say of crowds.
+//! A single user that writes as fast as it is served and ignores the replicas' overload signals.
 
 use super::links::Link;
 use super::requests::{frame, key, request};

@@ -1,4 +1,4 @@
-//! Connections of attackers: bare, from an address of their own.
+//! Raw connections for attackers, each attacker using its own source address.
 
 use super::Targets;
 use outvote_transport::{FrameReader, FrameWriter, Limits, connect_client_over};

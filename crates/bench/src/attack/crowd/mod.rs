@@ -1,9 +1,9 @@
-//! Crowds of liars from outside, in a process of their own so that they can be held to a machine's
-//! share.
+//! External attackers. They run in a separate process, so that their CPU use can be limited to one
+//! machine's share.
 //!
-//! The process is told `go` and `rest` on its standard input, and ends with it; after each rest it
-//! says in one line what it did. What the liars do is one function each, which never ends by
-//! itself.
+//! The process reads the commands `go` and `rest` from its standard input, and exits when that
+//! input closes. After each `rest` it prints a one-line summary. Each attack is one function that
+//! runs until it is cancelled.
 
 mod links;
 mod requests;

@@ -1,4 +1,4 @@
-//! Users that ask for much and do not read it.
+//! Attackers that request large amounts of data and never read it.
 
 use super::links::crowd;
 use super::{Targets, pause};

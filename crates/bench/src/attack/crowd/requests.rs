@@ -1,4 +1,4 @@
-//! Requests of attackers, good and bad.
+//! Builds valid and invalid requests for attackers.
 
 use super::Targets;
 use outvote_crypto::{KeyPair, sign_request};

@@ -1,4 +1,4 @@
-//! Users whose requests are bad, or good for some only.
+//! Attackers whose requests are invalid, or valid for only some replicas.
 
 use super::links::{Link, crowd};
 use super::requests::{badly_signed, frame, key, request};

@@ -1,4 +1,4 @@
-//! Connections that say nothing, little, or hello again and again.
+//! Attacks with connections that stay idle, send very slowly, or keep repeating the handshake.
 
 use super::links::crowd;
 use super::{Targets, pause};

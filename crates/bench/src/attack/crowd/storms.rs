@@ -1,4 +1,4 @@
-//! Users that say the same again and again.
+//! Attackers that resend the same requests endlessly.
 
 use super::Targets;
 use super::links::{Link, crowd};

@@ -1,4 +1,4 @@
-//! Lying users.
+//! The attacks by malicious clients.
 
 use super::{Attacker, Goal, Row};
 

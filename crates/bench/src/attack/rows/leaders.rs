@@ -1,4 +1,4 @@
-//! Lying leaders.
+//! The attacks by a Byzantine leader.
 
 use super::{Attacker, Goal, Measure, Row};
 

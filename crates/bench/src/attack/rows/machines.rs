@@ -1,4 +1,4 @@
-//! Strangers, crowds and overload.
+//! The attacks on machine resources: unauthenticated connections, floods and overload.
 
 use super::{Attacker, Goal, Measure, Row};
 

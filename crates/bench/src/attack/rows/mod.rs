@@ -1,4 +1,5 @@
-//! The table of attacks: who attacks how, what must be kept, and what defends.
+//! The table of attacks. Each row gives the attacker, the method, the performance goal and the
+//! defence.
 
 mod clients;
 mod leaders;

@@ -1,4 +1,4 @@
-//! Lying replicas that do not lead.
+//! The attacks by Byzantine replicas other than the leader.
 
 use super::{Attacker, Goal, Row};
 
