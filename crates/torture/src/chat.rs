@@ -1,4 +1,4 @@
-//! An open loop of people who chat; one of them is put out of a room on the way.
+//! An open-loop load of chat users. One user is removed from a room during the run.
 
 use crate::chat_oracle::{Heard, Posted, Removal, Shown, text_of, wrong_in};
 use crate::error::RoundError;

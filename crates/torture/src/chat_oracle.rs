@@ -1,5 +1,5 @@
-//! What must be true of a chat: one order for all, nothing lost, nothing twice, and nobody speaks
-//! who was removed.
+//! Checks a chat's history: all users see the same order, no message is lost or duplicated, and a
+//! removed user cannot post.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The cluster that a nemesis meets.
+//! Starts the cluster that a fault scenario (nemesis) runs against.
 
 use crate::error::RoundError;
 use crate::round::Setting;

@@ -1,4 +1,4 @@
-//! Why a round did not pass.
+//! The reasons why a test round did not pass.
 
 use outvote_bench::BenchError;
 use outvote_client::ClientError;

@@ -1,4 +1,4 @@
-//! What clients asked and heard, in real time.
+//! The history of client calls and their responses, with real timestamps.
 
 use std::fmt;
 

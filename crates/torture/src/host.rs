@@ -1,4 +1,5 @@
-//! What this host lets us do. What it does not is skipped by name.
+//! Detects which kinds of fault injection this host supports. Unsupported scenarios are reported as
+//! skipped.
 
 use crate::error::RoundError;
 use outvote_bench::cluster::ControlGroup;

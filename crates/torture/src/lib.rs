@@ -1,9 +1,10 @@
-//! Tortures clusters of real processes, and checks what their clients saw.
+//! Injects faults into clusters of real processes, and checks the histories that their clients
+//! observed. This crate is internal to Outvote.
 //!
-//! Reading order: `history`, `linearizability` and `chat_oracle` are the judges; `record`, `load`
-//! and `chat` make histories; `host` says what can be done here; `nemeses` are what is done,
-//! `round` what they have in their hands, `cluster` whom they meet; `play` plays one and `report`
-//! tells. The processes themselves are run by `outvote-bench`.
+//! `history`, `linearizability` and `chat_oracle` check histories, which `record`, `load` and
+//! `chat` produce. `host` detects the host's capabilities. `nemeses` holds the fault scenarios,
+//! `round` is the context that a scenario receives, and `cluster` starts the replicas. `play` runs
+//! one scenario and `report` prints the results. `outvote-bench` manages the processes.
 
 mod error;
 

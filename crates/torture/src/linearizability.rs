@@ -1,8 +1,9 @@
-//! Is there one order, true to real time, in which a single store would have given these answers?
+//! A linearizability checker: searches for an order of operations that respects real time and in
+//! which a single store would give the observed responses.
 //!
-//! The search of Wing and Gong with Lowe's memory of configurations, each key for itself: a store
-//! is linearizable exactly if each of its keys is (P-compositionality). An operation of unknown
-//! outcome may take its place at any time after it was asked, or never.
+//! It uses Wing and Gong's search with Lowe's cache of configurations. Each key is checked
+//! separately, because a store is linearizable exactly if each of its keys is (P-compositionality).
+//! An operation with an unknown outcome may take effect at any time after its call, or never.
 
 use crate::history::{Answer, Call, HistoryOperation};
 use std::collections::{BTreeMap, HashSet};

@@ -1,8 +1,8 @@
-//! An open loop of clients of the key-value application.
+//! An open-loop load of clients of the key-value application.
 //!
-//! Each operation has an intended start on a schedule that waits for nothing; what is late because
-//! something else was late is charged with it (coordinated omission). An operation's outcome is
-//! asked for until it is known or the load is given up.
+//! Each operation has an intended start time on a fixed schedule. Latency is measured from that
+//! time, so delays caused by earlier operations are counted (avoiding coordinated omission). A
+//! client keeps asking for an operation's outcome until it is known or the load is abandoned.
 
 use crate::error::RoundError;
 use crate::history::{Answer, Call, HistoryOperation};

@@ -1,4 +1,4 @@
-//! One nemesis, one cluster, one verdict.
+//! Runs one fault scenario against one cluster, and decides whether it passed.
 
 use crate::chat::ChatLoad;
 use crate::cluster;

@@ -1,4 +1,4 @@
-//! What all clients of a load record into.
+//! The history recorder shared by all clients of a load.
 
 use crate::history::{Answer, HistoryOperation};
 use outvote_bench::attack::figures::{Span, latency_ms};

@@ -1,4 +1,4 @@
-//! Lines for people, and a file for programs.
+//! Reports results as readable text and as a machine-readable file.
 
 use crate::error::RoundError;
 use crate::nemeses;

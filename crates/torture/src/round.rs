@@ -1,4 +1,4 @@
-//! What a nemesis has in its hands, and what it is.
+//! Defines a fault scenario (`Nemesis`) and the context that it runs in (`Round`).
 
 use crate::error::RoundError;
 use crate::host::Need;

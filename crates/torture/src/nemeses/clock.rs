@@ -1,4 +1,4 @@
-//! Clocks that are wrong.
+//! Fault scenarios with wrong clocks.
 
 use crate::error::RoundError;
 use crate::host::{Need, clock_library};

@@ -1,4 +1,4 @@
-//! Processes that stand still for a while.
+//! Fault scenarios that freeze processes for a while.
 
 use crate::error::RoundError;
 use crate::round::{Nemesis, Played, Round, Setting};

@@ -1,4 +1,5 @@
-//! Homes that are lost, swapped, put back, copied, or in use.
+//! Fault scenarios in which replica directories are lost, swapped, restored from old copies,
+//! duplicated or already in use.
 
 use super::storage::{follower, nemesis, run, text};
 use crate::error::RoundError;

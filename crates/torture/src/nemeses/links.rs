@@ -1,5 +1,5 @@
-//! Connections that are reset, trickle, are cut to pieces or carry wrong bytes; and peers that are
-//! not who they should be.
+//! Fault scenarios in which connections are reset, throttled, fragmented or corrupted, or a peer
+//! has the wrong identity.
 
 use super::network::{links_of, proxies};
 use crate::error::RoundError;

@@ -1,5 +1,4 @@
-//! Everything bad that is done to clusters. Each entry names the rows of the catalogue of faults
-//! that it plays.
+//! All fault scenarios (nemeses). Each entry names the rows of the fault catalogue that it covers.
 
 mod clock;
 mod frozen;

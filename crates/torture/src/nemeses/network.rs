@@ -1,4 +1,4 @@
-//! Links that are late, cut, slow or one-way.
+//! Fault scenarios with delayed, cut, slow or one-way connections.
 
 use crate::error::RoundError;
 use crate::round::{Nemesis, Played, Round, Setting};

@@ -1,4 +1,5 @@
-//! Packets that the host's filter loses, in a network namespace of our own.
+//! Fault scenarios that drop packets with the host's packet filter, inside a private network
+//! namespace.
 
 use crate::error::RoundError;
 use crate::host::{Need, filter};

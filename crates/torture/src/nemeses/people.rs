@@ -1,4 +1,4 @@
-//! The chat under what else is done to the key-value application.
+//! Runs the chat under the faults that other scenarios apply to the key-value application.
 
 use super::network::proxies;
 use crate::round::{Nemesis, Played, Round, Setting};

@@ -1,4 +1,4 @@
-//! Memory, processor time and open files that run out.
+//! Fault scenarios that exhaust memory, CPU time and file descriptors.
 
 use crate::error::RoundError;
 use crate::host::Need;

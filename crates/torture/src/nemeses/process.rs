@@ -1,4 +1,4 @@
-//! Processes that die, and that are told to stop.
+//! Fault scenarios that kill processes or ask them to shut down.
 
 use super::frozen::halted;
 use crate::error::RoundError;

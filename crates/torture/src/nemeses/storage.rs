@@ -1,4 +1,4 @@
-//! Disks that fail, fill, wait and hang.
+//! Fault scenarios in which disks fail, fill up, slow down or hang.
 
 use crate::error::RoundError;
 use crate::host::Need;
