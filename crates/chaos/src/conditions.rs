@@ -1,4 +1,4 @@
-//! What can be set.
+//! The network conditions that a proxy can simulate.
 
 use std::net::SocketAddr;
 use std::time::Duration;

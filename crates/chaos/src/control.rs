@@ -1,4 +1,4 @@
-//! The settings, and what was counted.
+//! A proxy's current settings and traffic counters.
 
 use crate::conditions::{Conditions, Direction, Link};
 use std::net::SocketAddr;

@@ -1,18 +1,19 @@
-//! A bad network on purpose: a proxy in user space between the two ends of TCP connections. It
-//! needs no rights.
+//! A user-space TCP proxy that injects network faults and needs no privileges. This crate is
+//! internal to Outvote.
 //!
-//! A [`Proxy`] listens and passes every connection on to its target. Its [`Control`] changes live,
-//! for each direction alone, how bytes travel ([`Conditions`]): late, in single bytes, in lumps, at
-//! a bounded rate, with bits flipped, not at all, or into nowhere; and for the whole link whether
-//! it is down and how often its connections are reset ([`Link`]).
+//! A [`Proxy`] forwards every incoming connection to its target. Its [`Control`] changes the faults
+//! while it runs. [`Conditions`] apply to one direction: bytes can be delayed, sent singly or in
+//! bursts, rate limited, corrupted, stalled or discarded. [`Link`] applies to both directions, and
+//! sets whether the link is down and how often its connections are reset.
 //!
-//! Bytes that are lost, doubled or swapped inside of a TLS stream only end the session: loss and
-//! disorder of packets belong to the host's packet filter, and of messages to the simulator. Nor
-//! can a proxy keep a sender's kernel from getting acknowledgements: a stalled direction looks like
-//! a peer that does not read.
+//! Losing, duplicating or reordering bytes within a TLS stream only ends the session. Packet loss
+//! and reordering are therefore tested with the host's packet filter, and message loss and
+//! reordering with the simulator. A proxy also cannot withhold TCP acknowledgements from the
+//! sender, so a stalled direction looks like a peer that has stopped reading.
 //!
-//! Reading order: `conditions` is what can be set; `random` decides; `control` holds the settings;
-//! `relay` moves one direction's bytes; `proxy` accepts, joins and resets.
+//! `conditions` defines the settings and `control` stores them. `random` makes the random choices,
+//! `relay` forwards the bytes of one direction, and `proxy` accepts, connects and resets
+//! connections.
 
 mod conditions;
 

@@ -1,4 +1,4 @@
-//! Listens, joins both ends, and resets.
+//! Accepts connections, connects each to the target, and resets them when required.
 
 use crate::conditions::{Direction, Link};
 use crate::control::{Control, Settings, Shared};

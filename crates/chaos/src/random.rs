@@ -1,4 +1,4 @@
-//! Decisions that a seed repeats.
+//! A seeded random number generator, so that fault decisions are reproducible.
 
 use crate::conditions::Delay;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! One direction of one connection.
+//! Forwards the bytes of one direction of one connection, applying the configured faults.
 
 use crate::conditions::{Conditions, Direction, Flow};
 use crate::control::{Settings, Shared};
