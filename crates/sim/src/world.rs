@@ -1,4 +1,5 @@
-//! The world: one queue of things that will happen, one clock, one thread, one seed.
+//! The simulated cluster (`World`), driven by one event queue, one clock and one seed on a single
+//! thread.
 
 use crate::checkers::Checkers;
 use crate::client::Client;
