@@ -1,4 +1,4 @@
-//! How much memory a piece of work holds at its worst moment.
+//! Measures and limits the peak memory use of a piece of code.
 
 /// Runs `work`, and asserts that it never held more than `times` the input's bytes and `constant`
 /// bytes beyond them.

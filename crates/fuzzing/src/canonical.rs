@@ -1,4 +1,4 @@
-//! What every decoder of the canonical encoding must keep.
+//! The properties that every decoder of the canonical encoding must satisfy.
 
 use crate::allocation::bounded;
 use borsh::{BorshDeserialize, BorshSerialize};

@@ -1,4 +1,4 @@
-//! One good value of every word between clients and replicas.
+//! One valid sample of every message exchanged between clients and replicas.
 
 use crate::samples::{blob, certificate, committee, fetches, few, header, request, signed, stable};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};

@@ -1,4 +1,4 @@
-//! The inputs that are kept, one file each.
+//! The saved fuzzing inputs, stored as one file each.
 
 use std::fs;
 use std::io;

@@ -1,14 +1,14 @@
-//! Fuzz targets: what every reader of strangers' bytes must keep for any bytes.
+//! Fuzz targets for all code that parses untrusted input. This crate is internal to Outvote.
 //!
-//! A target takes any bytes and panics if something that must hold does not: a decoder accepts one
-//! spelling of each value and holds memory in proportion to its input, a server answers, a cluster
-//! with a liar in it stays safe. The same targets run under a fuzzer that learns (`cargo xtask
-//! fuzz`, which needs a nightly compiler) and as ordinary tests, which replay every input that was
-//! ever kept in `fuzz/corpus` and mutate each of them a little.
+//! A target accepts arbitrary bytes and panics if an invariant is violated. For example, a decoder
+//! must accept only one encoding of each value and use memory proportional to its input, a server
+//! must respond, and a cluster containing a liar must stay safe. The same targets run under a
+//! coverage-guided fuzzer (`cargo xtask fuzz`, which needs a nightly compiler) and as ordinary
+//! tests, which replay and slightly mutate every input saved in `fuzz/corpus`.
 //!
-//! Reading order: [`target`], the table; [`canonical`] and [`allocation`], what decoders must keep;
-//! [`samples`] and [`client_samples`], what inputs are made from; [`mutation`]; then one file for
-//! each target in `targets`.
+//! [`target`] lists the targets. [`canonical`] and [`allocation`] check the decoders' invariants.
+//! [`samples`] and [`client_samples`] provide valid values for building inputs, and [`mutation`]
+//! mutates inputs. `targets` has one file per target.
 
 pub mod allocation;
 pub mod canonical;

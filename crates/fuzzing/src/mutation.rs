@@ -1,4 +1,5 @@
-//! Mutates inputs, from a seed: what a fuzzer does, without its feedback and the same on every run.
+//! Mutates inputs as a fuzzer would, but deterministically from a seed and without coverage
+//! feedback.
 
 use outvote_sim::random::Random;
 

@@ -1,5 +1,5 @@
-//! One good value of every message, signed by a committee of four with the simulator's keys: what
-//! fuzzers begin with.
+//! One valid sample of every message, signed by a committee of four with the simulator's keys.
+//! Fuzzers use these as initial inputs.
 
 use outvote_crypto::{Scheme, sign_body, sign_request};
 use outvote_sim::keys::TagScheme;

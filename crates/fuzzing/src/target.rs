@@ -1,4 +1,4 @@
-//! The table of targets.
+//! The list of all fuzz targets.
 
 use crate::targets::{
     applications, archive, certificates, client_words, committee, frames, greetings, http, import, log,

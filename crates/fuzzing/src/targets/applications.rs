@@ -1,5 +1,5 @@
-//! The applications' state machines: any bytes from anybody get an answer in the application's own
-//! words.
+//! Fuzzes the applications' state machines: any bytes from any sender must produce a response in
+//! the application's own format.
 
 use super::operations::{of_chat, of_kv, to_chat, to_kv};
 use super::{choice, chosen};

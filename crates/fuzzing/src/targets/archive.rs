@@ -1,4 +1,4 @@
-//! Blocks as the archive keeps them.
+//! Fuzzes the decoder of archived blocks.
 
 use crate::canonical::read;
 use crate::samples;

@@ -1,4 +1,4 @@
-//! Certificates and proofs: what a quorum signed, and what convicts.
+//! Fuzzes quorum certificates and the evidence that proves a replica lied.
 
 use super::{choice, chosen};
 use crate::canonical::read;

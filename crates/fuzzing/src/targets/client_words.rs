@@ -1,4 +1,4 @@
-//! What clients and replicas say to each other.
+//! Fuzzes the decoders of messages between clients and replicas.
 
 use super::{choice, chosen};
 use crate::canonical::read;

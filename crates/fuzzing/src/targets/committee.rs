@@ -1,4 +1,5 @@
-//! The canonical committee, which pages and links get as bytes.
+//! Fuzzes the decoder of the canonical committee encoding, which web apps and connections receive
+//! as bytes.
 
 use crate::canonical::read;
 use crate::samples;

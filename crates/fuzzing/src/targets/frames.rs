@@ -1,4 +1,4 @@
-//! The reader of frames: however the stream was cut, the same frames come out of it.
+//! Fuzzes the frame reader, which must return the same frames however the byte stream is split.
 
 use crate::allocation::bounded;
 use outvote_transport::frame::FrameBuffer;

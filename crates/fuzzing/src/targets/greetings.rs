@@ -1,5 +1,5 @@
-//! The greeting of members inside TLS, read by whoever is dialled, and its answer, read by whoever
-//! dials.
+//! Fuzzes the handshake that replicas perform inside TLS: the greeting that the accepting side
+//! reads, and the reply that the connecting side reads.
 
 use super::{choice, chosen};
 use crate::samples;

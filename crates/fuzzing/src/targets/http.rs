@@ -1,5 +1,5 @@
-//! The HTTP side: raw bytes of a connection, through the server, the guard, the chat's routes and
-//! back.
+//! Fuzzes the HTTP interface by passing a connection's raw bytes through the server, the guard and
+//! the chat's routes, and reading the response.
 
 use crate::samples;
 use outvote_chat::Chat;

@@ -1,4 +1,5 @@
-//! Logs of other chats, line by line, and what a terminal shows of what strangers wrote.
+//! Fuzzes the line-by-line import of other chat systems' logs, and the display of untrusted text in
+//! a terminal.
 
 use outvote_chat::import::{ImportError, LogLines, MAX_LINE_BYTES, Posted, decoded};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};

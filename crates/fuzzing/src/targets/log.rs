@@ -1,4 +1,5 @@
-//! The log's files: with any bytes in them, opening ends, and what it finds stays found.
+//! Fuzzes the write-ahead log's files. Opening the log must terminate for any contents, and records
+//! that it recovers must not be lost later.
 
 use outvote_storage::{Disk as _, Log, LogEntry, LogOptions, SimDisk};
 

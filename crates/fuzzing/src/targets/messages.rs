@@ -1,5 +1,5 @@
-//! What one replica sends another: the decoder, then everything that is looked at before any
-//! signature.
+//! Fuzzes messages between replicas: the decoder, and all validation that precedes signature
+//! verification.
 
 use crate::canonical::read;
 use crate::samples;

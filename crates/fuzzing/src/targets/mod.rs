@@ -1,4 +1,4 @@
-//! One file for each target.
+//! The fuzz targets, one per file.
 
 pub(crate) mod applications;
 pub(crate) mod archive;

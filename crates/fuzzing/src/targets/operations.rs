@@ -1,5 +1,4 @@
-//! What applications' clients say: the operations and questions of the chat and of the key-value
-//! store.
+//! Fuzzes the decoders of client operations and queries, for the chat and the key-value store.
 
 use super::{choice, chosen};
 use crate::canonical::read;

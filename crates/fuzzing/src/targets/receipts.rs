@@ -1,4 +1,4 @@
-//! Receipts and proofs of lies: files that strangers hand in.
+//! Fuzzes receipts and proofs of lying, which are files that untrusted people can submit.
 
 use crate::allocation::bounded;
 use crate::samples;

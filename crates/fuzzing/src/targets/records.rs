@@ -1,4 +1,5 @@
-//! What stands in the log: ring 1's records, promises among them.
+//! Fuzzes the decoders of the protocol's write-ahead log records, including the persisted voting
+//! state (`Promise`).
 
 use crate::canonical::read;
 use crate::samples;

@@ -1,4 +1,4 @@
-//! Requests, batches, headers and blocks.
+//! Fuzzes the decoders of requests, batches, headers and blocks.
 
 use super::{choice, chosen};
 use crate::canonical::read;

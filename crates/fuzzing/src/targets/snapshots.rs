@@ -1,5 +1,5 @@
-//! Snapshots: what a reader takes to its end is the state whose root its head names, and nothing
-//! else.
+//! Fuzzes snapshots. If the reader accepts a whole snapshot, the resulting state must match the
+//! root hash in the snapshot's header.
 
 use crate::samples;
 use outvote_kv::Kv;

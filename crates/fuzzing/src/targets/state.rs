@@ -1,5 +1,5 @@
-//! The state: rows that are whole for the database and nothing that this program writes, and the
-//! database's own file.
+//! Fuzzes the state database, with rows that the database considers intact but that Outvote would
+//! never write, and with a corrupted database file.
 
 use crate::samples;
 use outvote_kv::Kv;

@@ -1,4 +1,4 @@
-//! Files that people write or copy: committee, configuration, keys.
+//! Fuzzes the parsers of files that people edit or copy: committee, configuration and key files.
 
 use super::{choice, chosen};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};

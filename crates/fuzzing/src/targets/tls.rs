@@ -1,4 +1,4 @@
-//! Handshakes with a stranger, on both sides.
+//! Fuzzes the client and server sides of TLS handshakes with an untrusted peer.
 
 use super::{choice, chosen};
 use outvote_crypto::KeyPair;

@@ -1,4 +1,4 @@
-//! A state fetched from peers, one of whom lies in any way: the state that is installed is the one
+//! Fuzzes state transfer with one peer that lies arbitrarily. The installed state must be the state
 //! that a quorum signed.
 
 use crate::mutation::mutated;

@@ -1,4 +1,4 @@
-//! Changes one field of a message, or a part for one that was heard.
+//! Changes one field of a message, or replaces a part of it with a previously received value.
 
 use super::script::Script;
 use crate::samples::few;

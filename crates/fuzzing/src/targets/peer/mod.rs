@@ -1,10 +1,10 @@
-//! A member with a valid key that follows the protocol, and then says something else: four replicas
-//! in the simulator's world, one of which changes what it sends as the input wants, field by field,
-//! and signs it properly.
+//! Fuzzes the protocol through a Byzantine replica with a valid key. Four replicas run in the
+//! simulator. One follows the protocol internally, but changes fields of its outgoing messages as
+//! the fuzz input directs, and signs them correctly.
 //!
-//! After LOKI (Ma et al., "LOKI: State-aware fuzzing framework for the implementation of blockchain
-//! consensus protocols"): since the liar's own replica goes on by the rules, what it changes is
-//! always what would be said in just this state.
+//! The approach follows LOKI (Ma et al., "LOKI: State-aware fuzzing framework for the
+//! implementation of blockchain consensus protocols"). Because the liar's replica keeps following
+//! the rules, every mutation starts from a message that fits the current protocol state.
 
 mod field;
 mod resign;

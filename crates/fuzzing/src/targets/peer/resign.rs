@@ -1,5 +1,5 @@
-//! Signs a changed message as its liar can: everything that names it, properly, and, if it dares,
-//! what names others too.
+//! Signs a mutated message again with the liar's key. Parts that name the liar as signer get valid
+//! signatures. Optionally, the liar also signs parts that name other replicas.
 
 use outvote_adversary::Toolkit;
 use outvote_types::{Evidence, Message, Signable, Signed};

@@ -1,4 +1,4 @@
-//! Decisions, read from an input.
+//! Interprets a fuzz input as a sequence of decisions.
 
 /// An input as a sequence of decisions; zeros once it is over.
 pub(super) struct Script {
