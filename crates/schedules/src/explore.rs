@@ -1,4 +1,4 @@
-//! Runs a model under schedule after schedule.
+//! Runs a concurrency test under many different thread schedules.
 
 use shuttle::scheduler::{PctScheduler, RandomScheduler, ReplayScheduler, Scheduler};
 use shuttle::{Config, MaxSteps, Runner};

@@ -1,16 +1,17 @@
-//! Who runs next is decided by the machine, and each run of a test sees one of very many orders.
-//! Here it is decided by a draw, at each step that threads can see of each other, and each test
-//! tries thousands of orders (row F-P12).
+//! Tests concurrent code under many thread interleavings. An ordinary test run sees only the one
+//! interleaving that the operating system happens to choose. Here, the next thread is chosen
+//! randomly at each step that other threads can observe, and each test tries thousands of schedules
+//! (fault F-P12). This crate is internal to Outvote.
 //!
-//! What runs are the node's and the transport's own sources. A test is a crate of its own that
-//! takes such a file in by its path and gives it [`sync`] as its `crate::sync`: the same names,
-//! behind which [shuttle](https://docs.rs/shuttle) runs all threads of the model on one and lets
-//! one of them go on at a time. When none can go on, that is a deadlock or a lost wake-up, and the
-//! test fails with the schedule that led there.
+//! The tests run the production source files of the node and the transport. Each test is a separate
+//! crate that includes such a file by path and supplies [`sync`] as its `crate::sync`. That module
+//! has the same names, but is backed by [shuttle](https://docs.rs/shuttle), which runs all the
+//! test's threads on one real thread, one at a time. If no thread can run, there is a deadlock or a
+//! lost wake-up, and the test fails with the schedule that caused it.
 //!
-//! What stays out: orders of memory weaker than sequential consistency (each file that relies on
-//! them says why they do), time, and what happens within a call of tokio's queues, semaphores and
-//! notifications: each is one step.
+//! The tests do not cover time, or memory orderings weaker than sequential consistency (each file
+//! that uses those justifies them in comments). Each call to tokio's queues, semaphores and
+//! notifications counts as one atomic step.
 
 mod explore;
 

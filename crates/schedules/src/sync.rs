@@ -1,4 +1,4 @@
-//! What stands in the place of a crate's own `sync`.
+//! A shuttle-based replacement for the `sync` module of the crate under test.
 
 pub use crate::tasks;
 pub use shuttle::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, atomic, mpsc};

@@ -1,5 +1,5 @@
-//! What tasks wait for each other with: tokio's own, with a moment before each step at which others
-//! may have their turn.
+//! Wrappers for tokio's synchronisation types that let the scheduler switch threads before each
+//! operation.
 
 use shuttle::sync::atomic::{AtomicBool, Ordering};
 
