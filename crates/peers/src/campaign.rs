@@ -1,4 +1,5 @@
-//! All systems in turn, round by round, so that what the machine does meanwhile meets them all.
+//! Measures all systems in turn, round by round, so that background activity on the machine affects
+//! them all alike.
 
 use crate::error::PeerError;
 use crate::figures::{Measure, Round};

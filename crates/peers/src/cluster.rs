@@ -1,4 +1,4 @@
-//! A cluster of somebody else's processes, in a fresh folder.
+//! Runs a cluster of another system's processes in a fresh directory.
 
 use crate::error::PeerError;
 use crate::processes::{last_words, start, tied};

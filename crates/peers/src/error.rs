@@ -1,4 +1,4 @@
-//! What can go wrong outside.
+//! The errors that can prevent a measurement.
 
 use std::path::PathBuf;
 

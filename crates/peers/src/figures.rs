@@ -1,4 +1,4 @@
-//! The arithmetic: medians over rounds, and ratios of medians.
+//! Computes medians across rounds, and ratios between medians.
 
 use crate::error::PeerError;
 use crate::work::Point;

@@ -1,4 +1,5 @@
-//! What the federated mode is held to: its figures by those of others in the same run.
+//! The performance goals of crash-tolerant ("federated") mode, expressed relative to other systems
+//! in the same run.
 
 use crate::figures::ratio;
 use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE, REFERENCE, Row, row, some};

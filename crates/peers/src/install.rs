@@ -1,4 +1,5 @@
-//! Gets the programs, from ordinary packages, into the target folder: nothing of the host changes.
+//! Installs the other systems from ordinary packages into the target directory, without changing
+//! the rest of the host.
 
 use crate::error::PeerError;
 use crate::processes::last_words;

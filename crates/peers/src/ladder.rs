@@ -1,4 +1,5 @@
-//! The ladder: what Outvote and etcd write while more and more is under way.
+//! The "ladder" benchmark: the write throughput of Outvote and etcd at increasing levels of
+//! concurrency.
 
 use crate::figures::{median, ratio};
 use crate::report::Row;

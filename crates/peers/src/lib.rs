@@ -1,14 +1,13 @@
-//! Outvote beside what a user would pick instead: installed, driven and measured in one run, on one
-//! machine.
+//! Benchmarks Outvote against alternative systems, all installed and measured in one run on one
+//! machine. This crate is internal to Outvote.
 //!
-//! Reading order: `plan` is what was asked, `work` a single load; `install` gets the programs, and
-//! `processes` runs them; `cluster` has the members of one system; `load` drives it through the
-//! program of `bench-peers`, and `stage` puts both together; `systems` is the table of all, each
-//! with what it switches off; `campaign` measures them in turn, round by round, and tells its
-//! `progress`; `figures` is the arithmetic, `ladder` and `reads` the loads on which ours is held
-//! against etcd, `rivals` who else outvotes a liar, and `goals` what the federated mode is held to;
-//! `report` is the printed shape, `page` the sections of the document, with its `tables` and
-//! `plots`.
+//! `plan` holds the options, and `work` describes a single load. `install` fetches the programs and
+//! `processes` runs them. `cluster` manages one system's replicas, `load` drives them with the
+//! `bench-peers` program, and `stage` combines the two. `systems` lists the systems and the
+//! features that each omits. `campaign` measures them in turn and reports its `progress`. `figures`
+//! computes the results. `ladder` and `reads` compare Outvote with etcd, `rivals` compares it with
+//! other BFT systems, and `goals` holds the goals of crash-tolerant mode. `report` defines the
+//! output format, and `page` writes the documentation with its `tables` and `plots`.
 
 mod error;
 

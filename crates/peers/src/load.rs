@@ -1,4 +1,4 @@
-//! The load on somebody else's cluster, by the program of `bench-peers`.
+//! Generates load on another system's cluster by running the `bench-peers` program.
 
 use crate::cluster::Cluster;
 use crate::error::PeerError;

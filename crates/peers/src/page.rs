@@ -1,5 +1,5 @@
-//! The sections of the page about performance: the figures of a run, and drawings beside it. What
-//! they mean stands before them, and is written by people.
+//! Writes a run's results and plots into the performance documentation. The explanations above the
+//! results are not generated.
 
 use crate::error::PeerError;
 use crate::figures::Milliseconds;

@@ -1,4 +1,4 @@
-//! What is measured, and for how long.
+//! Selects the benchmarks to run, and their duration.
 
 use crate::work::Share;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Bars: one for each system, or for each ratio to etcd.
+//! Draws bar charts, with one bar per system or per ratio to etcd.
 
 use crate::ladder::Pair;
 use crate::report::{PeersReport, Row};

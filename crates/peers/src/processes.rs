@@ -1,4 +1,5 @@
-//! Others' programs: members that go on, and commands that answer.
+//! Runs other systems' programs, either as long-running replicas or as commands whose output is
+//! collected.
 
 use crate::error::PeerError;
 use outvote_bench::cluster::Process;

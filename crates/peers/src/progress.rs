@@ -1,4 +1,4 @@
-//! How far a run is, and how long it will still take.
+//! Reports a run's progress and its estimated remaining time.
 
 use std::cell::Cell;
 use std::time::Instant;

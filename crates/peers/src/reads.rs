@@ -1,4 +1,4 @@
-//! What readers get from Outvote and from etcd, alone and while others write.
+//! Compares the read performance of Outvote and etcd, with and without concurrent writes.
 
 use crate::ladder::Pair;
 use crate::report::Row;

@@ -1,5 +1,5 @@
-//! The printed shape. Fields are added freely, renamed or dropped never without a line in the
-//! changelog.
+//! The output format of the comparison. Fields may be added freely, but renaming or removing one
+//! requires a changelog entry.
 
 use crate::figures::{Medians, Milliseconds, Round, medians, ratio};
 use crate::goals::{Goal, figures, goals};

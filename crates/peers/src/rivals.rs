@@ -1,4 +1,4 @@
-//! Four byzantine replicas beside the other systems that outvote a liar.
+//! Compares four Outvote replicas in Byzantine mode with other BFT systems.
 
 use crate::figures::ratio;
 use crate::report::{EACH, Row, row, some};

@@ -1,4 +1,4 @@
-//! Somebody else's system under load: a fresh cluster for each load of writes, as ours gets.
+//! Runs another system under load. As with Outvote, each write benchmark gets a fresh cluster.
 
 use crate::cluster::Cluster;
 use crate::error::PeerError;

@@ -1,4 +1,5 @@
-//! Tables that hold ours against others on both kinds of machine, for the page and the terminal.
+//! Formats tables that compare Outvote with other systems, both on a shared machine and with a CPU
+//! limit per replica, for the documentation and the terminal.
 
 use crate::ladder::{Pair, Rung};
 use crate::reads::Reading;

@@ -1,4 +1,5 @@
-//! Single loads on clusters of either kind of machine, and what came of them.
+//! Describes individual loads and their results, on clusters that either share the whole machine or
+//! have a CPU limit per replica.
 
 use crate::figures::{Measure, median};
 use crate::report::Row;

@@ -1,4 +1,5 @@
-//! CometBFT with its own key-value application: the engine under most chains of its kind.
+//! Benchmarks CometBFT, a widely used BFT blockchain engine, with its built-in key-value
+//! application.
 
 use super::{About, Foreign, Kind, Programs, System, addresses};
 use crate::cluster::Member;

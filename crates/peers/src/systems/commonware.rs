@@ -1,6 +1,5 @@
-//! A key-value store on commonware's Simplex: what this ecosystem's engine against liars does with
-//! its own links, journal and archive of blocks. Its example orders no client's operations, so the
-//! store is ours.
+//! Benchmarks commonware's Simplex, a Rust BFT engine, with its own networking, journal and block
+//! archive. Its example does not order client operations, so we provide the key-value store on top.
 
 use super::{About, Foreign, Kind, Programs, System, addresses};
 use crate::cluster::Member;

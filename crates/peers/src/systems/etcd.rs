@@ -1,4 +1,4 @@
-//! etcd: the crash-only store that people use.
+//! Benchmarks etcd, a widely used store that tolerates only crashes.
 
 use super::{About, Foreign, Kind, Programs, System, addresses};
 use crate::cluster::Member;

@@ -1,4 +1,5 @@
-//! All systems: what each promises, what it switches off, and how it is run at its best.
+//! Lists all benchmarked systems, with the guarantees of each, the features that it omits, and its
+//! best-performing configuration.
 
 mod cometbft;
 mod commonware;

@@ -1,5 +1,5 @@
-//! A key-value store on openraft: what this ecosystem's Raft does with a log on disk, sockets, and
-//! nothing else.
+//! Benchmarks a minimal key-value store on openraft, a Rust Raft library, with only an on-disk log
+//! and sockets added.
 
 use super::{About, Foreign, Kind, Programs, System, addresses};
 use crate::cluster::Member;

@@ -1,4 +1,5 @@
-//! Ours, by `outvote bench`: real processes, TLS, fsync, every answer checked.
+//! Benchmarks Outvote through `outvote bench`, with real processes, TLS, fsync and every response
+//! verified.
 
 use super::{About, Kind, System};
 use crate::error::PeerError;
