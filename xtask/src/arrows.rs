@@ -1,4 +1,4 @@
-//! Whether the dependency graph keeps to the table of the crates.
+//! Checks the dependency graph against the table of permitted dependencies between crates.
 
 use crate::layers::Row;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,8 +1,8 @@
-//! `cargo xtask bugs`: plants each mistake of the bug bank in turn, and says what catches it.
+//! `cargo xtask bugs`: enables each injected bug in turn, and reports which test detects it.
 //!
-//! What is planted where is written beside the code (`planted.rs` of `types` and `storage`); what
-//! must catch it, here in [`table`]. A mistake without a row, or a row without a mistake, is a
-//! failure like one that lives through.
+//! The bugs are listed next to the code that they affect (the `planted` modules of `types` and
+//! `storage`), and [`table`] names the test that must detect each. The command fails if a bug goes
+//! undetected, a bug has no row in the table, or a row has no bug.
 
 mod bank;
 mod catch;

@@ -1,4 +1,4 @@
-//! The command line.
+//! Parses the `cargo xtask` command line and runs the chosen command.
 
 use crate::bugs::{self, Selection};
 use crate::fault_book::with_prefix;

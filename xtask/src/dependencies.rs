@@ -1,4 +1,4 @@
-//! What may be depended on: the rules of `deny.toml`, in the form that cargo-deny reads, too.
+//! Checks third-party dependencies against the rules in `deny.toml`, which cargo-deny also reads.
 
 use spdx::{Expression, ParseMode};
 use std::collections::{BTreeMap, BTreeSet};

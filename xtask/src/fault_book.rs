@@ -1,7 +1,8 @@
-//! The faults of `tests/faults.md` and which tests play them.
+//! Parses the fault catalogue, `tests/faults.md`, and finds the tests that cover each fault.
 //!
-//! A row of the book is `| F-N01 | fault | expected | measure | state |`. A test names its rows in
-//! a comment line of its own right above it, `// Faults: F-N01, F-P03`.
+//! A catalogue row has the form `| F-N01 | fault | expected | measure | state |`. A test names the
+//! rows that it covers in a separate comment line directly above it, such as `// Faults: F-N01,
+//! F-P03`.
 
 use crate::rust_source;
 use std::collections::BTreeMap;

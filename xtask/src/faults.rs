@@ -1,4 +1,5 @@
-//! `cargo xtask faults`: the table of faults, who plays each, and what came of it when it last ran.
+//! `cargo xtask faults`: prints the fault catalogue, with the tests that cover each fault and their
+//! latest results.
 
 use crate::fault_book::{Fault, Faults, Player, Players, State};
 use crate::results::{Results, TestResult};

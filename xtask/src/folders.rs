@@ -1,4 +1,5 @@
-//! Whether the folders of a crate keep to their table, read from the paths in its sources.
+//! Checks that a crate's directories depend on each other only as their table permits, by reading
+//! the paths used in the source code.
 
 use crate::layers::House;
 use crate::rust_source::lines;

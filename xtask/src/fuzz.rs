@@ -1,5 +1,5 @@
-//! `cargo xtask fuzz`: every target of `crates/fuzzing` under a fuzzer that learns, for so many
-//! executions or minutes each.
+//! `cargo xtask fuzz`: runs each target of `crates/fuzzing` under a coverage-guided fuzzer, for a
+//! given number of executions or minutes.
 
 use crate::results::{commit, keep_night, last_night, today};
 use crate::tree::Tree;

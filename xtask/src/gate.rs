@@ -1,4 +1,4 @@
-//! The gate's loop: steps side by side, a line for each, and the sums.
+//! Runs the CI check steps concurrently, and prints one line per step followed by the totals.
 
 use crate::report::{Report, Sums};
 use crate::steps::{self, Step};

@@ -1,4 +1,4 @@
-//! The words of `docs/reference/glossary.md` and where the code has them.
+//! Parses the terms of `docs/reference/glossary.md` and finds their identifiers in the code.
 
 use crate::rust_source;
 use std::collections::BTreeSet;

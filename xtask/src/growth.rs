@@ -1,4 +1,4 @@
-//! `cargo xtask bench growth`: builds the program and lets it measure how a cluster grows.
+//! `cargo xtask bench growth`: builds the program and measures how a cluster scales.
 
 use crate::nightly::build_program;
 use crate::tree::Tree;

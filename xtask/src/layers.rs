@@ -1,5 +1,6 @@
-//! Who may know whom: the crates, and the folders in the largest of them. These tables have every
-//! arrow, ARCHITECTURE.md those that matter; a new one needs a page in `docs/adr/`.
+//! The permitted dependencies between crates, and between the directories of the largest crates.
+//! These tables are complete, while ARCHITECTURE.md shows only the important dependencies. A new
+//! dependency needs a decision record in `docs/adr/`.
 
 /// What one of our crates may do.
 #[derive(Clone, Copy, Debug)]

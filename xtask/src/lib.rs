@@ -1,8 +1,8 @@
-//! The project's own commands. `cargo xtask check` is the one gate: what it accepts may land, and
-//! CI runs nothing else.
+//! Outvote's internal development commands. `cargo xtask check` runs all CI checks: a change that
+//! passes them may be merged, and CI runs nothing else.
 //!
-//! Each step of the gate is one file in `steps/`. A step looks at the checked-out tree and answers
-//! with a [`Report`]; [`run`] prints one line per step and, at the end, the sums.
+//! Each check step is one file in `steps/`. A step examines the working tree and returns a
+//! [`Report`]. [`run`] prints one line per step, and then the totals.
 
 mod arrows;
 pub mod bugs;

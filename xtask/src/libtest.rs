@@ -1,4 +1,4 @@
-//! What `cargo test` printed, in numbers.
+//! Parses the output of `cargo test` into counts of test results.
 
 /// The variable that tells tests where to write that they could not be done here.
 pub const SKIPPED_VARIABLE: &str = "OUTVOTE_SKIPPED_TESTS";

@@ -1,4 +1,4 @@
-//! The dependency graph, from `cargo metadata`.
+//! Reads the dependency graph from `cargo metadata`.
 
 use crate::arrows::Package;
 use crate::process::{cargo, run};

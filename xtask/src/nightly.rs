@@ -1,4 +1,5 @@
-//! Long runs beside the gate: each builds the program and lets it work for as long as it is told.
+//! Long-running test commands that are not part of the CI checks. Each builds the program and runs
+//! it for the requested time.
 
 use crate::process::cargo;
 use crate::tree::Tree;

@@ -1,5 +1,5 @@
-//! `cargo xtask bench peers`: builds the programs and lets them measure. What is measured beside
-//! ours is got and built by them.
+//! `cargo xtask bench peers`: builds and runs the comparison benchmark, which itself fetches and
+//! builds the other systems.
 
 use crate::nightly::{build, build_program};
 use crate::process::cargo;

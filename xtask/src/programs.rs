@@ -1,5 +1,5 @@
-//! Test programs: built together by Cargo, and run here, so that programs which mostly wait leave
-//! the processor to others.
+//! Builds all test programs with one Cargo command and then runs them directly, so that programs
+//! that mostly wait can share the CPU with others.
 
 use crate::process::{Finished, cargo, run, run_with};
 use crate::tree::Tree;

@@ -1,4 +1,4 @@
-//! Has Z3 check the proof in `proof/`: correct members never decide differently.
+//! Uses Z3 to check the proof in `proof/` that honest replicas never decide differently.
 
 mod induction;
 mod model;

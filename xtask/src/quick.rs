@@ -1,5 +1,5 @@
-//! `cargo xtask check --quick`, for every day: everything that only reads the tree, clippy, and the
-//! tests of the crates that changed since `main`, as many as find their time.
+//! `cargo xtask check --quick`, for everyday use: runs all checks that only read the source tree,
+//! clippy, and as many tests of the crates changed since `main` as fit in the time limit.
 
 use crate::process::{cargo, run};
 use crate::programs::{self, Pace, Program};

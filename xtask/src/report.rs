@@ -1,4 +1,4 @@
-//! What a step found.
+//! The result of one check step.
 
 /// The outcome of one step: how many checks or tests passed, failed or were skipped, and what to
 /// tell the reader.

@@ -1,4 +1,5 @@
-//! What became of each test when it last ran: written by the gate, read by `cargo xtask faults`.
+//! Stores the latest result of each test. `cargo xtask check` writes the results, and `cargo xtask
+//! faults` reads them.
 
 use crate::fault_book::{Player, with_prefix};
 use crate::process;

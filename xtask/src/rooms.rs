@@ -1,5 +1,5 @@
-//! `cargo xtask rooms`: the search over sealed rooms, longer than in the gate and with planted
-//! mistakes.
+//! `cargo xtask rooms`: runs the randomised test of end-to-end encrypted rooms for longer than CI
+//! does, and also with injected bugs.
 
 use crate::process::cargo;
 use crate::tree::Tree;

@@ -1,4 +1,5 @@
-//! The numbered rules of the protocol and of the chat, and where code and tests cite them.
+//! Parses the numbered rules of the protocol and the chat, and finds where code and tests cite
+//! them.
 
 use crate::fault_book;
 use crate::rust_source;

@@ -1,5 +1,5 @@
-//! A small reader of Rust source: it tells code from comments and text, which is all that the
-//! house's checks need.
+//! A minimal Rust lexer that separates code from comments and string literals, which is all that
+//! this project's source checks need.
 
 /// One line of source, split.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

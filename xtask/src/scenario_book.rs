@@ -1,4 +1,4 @@
-//! The scenarios of `docs/reference/protocol-rules.md` and which tests play them.
+//! Parses the scenarios of `docs/reference/protocol-rules.md`, and finds the tests that cover them.
 
 use crate::rust_source;
 use std::collections::BTreeMap;

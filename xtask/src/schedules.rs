@@ -1,5 +1,5 @@
-//! `cargo xtask schedules`: each test of `crates/schedules` under a million orders of turns, or so
-//! many as it is told.
+//! `cargo xtask schedules`: runs each test of `crates/schedules` under a million thread schedules,
+//! or the requested number.
 
 use crate::process::cargo;
 use crate::results::keep_night;

@@ -1,5 +1,5 @@
-//! The steps of the gate. Each begins when those that it needs have ended, so that tests which wait
-//! and compilers share the processor.
+//! The steps of the CI checks. Each step starts as soon as its prerequisites finish, so that
+//! compilers can use the CPU while tests wait.
 
 pub(crate) mod clippy;
 mod docs;

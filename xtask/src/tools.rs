@@ -1,4 +1,4 @@
-//! Tools of others that are built here once, each in the version that is meant.
+//! Builds third-party tools at pinned versions, and caches them.
 
 use crate::process::{cargo, run_with};
 use crate::tree::Tree;

@@ -1,5 +1,5 @@
-//! `cargo xtask torture`: builds the programs and lets them run. A nightly command, and no part of
-//! the gate.
+//! `cargo xtask torture`: builds and runs the fault injection tests on real processes. This
+//! long-running command is not part of the CI checks.
 
 use crate::nightly::build;
 use crate::results::commit;

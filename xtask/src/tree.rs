@@ -1,4 +1,4 @@
-//! The checked-out tree: where it is and which files belong to it.
+//! Locates the working tree and lists the files that belong to it.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! What is planted: read from the sources, so that the list stands in one place only.
+//! Reads the list of injected bugs from the source files, so that the list exists in only one
+//! place.
 
 use crate::tree::Tree;
 

@@ -1,4 +1,4 @@
-//! Runs one catcher on one mistake.
+//! Runs one test against one injected bug, to see whether the test detects it.
 
 use super::programs::{Program, Programs};
 use super::table::{Catcher, HUNT_TEST, Row};

@@ -1,4 +1,4 @@
-//! The test programs with the mistakes in them.
+//! Builds the test programs with the injected bugs compiled in.
 
 use super::table::{Catcher, HUNT, ROWS, STAGES};
 use crate::process::{cargo, run};

@@ -1,4 +1,4 @@
-//! What must catch which mistake.
+//! Maps each injected bug to the test that must detect it.
 
 /// What catches a mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

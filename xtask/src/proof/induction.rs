@@ -1,4 +1,5 @@
-//! The proof: the invariant holds at the beginning, each step keeps it, and it implies safety.
+//! The inductive proof: the invariant holds initially, every step preserves it, and it implies
+//! safety.
 
 use super::model::{Claim, Model};
 use super::script::Script;

@@ -1,4 +1,4 @@
-//! A model as `proof/README.md` describes it.
+//! Parses a protocol model in the format that `proof/README.md` describes.
 
 use super::term::{Term, read};
 use std::collections::BTreeSet;

@@ -1,4 +1,5 @@
-//! A model in the language of Z3. Relations of the state get the number of their moment: `lock@3`.
+//! Translates a model into Z3's input language. State relations get their step number as a suffix,
+//! as in `lock@3`.
 
 use super::model::{Function, Model, Step};
 use super::term::Term;

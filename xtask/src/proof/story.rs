@@ -1,4 +1,5 @@
-//! Runs of four members: that the model can decide at all, and how each mistake breaks safety.
+//! Searches for example runs with four replicas, to show that the model can reach a decision and
+//! how each injected bug breaks safety.
 
 use super::model::{Model, Step};
 use super::script::Script;

@@ -1,4 +1,4 @@
-//! Lists in brackets, as models are written and as Z3 answers.
+//! S-expressions, the syntax of both the model files and Z3's output.
 
 /// A word, a text in quotes, or a list.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,4 +1,4 @@
-//! The solver, from its makers' package on PyPI.
+//! Installs the Z3 solver from its official PyPI package, and runs it.
 
 use super::term::{Term, read};
 use crate::process::run;

@@ -1,4 +1,5 @@
-//! Clippy on every target of every crate, and on what is packaged without the feature `demo`.
+//! Runs clippy on every target of every crate, and on the packaged build, which lacks the `demo`
+//! feature.
 
 use crate::process::{cargo, run_behind};
 use crate::report::Report;

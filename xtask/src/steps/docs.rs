@@ -1,4 +1,4 @@
-//! The documentation of every crate builds without a warning, and its examples run.
+//! Checks that every crate's documentation builds without warnings, and runs its examples.
 
 use super::tests::judge;
 use crate::process::{cargo, run_behind};

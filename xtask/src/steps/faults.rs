@@ -1,5 +1,5 @@
-//! Each row of `tests/faults.md` is played by a test that names it, but for those whose state says
-//! why not.
+//! Checks that each row of `tests/faults.md` is covered by a test that names it, unless the row's
+//! state explains why not.
 
 use super::rules::grouped;
 use crate::fault_book::{Faults, Players, State, fault_coverage, players_in, read_faults, settled};

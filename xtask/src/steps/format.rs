@@ -1,4 +1,4 @@
-//! `cargo fmt` changes nothing.
+//! Checks that the code is formatted with `cargo fmt`.
 
 use crate::process::{cargo, run as run_program};
 use crate::report::Report;

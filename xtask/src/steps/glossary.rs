@@ -1,4 +1,4 @@
-//! Each word of `docs/reference/glossary.md` is called in the code what the glossary says.
+//! Checks that the identifiers listed in `docs/reference/glossary.md` exist in the code.
 
 use super::rules::sources;
 use crate::glossary::{Code, read_glossary};

@@ -1,4 +1,5 @@
-//! The dependency graph and the folders keep to the tables in `xtask/src/layers.rs`.
+//! Checks the dependencies between crates and between directories against the tables in
+//! `xtask/src/layers.rs`.
 
 use crate::arrows::violations;
 use crate::folders::intrusions;

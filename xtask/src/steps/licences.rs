@@ -1,6 +1,6 @@
-//! Licences, bans and sources of all dependencies, by the rules in `deny.toml`; and known holes, by
-//! cargo-deny, where its database can be reached. It reads the same file, and takes minutes to
-//! build, so nobody waits for it elsewhere.
+//! Checks the licences, bans and sources of all dependencies against `deny.toml`. If the advisory
+//! database is reachable, cargo-deny also checks for known vulnerabilities, using the same file. It
+//! takes minutes to build, so it is skipped on other hosts.
 
 use crate::dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
 use crate::process::{cargo, run as run_program};

@@ -1,5 +1,5 @@
-//! Planted mistakes: those that are caught within seconds are, and what the simulator makes of one
-//! is short.
+//! Checks that the injected bugs that take only seconds to detect are detected, and that the
+//! simulator reduces such a failure to a short reproduction.
 
 use super::tests::play;
 use crate::bugs::{self, PLANTED_FEATURES, Selection};

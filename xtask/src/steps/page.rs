@@ -1,5 +1,5 @@
-//! The page: its types, its build, the freshness of what is committed, and its tests, those in a
-//! real browser once there is a program to open it.
+//! Checks the web app: type checks it, builds it, verifies that the committed build is up to date,
+//! and runs its tests. The browser tests run once a program to open it is available.
 
 use super::tests::binary;
 use crate::process::{Finished, is_ci, run_with};

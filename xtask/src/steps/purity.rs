@@ -1,5 +1,5 @@
-//! The pure crates stay pure: no clock, no randomness, no threads, no hidden order, no floats, and
-//! one maker of `Verified`.
+//! Checks that the deterministic crates use no clocks, randomness, threads, unspecified iteration
+//! order or floats, and that `Verified` is constructed in only one place.
 
 use crate::report::Report;
 use crate::rust_source::{lines, word_offsets};

@@ -1,5 +1,5 @@
-//! Each rule of the protocol and of the chat is cited by a comment in the code and by one in a
-//! test, and each citation is of a rule.
+//! Checks that each protocol and chat rule is cited by a comment in the code and by a comment in a
+//! test, and that every cited rule exists.
 
 use crate::report::Report;
 use crate::rule_book::{

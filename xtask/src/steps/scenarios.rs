@@ -1,5 +1,5 @@
-//! Each scenario of `docs/reference/protocol-rules.md` is played by a test, but for those that the
-//! book marks as later.
+//! Checks that each scenario of `docs/reference/protocol-rules.md` is covered by a test, unless
+//! that page marks it as postponed.
 
 use super::rules::{grouped, sources};
 use crate::report::Report;

@@ -1,4 +1,5 @@
-//! Builds every test program and the binary, in the one profile that users run, and runs them.
+//! Builds all test programs and the binary with the same profile that users run, and runs the
+//! tests.
 
 use crate::libtest::{self, Ignored, SKIPPED_VARIABLE};
 use crate::process::{cargo, is_ci, run as run_program};

@@ -1,4 +1,4 @@
-//! Lengths, leftovers, links, names and decisions.
+//! Checks the repository's tidiness: length limits, leftovers, links, names and decision records.
 
 pub mod documents;
 pub mod names;

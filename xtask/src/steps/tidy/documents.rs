@@ -1,4 +1,5 @@
-//! Documents: their links resolve, and each decision has a number and a status.
+//! Checks that links in the documentation resolve, and that each decision record has a number and a
+//! status.
 
 use crate::tree::Tree;
 use std::collections::BTreeMap;

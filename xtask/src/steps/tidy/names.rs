@@ -1,4 +1,5 @@
-//! Names that told a newcomer nothing have left the code, and do not come back.
+//! Rejects identifiers and file names that use words that were retired because newcomers did not
+//! understand them.
 
 use crate::rust_source::lines;
 

@@ -1,4 +1,4 @@
-//! What may stand in a source file. Complaints read `LINE: what`.
+//! Checks the contents of source files. Each problem is reported as `LINE: description`.
 
 use crate::rust_source::{Line, functions, lines, word_offsets};
 
