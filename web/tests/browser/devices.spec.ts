@@ -165,7 +165,7 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await phone.reload();
   await confirm(laptop, phone);
   await expect(row(phone)).toBeVisible();
-  await expect(phone.locator('.told')).toContainText('Safari forgets your name');
+  await expect(phone.locator('.told', { hasText: 'You are Mira' })).toContainText('Safari forgets your name');
   await look(phone, 'device-done-phone');
   await expect(rowsOfDevices(laptop)).toContainText(['This device', 'Safari on an iPhone', 'Add a device']);
   await look(laptop, 'profile');
