@@ -31,7 +31,7 @@ struct Cluster {
 /// # Errors
 /// If an argument is invalid or a command fails.
 pub(crate) fn measure(tree: &Tree, arguments: &[&str]) -> io::Result<bool> {
-    let (mut messages, mut port, mut program) = (100_000_u64, "47000", None);
+    let (mut messages, mut port, mut program) = (100_000_u64, "17000", None);
     for pair in arguments.chunks(2) {
         match *pair {
             ["--messages", count] => messages = count.parse().map_err(|_| io::Error::other(USAGE))?,
