@@ -167,12 +167,16 @@ test('payloads in the address run nothing', async ({ page }) => {
   await watch(page);
   await openPage(page, gateways.url(0));
   await register(page, 'ada');
+  let openTitle = 'Lobby';
   for (const payload of payloads().filter((_, at) => at % 997 === 0)) {
     await page.goto('about:blank');
     await page.goto(`${gateways.url(0)}/?q=${encodeURIComponent(payload)}#${encodeURIComponent(payload)}`);
-    // What is too long for a room's name is taken for an invitation that is broken.
-    const isRoom = payload.length <= 64 || payload.startsWith('@');
-    await expect(title(page)).toHaveText(isRoom ? escapeName(payload) : 'Lobby', { useInnerText: false });
+    // A text that is too long for a room's name counts as a broken invitation, and the tab returns
+    // to the room that it had open.
+    if (payload.length <= 64 || payload.startsWith('@')) {
+      openTitle = escapeName(payload);
+    }
+    await expect(title(page)).toHaveText(openTitle, { useInnerText: false });
     expect(await found(page)).toEqual(NOTHING);
   }
 });

@@ -188,6 +188,10 @@ test('what waited in a tunnel leaves once and in order, and never for somebody w
   expect(left.length).toBeGreaterThan(2);
   expect(left.filter((id) => evesKeys.includes(id))).toEqual([]);
   expect(await keyIds(eve)).toEqual(evesKeys);
+  // The room stays open until she chooses another.
+  await expect(eve.locator('.silenced')).toContainText('You are no longer in “Plans”.');
+  await expect(waited(eve)).toHaveCount(0);
+  await row(eve, 'Lobby').click();
   await expect(row(eve, 'Plans')).toHaveCount(0);
   await expect(lines(ben, 'before the others')).toHaveCount(0);
   expect(foundIn(demo, ['tunnel'])).toEqual([]);
