@@ -28,7 +28,7 @@ cargo xtask check --list       the steps
 cargo xtask bugs               every planted mistake, and what catches it
 cargo xtask bugs --quick       those that the gate tries
 cargo xtask bugs --only BUG    one of them
-cargo xtask proof [MISTAKE]    how each mistake of proof/epoch.model breaks safety, step by step
+cargo xtask proof [MISTAKE]    how each mistake of testing/proof/epoch.model breaks safety, step by step
 cargo xtask torture            real processes under every fault that this host can make:
                                [--mode federated] [--minutes M] [--replicas N] [--only ROW] [--seed S] [--list]
 cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/reference/benchmarks.md:
@@ -39,7 +39,7 @@ cargo xtask bench growth       how it grows: members, payload, batch, clients, h
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
 cargo xtask bench history      the time of `chat show` and the memory of `chat history` in long rooms:
                                [--messages N] [--port PORT] [--program PATH]
-cargo xtask faults             each fault of tests/faults.md: which tests play it, and what came of them
+cargo xtask faults             each fault of testing/faults.md: which tests play it, and what came of them
 cargo xtask faults --open      those that have no test yet, or not for all of it
 cargo xtask faults --settle    empties the state of rows that are open and have a test by now
 cargo xtask faults --row F-N01 one of them, with what is expected
@@ -109,7 +109,7 @@ fn plant(selection: Selection<'_>, out: &mut impl Write) -> io::Result<bool> {
 
 fn faults(tree: &Tree, shown: &Shown) -> io::Result<bool> {
     let Some(book) = steps::faults::book(tree) else {
-        return writeln!(io::stderr(), "tests/faults.md is missing").map(|()| false);
+        return writeln!(io::stderr(), "testing/faults.md is missing").map(|()| false);
     };
     let players = steps::faults::players(tree);
     print_faults(&book, &players, &Results::load(tree), shown, &mut io::stdout().lock())

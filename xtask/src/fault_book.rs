@@ -1,4 +1,4 @@
-//! Parses the fault catalogue, `tests/faults.md`, and finds the tests that cover each fault.
+//! Parses the fault catalogue, `testing/faults.md`, and finds the tests that cover each fault.
 //!
 //! A catalogue row has the form `| F-N01 | fault | expected | measure | state |`. A test names the
 //! rows that it covers in a separate comment line directly above it, such as `// Faults: F-N01,
@@ -301,7 +301,7 @@ pub fn fault_coverage(book: &Faults, players: &Players) -> Vec<String> {
         let is_known = book.rows.iter().any(|row| row.number == *number);
         let strangers = places.iter().filter(|_| !is_known);
         complaints.extend(strangers.map(|player| {
-            format!("{}:{} names {number}, which tests/faults.md does not have", player.path, player.line)
+            format!("{}:{} names {number}, which testing/faults.md does not have", player.path, player.line)
         }));
     }
     for row in &book.rows {

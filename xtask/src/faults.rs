@@ -40,7 +40,7 @@ pub fn print_faults(
     }
     match shown {
         Shown::Row(number) if rows.is_empty() => {
-            writeln!(out, "There is no row {number} in tests/faults.md.")?
+            writeln!(out, "There is no row {number} in testing/faults.md.")?
         }
         Shown::Row(_) => {}
         Shown::All | Shown::Open => writeln!(out, "{}", sums(book, players, results))?,

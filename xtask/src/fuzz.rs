@@ -1,4 +1,4 @@
-//! `cargo xtask fuzz`: runs each target of `crates/fuzzing` under a coverage-guided fuzzer, for a
+//! `cargo xtask fuzz`: runs each target of `testing/fuzzing` under a coverage-guided fuzzer, for a
 //! given number of executions or minutes.
 
 use crate::results::{commit, keep_night, last_night, today};
@@ -12,7 +12,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// The tests that replay the kept inputs; they name each target and its rows.
-const TESTS: &str = "crates/fuzzing/tests/corpus.rs";
+const TESTS: &str = "testing/fuzzing/tests/corpus.rs";
 /// Names the target to the fuzzer's program.
 const VARIABLE: &str = "OUTVOTE_FUZZ_TARGET";
 /// Executions of a decoder unless told otherwise.
@@ -167,7 +167,10 @@ fn prepare(tree: &Tree, programs: &BTreeSet<&str>, out: &mut impl Write) -> io::
         out.flush()?;
         // Our code has no unsafe part that a sanitizer could catch at work, and is five times as
         // fast without one.
-        if !nightly(tree, &["fuzz", "build", "--sanitizer", "none", program]).status()?.success() {
+        if !nightly(tree, &["fuzz", "build", "--fuzz-dir", "testing/fuzz", "--sanitizer", "none", program])
+            .status()?
+            .success()
+        {
             return Ok(Err(format!("the fuzzer's program `{program}` does not build")));
         }
     }
@@ -184,7 +187,7 @@ fn nightly(tree: &Tree, arguments: &[&str]) -> Command {
 
 /// The program that was built for a target, whatever the host's name is.
 fn program(tree: &Tree, target: &str) -> io::Result<PathBuf> {
-    let folders = fs::read_dir(tree.path("fuzz/target"))?;
+    let folders = fs::read_dir(tree.path("testing/fuzz/target"))?;
     let name = format!("release/{}", program_of(target));
     let mut found = folders.flatten().map(|entry| entry.path().join(&name)).filter(|path| path.is_file());
     found.next().ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the fuzzer's program was not built"))
@@ -196,7 +199,7 @@ fn replay(tree: &Tree, target: &str, file: &str) -> io::Result<bool> {
 }
 
 fn fuzz(tree: &Tree, target: &Target, options: &Options, out: &mut impl Write) -> io::Result<Outcome> {
-    let folder = |kind: &str| tree.path(&format!("fuzz/{kind}/{}", target.name));
+    let folder = |kind: &str| tree.path(&format!("testing/fuzz/{kind}/{}", target.name));
     let (found, kept, artifacts) = (folder("found"), folder("corpus"), folder("artifacts"));
     fs::create_dir_all(&found)?;
     fs::create_dir_all(&artifacts)?;

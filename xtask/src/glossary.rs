@@ -140,7 +140,7 @@ impl Code {
             Identifier::Variant(of, name) if self.variants.contains(&(of.clone(), name.clone())) => None,
             Identifier::Variant(of, name) => Some(format!("`{of}` has no `{name}`")),
             Identifier::Crate(name)
-                if ["crates", "apps"].iter().any(|top| has(&format!("{top}/{name}/Cargo.toml"))) =>
+                if CRATE_DIRECTORIES.iter().any(|top| has(&format!("{top}/{name}/Cargo.toml"))) =>
             {
                 None
             }

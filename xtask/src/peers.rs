@@ -9,7 +9,7 @@ use std::process::Command;
 
 /// The sources of what drives other systems: a workspace of its own, so that nothing of theirs
 /// weighs on ours.
-const SOURCES: &str = "bench-peers";
+const SOURCES: &str = "bench/peer-drivers";
 /// Where others' programs are kept, below the target folder.
 const TOOLS: &str = "peers";
 

@@ -1,4 +1,4 @@
-//! Uses Z3 to check the proof in `proof/` that honest replicas never decide differently.
+//! Uses Z3 to check the proof in `testing/proof/` that honest replicas never decide differently.
 
 mod induction;
 mod model;
@@ -15,8 +15,8 @@ use std::io::{self, Write};
 use term::Term;
 use z3::Z3;
 
-const MODEL: &str = "proof/epoch.model";
-const QUORUMS: &str = "proof/quorums.smt2";
+const MODEL: &str = "testing/proof/epoch.model";
+const QUORUMS: &str = "testing/proof/quorums.smt2";
 
 /// The step of the gate.
 pub(crate) fn run(tree: &Tree) -> Report {

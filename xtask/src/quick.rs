@@ -66,7 +66,8 @@ pub fn folders_of(paths: &BTreeSet<String>) -> BTreeSet<String> {
             // Their tests start the program, so the program's crate has them.
             ("crates", "command") => Some("crates/cli".to_owned()),
             ("apps", "chat") if parts.next() == Some("terminal") => Some("crates/cli".to_owned()),
-            (top @ ("crates" | "apps"), name) => Some(format!("{top}/{name}")),
+            ("apps", "chat") if path.starts_with("apps/chat/web/") => None,
+            (top @ ("crates" | "apps" | "testing" | "bench"), name) => Some(format!("{top}/{name}")),
             ("xtask", _) => Some("xtask".to_owned()),
             _ => None,
         }

@@ -1,4 +1,4 @@
-//! `cargo xtask schedules`: runs each test of `crates/schedules` under a million thread schedules,
+//! `cargo xtask schedules`: runs each test of `testing/schedules` under a million thread schedules,
 //! or the requested number.
 
 use crate::process::cargo;
@@ -9,7 +9,7 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::process::{Command, Stdio};
 
 /// Where the tests are; each file is a program of its own.
-const TESTS: &str = "crates/schedules/tests/";
+const TESTS: &str = "testing/schedules/tests/";
 /// Schedules of each test unless told otherwise.
 const COUNT: &str = "1000000";
 /// The row that all of them play.

@@ -60,7 +60,7 @@ pub(crate) const ALL: &[Step] = &[
         "each scenario of docs/reference/protocol-rules.md is played by a test",
         scenarios::run,
     ),
-    reading("faults", "each row of tests/faults.md is played by a test, or says why not", faults::run),
+    reading("faults", "each row of testing/faults.md is played by a test, or says why not", faults::run),
     reading("glossary", "each word of docs/reference/glossary.md is in the code", glossary::run),
     reading("tidy", "lengths, widths, leftovers, links, names, dates, decisions", tidy::run),
     working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),

@@ -4,6 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// The top-level directories that hold the workspace's crates, apart from `xtask`.
+pub(crate) const CRATE_DIRECTORIES: &[&str] = &["crates", "apps", "testing", "bench"];
+
 /// The root of a checked-out tree.
 #[derive(Clone, Debug)]
 pub struct Tree {

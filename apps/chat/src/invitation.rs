@@ -1,7 +1,7 @@
 //! Invitation links: `URL/#SECRET[-TITLE][.REPLICAS]`, where each part is in base32.
 //!
 //! Browsers never send the part after the `#` to a server. Older programs ignore the optional
-//! parts. The web app has the same code in `web/src/lib/chat/invitation.ts`.
+//! parts. The web app has the same code in `apps/chat/web/src/lib/chat/invitation.ts`.
 
 use crate::names::is_name;
 use crate::terminal::is_unseen;

@@ -1,5 +1,5 @@
 //! Synchronisation and threading primitives. Files that are covered by thread-schedule tests must
-//! import them only from here, because `crates/schedules` replaces this module with a version that
+//! import them only from here, because `testing/schedules` replaces this module with a version that
 //! controls which thread runs next.
 
 pub(crate) use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, atomic, mpsc};

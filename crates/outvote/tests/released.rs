@@ -5,28 +5,28 @@
 #![allow(unreachable_patterns, reason = "errors may get variants, and have none yet")]
 
 #[rustfmt::skip]
-#[path = "../../../released/c9325465/programs/api.rs"]
+#[path = "../../../testing/released/c9325465/programs/api.rs"]
 mod api;
 #[rustfmt::skip]
-#[path = "../../../released/c9325465/programs/chat.rs"]
+#[path = "../../../testing/released/c9325465/programs/chat.rs"]
 mod chat;
 #[rustfmt::skip]
-#[path = "../../../released/c9325465/programs/counter.rs"]
+#[path = "../../../testing/released/c9325465/programs/counter.rs"]
 mod counter;
 #[rustfmt::skip]
-#[path = "../../../released/c9325465/programs/machines.rs"]
+#[path = "../../../testing/released/c9325465/programs/machines.rs"]
 mod machines;
 #[rustfmt::skip]
-#[path = "../../../released/23a3914d/programs/embedded.rs"]
+#[path = "../../../testing/released/23a3914d/programs/embedded.rs"]
 mod embedded;
 #[rustfmt::skip]
-#[path = "../../../released/23a3914d/programs/committee.rs"]
+#[path = "../../../testing/released/23a3914d/programs/committee.rs"]
 mod committee;
 #[rustfmt::skip]
-#[path = "../../../released/ab22915c/programs/notes.rs"]
+#[path = "../../../testing/released/ab22915c/programs/notes.rs"]
 mod notes;
 #[rustfmt::skip]
-#[path = "../../../released/ab22915c/programs/strict.rs"]
+#[path = "../../../testing/released/ab22915c/programs/strict.rs"]
 mod strict;
 
 /// It has no test of its own, and writes where it runs. The others here name whole paths.

@@ -1,7 +1,7 @@
 //! Reads the list of injected bugs from the source files, so that the list exists in only one
 //! place.
 
-use crate::tree::Tree;
+use crate::tree::{CRATE_DIRECTORIES, Tree};
 
 /// Where mistakes are listed.
 const LISTS: &[&str] = &["crates/types/src/planted/bugs.rs", "crates/storage/src/planted.rs"];
@@ -47,7 +47,7 @@ pub fn mistakes_in(text: &str) -> Vec<Planted> {
 pub(super) fn bank(tree: &Tree) -> Vec<Planted> {
     let mut planted: Vec<Planted> =
         LISTS.iter().flat_map(|list| mistakes_in(&tree.read(list).unwrap_or_default())).collect();
-    for path in tree.rust_files(&["crates", "apps"], "src") {
+    for path in tree.rust_files(CRATE_DIRECTORIES, "src") {
         let text = tree.read(&path).unwrap_or_default();
         for bug in &mut planted {
             let asked = format!("Bug::{}", bug.name);

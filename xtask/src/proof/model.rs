@@ -1,4 +1,4 @@
-//! Parses a protocol model in the format that `proof/README.md` describes.
+//! Parses a protocol model in the format that `testing/proof/README.md` describes.
 
 use super::term::{Term, read};
 use std::collections::BTreeSet;
@@ -49,7 +49,9 @@ impl Model {
     pub(crate) fn read(text: &str) -> Result<Self, String> {
         let mut model = Self::default();
         for (line, term) in read(text)? {
-            model.add(&term).ok_or(format!("line {line}: this is none of the forms in proof/README.md"))?;
+            model
+                .add(&term)
+                .ok_or(format!("line {line}: this is none of the forms in testing/proof/README.md"))?;
         }
         Ok(model)
     }

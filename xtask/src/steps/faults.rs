@@ -1,4 +1,4 @@
-//! Checks that each row of `tests/faults.md` is covered by a test that names it, unless the row's
+//! Checks that each row of `testing/faults.md` is covered by a test that names it, unless the row's
 //! state explains why not.
 
 use super::rules::grouped;
@@ -6,11 +6,11 @@ use crate::fault_book::{Faults, Players, State, fault_coverage, players_in, read
 use crate::report::Report;
 use crate::tree::Tree;
 
-const BOOK: &str = "tests/faults.md";
+const BOOK: &str = "testing/faults.md";
 /// The book has this many at least; fewer and the reader has not understood its format.
 const FEWEST_ROWS: usize = 230;
 /// Where comments may name rows.
-const TOPS: &[&str] = &["crates/", "apps/", "xtask/src/", "xtask/tests/", "fuzz/", "web/tests/"];
+const TOPS: &[&str] = &["crates/", "apps/", "xtask/src/", "xtask/tests/", "testing/", "bench/"];
 /// What a source ends in.
 const ENDINGS: &[&str] = &[".rs", ".ts", ".mjs"];
 /// The tests of the reader itself hold examples of what it reads.

@@ -13,7 +13,7 @@ use std::io;
 use std::path::Path;
 
 /// The page's source.
-const SOURCE: &str = "web";
+const SOURCE: &str = "apps/chat/web";
 /// Its built form, committed: whoever builds the crate needs no Node.
 const BUILT: &str = "apps/chat/dist";
 /// Where it is built anew for comparison, below the target folder.

@@ -3,7 +3,7 @@
 
 use crate::report::Report;
 use crate::rust_source::{lines, word_offsets};
-use crate::tree::Tree;
+use crate::tree::{CRATE_DIRECTORIES, Tree};
 use toml::Table;
 
 /// Ring 1: `no_std`, no floats.
@@ -12,7 +12,14 @@ const NO_STD: &[&str] = &["types", "protocol"];
 /// environment.
 const SWITCH: &str = "crates/types/src/planted/switch.rs";
 /// Everything that the simulator runs as shipped.
-const NO_CLOCK: &[&str] = &["types", "protocol", "replica", "ledger", "session", "adversary"];
+const NO_CLOCK: &[&str] = &[
+    "crates/types",
+    "crates/protocol",
+    "crates/replica",
+    "crates/ledger",
+    "crates/session",
+    "testing/adversary",
+];
 
 /// What each pure crate's `clippy.toml` must ban.
 const BANNED_TYPES: &[&str] = &[
@@ -30,12 +37,12 @@ const BANNED_METHODS: &[&str] =
 
 /// The hidden constructor of `Verified`, and the only sources that may name it.
 const CONSTRUCTOR: &str = "vouched_for";
-const MAY_VOUCH: &[&str] = &["crates/types/src/verified.rs", "crates/crypto/src/", "crates/sim/src/"];
+const MAY_VOUCH: &[&str] = &["crates/types/src/verified.rs", "crates/crypto/src/", "testing/sim/src/"];
 
 /// How a replica starts whose key signs elsewhere too, and the only sources that may name it: liars
 /// of the simulator.
 const TWIN: &str = "Twin";
-const MAY_START_TWINS: &[&str] = &["crates/protocol/src/", "crates/sim/src/"];
+const MAY_START_TWINS: &[&str] = &["crates/protocol/src/", "testing/sim/src/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = Report::default();
@@ -53,8 +60,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
         }
     }
     let root = tree.read("clippy.toml").unwrap_or_default();
-    for name in NO_CLOCK {
-        let path = format!("crates/{name}/clippy.toml");
+    for directory in NO_CLOCK {
+        let path = format!("{directory}/clippy.toml");
         let complaints = match tree.read(&path) {
             Some(text) => missing_bans(&text, &root),
             None => vec!["is missing; copy that of crates/replica".to_owned()],
@@ -144,7 +151,7 @@ fn other_makers(tree: &Tree) -> Vec<String> {
     let starts = "starts a replica that shares its key; only liars of the simulator do";
     let mut found = Vec::new();
     for (word, allowed, what) in [(CONSTRUCTOR, MAY_VOUCH, makes), (TWIN, MAY_START_TWINS, starts)] {
-        for path in tree.rust_files(&["crates", "apps"], "src") {
+        for path in tree.rust_files(CRATE_DIRECTORIES, "src") {
             if allowed.iter().any(|allowed| path.starts_with(allowed)) {
                 continue;
             }

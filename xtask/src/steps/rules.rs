@@ -5,11 +5,10 @@ use crate::report::Report;
 use crate::rule_book::{
     Book, CHAT_BOOK, Citations, PROTOCOL_BOOK, book_of, cited_in, coverage, read_book, unknown,
 };
-use crate::tree::Tree;
+use crate::tree::{CRATE_DIRECTORIES, Tree};
 
-const TOPS: &[&str] = &["crates", "apps"];
 /// The simulator and the liars speak of rules but do not carry them out: their word proves none.
-const NO_PROOF: &[&str] = &["crates/sim/", "crates/adversary/"];
+const NO_PROOF: &[&str] = &["testing/sim/", "testing/adversary/"];
 /// Each book with the fewest rules that it has. With fewer, the reader has not understood its
 /// format.
 const BOOKS: [(&str, usize); 2] = [(PROTOCOL_BOOK, 90), (CHAT_BOOK, 20)];
@@ -63,7 +62,7 @@ pub(super) fn grouped(complaints: Vec<String>) -> Vec<String> {
 
 /// The Rust files of every crate's and application's `part`, as pairs of path and text.
 pub(super) fn sources(tree: &Tree, part: &str) -> Vec<(String, String)> {
-    let files = tree.rust_files(TOPS, part).into_iter();
+    let files = tree.rust_files(CRATE_DIRECTORIES, part).into_iter();
     files.filter_map(|path| tree.read(&path).map(|text| (path, text))).collect()
 }
 

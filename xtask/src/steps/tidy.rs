@@ -12,7 +12,8 @@ const DECISIONS: &str = "docs/adr/";
 /// The most lines that the map of the code may have.
 const MOST_ARCHITECTURE_LINES: usize = 250;
 /// Built by a tool, or kept as it was released: nobody edits it.
-const BUILT: &[&str] = &["Cargo.lock", "web/package-lock.json", "apps/chat/dist/", "released/"];
+const BUILT: &[&str] =
+    &["Cargo.lock", "apps/chat/web/package-lock.json", "apps/chat/dist/", "testing/released/"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = Report::default();

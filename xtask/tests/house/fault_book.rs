@@ -45,7 +45,8 @@ fn a_list_above_a_test_or_an_entry_names_its_rows() {
                 // Faults: F-R02\n(0x66_6c, 60_000, blip),\n";
     let page =
         "// Faults: F-W01\ntest('text is text', async () => {});\n// Faults: F-W02\nconst payloads = 3;\n";
-    let players = players_in([("crates/a/tests/t.rs", rust), ("web/tests/browser/x.spec.ts", page)]);
+    let players =
+        players_in([("crates/a/tests/t.rs", rust), ("apps/chat/web/tests/browser/x.spec.ts", page)]);
     assert_eq!(players.complaints, Vec::<String>::new());
     let found: Vec<(&str, &str, usize)> = players
         .by_row
@@ -106,7 +107,7 @@ fn a_row_that_lost_its_test_is_found_and_so_is_a_state_that_is_not_true() {
     assert_eq!(
         complaints,
         [
-            "t.rs:1 names F-X99, which tests/faults.md does not have",
+            "t.rs:1 names F-X99, which testing/faults.md does not have",
             "no test names, in a comment `// Faults: ...`, F-N01",
             "no test names, in a comment `// Faults: ...`, F-N02",
             "t.rs:1 plays F-P01; empty the state of its row, or say `in part: ...` there",
@@ -199,15 +200,18 @@ fn a_result_counts_for_the_test_of_its_file_alone() {
     assert_eq!(of("crates/a/tests/cluster/liars.rs", "a_liar_lies"), Some(TestResult::Failed));
     assert_eq!(of("crates/a/tests/cluster/disks.rs", "a_liar_lies"), None);
     assert_eq!(
-        of("web/tests/browser/a.spec.ts", "axe finds nothing in the ${scheme} page"),
+        of("apps/chat/web/tests/browser/a.spec.ts", "axe finds nothing in the ${scheme} page"),
         Some(TestResult::Skipped)
     );
-    assert_eq!(of("web/tests/browser/a.spec.ts", "axe finds everything in the ${scheme} page"), None);
+    assert_eq!(
+        of("apps/chat/web/tests/browser/a.spec.ts", "axe finds everything in the ${scheme} page"),
+        None
+    );
 }
 
 #[test]
 fn the_real_book_can_be_read() {
-    let text = xtask::Tree::own().read("tests/faults.md").expect("tests/faults.md");
+    let text = xtask::Tree::own().read("testing/faults.md").expect("testing/faults.md");
     let book = read_faults(&text);
     assert_eq!(book.complaints, Vec::<String>::new());
     assert!(book.rows.len() >= 230, "{} rows", book.rows.len());

@@ -68,15 +68,15 @@ fn uncited_rules_are_counted_one_by_one_and_listed_in_one_line() {
 #[test]
 fn the_simulator_and_the_liars_prove_no_rule() {
     let folder = tempfile::tempdir().expect("a folder");
-    for part in ["docs/reference", "crates/sim/src", "crates/sim/tests"] {
+    for part in ["docs/reference", "testing/sim/src", "testing/sim/tests"] {
         fs::create_dir_all(folder.path().join(part)).expect("folders");
     }
     let numbers: Vec<String> = (1..=90).map(|number| format!("V{number}")).collect();
     let book: String = numbers.iter().map(|number| format!("- **{number}** A rule.\n")).collect();
     let citing: String = numbers.iter().map(|number| format!("// {number}\n")).collect();
     write_books(folder.path(), &book);
-    fs::write(folder.path().join("crates/sim/src/a.rs"), format!("{citing}// V91\n")).expect("code");
-    fs::write(folder.path().join("crates/sim/tests/a.rs"), &citing).expect("a test");
+    fs::write(folder.path().join("testing/sim/src/a.rs"), format!("{citing}// V91\n")).expect("code");
+    fs::write(folder.path().join("testing/sim/tests/a.rs"), &citing).expect("a test");
     let (is_good, text) = gate(&Tree::at(folder.path()), "rules");
     assert!(!is_good);
     assert!(text.contains("a.rs:91 cites V91"), "{text}");

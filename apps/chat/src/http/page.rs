@@ -1,4 +1,4 @@
-//! Serves the web app, whose files are built from `web/` and embedded in the binary. Nothing is
+//! Serves the web app, whose files are built from `apps/chat/web/` and embedded in the binary. Nothing is
 //! read from disk, so path traversal is impossible.
 
 use axum::body::Body;
@@ -104,5 +104,8 @@ fn with_charset(kind: &str) -> String {
 
 fn not_built() -> ApiError {
     let message = "this program was built without the page";
-    ApiError::not_found(message, "build web/ first, then the program; `outvote chat` works without it")
+    ApiError::not_found(
+        message,
+        "build apps/chat/web/ first, then the program; `outvote chat` works without it",
+    )
 }

@@ -1,5 +1,5 @@
 //! Finds `@name` mentions in a text. The web app has the same rules in
-//! `web/src/lib/chat/mentions.ts`.
+//! `apps/chat/web/src/lib/chat/mentions.ts`.
 
 use super::people::split_tag;
 use std::ops::RangeInclusive;

@@ -52,7 +52,7 @@ async fn every_route_that_the_page_reads_is_signed_or_has_its_reason() {
     let cluster = Cluster::start().await;
     let paths = cluster.get_json(0, "/openapi.json").await["paths"].clone();
     cluster.stop().await;
-    let code = code_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../web/src"));
+    let code = code_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("web/src"));
     let is_covered = |path: &str| match STREAMS.iter().find(|(stream, _)| *stream == path) {
         Some((_, carried)) => {
             carried.iter().all(|route| is_signed(&paths[route]) && paths[path].to_string().contains(route))

@@ -1,4 +1,4 @@
-//! What people rely on since a release: each folder of `released/` holds data, proofs, commands and
+//! What people rely on since a release: each folder of `testing/released/` holds data, proofs, commands and
 //! routes that every later version must know.
 
 use crate::common::Stage;
@@ -14,7 +14,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../released");
+const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../testing/released");
 
 /// The folder of each release.
 pub(crate) fn releases() -> Vec<PathBuf> {

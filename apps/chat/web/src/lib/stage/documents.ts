@@ -1,0 +1,67 @@
+/**
+ * Reads the figures and sample code for the tour's closing panels from the repository, so that they
+ * are not duplicated. `vite.config.ts` calls this at build time, and only the result is bundled.
+ */
+
+/**
+ * A system's benchmark figure as written in the manual, and its bar's length as a percentage of the
+ * largest.
+ */
+export type Bar = { name: string; isOurs: boolean; figure: string; percent: number };
+
+export type Documents = {
+  /** The base URL of the manual. */
+  manual: string;
+  /** The complete sample program, followed by the excerpt that is displayed. */
+  program: string;
+  excerpt: string;
+  writes: Bar[];
+  latency: Bar[];
+};
+
+/**
+ * For each system: its display name, the start of its row in the benchmark table, and its number of
+ * replicas.
+ */
+const SYSTEMS = [
+  ['Outvote, four: one may lie', 'Outvote, byzantine, each', '4'],
+  ['Outvote, three that trust each other', 'Outvote, federated, each', '3'],
+  ['etcd, three that trust each other', 'etcd', '3'],
+] as const;
+
+function found<T>(value: T | undefined, what: string): T {
+  if (value === undefined) {
+    throw new Error(`the Stage shows ${what}, which is not there: bring it back, or change apps/chat/web/src/lib/stage/documents.ts`);
+  }
+  return value;
+}
+
+function barsOf(performance: string, heading: string): Bar[] {
+  const rows = performance.split('\n').map((row) => row.split('|').map((cell) => cell.trim()));
+  const at = rows.findIndex((row) => row[1] === 'system' && row.includes(heading));
+  const column = found(rows[at], `the column "${heading}" of docs/reference/benchmarks.md`).indexOf(heading);
+  const bars = SYSTEMS.map(([name, system, members]) => {
+    const row = rows.slice(at).find((cells) => cells[1]?.startsWith(system) === true && cells[2] === members);
+    const what = `"${heading}" of "${system}" with ${members} members in docs/reference/benchmarks.md`;
+    // Take the first value of a "p50 / p99" cell. Only "ms" is accepted as a unit, because bars in
+    // different units would not be comparable.
+    const figure = found(/^[\d,.]+( ms)?(?= \/|$)/.exec(row?.[column] ?? '')?.[0], what);
+    return { name, isOurs: system !== 'etcd', figure, percent: parseFloat(figure.replaceAll(',', '')) };
+  });
+  const largest = Math.max(...bars.map(({ percent }) => percent));
+  return bars.map((bar) => ({ ...bar, percent: Math.round((100 * bar.percent) / largest) }));
+}
+
+/** Extracts the figures and code. `read` returns the contents of a file in the repository. */
+export function readDocuments(read: (path: string) => string): Documents {
+  const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/reference/benchmarks.md')];
+  const repository = found(/^repository = "(.+)"/m.exec(read('Cargo.toml'))?.[1], 'the repository of Cargo.toml');
+  const program = found(/^\/\/ Cargo\.toml[^]*?(?=\n#\[test\])/m.exec(example)?.[0], 'the program of notes.rs');
+  return {
+    manual: `${repository}/blob/main/docs`,
+    program: program.replace(/^#\[rustfmt.*\n/m, ''),
+    excerpt: found(/^impl Application[^]*?^\}/m.exec(program)?.[0], 'the application of notes.rs'),
+    writes: barsOf(performance, 'writes a second'),
+    latency: barsOf(performance, 'p50 / p99 one in flight'),
+  };
+}

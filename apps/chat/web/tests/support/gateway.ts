@@ -1,0 +1,363 @@
+/**
+ * Four gateways of a made-up cluster, each of which may lie to the page as its test tells it to.
+ * They hold the replicas' keys, so that what they do not tamper with is soundly signed. For tests
+ * of the page against hostile servers only: the real replicas are tested by starting the real
+ * program.
+ */
+
+import { readFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import * as ed25519 from '@noble/ed25519';
+import { Reader } from '../../src/lib/borsh.ts';
+import { areEqual, fromHex, toHex } from '../../src/lib/bytes.ts';
+import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
+import { encodeQuestion } from '../../src/lib/chat/questions.ts';
+import { signRequest } from '../../src/lib/request.ts';
+import { digest } from '../../src/lib/verify/digest.ts';
+import type { Answer, OperationPart } from '../../src/lib/verify/format.ts';
+import { Kind, signingBytes } from '../../src/lib/verify/signing.ts';
+import type { Statement } from '../../src/lib/verify/statement.ts';
+import { Chat, POSITION, type Shown, timeOf } from './chat.ts';
+import { makeReceipt, type TestCluster, write } from './cluster.ts';
+import { signNatively, verifyNatively } from './native.ts';
+import { freePorts } from './ports.ts';
+import { type Changes, Questions } from './questions.ts';
+import { answerBytes, attest, nonceOf, profileOf, signAnswer, signStatement, statementOf } from './signed.ts';
+
+const DIST = '../dist';
+const ALL = [0, 1, 2, 3];
+const STATEMENTS_MS = 500;
+/** The secret key of somebody who writes without a page. */
+const STRANGER = new Uint8Array(32).fill(5);
+const TYPES: Record<string, string> = { js: 'text/javascript', css: 'text/css', svg: 'image/svg+xml', html: 'text/html' };
+
+export type { Shown };
+/**
+ * A gateway signs the answers that it would give itself. So `messages` and `rooms` deceive the page
+ * if two gateways tell the same lie, and do not if one does.
+ */
+export type Lie = Changes & {
+  /** What is answered to a submission, once it says so. */
+  submit?: (answer: string) => string | Promise<string>;
+  /** Its stream tells of no message. */
+  isSilent?: boolean;
+  receipt?: (receipt: string) => string;
+  cluster?: (json: Record<string, unknown>) => Record<string, unknown>;
+  /** Its response on these routes of `/api/v1/`, instead of the true one. */
+  routes?: Partial<Record<'profiles' | 'nonces' | 'changes', (url: URL) => unknown>>;
+  /** What it signs of itself. */
+  says?: Partial<Statement>;
+};
+
+type Entry = { payload: Uint8Array; session: Uint8Array; nonce: bigint; request: Uint8Array };
+
+function decodeRequest(bytes: Uint8Array, cluster: TestCluster): Entry {
+  const reader = new Reader(bytes);
+  const session = reader.fixed(32);
+  const nonce = reader.u64();
+  const [count, author, query] = [reader.u32(), reader.u8(), reader.bool()];
+  const payload = reader.blob(1 << 20);
+  const signature = reader.fixed(64);
+  reader.end();
+  const request = digest(bytes.slice(0, -64));
+  const signed = signingBytes(cluster.committee.clientDomain, Kind.Request, request);
+  if (count !== 1 || author !== 0 || query || !verifyNatively(session, signed, signature)) {
+    throw new Error('no valid request');
+  }
+  return { payload, session, nonce, request };
+}
+
+/** What the real replicas send. */
+export function policy(origins: string): string {
+  return (
+    `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' ${origins}; ` +
+    "manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; " +
+    'trusted-types svelte-trusted-html outvote-worker'
+  );
+}
+
+export class Gateways {
+  readonly lies: Lie[] = [{}, {}, {}, {}];
+  readonly chat = new Chat();
+  /** Which rules hold: with 1 there are plain texts alone, as among replicas of before. */
+  version = 2;
+  /** When the next message is agreed, if a test sets the clock. */
+  clockUs: bigint | null = null;
+  /** Whether pages are served with the policy that the real replicas serve them with. */
+  hasPolicy = true;
+  readonly #cluster: TestCluster;
+  #port: number;
+  readonly #outcomes = new Map<string, string>();
+  readonly #streams = new Map<ServerResponse, number>();
+  readonly #servers = new Map<number, Server>();
+  readonly #hanging = new Set<number>();
+  #ordered = 0;
+  #reports: ReturnType<typeof setInterval> | undefined;
+
+  /** Without a port, free ones are looked for at the start. */
+  constructor(cluster: TestCluster, port = 0) {
+    this.#cluster = cluster;
+    this.#port = port;
+  }
+
+  async start(): Promise<void> {
+    this.#port ||= await freePorts();
+    this.#reports ??= setInterval(() => this.report(), STATEMENTS_MS).unref();
+    for (let id = 0; id < 4; id += 1) {
+      await this.startOne(id);
+    }
+  }
+
+  async startOne(id: number): Promise<void> {
+    const server = createServer((request, response) => {
+      this.#serve(id, request, response).catch((error: unknown) => {
+        response.writeHead(400, { 'content-type': 'application/json' });
+        response.end(JSON.stringify({ error: { code: 'bad', message: String(error), hint: '' } }));
+      });
+    });
+    this.#servers.set(id, server);
+    await new Promise<void>((resolve) => server.listen(this.#port + id, '127.0.0.1', resolve));
+  }
+
+  /** Its connections break, as when the process is killed. */
+  async stopOne(id: number): Promise<void> {
+    const server = this.#servers.get(id);
+    this.#servers.delete(id);
+    server?.closeAllConnections();
+    await new Promise((resolve) => (server === undefined ? resolve(null) : server.close(resolve)));
+  }
+
+  /** From now on it answers nothing, and keeps its connections, as a process that stands still. */
+  hang(id: number): void {
+    this.#hanging.add(id);
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#reports);
+    this.#reports = undefined;
+    for (const id of [...this.#servers.keys()]) {
+      await this.stopOne(id);
+    }
+  }
+
+  get messages(): Shown[] {
+    return this.chat.messages;
+  }
+
+  /** The latest block. Tests also put messages into the chat without a request. */
+  get #sequence(): number {
+    return Math.max(this.#ordered, this.messages.at(-1)?.sequence ?? 0);
+  }
+
+  /** Those that take part. */
+  get #present(): number[] {
+    return ALL.filter((id) => this.#servers.has(id) && !this.#hanging.has(id));
+  }
+
+  get port(): number {
+    return this.#port;
+  }
+
+  url(id: number): string {
+    return `http://127.0.0.1:${this.#port + id}`;
+  }
+
+  /** How many pages listen to this one. */
+  streams(id: number): number {
+    return [...this.#streams.values()].filter((other) => other === id).length;
+  }
+
+  /** Each stream tells how things stand now. */
+  report(): void {
+    this.#send(this.#present, () => `event: statements\ndata: ${write(this.#statements())}`);
+  }
+
+  /** The streams tell of this message. */
+  tell({ room, index }: Shown): void {
+    // What stands in a closed room is told to nobody: its members ask for it.
+    const isHinted = this.version === 1 || this.chat.rooms.get(room)?.access === 'invite-only';
+    const range = index === 0 ? { limit: 100 } : { after: index - 1, limit: 100 };
+    const entries = (id: number) => ({
+      room,
+      after: null,
+      ...range,
+      ...this.#answer(id, encodeQuestion({ kind: 'entries', room, ...range })),
+    });
+    this.#send(
+      this.#present.filter((id) => this.lies[id]?.isSilent !== true),
+      (id) =>
+        isHinted
+          ? `event: room\ndata: ${write({ room, sequence: this.#sequence })}`
+          : `event: entries\ndata: ${write(entries(id))}`,
+    );
+  }
+
+  #send(from: readonly number[], event: (id: number) => string): void {
+    for (const [stream, id] of this.#streams) {
+      if (from.includes(id)) {
+        stream.write(`${event(id)}\n\n`);
+      }
+    }
+  }
+
+  /** Somebody without a page says this. */
+  async say(room: string, text: string): Promise<void> {
+    await this.act(STRANGER, { kind: 'post', room, text });
+  }
+
+  /** Somebody with this secret key does this, without a page. */
+  async act(secret: Uint8Array, operation: Operation): Promise<void> {
+    const sign = (bytes: Uint8Array) => Promise.resolve(signNatively(bytes, secret));
+    const signer = { publicKey: ed25519.getPublicKey(secret), sign };
+    const request = await signRequest(
+      signer,
+      this.#cluster.committee.clientDomain,
+      BigInt(this.#sequence + 1),
+      encodeOperation(operation),
+    );
+    this.#submit(request.bytes);
+  }
+
+  async #serve(id: number, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (this.#hanging.has(id)) {
+      return;
+    }
+    const url = new URL(request.url ?? '/', this.url(id));
+    const origins = [0, 1, 2, 3].map((other) => this.url(other)).join(' ');
+    response.setHeader('access-control-allow-origin', request.headers.origin ?? '*');
+    response.setHeader('access-control-allow-headers', 'content-type');
+    if (this.hasPolicy) {
+      response.setHeader('content-security-policy', policy(origins));
+    }
+    if (request.method === 'OPTIONS') {
+      response.writeHead(204).end();
+    } else if (url.pathname === '/api/v1/live') {
+      response.writeHead(200, { 'content-type': 'text/event-stream' });
+      response.write(`event: statements\ndata: ${write(this.#statements())}\n\n`);
+      this.#streams.set(response, id);
+      response.on('close', () => this.#streams.delete(response));
+    } else if (url.pathname === '/api/v1/submit') {
+      const chunks: Buffer[] = [];
+      for await (const chunk of request) {
+        chunks.push(chunk as Buffer);
+      }
+      const body = JSON.parse(Buffer.concat(chunks).toString()) as { request: string };
+      const answer = this.#submit(fromHex(body.request) ?? new Uint8Array());
+      this.#json(response, await (this.lies[id]?.submit ?? String)(answer));
+    } else if (url.pathname.startsWith('/api/')) {
+      this.#json(response, this.#get(id, url));
+    } else {
+      const path = url.pathname === '/' ? '/index.html' : url.pathname;
+      response.setHeader('content-type', TYPES[path.split('.').at(-1) ?? ''] ?? 'text/plain');
+      response.end(readFileSync(DIST + path));
+    }
+  }
+
+  #json(response: ServerResponse, text: string): void {
+    response.setHeader('content-type', 'application/json');
+    response.statusCode = text.includes('"error"') ? 404 : 200;
+    response.end(text);
+  }
+
+  #statements(challenge = '00'.repeat(16)) {
+    const now = { challenge, executed: this.#sequence, committed: this.#sequence, hears: this.#present };
+    return {
+      statements: this.#present.map((id) => signStatement(this.#cluster, statementOf(id, { ...now, ...this.lies[id]?.says }))),
+    };
+  }
+
+  #get(id: number, url: URL): string {
+    const [, , , what = ''] = url.pathname.split('/');
+    const missing = '{"error":{"code":"not-found","message":"there is no such thing","hint":""}}';
+    const { committee, bytes } = this.#cluster;
+    const lie = this.lies[id]?.routes?.[what as 'profiles'];
+    if (lie !== undefined) {
+      return write(lie(url));
+    }
+    const attested = (facts: (signer: number) => object) =>
+      write({ attestations: this.#present.map((signer) => attest(this.#cluster, signer, facts(signer))) });
+    switch (what) {
+      case 'cluster': {
+        const members = [0, 1, 2, 3].map((other) => ({ id: other, http: this.url(other) }));
+        const json = { cluster: toHex(committee.cluster), me: id, demo: committee.demo, members, committee: toHex(bytes) };
+        return write((this.lies[id]?.cluster ?? ((same) => same))(json));
+      }
+      case 'answers':
+        return write(this.#answer(id, fromHex(url.searchParams.get('question') ?? '') ?? new Uint8Array()));
+      case 'statements':
+        return write(this.#statements(url.searchParams.get('challenge') ?? undefined));
+      case 'profiles':
+        return attested((signer) => profileOf(this.url(signer)));
+      case 'nonces':
+        return attested(() => nonceOf(url.pathname.slice(-64), 1, this.#sequence));
+      case 'receipts': {
+        const found = this.messages.find((message) => String(message.sequence) === url.searchParams.get('sequence'));
+        return found === undefined ? missing : (this.lies[id]?.receipt ?? String)(found.receipt);
+      }
+      default:
+        return missing;
+    }
+  }
+
+  /** This gateway's answer, with its own signature and that of another one that says the same. */
+  #answer(id: number, question: Uint8Array) {
+    const answer = this.#reply(id, question);
+    const isTruthful = (one: number) => (this.lies[one]?.messages ?? this.lies[one]?.rooms) === undefined;
+    const isSame = (one: number) =>
+      (isTruthful(id) && isTruthful(one)) || areEqual(answerBytes(this.#reply(one, question)), answerBytes(answer));
+    const other = ALL.find((one) => one !== id && isSame(one));
+    return signAnswer(this.#cluster, question, answer, this.#sequence, other === undefined ? [id] : [id, other]);
+  }
+
+  /** The answer to a question, which its asker may have signed. */
+  #reply(id: number, question: Uint8Array): Answer {
+    const reader = new Reader(question);
+    const asked = (asker: string) => new Questions(this.chat, this.version, asker, this.lies[id] ?? {});
+    if (reader.u8() !== 9 || this.version === 1) {
+      return asked('').answer(question);
+    }
+    const asker = reader.fixed(32);
+    reader.u64();
+    const inner = reader.blob(1 << 20);
+    const signed = signingBytes(this.#cluster.committee.clientDomain, Kind.Question, digest(question.slice(1, -64)));
+    if (!verifyNatively(asker, signed, reader.fixed(64))) {
+      throw new Error('the question is not signed by who asks it');
+    }
+    return asked(toHex(asker)).answer(inner);
+  }
+
+  #submit(bytes: Uint8Array): string {
+    const entry = decodeRequest(bytes, this.#cluster);
+    const known = this.#outcomes.get(toHex(entry.request));
+    if (known !== undefined) {
+      return known;
+    }
+    this.#ordered = this.#sequence + 1;
+    const sequence = BigInt(this.#sequence);
+    const timeUs = this.clockUs ?? timeOf(this.#sequence);
+    const { answer, message } = this.chat.apply(entry.payload, toHex(entry.session), this.#sequence, timeUs);
+    const operation: OperationPart = { ...entry, index: 0, author: entry.session, query: false };
+    const kind = 'refused' in answer ? 'refused' : 'applied';
+    const receipt = makeReceipt(this.#cluster, { operation, answer, kind, sequence, position: POSITION, timeUs });
+    const said =
+      'refused' in answer
+        ? `"outcome":"rejected","code":"${answer.refused.code}"`
+        : `"outcome":"committed","sequence":${sequence},"answer":{}`;
+    const outcome = `{${said},"receipt":${receipt}}`;
+    this.#outcomes.set(toHex(entry.request), outcome);
+    if (message !== null) {
+      message.receipt = receipt;
+      this.messages.push(message);
+      this.tell(message);
+    }
+    return outcome;
+  }
+}
+
+/** Bytes that look signed and are not. */
+export function forged(receipt: string): string {
+  return receipt.replace(
+    /("replies":\[\{"replica":\d+,"signature":")(..)/,
+    (_, head: string, byte: string) => head + (byte === '00' ? '01' : '00'),
+  );
+}

@@ -1,0 +1,98 @@
+/** K1, K3, K4, K6, K10, K12: the page judges replicas' answers as the terminal does. */
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+import { Writer } from '../../src/lib/borsh.ts';
+import { bytesOf, concat } from '../../src/lib/bytes.ts';
+import type { Question } from '../../src/lib/chat/questions.ts';
+import { readDevices } from '../../src/lib/devices/answers.ts';
+import { Lists } from '../../src/lib/devices/lists.ts';
+import { readRotations, readSeals } from '../../src/lib/sealed/answers.ts';
+import { roomDigits } from '../../src/lib/sealed/digests.ts';
+import { Lie, listIn, newestId, take, unsealed } from '../../src/lib/sealed/roster.ts';
+import type { Chat } from '../../src/state/chat.svelte.ts';
+import { People } from '../../src/state/people.svelte.ts';
+import { Devices } from '../../src/state/sealed/devices.ts';
+import { Behind, SealedRoom } from '../../src/state/sealed/room.svelte.ts';
+import { Sealing } from '../../src/state/sealed/sealing.ts';
+import type { Loose } from '../support/cluster.ts';
+
+// Outside of a page nothing follows these values.
+const plain = (value: unknown) => value;
+Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }) });
+
+const vectors = JSON.parse(readFileSync('../vectors/rosters.json', 'utf8')) as Loose;
+/** An answer of this kind that lists one item. */
+const listing = (kind: number, item: string) => concat(new Writer().u8(kind).u32(1).bytes(), bytesOf(item));
+
+const people = new Map<string, Lists>();
+for (const told of vectors['people'].flatMap((one: string) => readDevices(listing(147, one)))) {
+  people.set(told.person, await new Lists(told.person).extend(told, [vectors['cluster']]));
+}
+const known = (person: string) => people.get(person) ?? new Lists(person);
+const fresh = (person: string) => Promise.resolve(known(person));
+const devices = new Devices({ lists: { known, fresh, of: fresh } } as unknown as Chat);
+
+async function checkedAfter(taken: number, room: string) {
+  let checked = unsealed(room);
+  for (const one of vectors['rotations'].slice(0, taken)) {
+    checked = await take(checked, readRotations(listing(155, one.rotation))[0] ?? assert.fail(), devices.listOf);
+    assert.deepEqual([newestId(checked), roomDigits(one.id)], [one.id, one.digits]);
+  }
+  return checked;
+}
+
+async function outcomeOf(one: Loose): Promise<string> {
+  const name: string = one['room'] ?? vectors['room'];
+  const ask = ({ kind }: Question) => {
+    assert.equal(kind, 'roster', 'more');
+    return Promise.resolve(concat(Uint8Array.of(154), bytesOf(one['roster'])));
+  };
+  const origin = one['link'] && { link: one['link'], inviter: one['inviter'] };
+  const source = { ask, askFresh: () => Promise.resolve(listing(153, one['seal'])) };
+  const sealed = { devices, marks: { of: () => ({ origin }), set: plain } };
+  const names = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
+  const chat = {
+    committee: { cluster: new Uint8Array() },
+    device: one['name'],
+    people: names,
+    source,
+    sealed,
+  } as unknown as Chat;
+  const room = new SealedRoom(chat, name, () => undefined);
+  room.checked = await checkedAfter(one['taken'], name);
+  try {
+    if (one['rotation'] !== undefined) {
+      await take(room.checked, readRotations(listing(155, one['rotation']))[0] ?? assert.fail(), devices.listOf);
+    } else if (one['roster'] !== undefined) {
+      const { seats, readers } = await room.next();
+      await devices.checkReaders(seats, readers);
+      await room.checkOrigin();
+    } else {
+      const sealing = new Sealing(chat);
+      await sealing.look(room);
+      return sealing.isOutdated(room, readSeals(listing(153, one['seal']))[0] ?? assert.fail()) ? 'rotate' : 'write';
+    }
+    return 'fine';
+  } catch (error) {
+    const { message } = error as Error;
+    return error instanceof Lie ? room.lie || message : error instanceof Behind ? 'behind' : (message.split('\n')[0] ?? '');
+  }
+}
+
+test('each roster, rotation and look has the outcome that it has in the terminal', async (context) => {
+  const clock = context.mock.method(Date, 'now');
+  for (const one of vectors['cases']) {
+    clock.mock.mockImplementation(() => (one.now_us ?? 0) / 1_000);
+    assert.equal(await outcomeOf(one), one.outcome, one.name);
+  }
+});
+
+test('a line counts if its device was listed while its person sat in the room', async () => {
+  const checked = await checkedAfter(Infinity, vectors['room']);
+  for (const { number, person, device, counts } of vectors['vouches']) {
+    const list = listIn(checked, number, person);
+    assert.equal(list !== null && (await devices.vouches(person, list, device)), counts, `${number} ${person} ${device}`);
+  }
+});

@@ -1,0 +1,115 @@
+//! Generates load on another system's cluster by running the `bench/peer-drivers` program.
+
+use crate::cluster::Cluster;
+use crate::error::PeerError;
+use crate::figures::Measure;
+use crate::plan::{PAYLOAD_BYTES, Plan};
+use crate::processes::{answer_of, tied};
+use crate::work::Reads;
+use serde_json::Value;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+/// How long the load may take beyond its plan.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// How a system is loaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shape {
+    /// What the load program calls the way it speaks to it.
+    pub kind: &'static str,
+    /// Clients with one operation in flight each, when it does all it can.
+    pub clients: usize,
+    /// Connections that they share.
+    pub connections: usize,
+}
+
+/// What clients do besides a closed loop of writes.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Besides {
+    /// Nothing.
+    Nothing,
+    /// They begin so many a second, however the others fare.
+    Rate(f64),
+    /// So many read, and it is these who are measured.
+    Readers(usize, Reads),
+}
+
+/// How long a load runs before it is measured, and then. CometBFT's blocks are a second or more
+/// apart under load, and a rate takes several.
+fn spans(shape: Shape, plan: &Plan) -> (Duration, Duration) {
+    let (warm_up, measured) = match (shape.kind, shape.clients) {
+        ("cometbft", 1) => (0, 3),
+        ("cometbft", _) => (2, 4),
+        _ => (0, 0),
+    };
+    (plan.warm_up.max(Duration::from_secs(warm_up)), plan.measured.max(Duration::from_secs(measured)))
+}
+
+fn command(program: &Path, cluster: &Cluster, shape: Shape) -> Command {
+    let mut command = tied(program);
+    command.args([shape.kind, "--addresses", &cluster.addresses()]);
+    command.args(["--payload", &PAYLOAD_BYTES.to_string()]);
+    command.args(["--connections", &shape.connections.to_string()]);
+    command
+}
+
+/// Loads a cluster with so many clients.
+///
+/// # Errors
+/// What the load program says.
+pub(crate) async fn load(
+    program: &Path,
+    cluster: &mut Cluster,
+    shape: Shape,
+    besides: Besides,
+    plan: &Plan,
+    folder: &Path,
+) -> Result<Measure, PeerError> {
+    let mut command = command(program, cluster, shape);
+    command.args(["--clients", &shape.clients.to_string()]);
+    let (warm_up, measured) = spans(shape, plan);
+    command.args(["--warm-up-ms", &warm_up.as_millis().to_string()]);
+    command.args(["--measured-ms", &measured.as_millis().to_string()]);
+    match besides {
+        Besides::Nothing => {}
+        Besides::Rate(rate) => _ = command.args(["--rate", &format!("{rate:.1}")]),
+        Besides::Readers(readers, reads) => {
+            command.args(["--readers", &readers.to_string()]);
+            command.args((reads == Reads::Agreed).then_some("--serializable"));
+        }
+    }
+    let answer = answer_of(program, command, folder, warm_up + measured + PATIENCE).await;
+    cluster.check()?;
+    Measure::read(&parsed(&answer?)?)
+}
+
+/// Kills who leads, starts it again, and answers the milliseconds until the next commit.
+///
+/// # Errors
+/// What the load program says.
+pub(crate) async fn kill_leader(
+    program: &Path,
+    cluster: &mut Cluster,
+    shape: Shape,
+    folder: &Path,
+) -> Result<f64, PeerError> {
+    let mut command = command(program, cluster, shape);
+    command.args(["--kill", &cluster.pids()]);
+    let answer = parsed(&answer_of(program, command, folder, PATIENCE).await?)?;
+    let unknown = || PeerError::Program { program: "load".into(), why: format!("says {answer}") };
+    let leader = answer["leader"].as_u64().and_then(|leader| usize::try_from(leader).ok());
+    cluster.start_again(leader.ok_or_else(unknown)?)?;
+    answer["failover_ms"].as_f64().ok_or_else(unknown)
+}
+
+/// The last line of what a program said, as JSON.
+///
+/// # Errors
+/// When it is none.
+pub(crate) fn parsed(answer: &str) -> Result<Value, PeerError> {
+    let line = answer.lines().rev().find(|line| line.starts_with('{')).unwrap_or_default();
+    serde_json::from_str(line)
+        .map_err(|error| PeerError::Program { program: "load".into(), why: format!("{error} in {line:?}") })
+}

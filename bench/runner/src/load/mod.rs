@@ -1,0 +1,18 @@
+//! The load generator: clients that submit requests, each with its own key, session and counter.
+//!
+//! `loops` drives closed and open loops, and `recorder` stores the results. Neither depends on
+//! Outvote, because `bench/peer-drivers` compiles the same two files to benchmark other systems.
+//! `payloads` builds operations, `clients` submits them, and `readers` sends queries.
+
+pub mod loops;
+pub mod recorder;
+
+mod clients;
+mod payloads;
+mod readers;
+
+pub(crate) use clients::{Crowd, Worker, reach_all, workers};
+pub use clients::{connect, open_sessions, outcome};
+pub use payloads::Payloads;
+pub use readers::ReadCall;
+pub(crate) use readers::WrittenKeys;

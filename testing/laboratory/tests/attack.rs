@@ -1,0 +1,103 @@
+//! `outvote attack`, as short as it can be: that it attacks and measures, not how much is kept.
+
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
+
+#[path = "../../../crates/cli/tests/common/mod.rs"]
+mod common;
+
+use common::{Stage, free_ports};
+use serde_json::Value;
+
+/// How often is measured at most. In seconds in which a machine stands still nobody does anything,
+/// and that is what the report says.
+const RUNS_MAX: usize = 3;
+
+/// A short run; its report.
+fn measured(stage: &Stage, port: &str) -> Value {
+    // A rate that any machine can do, so that what is seen is the attack.
+    let done = stage.run(&[
+        "attack",
+        "--quick",
+        "--only",
+        "mute,half-valid,greedy-user",
+        "--seconds",
+        "3",
+        "--rate",
+        "100",
+        "--port",
+        port,
+        "--write",
+        "docs",
+        "--record",
+        "night/attack.json",
+        "--output",
+        "json",
+    ]);
+    // Goals are not for a busy machine: a missed one ends with 1, and the report is there all the
+    // same.
+    assert!(done.code == 0 || done.err.contains("missed a goal"), "{done:?}");
+    serde_json::from_str(&done.out).unwrap()
+}
+
+/// Whether everybody did something in the seconds of this row.
+fn has_figures(row: &Value) -> bool {
+    let figures = ["kept", "baseline_ops_per_s", "attack_ops_per_s", "rss_mib"];
+    let idle = |deeds: &Value| deeds.as_str().unwrap().contains(" 0 messages");
+    figures.iter().all(|field| row[*field].as_f64().is_some_and(|value| value > 0.0))
+        && !row["deeds"].as_array().unwrap().iter().any(idle)
+}
+
+#[test]
+fn a_short_run_measures_a_mute_replica_and_crowds_and_writes_its_page() {
+    let stage = Stage::new();
+    let port = free_ports().to_string();
+    let mut runs = 1;
+    let mut report = measured(&stage, &port);
+    while !report["rows"].as_array().unwrap().iter().all(has_figures) {
+        assert!(runs < RUNS_MAX, "nobody did anything in some of the figures: {report}");
+        runs += 1;
+        report = measured(&stage, &port);
+    }
+    let rows = report["rows"].as_array().unwrap();
+    let names: Vec<&str> = rows.iter().map(|row| row["name"].as_str().unwrap()).collect();
+    assert_eq!(names, ["mute", "half-valid", "greedy-user"]);
+    let liars = rows[0]["liars"].as_array().unwrap();
+    assert_eq!(liars.len(), 1, "f of four replicas lie: {report}");
+    for crowd in &rows[1..] {
+        println!("{}", crowd["deeds"][0].as_str().unwrap());
+    }
+    let record: Value =
+        serde_json::from_slice(&std::fs::read(stage.path("night/attack.json")).unwrap()).unwrap();
+    assert!(["R01", "K02", "K17"].iter().all(|row| record["rows"][row]["result"].is_string()), "{record}");
+    let page = std::fs::read_to_string(stage.path("docs/reference/attacks.md")).unwrap();
+    assert!(
+        page.contains("`half-valid`") && stage.path("docs/reference/attacks/kept.svg").is_file(),
+        "{page}"
+    );
+}
+
+#[test]
+fn attacks_are_listed_and_unknown_ones_are_wrong_usage() {
+    let stage = Stage::new();
+    let listed = stage.run(&["attack", "--list"]);
+    assert!(
+        listed.code == 0 && listed.out.contains("equivocate") && listed.out.contains("K01"),
+        "{listed:?}"
+    );
+    let listed = stage.json(&["attack", "--list", "--only", "mute"]);
+    let listed = listed["attacks"].as_array().unwrap();
+    assert_eq!((listed.len(), &listed[0]["name"], &listed[0]["row"]), (1, &"mute".into(), &"R01".into()));
+    let unknown = stage.run(&["attack", "--only", "nothing"]);
+    assert!(unknown.code == 2 && unknown.err.contains("`nothing`") && unknown.out.is_empty(), "{unknown:?}");
+}
+
+#[test]
+fn a_page_that_has_no_place_is_refused_before_anything_is_measured() {
+    let stage = Stage::new();
+    std::fs::write(stage.path("taken"), "").unwrap();
+    for option in ["--write", "--record"] {
+        let done = stage.run(&["attack", "--quick", "--only", "mute", option, "taken/docs/attack.json"]);
+        assert!(done.code == 1 && done.err.contains("taken/docs") && done.out.is_empty(), "{done:?}");
+        assert!(!done.err.contains("measuring"), "{done:?}");
+    }
+}

@@ -1,0 +1,221 @@
+//! `outvote bench`, as short as it can be: that it runs and says everything, not how fast it is.
+
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
+
+#[path = "../../../crates/cli/tests/common/mod.rs"]
+mod common;
+
+use common::demo::signal;
+use common::running::{PATIENCE, Running};
+use common::{Stage, free_ports, until};
+use outvote_bench::cluster::ControlGroup;
+use serde_json::Value;
+use std::fs;
+use std::net::{Ipv4Addr, TcpListener};
+use std::path::Path;
+
+/// The fields that programs rely on, and what kind of value each has.
+const NUMBERS: [&str; 11] = [
+    "n",
+    "payload_bytes",
+    "batch_max",
+    "envelope_ops",
+    "clients",
+    "seconds",
+    "committed_ops",
+    "ops_per_s",
+    "rss_mib_max",
+    "limit_ops_per_s",
+    "fraction_of_limit",
+];
+const WORDS: [&str; 3] = ["mode", "signatures", "limit_model"];
+/// How long is measured, once more where that was not enough: a second shows little of a machine
+/// that stands still in it, or whose disk takes as long for one write.
+const SECONDS: [&str; 3] = ["1", "5", "25"];
+const PARTS: [(&str, &[&str]); 2] =
+    [("latency_ms", &["p50", "p90", "p99", "max"]), ("cpu_seconds", &["replicas", "clients"])];
+
+fn is_positive(value: &Value) -> bool {
+    value.as_f64().is_some_and(|value| value > 0.0)
+}
+
+/// Where the processor time of an operation went, and all of it.
+fn costs(report: &Value) -> (Vec<f64>, f64) {
+    let us = |cost: &Value| cost["user_us"].as_f64().unwrap() + cost["system_us"].as_f64().unwrap();
+    (report["costs"].as_array().unwrap().iter().map(us).collect(), report["cpu_us_per_op"].as_f64().unwrap())
+}
+
+/// Whether so much was done that each kind of work shows. The kernel counts hundredths of a second.
+fn is_enough(report: &Value) -> bool {
+    let (costs, whole) = costs(report);
+    let sum = costs.iter().sum::<f64>();
+    NUMBERS.iter().all(|field| is_positive(&report[*field]))
+        && costs.len() > 4
+        && (sum - whole).abs() < whole / 5.0
+}
+
+#[test]
+fn a_short_run_measures_real_processes_and_reports_every_field() {
+    let stage = Stage::new();
+    let port = free_ports().to_string();
+    let run = |seconds: &str| {
+        stage.json(&["bench", "--clients", "4", "--seconds", seconds, "--warm-up", "1", "--port", &port])
+    };
+    let mut report = run(SECONDS[0]);
+    for seconds in &SECONDS[1..] {
+        if !is_enough(&report) {
+            report = run(seconds);
+        }
+    }
+    for field in NUMBERS {
+        assert!(is_positive(&report[field]), "{field}: {report}");
+    }
+    for field in WORDS {
+        assert!(report[field].as_str().is_some_and(|word| !word.is_empty()), "{field}: {report}");
+    }
+    for (whole, parts) in PARTS {
+        for part in parts {
+            assert!(report[whole][part].is_f64(), "{whole}.{part}: {report}");
+        }
+    }
+    // Where the processor time went: the parts are the whole.
+    assert!(is_enough(&report), "{:?}: {report}", costs(&report));
+    assert_eq!((&report["fsync"], &report["tls"]), (&Value::Bool(true), &Value::Bool(true)));
+    assert_eq!((report["n"].as_u64(), report["clients"].as_u64()), (Some(4), Some(4)));
+    assert!(report["refused"] == 0 && report["deadlines_passed"].is_u64(), "{report}");
+    assert_eq!((&report["mode"], &report["signatures"]), (&"byzantine".into(), &"each".into()));
+    // Latency is measured: the fastest answer takes longer than nothing, and none is better than
+    // the best.
+    let latency = |part: &str| report["latency_ms"][part].as_f64().unwrap();
+    assert!(latency("p50") > 0.0 && latency("p50") <= latency("p99") && latency("p99") <= latency("max"));
+}
+
+#[test]
+fn replicas_that_trust_each_other_are_three_unless_told_otherwise() {
+    let (stage, port) = (Stage::new(), free_ports().to_string());
+    let options = ["--mode", "federated", "--clients", "4", "--seconds", "1", "--port", &port];
+    let report = stage.json(&[&["bench"], &options[..]].concat());
+    assert_eq!((report["n"].as_u64(), &report["mode"]), (Some(3), &"federated".into()));
+    assert!(is_positive(&report["ops_per_s"]) && report["refused"] == 0, "{report}");
+}
+
+#[test]
+fn readers_are_measured_while_others_write() {
+    let (stage, port) = (Stage::new(), free_ports().to_string());
+    let options = ["--readers", "16", "--clients", "1", "--seconds", "2", "--warm-up", "0", "--port", &port];
+    let report = stage.json(&[&["bench"], &options[..]].concat());
+    assert_eq!((&report["call"], &report["writers"]), (&"read_latest".into(), &1.into()));
+    assert!(is_positive(&report["ops_per_s"]) && is_positive(&report["writes_per_s"]), "{report}");
+    assert!(is_positive(&report["latency_ms"]["p50"]) && report["ordered_reads"].is_u64(), "{report}");
+}
+
+#[test]
+fn what_a_lost_leader_costs_is_measured_until_it_has_come_back() {
+    let (stage, port) = (Stage::new(), free_ports().to_string());
+    let options = ["--mode", "federated", "--kill-leader", "1", "--port", &port];
+    let report = stage.json(&[&["bench"], &options[..]].concat());
+    assert!(is_positive(&report["failover_ms"]) && report["needless_changes"].is_u64(), "{report}");
+}
+
+#[test]
+fn every_page_sees_every_message() {
+    let stage = Stage::new();
+    let port = free_ports().to_string();
+    let options = ["--pages", "3", "--rate", "20", "--seconds", "2", "--warm-up", "1", "--port", &port];
+    let report = stage.json(&[&["bench"], &options[..]].concat());
+    assert!(is_positive(&report["sent"]) && report["unseen"] == 0, "{report}");
+    assert!(is_positive(&report["seen_ms"]["p50"]) && is_positive(&report["rss_mib"][1]), "{report}");
+    let report = stage.json(&[&["bench", "--pairs", "1"], &options[..]].concat());
+    for run in [&report["unsigned"][0], &report["signed"][0]] {
+        assert!(
+            is_positive(&run["looked_at_percent"]) && is_positive(&run["pages"]["seen_ms"]["p50"]),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn what_cannot_be_measured_is_wrong_usage() {
+    let stage = Stage::new();
+    for (option, value) in [
+        ("--clients", "0"),
+        ("--payload", "999999999"),
+        ("--replicas", "3"),
+        ("--kill-leader", "0"),
+        ("--freeze-leader", "0"),
+        ("--idle", "0"),
+        ("--pages", "0"),
+        ("--share", "9"),
+        ("--readers", "0"),
+        ("--reads", "agreed"),
+        ("--seconds", "18446744073709551615"),
+    ] {
+        let done = stage.run(&["bench", option, value]);
+        assert!(done.code == 2 && !done.err.is_empty() && done.out.is_empty(), "{option}: {done:?}");
+        assert!(!done.err.contains("is kept in"), "no replica has said anything: {done:?}");
+    }
+    // Two replicas are enough, but not for one to be lost.
+    let done = stage.run(&["bench", "--mode", "federated", "--replicas", "2", "--kill-leader", "1"]);
+    assert!(done.code == 2 && done.err.contains("--replicas 3"), "{done:?}");
+}
+
+// Faults: F-O09
+#[test]
+fn a_taken_port_is_named_and_no_replica_waited_for() {
+    let (stage, port) = (Stage::new(), free_ports());
+    let _held = TcpListener::bind((Ipv4Addr::LOCALHOST, port + 2)).unwrap();
+    let done = stage.run(&["bench", "--seconds", "1", "--port", &port.to_string()]);
+    assert!(done.code == 1 && done.err.contains(&format!("port {} is taken", port + 2)), "{done:?}");
+}
+
+#[test]
+fn a_run_that_is_stopped_leaves_neither_its_folder_nor_a_replica_behind() {
+    let (stage, port) = (Stage::new(), free_ports());
+    let folder = stage.path("temporary");
+    fs::create_dir(&folder).unwrap();
+    let mut command = stage.command(&["bench", "--warm-up", "600", "--port", &port.to_string()]);
+    command.env("TMPDIR", &folder);
+    let mut bench = Running::of(command, &stage, ".");
+    bench.says(&["warming up"]);
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+    signal(bench.child.id(), "INT");
+    let ended = until("it ends", PATIENCE, || bench.child.try_wait().unwrap());
+    assert_eq!(ended.code(), Some(130), "as shells have it");
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 0);
+    for id in 0..4 {
+        TcpListener::bind((Ipv4Addr::LOCALHOST, port + id)).unwrap();
+    }
+}
+
+#[test]
+fn with_a_share_each_replica_has_a_control_group_or_the_host_is_said_to_give_none() {
+    let (stage, port) = (Stage::new(), free_ports().to_string());
+    let options = ["bench", "--share", "70", "--clients", "1", "--warm-up", "600", "--port", &port];
+    if ControlGroup::share("probe", 70).is_err() {
+        let done = stage.run(&options);
+        assert!(done.code == 1 && done.err.contains("takes a control group"), "{done:?}");
+        return;
+    }
+    let mut bench = Running::of(stage.command(&options), &stage, ".");
+    bench.says(&["warming up"]);
+    let (root, pid) = (Path::new("/sys/fs/cgroup"), bench.child.id());
+    let (root, bound) = match root.join("cgroup.controllers").exists() {
+        true => (root.to_owned(), "cpu.max"),
+        false => (root.join("cpu"), "cpu.cfs_quota_us"),
+    };
+    let groups = [0, 1, 2, 3].map(|id| root.join(format!("outvote-{pid}-replica-{id}")));
+    for (id, group) in groups.iter().enumerate() {
+        let read = |file: &str| fs::read_to_string(group.join(file)).unwrap();
+        assert_eq!(read(bound).split_whitespace().next(), Some("7000"));
+        let inside =
+            until("the replica has entered", PATIENCE, || read("cgroup.procs").trim().parse::<u32>().ok());
+        until("it is the replica's program", PATIENCE, || {
+            let command = fs::read_to_string(format!("/proc/{inside}/cmdline")).unwrap();
+            (command.split('\0').nth(1) == Some("start") && command.ends_with(&format!("{id}\0")))
+                .then_some(())
+        });
+    }
+    signal(pid, "INT");
+    until("it ends", PATIENCE, || bench.child.try_wait().unwrap());
+    assert!(groups.iter().all(|group| !group.exists()), "{groups:?}");
+}

@@ -1,0 +1,42 @@
+//! Word of new blocks for those who follow, under every order of turns that is drawn (row F-P12).
+
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
+
+#[path = "../../../crates/node/src/serving/gateway/new_block_signal.rs"]
+mod new_block_signal;
+
+use new_block_signal::NewBlockSignal;
+use outvote_schedules::{explore, sync};
+use sync::Arc;
+use sync::atomic::{AtomicUsize, Ordering};
+use sync::mpsc::channel;
+
+const BLOCKS: usize = 4;
+
+// Faults: F-P12
+#[test]
+fn every_block_is_found_however_little_word_is_sent() {
+    explore(|| {
+        let (new_blocks, archived) = (NewBlockSignal::default(), Arc::new(AtomicUsize::new(0)));
+        let (word, words) = channel();
+        let gateway = {
+            let (new_blocks, archived) = (new_blocks.clone(), Arc::clone(&archived));
+            sync::thread::spawn(move || {
+                for _ in 0..BLOCKS {
+                    archived.fetch_add(1, Ordering::SeqCst);
+                    if new_blocks.must_be_told() {
+                        word.send(()).unwrap();
+                    }
+                }
+            })
+        };
+        let mut found = 0;
+        while found < BLOCKS {
+            // Nobody is left who could send any if there is a block of which none was sent.
+            words.recv().unwrap();
+            new_blocks.heard();
+            found = archived.load(Ordering::SeqCst);
+        }
+        gateway.join().unwrap();
+    });
+}

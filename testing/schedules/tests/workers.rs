@@ -1,0 +1,257 @@
+//! The queue of the threads that verify signatures, under every order of turns that is drawn (row
+//! F-P12).
+
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
+
+mod common;
+
+#[path = "../../../crates/node/src/process/workers.rs"]
+mod workers;
+
+use common::supervisor::Supervisor;
+use common::{Judge, NodeError, check, threads};
+use outvote_crypto::{Check, Scheme};
+use outvote_schedules::{explore, sync};
+use outvote_types::{PublicKey, ReplicaId, Signature};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use sync::mpsc::channel;
+use sync::{Arc, Condvar, Mutex, MutexGuard};
+use threads::join;
+use workers::Workers;
+
+const ONE: ReplicaId = ReplicaId(1);
+const OTHER: ReplicaId = ReplicaId(3);
+
+/// The checks of each job, by whether their signature is good: of a client, of a member, in turn.
+const JOBS: [&[bool]; 4] = [&[true, false], &[false], &[], &[true, true, false]];
+
+// Faults: F-P12
+#[test]
+fn every_job_of_either_kind_is_judged_once_and_no_thread_ends_before_it_is_told_to() {
+    explore(|| {
+        let supervisor = Supervisor::default();
+        let workers = Workers::start(&Judge::shared(), 2, &supervisor).unwrap();
+        let (told, verdicts) = channel();
+        let submitters = [0, 1].map(|kind| {
+            let (workers, told) = (workers.clone(), told.clone());
+            sync::thread::spawn(move || {
+                for (index, goods) in JOBS.iter().enumerate().filter(|(index, _)| index % 2 == kind) {
+                    let told = told.clone();
+                    let on_verdicts = Box::new(move |found| told.send((index, found)).unwrap());
+                    let checks = goods.iter().map(|good| check(*good)).collect();
+                    match kind {
+                        0 => workers.verify(checks, on_verdicts),
+                        _ => workers.verify_of_members(ONE, checks, on_verdicts),
+                    }
+                }
+            })
+        });
+        drop(told);
+        // Who waits here while all threads wait for a job has found a lost wake-up.
+        let mut found: Vec<(usize, Vec<bool>)> = JOBS.iter().map(|_| verdicts.recv().unwrap()).collect();
+        submitters.into_iter().for_each(|thread| thread.join().unwrap());
+        assert!(verdicts.recv().is_err(), "a job is judged once, and nothing of it is kept");
+        found.sort_unstable();
+        let wanted: Vec<(usize, Vec<bool>)> = JOBS.iter().map(|goods| goods.to_vec()).enumerate().collect();
+        assert_eq!(found, wanted, "each has the verdicts on its own checks, in their order");
+        assert_eq!(supervisor.ended(), 0, "nobody told them to end");
+        drop(workers);
+        assert_eq!(join(&supervisor), 2);
+    });
+}
+
+// Faults: F-P12
+#[test]
+fn an_end_at_any_moment_ends_every_thread_and_keeps_no_job() {
+    explore(|| {
+        let supervisor = Supervisor::default();
+        let workers = Workers::start(&Judge::shared(), 3, &supervisor).unwrap();
+        let judged = Arc::new(AtomicUsize::new(0));
+        let submitter = {
+            let (workers, judged) = (workers.clone(), Arc::clone(&judged));
+            sync::thread::spawn(move || {
+                for _ in 0..2 {
+                    let judged = Arc::clone(&judged);
+                    let on_verdicts = Box::new(move |_| {
+                        judged.fetch_add(1, Ordering::Relaxed);
+                    });
+                    workers.verify(vec![check(true)], on_verdicts);
+                }
+            })
+        };
+        workers.end();
+        assert_eq!(join(&supervisor), 3, "each of them ends, whatever it was at");
+        submitter.join().unwrap();
+        assert!(judged.load(Ordering::Relaxed) <= 2);
+        assert_eq!(
+            Arc::strong_count(&judged),
+            1,
+            "a job that was not judged is dropped, also one that came too late"
+        );
+    });
+}
+
+/// More checks than one turn has of a member's job, and than two have.
+const LONG: usize = 1_100;
+
+/// How many checks a batch takes of one kind at most, and more.
+const BATCH: usize = 256;
+
+/// Members' jobs, each of so many checks, in the order in which they end if all come while the only
+/// thread is busy.
+fn ended<const N: usize>(jobs: [(ReplicaId, usize); N]) -> [(ReplicaId, usize); N] {
+    let supervisor = Supervisor::default();
+    let workers = Workers::start(&Judge::shared(), 1, &supervisor).unwrap();
+    let (told, verdicts) = channel();
+    let both = workers.clone();
+    let on_verdicts = Box::new(move |_| {
+        for (from, length) in jobs {
+            let told = told.clone();
+            let on_verdicts = Box::new(move |found: Vec<bool>| told.send((from, found.len())).unwrap());
+            both.verify_of_members(from, vec![check(true); length], on_verdicts);
+        }
+    });
+    workers.verify_of_members(ONE, vec![check(true)], on_verdicts);
+    let ended = [(); N].map(|()| verdicts.recv().unwrap());
+    drop(workers);
+    assert_eq!(join(&supervisor), 1);
+    ended
+}
+
+// B3: of a frame with thousands of signatures a part is judged, and then others have their turn.
+// Faults: F-P12
+#[test]
+fn no_member_waits_for_all_of_anothers_long_job() {
+    explore(|| assert_eq!(ended([(ONE, LONG), (OTHER, 1)]), [(OTHER, 1), (ONE, LONG)]));
+}
+
+// B3: a liar may have as many jobs in line as the proposals of a full pipeline; those of one member
+// end in their order.
+// Faults: F-P12
+#[test]
+fn no_member_waits_for_all_jobs_of_another() {
+    explore(|| {
+        let ended = ended([(ONE, LONG), (ONE, BATCH), (ONE, BATCH), (OTHER, BATCH)]);
+        assert_eq!(ended, [(OTHER, BATCH), (ONE, LONG), (ONE, BATCH), (ONE, BATCH)]);
+    });
+}
+
+/// Judges a part of a job once the job is let go, and notes in which order they were begun. A job
+/// is known by its key.
+struct Gate {
+    judge: Arc<dyn Scheme>,
+    parts: Mutex<Parts>,
+    changed: Condvar,
+}
+
+struct Parts {
+    held: Vec<u8>,
+    begun: Vec<u8>,
+}
+
+impl Gate {
+    fn holding(held: Vec<u8>) -> Self {
+        let parts = Mutex::new(Parts { held, begun: Vec::new() });
+        Self { judge: Judge::shared(), parts, changed: Condvar::new() }
+    }
+
+    fn parts(&self) -> MutexGuard<'_, Parts> {
+        self.parts.lock().unwrap()
+    }
+
+    /// Waits until so many parts were begun, and says of which job the last of these is.
+    fn begun(&self, count: usize) -> u8 {
+        let mut parts = self.parts();
+        while parts.begun.len() < count {
+            parts = self.changed.wait(parts).unwrap();
+        }
+        parts.begun[count - 1]
+    }
+
+    fn let_go(&self, job: u8) {
+        self.parts().held.retain(|held| *held != job);
+        self.changed.notify_all();
+    }
+}
+
+impl Scheme for Gate {
+    fn sign(&self, bytes: &[u8; 65]) -> Signature {
+        self.judge.sign(bytes)
+    }
+    fn public_key(&self) -> PublicKey {
+        self.judge.public_key()
+    }
+    fn verify(&self, checks: &[Check]) -> Vec<bool> {
+        let job = checks[0].key.0[0];
+        let mut parts = self.parts();
+        parts.begun.push(job);
+        self.changed.notify_all();
+        while parts.held.contains(&job) {
+            parts = self.changed.wait(parts).unwrap();
+        }
+        drop(parts);
+        self.judge.verify(checks)
+    }
+}
+
+// B3: a member's frames count in their order, so a later one would wait for the first one, done or
+// not.
+// Faults: F-P12
+#[test]
+fn a_long_job_goes_on_before_a_later_one_of_its_member() {
+    explore(|| {
+        let supervisor = Supervisor::default();
+        let gate = Arc::new(Gate::holding(vec![1, 2, 3]));
+        let scheme: Arc<dyn Scheme> = Arc::<Gate>::clone(&gate);
+        let workers = Workers::start(&scheme, 2, &supervisor).unwrap();
+        let (told, verdicts) = channel();
+        let submit = |from, job, length| {
+            let told = told.clone();
+            let on_verdicts = Box::new(move |found: Vec<bool>| told.send(found.len()).unwrap());
+            let checks = vec![Check { key: PublicKey([job; 32]), ..check(true) }; length];
+            workers.verify_of_members(from, checks, on_verdicts);
+        };
+        // Each thread is at the first part of one.
+        submit(ONE, 1, LONG);
+        submit(ONE, 2, LONG);
+        gate.begun(2);
+        submit(OTHER, 3, BATCH);
+        gate.let_go(1);
+        assert_eq!(gate.begun(3), 3, "it is another member's turn");
+        gate.let_go(2);
+        assert_eq!(gate.begun(4), 1, "both wait for their second part");
+        gate.let_go(3);
+        let mut judged = [(); 3].map(|()| verdicts.recv().unwrap());
+        judged.sort_unstable();
+        assert_eq!(judged, [BATCH, LONG, LONG]);
+        drop(workers);
+        assert_eq!(join(&supervisor), 2);
+    });
+}
+
+// B3: one batch of clients' may be under way when a member's job comes; then it is its turn,
+// whatever waits.
+// Faults: F-P12
+#[test]
+fn no_member_waits_for_more_clients_than_are_being_judged() {
+    explore(|| {
+        let supervisor = Supervisor::default();
+        let workers = Workers::start(&Judge::shared(), 1, &supervisor).unwrap();
+        let judged = Arc::new(AtomicUsize::new(0));
+        for _ in 0..4 {
+            let judged = Arc::clone(&judged);
+            let on_verdicts = Box::new(move |_| {
+                judged.fetch_add(1, Ordering::Relaxed);
+            });
+            workers.verify(vec![check(true); BATCH], on_verdicts);
+        }
+        let (told, verdict) = channel();
+        let at_last = Arc::clone(&judged);
+        let on_verdicts = Box::new(move |_| told.send(at_last.load(Ordering::Relaxed)).unwrap());
+        workers.verify_of_members(ONE, vec![check(true)], on_verdicts);
+        let in_line = judged.load(Ordering::Relaxed);
+        assert!(verdict.recv().unwrap() <= in_line + 1);
+        drop(workers);
+        assert_eq!(join(&supervisor), 1);
+    });
+}
