@@ -1,6 +1,7 @@
 //! Parses the terms of `docs/reference/glossary.md` and finds their identifiers in the code.
 
 use crate::rust_source;
+use crate::tree::CRATE_DIRECTORIES;
 use std::collections::BTreeSet;
 
 /// What the last column names.

@@ -121,7 +121,7 @@ impl Tools {
         built.map_err(|why| PeerError::Missing { program: "the load program", why })
     }
 
-    /// The store on commonware's engine, by Cargo: a workspace of its own inside `bench/peer-drivers`.
+    /// Builds the commonware store, which is a separate workspace inside `bench/peer-drivers`.
     ///
     /// # Errors
     /// When it cannot be built.

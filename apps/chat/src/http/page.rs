@@ -1,5 +1,5 @@
-//! Serves the web app, whose files are built from `apps/chat/web/` and embedded in the binary. Nothing is
-//! read from disk, so path traversal is impossible.
+//! Serves the web app, whose files are built from `apps/chat/web/` and embedded in the binary.
+//! Nothing is read from disk, so path traversal is impossible.
 
 use axum::body::Body;
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};

@@ -1,5 +1,5 @@
-//! What people rely on since a release: each folder of `testing/released/` holds data, proofs, commands and
-//! routes that every later version must know.
+//! Compatibility with earlier releases. Each directory of `testing/released/` holds data, receipts,
+//! commands and routes that every later version must support.
 
 use crate::common::Stage;
 use crate::common::demo::{Demo, PATIENCE, history};

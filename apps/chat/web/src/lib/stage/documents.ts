@@ -31,7 +31,9 @@ const SYSTEMS = [
 
 function found<T>(value: T | undefined, what: string): T {
   if (value === undefined) {
-    throw new Error(`the Stage shows ${what}, which is not there: bring it back, or change apps/chat/web/src/lib/stage/documents.ts`);
+    throw new Error(
+      `the Stage shows ${what}, which is not there: bring it back, or change apps/chat/web/src/lib/stage/documents.ts`,
+    );
   }
   return value;
 }
