@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The top-level directories that hold the workspace's crates, apart from `xtask`.
-pub(crate) const CRATE_DIRECTORIES: &[&str] = &["crates", "apps", "testing", "bench"];
+pub(crate) const CRATE_DIRECTORIES: &[&str] = &["crates", "apps", "testing", "bench", "examples"];
+/// The directories of a crate in which Cargo looks for Rust files.
+const TARGET_DIRECTORIES: &[&str] = &["src", "tests", "examples", "benches"];
 
 /// The root of a checked-out tree.
 #[derive(Clone, Debug)]
@@ -78,8 +80,8 @@ impl Tree {
         files
     }
 
-    /// The Rust sources whose path has the shape `TOP/NAME/PART/...`, for one of the given tops,
-    /// such as `crates`.
+    /// The Rust files in the directory `part`, such as `src`, of every crate below one of the
+    /// top-level directories `tops`. This includes nested crates such as `apps/chat/terminal`.
     #[must_use]
     pub fn rust_files(&self, tops: &[&str], part: &str) -> Vec<String> {
         self.files().into_iter().filter(|name| is_rust_in(name, tops, part)).collect()
@@ -90,8 +92,7 @@ fn is_rust_in(name: &str, tops: &[&str], part: &str) -> bool {
     let mut parts = name.split('/');
     name.ends_with(".rs")
         && parts.next().is_some_and(|top| tops.contains(&top))
-        && parts.next().is_some()
-        && parts.next() == Some(part)
+        && parts.skip(1).find(|directory| TARGET_DIRECTORIES.contains(directory)) == Some(part)
 }
 
 fn walk(root: &Path, folder: &Path, found: &mut Vec<String>) {

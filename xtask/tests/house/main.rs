@@ -17,3 +17,4 @@ mod rule_book;
 mod rust_source;
 mod scenario_book;
 mod tidy;
+mod tree;
