@@ -18,6 +18,7 @@ pub struct Row {
 const TYPES: &str = "outvote-types";
 const BOUNDS: &str = "outvote-bounds";
 const FSYNC: &str = "outvote-fsync";
+const TEXT: &str = "outvote-text";
 const PROTOCOL: &str = "outvote-protocol";
 const CRYPTO: &str = "outvote-crypto";
 const REPLICA: &str = "outvote-replica";
@@ -52,7 +53,13 @@ pub(crate) const TABLE: &[Row] = &[
     },
     // Means for all: they know nothing of what they bound.
     Row { name: BOUNDS, may_name: &[], may_use: Some(&[]), must_not_reach: &[] },
-    Row { name: FSYNC, may_name: &[], may_use: Some(&["rustix"]), must_not_reach: &[] },
+    Row { name: FSYNC, may_name: &[], may_use: Some(&["rustix", "thiserror"]), must_not_reach: &[] },
+    Row {
+        name: TEXT,
+        may_name: &[],
+        may_use: Some(&["emojis", "unicode-normalization"]),
+        must_not_reach: &[],
+    },
     Row {
         name: PROTOCOL,
         may_name: &[TYPES],
@@ -118,7 +125,7 @@ pub(crate) const TABLE: &[Row] = &[
     // name it themselves.
     Row {
         name: CHAT,
-        may_name: &[FSYNC, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
+        may_name: &[FSYNC, TEXT, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
         may_use: None,
         must_not_reach: &[SIM],
     },
@@ -156,13 +163,12 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM],
     },
-    // What all commands share. Of the chat it takes what a name is, and how text is made harmless
-    // for a terminal.
+    // Code that all commands share, whichever application they belong to.
     Row {
         name: COMMAND,
-        may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, CHAT],
+        may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, TEXT],
         may_use: None,
-        must_not_reach: &[SIM, BENCH],
+        must_not_reach: &[SIM, BENCH, CHAT],
     },
     Row {
         name: TERMINAL,

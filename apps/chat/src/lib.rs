@@ -42,7 +42,6 @@ mod chat;
 pub mod devices;
 pub mod import;
 mod invitation;
-mod joiners;
 #[cfg(not(feature = "planted-bugs"))]
 mod planted;
 #[cfg(feature = "planted-bugs")]

@@ -6,8 +6,8 @@ use crate::failure::Failure;
 use crate::time_words::now_us;
 use crate::{evidence_report, members_report};
 use outvote::{Client, CommitteeFile, ReplicaId};
-use outvote_chat::terminal::escape;
 use outvote_node::clocks::{ClockFound, ClockReading, Compared, compare};
+use outvote_text::escape;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 

@@ -9,10 +9,10 @@ mod directory;
 use crate::failure::Failure;
 use directory::{Directory, Place, Source};
 use outvote::{CommitteeFile, Digest, LatestCommittee, PublicKey};
-use outvote_chat::terminal::escape;
 use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::NOWHERE;
 use outvote_session::handovers::with_handovers;
+use outvote_text::escape;
 use std::collections::BTreeSet;
 use tokio::task::JoinSet;
 

@@ -4,9 +4,9 @@ use crate::failure::Failure;
 use crate::files;
 use crate::home_folder::HomeFolder;
 use outvote::{KeyPair, SessionKey};
-use outvote_chat::composed;
 use outvote_crypto::shell::shell_word;
 use outvote_crypto::{KeyFile, KeyFileError, KeyRole};
+use outvote_text::composed;
 use outvote_types::{Digest, Handover};
 use std::fs::{self, File};
 use std::io::ErrorKind;
@@ -119,8 +119,8 @@ impl Identities {
 
     /// Loads a name's key, generating one if necessary. The flag is true if the key is new.
     pub fn load_or_create(&self, name: &str) -> Result<(Identity, bool), Failure> {
-        if !outvote_chat::is_name(name) {
-            let max = outvote_chat::MAX_NAME_BYTES;
+        if !outvote_text::is_name(name) {
+            let max = outvote_text::MAX_NAME_BYTES;
             return Err(Failure::usage(format!(
                 "that is no name: it takes 1 to {max} bytes, no control characters, and not only white space"
             )));

@@ -2,7 +2,7 @@
 
 use crate::failure::Failure;
 use clap::ValueEnum;
-use outvote_chat::terminal::escape_lines;
+use outvote_text::escape_lines;
 use serde::Serialize;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::mpsc::sync_channel;

@@ -1,9 +1,9 @@
 //! Formats dates, durations and clock problems for users.
 
-use outvote_chat::import::LogTime;
 use outvote_node::clocks::costs_the_vote;
 use serde_json::Value;
 use std::time::{SystemTime, UNIX_EPOCH};
+use time::OffsetDateTime;
 
 /// One second in microseconds.
 const SECOND_US: u64 = 1_000_000;
@@ -24,7 +24,8 @@ pub fn is_to_come(time_us: u64) -> bool {
 
 /// Formats a timestamp's UTC date.
 pub fn day(time_us: u64) -> String {
-    LogTime::of_agreed(time_us).day.map(|day| day.to_string()).unwrap_or_default()
+    let seconds = i64::try_from(time_us / SECOND_US).unwrap_or(i64::MAX);
+    OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(OffsetDateTime::UNIX_EPOCH).date().to_string()
 }
 
 /// Formats a duration in a suitable unit.
@@ -68,7 +69,7 @@ pub fn clocks_apart(report: &Value) -> String {
 
 /// Returns a warning if new messages are getting timestamps in the future.
 pub fn wrong_date(report: &Value) -> Option<String> {
-    let day = LogTime::of_agreed(report["dated_us"].as_u64()?).day?;
+    let day = day(report["dated_us"].as_u64()?);
     Some(format!(
         "new messages are dated {day} (UTC), because the replicas' clocks once showed that: the agreed time never goes back, and \
          stands still until the clocks get there"

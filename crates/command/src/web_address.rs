@@ -35,7 +35,7 @@ fn of_replica(home: &Home, file: &CommitteeFile) -> Option<String> {
     let id = file.committee.members.iter().position(|member| member.consensus_key == key)?;
     let network = NodeConfig::load(&home.config()).ok()?.network;
     let announced = file.http.get(id).filter(|http| !http.is_empty() && !is_here(http));
-    let public = outvote_chat::public_url(&network, file.addresses.get(id)?);
+    let public = outvote_node::public_url(&network, file.addresses.get(id)?);
     public.or(announced.map(|http| format!("http://{http}"))).or_else(|| Some(local_url(network.http)))
 }
 

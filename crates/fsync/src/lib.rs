@@ -1,9 +1,12 @@
-//! Flushes files and directories to disk. This crate is internal to Outvote.
+//! File primitives: flushing to disk, atomic replacement and size-limited reads. This crate is
+//! internal to Outvote.
 //!
 //! On macOS, the standard library flushes with `F_FULLFSYNC`, which network volumes such as SMB
 //! shares do not support. The functions here fall back to `fsync` on such a volume. They never
 //! retry after any other error, because a second flush can succeed although the data was lost.
 
+pub mod atomic_file;
 mod flush;
+pub mod text_file;
 
 pub use flush::{sync_all, sync_directory, with_fallback};

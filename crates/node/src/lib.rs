@@ -30,7 +30,7 @@ pub mod probes;
 #[doc(hidden)]
 pub use serving::recorder;
 #[doc(hidden)]
-pub use start::{atomic_file, new_folder, text_file};
+pub use start::{atomic_file, new_folder, public_url, text_file};
 
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]

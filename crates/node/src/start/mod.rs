@@ -1,7 +1,6 @@
 //! A replica's lifecycle: its configuration, keys and directories, startup, epoch transitions and
 //! shutdown.
 
-pub mod atomic_file;
 mod config;
 mod config_keys;
 mod copied;
@@ -20,6 +19,7 @@ pub mod new_folder;
 mod node;
 mod only_copy;
 mod operator;
+mod public_url;
 mod roster;
 mod running;
 mod source;
@@ -35,6 +35,8 @@ pub use home::{Home, HomeKeys, load_committee};
 pub use liar_limit::{LiarRefusal, demo_folder, liar_refusal, liar_turn};
 pub use node::{Listeners, Node};
 pub use operator::Operator;
+pub use outvote_fsync::atomic_file;
+pub use public_url::public_url;
 pub use running::RunningNode;
 pub use start_over::{START_OVER_FILE, StartOver};
 pub(crate) use stint::{Ports, queues};

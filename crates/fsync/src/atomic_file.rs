@@ -62,7 +62,7 @@ impl Finished<'_> {
         fs::rename(place, path)?;
         *self.is_over = true;
         let above = path.parent().filter(|above| !above.as_os_str().is_empty());
-        outvote_fsync::sync_directory(above.unwrap_or(Path::new(".")))
+        crate::sync_directory(above.unwrap_or(Path::new(".")))
     }
 }
 
@@ -113,7 +113,7 @@ impl Draft {
     /// # Errors
     /// See [`Draft::keep`].
     pub fn finish(&self) -> io::Result<Finished<'_>> {
-        outvote_fsync::sync_all(&self.file)?;
+        crate::sync_all(&self.file)?;
         let is_over = self.is_over();
         if *is_over {
             return Err(io::Error::new(ErrorKind::Interrupted, "it was given up"));
