@@ -29,6 +29,7 @@ const STORAGE: &str = "outvote-storage";
 const WAL: &str = "outvote-wal";
 const TRANSPORT: &str = "outvote-transport";
 const CLIENT: &str = "outvote-client";
+const CLIENT_DIR: &str = "outvote-client-dir";
 const NODE: &str = "outvote-node";
 const SIM: &str = "outvote-sim";
 const BENCH: &str = "outvote-bench";
@@ -163,10 +164,17 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM],
     },
+    // Client libraries build on it, so it must not pull in the server or a command-line parser.
+    Row {
+        name: CLIENT_DIR,
+        may_name: &[FSYNC, TEXT, TYPES, CRYPTO, SESSION, CLIENT],
+        may_use: None,
+        must_not_reach: &[NODE, CHAT, "clap"],
+    },
     // Code that all commands share, whichever application they belong to.
     Row {
         name: COMMAND,
-        may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, TEXT],
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT_DIR, TEXT],
         may_use: None,
         must_not_reach: &[SIM, BENCH, CHAT],
     },

@@ -1,6 +1,11 @@
 //! The error type of commands: an exit code, and a message that says what failed and how to fix it.
 
+use crate::following::UNHEARD;
+use crate::home_folder::no_committee_hint;
 use crate::output::note;
+use outvote::{ClientError, OutboxError, load_committee};
+use outvote_client_dir::Error;
+use outvote_crypto::shell::shell_word;
 use std::fmt::Display;
 
 /// The exit code for wrong usage or configuration.
@@ -128,6 +133,71 @@ impl From<outvote::SnapshotError> for Failure {
         match error {
             Home(error) => error.into(),
             Key(_) | Refused(_) => Self::usage(error),
+            other => Self::failed(other),
+        }
+    }
+}
+
+impl From<ClientError> for Failure {
+    fn from(error: ClientError) -> Self {
+        match error {
+            ClientError::Deadline => Self::pending(error),
+            ClientError::Submit(_) | ClientError::QuestionTooLong | ClientError::Committee(_) => {
+                Self::usage(error)
+            }
+            ClientError::Refused { .. } => Self::rejected(error),
+            other => Self::failed(other),
+        }
+    }
+}
+
+impl From<OutboxError> for Failure {
+    fn from(error: OutboxError) -> Self {
+        match error {
+            OutboxError::Client(error) => error.into(),
+            OutboxError::Damaged { .. } | OutboxError::OtherKey { .. } => Self::usage(error),
+            other => Self::failed(other),
+        }
+    }
+}
+
+/// Chooses the exit code, and adds advice that names commands and flags.
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Client(error) => error.into(),
+            Error::Outbox(error) => error.into(),
+            Error::Rejected { .. } => Self::rejected(error),
+            Error::Queued { .. } => Self::pending(error),
+            Error::Pending => {
+                Self::pending(format!("{error} (see `outvote chat history` or `outvote status`)"))
+            }
+            Error::DemoStopped => Self::failed(format!("{error}, using the same --home if you passed one")),
+            Error::Discovery { .. } => Self::failed(format!(
+                "{error}, or pass a replica's address to `outvote join` with --from HOST:PORT"
+            )),
+            Error::AccessDenied { .. } => {
+                Self::usage(format!("{error}. To use another directory, pass it with --home"))
+            }
+            Error::NoCommittee { ref dir } => Self::usage(format!("{error}. {}", no_committee_hint(dir))),
+            // `load_committee` gives better error messages for common mistakes.
+            Error::InvalidCommittee { ref path, .. } => {
+                load_committee(path).map_or_else(Self::from, |_| Self::usage(&error))
+            }
+            Error::StaleCommittee => Self::usage(UNHEARD),
+            Error::UnknownIdentity { ref name, .. } => Self::usage(format!(
+                "{error}. To create it, run `outvote chat register {}`",
+                shell_word(name)
+            )),
+            Error::NoIdentity => {
+                Self::usage(format!("{error}. To create one, run `outvote chat register NAME`"))
+            }
+            Error::AmbiguousIdentity { .. } => Self::usage(format!("{error}. Choose one with --as NAME")),
+            Error::Read { .. }
+            | Error::InvalidFile { .. }
+            | Error::SecretExposed { .. }
+            | Error::InvalidName
+            | Error::KeyFile(_) => Self::usage(error),
             other => Self::failed(other),
         }
     }

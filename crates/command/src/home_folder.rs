@@ -1,33 +1,21 @@
 //! Selects the directory that a command works on (`--home`): a replica directory, or the directory
 //! of a whole cluster.
 
-use crate::connection::are_deserted;
 use crate::failure::Failure;
-use crate::files;
 use clap::Args;
-use outvote::{CommitteeFile, Home, load_committee};
-use outvote_crypto::Lineage;
+use outvote::{CommitteeFile, Home};
+use outvote_client_dir::ClientDir;
+pub use outvote_client_dir::committee_file::{committee_text, lineage_at, origin_in};
+use outvote_client_dir::connection::are_all_stopped;
 use outvote_crypto::shell::shell_word;
-use outvote_session::committee_file::machine_names;
-use outvote_session::{borders, handovers_in};
-use outvote_types::handover::origin_of;
 use outvote_types::{Digest, Handovers, Origin};
-use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::SystemTime;
 
 /// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
 /// The default directory that `outvote join` creates.
 pub const GUEST_HOME: &str = "outvote-chat";
-/// The path of the installed committee file in a cluster directory, and in a replica directory.
-const OF_CLUSTER: &str = "committee.toml";
-const OF_REPLICA: &str = "config/committee.toml";
-/// The paths at which a replica and the command-line client save later committees.
-const KEPT_BY_REPLICA: &str = "data/committee.toml";
-const KEPT_BY_COMMANDS: &str = "client/committee.toml";
 
 /// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
@@ -35,6 +23,12 @@ pub struct HomeFolder {
     /// A replica directory, or the directory of a demo or test network.
     #[arg(long, env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
     pub home: PathBuf,
+}
+
+impl From<&HomeFolder> for ClientDir {
+    fn from(folder: &HomeFolder) -> Self {
+        folder.dir()
+    }
 }
 
 impl Default for HomeFolder {
@@ -48,8 +42,8 @@ impl Default for HomeFolder {
 /// here, unless the demo is running here too.
 pub fn default_client_home() -> &'static str {
     let demo = HomeFolder { home: DEFAULT_HOME.into() };
-    let is_demo_running = || demo.committee().is_ok_and(|file| !are_deserted(&file.addresses));
-    let has_joined = Path::new(GUEST_HOME).join(OF_CLUSTER).is_file();
+    let is_demo_running = || demo.committee().is_ok_and(|file| !are_all_stopped(&file.addresses));
+    let has_joined = Path::new(GUEST_HOME).join("committee.toml").is_file();
     if has_joined && !is_demo_running() { GUEST_HOME } else { DEFAULT_HOME }
 }
 
@@ -73,100 +67,59 @@ impl HomeFolder {
         if is_set("OUTVOTE_HOME") { Self::default() } else { Self { home: default_client_home().into() } }
     }
 
-    /// Returns true if a committee file has been installed in this directory.
+    /// Returns the directory for use with `outvote-client-dir`.
+    pub fn dir(&self) -> ClientDir {
+        ClientDir::new(&self.home)
+    }
+
+    /// Returns the directory's path.
+    pub fn path(&self) -> &Path {
+        &self.home
+    }
+
+    /// See [`ClientDir::has_committee`].
     pub fn has_committee(&self) -> Result<bool, Failure> {
-        Ok(files::is_there(&self.home.join(OF_CLUSTER))? || files::is_there(&self.home.join(OF_REPLICA))?)
+        Ok(self.dir().has_committee()?)
     }
 
-    /// The IDs of this cluster and of the earlier clusters whose state it took over.
+    /// See [`ClientDir::cluster_ids`].
     pub fn cluster_ids(&self) -> Result<Vec<Digest>, Failure> {
-        let mut clusters = vec![self.committee()?.committee.cluster_id()];
-        clusters.extend(self.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
-        Ok(clusters)
+        Ok(self.dir().cluster_ids()?)
     }
 
-    /// Returns the latest committee that the files in this directory prove.
+    /// See [`ClientDir::committee`].
     pub fn committee(&self) -> Result<CommitteeFile, Failure> {
-        Ok(proven_at(&self.committee_path()?)?.file.clone())
+        Ok(self.dir().committee()?)
     }
 
-    /// Returns the handovers from earlier clusters, latest first. The list is empty unless the
-    /// cluster started from a snapshot.
-    pub fn handovers(&self) -> Handovers {
-        let text = self.given_path().and_then(|path| committee_text(&path));
-        text.map(|text| handovers_in(&text)).unwrap_or_default()
-    }
-
-    /// Returns the point from which the application's block numbers continue.
-    pub fn origin(&self) -> Origin {
-        origin_of(&self.handovers())
-    }
-
-    /// Returns each replica's machine name, if the committee file has one.
-    pub fn machine_names(&self) -> Vec<String> {
-        let text = self.committee_path().and_then(|path| committee_text(&path));
-        text.map(|text| machine_names(&text)).unwrap_or_default()
-    }
-
-    /// Returns the path of the latest committee file whose proof chain includes the installed
-    /// committee (H12). If two files have the same committee, the more recently written one wins,
-    /// because it has the newer addresses.
+    /// See [`ClientDir::committee_path`].
     pub fn committee_path(&self) -> Result<PathBuf, Failure> {
-        let given = self.given_path()?;
-        let of_replicas = self.homes().into_iter().map(|home| home.join(KEPT_BY_REPLICA));
-        let kept: Vec<_> = of_replicas.chain([self.kept_path()]).filter(|path| path.is_file()).collect();
-        if kept.is_empty() {
-            return Ok(given);
-        }
-        // Return an invalid file unchanged, so that the caller reports the error when reading it.
-        let Ok(known) = proven_at(&given) else { return Ok(given) };
-        let known = &known.lineage;
-        let proven = kept.into_iter().filter_map(|path| {
-            let lineage = &proven_at(&path).ok()?.lineage;
-            let is_later = lineage.committee(known.epoch()) == Some(known.present());
-            is_later.then(|| (lineage.epoch(), written_at(&path), path))
-        });
-        Ok(proven.fold((known.epoch(), written_at(&given), given), Ord::max).2)
+        Ok(self.dir().committee_path()?)
     }
 
-    /// Returns the path at which commands save the committee after following a membership change.
+    /// See [`ClientDir::handovers`].
+    pub fn handovers(&self) -> Handovers {
+        self.dir().handovers()
+    }
+
+    /// See [`ClientDir::origin`].
+    pub fn origin(&self) -> Origin {
+        self.dir().origin()
+    }
+
+    /// See [`ClientDir::machine_names`].
+    pub fn machine_names(&self) -> Vec<String> {
+        self.dir().machine_names()
+    }
+
+    /// See [`ClientDir::saved_committee_path`].
     pub fn kept_path(&self) -> PathBuf {
-        self.home.join(KEPT_BY_COMMANDS)
+        self.dir().saved_committee_path()
     }
 
-    /// Returns the possible replica directories: this directory and its `replica-*` subdirectories.
+    /// See [`ClientDir::replica_dirs`].
     pub fn homes(&self) -> Vec<PathBuf> {
-        let entries = std::fs::read_dir(&self.home).into_iter().flatten().flatten();
-        let within = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("replica-"));
-        let mut homes: Vec<_> = within.map(|entry| entry.path()).chain([self.home.clone()]).collect();
-        homes.sort();
-        homes
-    }
-
-    /// Returns the path of the committee file that was installed in this cluster or replica
-    /// directory.
-    fn given_path(&self) -> Result<PathBuf, Failure> {
-        for path in [self.home.join(OF_CLUSTER), self.home.join(OF_REPLICA)] {
-            if files::is_there(&path)? {
-                return Ok(path);
-            }
-        }
-        let home = self.home.display();
-        let others = self.others_nearby();
-        Err(Failure::usage(if Home::new(&self.home).config().is_file() {
-            format!(
-                "{home} has no config/committee.toml yet: install the file that `outvote committee create` made for all members"
-            )
-        } else if !others.is_empty() {
-            format!(
-                "no committee.toml in {home} or its config folder, but there is one nearby: {}",
-                how_to_name(&others)
-            )
-        } else {
-            format!(
-                "no committee.toml in {home} or its config folder: start `outvote demo`, or name the right folder with --home"
-            )
-        }))
+        self.dir().replica_dirs()
     }
 
     /// Fails if a directory of another cluster exists next to this one. Commands that create a key
@@ -176,103 +129,51 @@ impl HomeFolder {
         let cluster =
             |path: &Path| Self { home: path.into() }.committee().ok().map(|file| file.committee.cluster_id());
         let own = self.committee()?.committee.cluster_id();
-        let mut others = self.others_nearby();
+        let mut others = others_nearby(&self.home);
         others.retain(|other| cluster(other).is_some_and(|other| other != own));
         if others.is_empty() {
             return Ok(());
         }
         others.push(self.home.clone());
         Err(Failure::usage(format!(
-            "there is more than one chat here, and a new key belongs to one of them: {}",
-            how_to_name(&others)
+            "there is more than one chat in the current directory, so it is unclear which one the new key is for. {}",
+            selection_hint(&others)
         )))
     }
+}
 
-    /// Returns the other replica directories in the working directory, and the working directory
-    /// itself if it has a committee file.
-    fn others_nearby(&self) -> Vec<PathBuf> {
-        let names = std::fs::read_dir(".")
-            .into_iter()
-            .flatten()
-            .flatten()
-            .map(|entry| PathBuf::from(entry.file_name()));
-        let mut found: Vec<PathBuf> =
-            names.filter(|home| *home != self.home && home.join(OF_REPLICA).is_file()).collect();
-        found.sort();
-        if [OF_CLUSTER, OF_REPLICA].iter().any(|file| Path::new(file).is_file()) {
-            found.push(".".into());
-        }
-        found
-    }
+/// The advice for a directory that belongs to no cluster.
+pub const NO_COMMITTEE_HINT: &str =
+    "Start a demo with `outvote demo`, or pass the right directory with --home";
 
-    /// Returns the directory that contains the users' key files.
-    pub fn identities(&self) -> PathBuf {
-        self.home.join("client/identities")
-    }
-
-    /// Returns the directory's path.
-    pub fn path(&self) -> &Path {
-        &self.home
+/// Returns advice for a directory that has no committee file.
+pub(crate) fn no_committee_hint(dir: &Path) -> String {
+    let others = others_nearby(dir);
+    if Home::new(dir).config().is_file() {
+        "Copy the file that `outvote committee create` made for all members to config/committee.toml".into()
+    } else if others.is_empty() {
+        NO_COMMITTEE_HINT.into()
+    } else {
+        format!("Another directory nearby has one. {}", selection_hint(&others))
     }
 }
 
-/// Returns the point from which the application's block numbers continue, given a committee file or
-/// its directory.
-pub fn origin_in(committee: &Path) -> Origin {
-    let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    origin_of(&committee_text(path).map(|text| handovers_in(&text)).unwrap_or_default())
-}
-
-/// Returns the chain of committees that a committee file proves. `committee` may also be the file's
-/// directory.
-///
-/// # Errors
-/// Fails if the file is not a committee file, or if its proofs are invalid.
-pub fn lineage_at(committee: &Path) -> Result<Lineage, Failure> {
-    Ok(proven_at(committee)?.lineage.clone())
-}
-
-/// A committee file whose proofs have been verified.
-pub(crate) struct Proven {
-    text: String,
-    pub(crate) file: CommitteeFile,
-    pub(crate) lineage: Lineage,
-}
-
-/// Reads and verifies a committee file, given its path or directory. Commands call this repeatedly,
-/// so the result is cached by the file's text.
-pub(crate) fn proven_at(committee: &Path) -> Result<Arc<Proven>, Failure> {
-    /// The cache, with one entry per file that this process has read.
-    static CHECKED: Mutex<BTreeMap<PathBuf, Arc<Proven>>> = Mutex::new(BTreeMap::new());
-    let path = if committee.is_dir() { &committee.join(OF_CLUSTER) } else { committee };
-    // `load_committee` gives better error messages for common mistakes.
-    let explained = |failure| load_committee(path).map_or_else(Failure::from, |_| failure);
-    let text = committee_text(path).map_err(explained)?;
-    let mut checked = CHECKED.lock().unwrap_or_else(PoisonError::into_inner);
-    // Compare by text instead of path, because all replicas of a demo have identical files.
-    if let Some(proven) = checked.values().find(|proven| proven.text == text) {
-        return Ok(Arc::clone(proven));
+/// Returns the replica directories in the working directory other than `own`, and the working
+/// directory itself if it has a committee file.
+fn others_nearby(own: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(".").into_iter().flatten().flatten();
+    let names = entries.map(|entry| PathBuf::from(entry.file_name()));
+    let mut found: Vec<_> =
+        names.filter(|home| home != own && Home::new(home).committee().is_file()).collect();
+    found.sort();
+    if ClientDir::new(".").has_committee().unwrap_or(false) {
+        found.push(".".into());
     }
-    let (file, lineage) = CommitteeFile::parse_with_lineage(&text)
-        .map_err(|error| explained(Failure::usage(format!("{}: {error}", path.display()))))?;
-    let proven = Arc::new(Proven { text, file, lineage });
-    checked.insert(path.into(), Arc::clone(&proven));
-    Ok(proven)
-}
-
-/// Reads a committee file, with a size limit that allows for the proofs added by each membership
-/// change.
-pub fn committee_text(path: &Path) -> Result<String, Failure> {
-    files::read(path, borders::MAX_CHARACTERS as u64)
-}
-
-/// Returns a file's modification time, or `None` if it does not exist.
-pub(crate) fn written_at(path: &Path) -> Option<SystemTime> {
-    std::fs::metadata(path).and_then(|file| file.modified()).ok()
+    found
 }
 
 /// Formats a hint on how to select one of these directories.
-fn how_to_name(homes: &[PathBuf]) -> String {
+fn selection_hint(homes: &[PathBuf]) -> String {
     let options: Vec<String> = homes.iter().map(|home| format!("`--home {}`", shell_word(home))).collect();
-    format!("say {}, or set OUTVOTE_HOME", options.join(" or "))
+    format!("Pass {}, or set OUTVOTE_HOME", options.join(" or "))
 }

@@ -11,7 +11,6 @@ pub mod progress;
 pub mod time_words;
 
 // Arguments and input files.
-pub mod address;
 pub mod files;
 pub mod home_folder;
 pub mod text_arguments;
@@ -22,14 +21,11 @@ pub mod first_process;
 pub mod stopping;
 
 // Communication with a cluster.
-pub mod cluster_clock;
 pub mod cluster_report;
 pub mod connection;
-pub mod discovery;
 pub mod evidence_report;
 pub mod following;
-pub mod http;
-pub mod identities;
 pub mod members_report;
-pub mod seen;
 pub mod sending;
+
+pub use outvote_client_dir::{address, clock as cluster_clock, discovery, http, identities, seen};

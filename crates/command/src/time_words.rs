@@ -1,20 +1,14 @@
 //! Formats dates, durations and clock problems for users.
 
+pub use outvote_client_dir::clock::now_us;
 use outvote_node::clocks::costs_the_vote;
 use serde_json::Value;
-use std::time::{SystemTime, UNIX_EPOCH};
 use time::OffsetDateTime;
 
 /// One second in microseconds.
 const SECOND_US: u64 = 1_000_000;
 /// One day in microseconds.
 pub const DAY_US: u64 = 86_400 * SECOND_US;
-
-/// Returns the local clock's time in microseconds since 1970.
-pub fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
-}
 
 /// Returns true if a timestamp is more than a minute in the future, which happens after the
 /// replicas' clocks were wrong.

@@ -1,18 +1,14 @@
 //! Chooses the web address that a link made in this directory leads to.
 
 use crate::address::is_here;
-use crate::connection::is_deserted;
 use crate::failure::Failure;
-use crate::files;
 use crate::home_folder::HomeFolder;
 use outvote::{CommitteeFile, Home, NodeConfig};
+use outvote_client_dir::connection;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::path::PathBuf;
 
 /// Where a replica serves the web app on its own machine by default.
 pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
-/// The longest stored URL that is read.
-const URL_BYTES_MAX: u64 = 4096;
 
 /// The URL of the web app that belongs to this directory. In order of preference, it is served by
 /// the directory's own replica, by the machine that the user's invitation led to, or by any member.
@@ -22,10 +18,10 @@ pub fn of_folder(folder: &HomeFolder) -> Result<Option<String>, Failure> {
     let mut urls: Vec<String> =
         folder.homes().into_iter().filter_map(|home| of_replica(&Home::new(home), &file)).collect();
     if urls.is_empty() {
-        urls.extend(files::read(&stored_path(folder), URL_BYTES_MAX).ok().map(|url| url.trim().into()));
+        urls.extend(folder.dir().web_address());
         urls.extend(file.http.iter().filter(|http| !http.is_empty()).map(|http| format!("http://{http}")));
     }
-    let is_stopped = |url: &String| url.strip_prefix("http://").is_some_and(is_deserted);
+    let is_stopped = |url: &String| url.strip_prefix("http://").is_some_and(connection::is_stopped);
     Ok(urls.iter().find(|url| !is_stopped(url)).or(urls.first()).cloned())
 }
 
@@ -57,11 +53,5 @@ pub fn is_local(url: &str) -> bool {
 
 /// Stores the URL that the user's invitation led to, for the links that they make later.
 pub fn store(folder: &HomeFolder, url: &str) -> Result<(), Failure> {
-    let path = stored_path(folder);
-    path.parent().map_or(Ok(()), files::create_private_folder)?;
-    files::replace(&path, format!("{url}\n").as_bytes())
-}
-
-fn stored_path(folder: &HomeFolder) -> PathBuf {
-    folder.path().join("client/web-address")
+    Ok(folder.dir().set_web_address(url)?)
 }

@@ -93,7 +93,7 @@ fn a_damaged_import_is_named_with_the_cure_and_nothing_is_written_over() {
         }
         fs::remove_file(&path).unwrap();
         fs::create_dir(&path).unwrap();
-        assert_says(&import(), 2, &[name, "move it away"]);
+        assert_says(&import(), 2, &[name, "Move it away"]);
         fs::remove_dir(&path).unwrap();
         fs::write(&path, whole).unwrap();
         set_mode(&path, 0o600);
@@ -181,7 +181,7 @@ fn a_proof_that_is_longer_than_any_is_refused_and_never_read_whole() {
     make_enormous(&stage.path("bad.json"));
     for command in ["receipt", "evidence"] {
         let done = stage.run(&[command, "verify", "bad.json", "--committee", "net/committee.toml"]);
-        assert_says(&done, 1, &["bad.json", "no proof", "longer than", "right file"]);
+        assert_says(&done, 1, &["bad.json", "not a valid proof", "longer than", "right file"]);
     }
 }
 

@@ -175,10 +175,10 @@ fn a_home_that_is_closed_to_this_user_is_not_called_empty() {
     }
     for command in [&["status"][..], &["start"], &["chat", "rooms"], &["config", "check"]] {
         let done = run(&[command, &["--home", "net/replica-0"]].concat());
-        assert_says(&done, 2, &["net/replica-0, which belongs to user", "is closed to user", "its owner"]);
+        assert_says(&done, 2, &["net/replica-0, which belongs to user", "permission denied: user", "the owner"]);
     }
     let found = run(&["doctor", "--home", "net/replica-0"]).out;
-    assert!(found.contains("is closed to user") && !found.contains("outvote demo"), "{found}");
+    assert!(found.contains("permission denied: user") && !found.contains("outvote demo"), "{found}");
     set_mode(&home, 0o700);
 }
 

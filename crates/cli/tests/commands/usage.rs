@@ -51,7 +51,7 @@ fn who_talks_to_a_demo_that_was_stopped_is_told_to_start_it() {
     stage.testnet("net");
     let done = stage.run(&["chat", "rooms", "--home", "net"]);
     assert!(
-        done.code == 1 && done.err.contains("none runs") && done.err.contains("outvote demo"),
+        done.code == 1 && done.err.contains("the demo is not running") && done.err.contains("outvote demo"),
         "{done:?}"
     );
 }

@@ -92,10 +92,10 @@ impl Arrival {
 /// Fails with setup instructions if the directory has no committee file, which is the initial state
 /// of a new device.
 pub(super) fn check_folder(speaker: &Speaker) -> Result<(), Failure> {
-    let cure = "a new device must first learn where the chat is. Run `outvote join LINK --setup-only` with any invitation \
+    let cure = "A new device must first learn where the chat is. Run `outvote join LINK --setup-only` with any invitation \
         link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that file into a \
         directory here, and pass the directory with --home";
-    let usual = "start `outvote demo`, or name the right folder with --home";
+    let usual = outvote_command::home_folder::NO_COMMITTEE_HINT;
     speaker.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
 }
 
@@ -103,5 +103,5 @@ pub(super) fn check_folder(speaker: &Speaker) -> Result<(), Failure> {
 pub(super) fn settle(speaker: &Speaker, own: &mut Own) -> Result<(), Failure> {
     own.seen = (own.chain.number(), now_us());
     own.keep(speaker);
-    Identities::of(&speaker.folder).set_default(&own.told.name)
+    Ok(Identities::of(&speaker.folder).set_default(&own.told.name)?)
 }

@@ -125,7 +125,7 @@ pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, Failure> {
     }
     let keys = NickKeys::load(&file(folder))?;
     let Some(pair) = keys.pairs.get(name) else { return Ok(false) };
-    identities.save(name, pair)
+    Ok(identities.save(name, pair)?)
 }
 
 /// Returns the path of the key file.

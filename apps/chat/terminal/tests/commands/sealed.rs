@@ -378,7 +378,7 @@ fn a_sealed_line_stands_once_whenever_its_command_is_killed_and_lost_keys_come_b
     let keys = friends.file("ben", "keyring").unwrap();
     fs::write(&keys, "{").unwrap();
     let damaged = friends.run("ben", &["history", "@ada"]);
-    assert!(damaged.code == 2 && damaged.err.contains("move it away"), "{damaged:?}");
+    assert!(damaged.code == 2 && damaged.err.contains("Move it away"), "{damaged:?}");
     fs::remove_file(keys).unwrap();
     friends.reads("ben", "@ada", &said.iter().map(String::as_str).collect::<Vec<_>>(), Some("ada"));
 

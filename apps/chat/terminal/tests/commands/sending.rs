@@ -54,7 +54,7 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
     // Somebody who waits is told that nothing is lost, and what sends it.
     let said = demo.run_once(&["chat", "join", "lobby"]);
     assert!(said.code == 4 && said.out.is_empty(), "{said:?}");
-    for words in ["no agreement yet", "still pending", "It is kept", "`outvote chat send --home demo`"] {
+    for words in ["not committed yet", "still pending", "It is saved", "`outvote chat send --home demo`"] {
         assert!(said.err.contains(words), "{words}: {said:?}");
     }
     stopped.iter().for_each(|pid| signal(*pid, "CONT"));

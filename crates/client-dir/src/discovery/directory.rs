@@ -1,13 +1,12 @@
 //! One server's description of its cluster: the first committee and the members' addresses.
 
 use crate::http;
-use outvote::{Committee, CommitteeFile, Digest, PublicKey};
-use outvote_client::request_directory;
+use outvote_client::{CommitteeFile, request_directory};
 use outvote_crypto::{Verifier, names_successor};
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address, machine_names};
 use outvote_session::handovers_in;
 use outvote_types::limits::MAX_REPLICAS;
-use outvote_types::{Epoch, Handover, Handovers};
+use outvote_types::{Committee, Digest, Epoch, Handover, Handovers, PublicKey};
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -30,7 +29,7 @@ pub(super) enum Source {
 
 /// What a committee file says about a member besides its keys.
 #[derive(Clone, Debug, Deserialize)]
-pub(super) struct Place {
+pub(super) struct MemberInfo {
     pub(super) address: String,
     pub(super) http: String,
     pub(super) name: String,
@@ -43,7 +42,7 @@ pub(super) struct Directory {
     pub(super) first: Committee,
     pub(super) handovers: Handovers,
     /// The current members, by link key.
-    pub(super) places: BTreeMap<PublicKey, Place>,
+    pub(super) places: BTreeMap<PublicKey, MemberInfo>,
 }
 
 /// A replica's `directory` report.
@@ -57,7 +56,7 @@ struct Report {
 struct ReportedMember {
     link_key: String,
     #[serde(flatten)]
-    place: Place,
+    place: MemberInfo,
 }
 
 impl fmt::Display for Source {
@@ -99,7 +98,7 @@ async fn from_web_app(url: &str) -> Result<Directory, String> {
     let text = body["committee_file"].as_str().ok_or(error)?;
     let file = CommitteeFile::parse(text).map_err(|error| error.to_string())?;
     let places = file.addresses.into_iter().zip(file.http).zip(machine_names(text));
-    let places = places.map(|((address, http), name)| Place { address, http, name });
+    let places = places.map(|((address, http), name)| MemberInfo { address, http, name });
     Directory::new(None, text, file.committee.members.iter().map(|one| one.link_key).zip(places))
 }
 
@@ -126,11 +125,11 @@ impl Directory {
     fn new(
         sender: Option<PublicKey>,
         committee_file: &str,
-        places: impl Iterator<Item = (PublicKey, Place)>,
+        places: impl Iterator<Item = (PublicKey, MemberInfo)>,
     ) -> Result<Self, String> {
         let (_, lineage) =
             CommitteeFile::parse_with_lineage(committee_file).map_err(|error| error.to_string())?;
-        let is_usable = |Place { address, http, name }: &Place| {
+        let is_usable = |MemberInfo { address, http, name }: &MemberInfo| {
             is_plain_address(address)
                 && address != NOWHERE
                 && (http.is_empty() || is_plain_address(http))

@@ -6,13 +6,14 @@
 
 mod directory;
 
-use crate::failure::Failure;
-use directory::{Directory, Place, Source};
-use outvote::{CommitteeFile, Digest, LatestCommittee, PublicKey};
+use crate::error::Error;
+use directory::{Directory, MemberInfo, Source};
+use outvote_client::{ClientError, CommitteeFile, LatestCommittee};
 use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::NOWHERE;
 use outvote_session::handovers::with_handovers;
 use outvote_text::escape;
+use outvote_types::{Digest, PublicKey};
 use std::collections::BTreeSet;
 use tokio::task::JoinSet;
 
@@ -27,7 +28,7 @@ pub async fn fetch_committee_file(
     cluster: Digest,
     replicas: &[String],
     web_app: Option<&str>,
-) -> Result<String, Failure> {
+) -> Result<String, Error> {
     let mut search = Search { cluster, asked: BTreeSet::new(), found: Vec::new(), problems: Vec::new() };
     search.ask(replicas.iter().cloned().map(Source::Replica)).await;
     if let Some(url) = web_app.filter(|_| search.found.is_empty()) {
@@ -38,7 +39,7 @@ pub async fn fetch_committee_file(
     search.ask(search.addresses().into_iter().map(Source::Replica)).await;
     // A liar could omit handovers, or present a cluster that has since been replaced.
     let best = search.found.iter().max_by_key(|one| (one.handovers_since(&cluster), one.handovers.len()));
-    let best = best.ok_or_else(|| search.failure("no replica of this chat could be reached"))?;
+    let best = best.ok_or_else(|| search.error("no replica of this chat could be reached"))?;
 
     let count = best.first.members.len();
     let first = CommitteeFile {
@@ -48,16 +49,17 @@ pub async fn fetch_committee_file(
     };
     let mut latest = LatestCommittee::find(&first, &search.addresses()).await?;
     let members: Vec<PublicKey> = latest.file.committee.members.iter().map(|one| one.link_key).collect();
-    // With more than f members heard, the addresses do not all come from liars. Replicas of older
+    // With more than f members responded, the addresses do not all come from liars. Replicas of older
     // versions have no directory, so their web app's list has to be enough.
-    let heard = members.iter().filter(|key| search.directory_of(key).is_some()).count();
-    let needed = latest.file.committee.quorum().map_err(Failure::usage)?.weak();
-    if heard < needed && search.found.iter().all(|one| one.sender.is_some()) {
-        let what = format!("only {heard} of this chat's replicas could be reached, and {needed} are needed");
-        return Err(search.failure(&what));
+    let responded = members.iter().filter(|key| search.directory_of(key).is_some()).count();
+    let needed = latest.file.committee.quorum().map_err(ClientError::from)?.weak();
+    if responded < needed && search.found.iter().all(|one| one.sender.is_some()) {
+        let summary =
+            format!("only {responded} of this chat's replicas could be reached, and {needed} are needed");
+        return Err(search.error(&summary));
     }
     for (id, key) in members.iter().enumerate() {
-        if let Some(Place { address, http, name }) = search.place_of(key, &members).cloned() {
+        if let Some(MemberInfo { address, http, name }) = search.info_of(key, &members).cloned() {
             (latest.file.addresses[id], latest.file.http[id], latest.names[id]) = (address, http, name);
         }
     }
@@ -99,20 +101,17 @@ impl Search {
     }
 
     /// The member's own statement, or else the one that most members make, or else the web app's.
-    fn place_of(&self, link_key: &PublicKey, members: &[PublicKey]) -> Option<&Place> {
+    fn info_of(&self, link_key: &PublicKey, members: &[PublicKey]) -> Option<&MemberInfo> {
         let stated_by = |member: &PublicKey| self.directory_of(member)?.places.get(link_key);
-        let stated: Vec<&Place> = members.iter().filter_map(stated_by).collect();
-        let votes = |place: &&Place| stated.iter().filter(|other| other.address == place.address).count();
+        let stated: Vec<&MemberInfo> = members.iter().filter_map(stated_by).collect();
+        let votes =
+            |place: &&MemberInfo| stated.iter().filter(|other| other.address == place.address).count();
         let of_web_app = || self.found.iter().find(|one| one.sender.is_none())?.places.get(link_key);
         stated_by(link_key).or_else(|| stated.iter().copied().max_by_key(votes)).or_else(of_web_app)
     }
 
-    fn failure(&self, what: &str) -> Failure {
-        let problems: String = self.problems.iter().map(|problem| format!("\n  {problem}")).collect();
-        Failure::failed(format!(
-            "{what}.{problems}\nCheck your network connection. If the replicas have moved, ask for a new link, or \
-             pass a replica's address to `outvote join` with --from HOST:PORT"
-        ))
+    fn error(&self, summary: &str) -> Error {
+        Error::Discovery { summary: summary.into(), problems: self.problems.clone() }
     }
 }
 

@@ -1,6 +1,7 @@
 //! A replica's public address, in the `HOST:PORT` form that `committee.toml` uses.
 
-use outvote::{CommitteeFile, PublicKey};
+use outvote_client::CommitteeFile;
+use outvote_types::PublicKey;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 const FORM: &str = "it must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";

@@ -3,14 +3,19 @@
 //! The replicas enforce deadlines, such as the end of an invitation, by their own clocks. A command
 //! that computed a deadline from a wrong local clock would make it too short or too long.
 
-use crate::time_words::now_us;
-use outvote::Client;
+use outvote_client::Client;
 use serde_json::Value;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::task::JoinSet;
 
 /// How long to wait for a quorum of replicas to report their clocks.
 const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Returns the local clock's time in microseconds since 1970.
+pub fn now_us() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
+}
 
 /// Returns the cluster's time in microseconds since 1970. Falls back to the local clock if at most
 /// `f` replicas respond.

@@ -1,11 +1,10 @@
-//! The local users' identities: one key file each, and a default for commands without `--as`.
+//! The local users' identities: one key file each, and a default for callers that name none.
 
-use crate::failure::Failure;
+use crate::dir::ClientDir;
+use crate::error::Error;
 use crate::files;
-use crate::home_folder::HomeFolder;
-use outvote::{KeyPair, SessionKey};
-use outvote_crypto::shell::shell_word;
-use outvote_crypto::{KeyFile, KeyFileError, KeyRole};
+use outvote_client::SessionKey;
+use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole};
 use outvote_text::composed;
 use outvote_types::{Digest, Handover};
 use std::fs::{self, File};
@@ -27,17 +26,18 @@ pub const DRAFTS: &str = "drafts";
 pub const KEYRING: &str = "keyring";
 /// The extension of an identity's directory of operations that wait to be encrypted and sent.
 pub const UNSENT: &str = "unsent";
-/// The file that names the identity to use when `--as` is omitted.
+/// The file that names the identity to use when no name is given.
 const DEFAULT_FILE: &str = "default";
 
 /// The directory that contains the users' key files.
 #[derive(Debug)]
 pub struct Identities {
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 /// A user's name and signing key.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Identity {
     /// The name under which the key was registered.
     pub name: String,
@@ -75,8 +75,8 @@ impl Identity {
 
 impl Identities {
     /// Returns the identities stored in this directory.
-    pub fn of(folder: &HomeFolder) -> Self {
-        Self { folder: folder.identities() }
+    pub fn of(dir: impl Into<ClientDir>) -> Self {
+        Self { dir: dir.into().identities_dir() }
     }
 
     /// Returns the path of a name's key file. Some file systems ignore case, so if `Ada` exists,
@@ -86,20 +86,20 @@ impl Identities {
             [is_plain, |_| false].map(|is_plain| format!("{}.key", file_name(name, is_plain)));
         let files = self.files();
         let is_taken = files.iter().any(|file| *file == escaped || file.eq_ignore_ascii_case(&plain));
-        self.folder.join(if is_taken && !files.contains(&plain) { escaped } else { plain })
+        self.dir.join(if is_taken && !files.contains(&plain) { escaped } else { plain })
     }
 
     /// Returns the name as typed if a key exists under that spelling, and otherwise its
     /// Unicode-normalised form.
-    fn known_as(&self, typed: &str) -> String {
+    fn stored_name(&self, typed: &str) -> String {
         if self.path(typed).exists() { typed.into() } else { composed(typed) }
     }
 
-    /// Loads the identity that `--as` names. The default is the most recently registered identity,
-    /// or the only one.
-    pub fn load(&self, wanted: Option<&str>) -> Result<Identity, Failure> {
+    /// Loads the identity with this name. The default is the most recently registered identity, or
+    /// the only one.
+    pub fn load(&self, wanted: Option<&str>) -> Result<Identity, Error> {
         let name = match wanted {
-            Some(name) => self.known_as(name),
+            Some(name) => self.stored_name(name),
             None => self.default_name()?,
         };
         self.open(name)
@@ -107,9 +107,9 @@ impl Identities {
 
     /// Like [`Identities::load`], but returns `None` if no name was given and there is no default
     /// identity. Reading does not always need one.
-    pub fn key_if_any(&self, wanted: Option<&str>) -> Result<Option<(String, Arc<KeyPair>)>, Failure> {
+    pub fn key_if_any(&self, wanted: Option<&str>) -> Result<Option<(String, Arc<KeyPair>)>, Error> {
         let name = match (wanted, self.default_name()) {
-            (Some(name), _) => self.known_as(name),
+            (Some(name), _) => self.stored_name(name),
             (None, Ok(name)) => name,
             (None, Err(_)) => return Ok(None),
         };
@@ -118,28 +118,24 @@ impl Identities {
     }
 
     /// Loads a name's key, generating one if necessary. The flag is true if the key is new.
-    pub fn load_or_create(&self, name: &str) -> Result<(Identity, bool), Failure> {
+    pub fn load_or_create(&self, name: &str) -> Result<(Identity, bool), Error> {
         if !outvote_text::is_name(name) {
-            let max = outvote_text::MAX_NAME_BYTES;
-            return Err(Failure::usage(format!(
-                "that is no name: it takes 1 to {max} bytes, no control characters, and not only white space"
-            )));
+            return Err(Error::InvalidName);
         }
-        let name = self.known_as(name);
+        let name = self.stored_name(name);
         let path = self.path(&name);
-        let mut is_new = !path.exists() || set_aside_if_cut(&path);
+        let mut is_new = !path.exists() || move_if_truncated(&path);
         if is_new {
-            let pair =
-                KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+            let pair = KeyPair::generate().map_err(|error| Error::Random(error.to_string()))?;
             is_new = self.save(&name, &pair)?;
         }
         Ok((self.open(name)?, is_new))
     }
 
-    /// Atomically saves a key for a name that has none. Returns false if a concurrent command saved
+    /// Atomically saves a key for a name that has none. Returns false if a concurrent process saved
     /// one first, in which case that key stays.
-    pub fn save(&self, name: &str, pair: &KeyPair) -> Result<bool, Failure> {
-        files::create_private_folder(&self.folder)?;
+    pub fn save(&self, name: &str, pair: &KeyPair) -> Result<bool, Error> {
+        files::create_private_folder(&self.dir)?;
         let path = self.path(name);
         let draft = path.with_extension(format!("{}.new", std::process::id()));
         // Remove any leftover from an earlier process with the same process ID.
@@ -149,9 +145,9 @@ impl Identities {
             match error {
                 // Report the final path instead of the temporary one.
                 KeyFileError::Io { doing, source, .. } => {
-                    Failure::usage(KeyFileError::Io { path: path.clone(), doing, source })
+                    Error::KeyFile(KeyFileError::Io { path: path.clone(), doing, source })
                 }
-                other => Failure::usage(other),
+                other => Error::KeyFile(other),
             }
         })?;
         let linked = match fs::hard_link(&draft, &path) {
@@ -161,56 +157,44 @@ impl Identities {
             linked => linked.map(|()| true),
         };
         let _ = fs::remove_file(&draft);
-        let synced = linked.and_then(|is_kept| outvote_fsync::sync_directory(&self.folder).map(|()| is_kept));
+        let synced = linked.and_then(|is_saved| outvote_fsync::sync_directory(&self.dir).map(|()| is_saved));
         synced.map_err(|error| files::cannot("write", &path, &error))
     }
 
-    /// Sets the identity to use when `--as` is omitted.
-    pub fn set_default(&self, name: &str) -> Result<(), Failure> {
-        let folder = File::open(&self.folder).map_err(|error| files::cannot("open", &self.folder, &error))?;
+    /// Sets the identity to use when no name is given.
+    pub fn set_default(&self, name: &str) -> Result<(), Error> {
+        let dir = File::open(&self.dir).map_err(|error| files::cannot("open", &self.dir, &error))?;
         // Serialise concurrent writers, if the file system supports locks.
-        let _ = folder.lock();
-        files::replace(&self.folder.join(DEFAULT_FILE), name.as_bytes())
+        let _ = dir.lock();
+        files::replace(&self.dir.join(DEFAULT_FILE), name.as_bytes())
     }
 
-    fn open(&self, name: String) -> Result<Identity, Failure> {
+    fn open(&self, name: String) -> Result<Identity, Error> {
         Ok(Identity { keys: Arc::new(self.read(&name)?), file: self.path(&name), name })
     }
 
-    fn read(&self, name: &str) -> Result<KeyPair, Failure> {
+    fn read(&self, name: &str) -> Result<KeyPair, Error> {
         KeyFile::load(&self.path(name), KeyRole::Client).map_err(|error| match error {
-            KeyFileError::Missing { path } => Failure::usage(format!(
-                "there is no identity `{name}` here (no {}): `outvote chat register {}` makes one{}",
-                path.display(),
-                shell_word(name),
-                self.known()
-            )),
-            other => Failure::usage(other),
+            KeyFileError::Missing { path } => {
+                Error::UnknownIdentity { name: name.into(), path, known: self.names() }
+            }
+            other => other.into(),
         })
     }
 
-    fn known(&self) -> String {
-        let names = self.names();
-        if names.is_empty() { String::new() } else { format!("; known here: {}", names.join(", ")) }
-    }
-
-    fn default_name(&self) -> Result<String, Failure> {
-        if let Ok(name) = files::read(&self.folder.join(DEFAULT_FILE), files::NOTE_BYTES_MAX) {
+    fn default_name(&self) -> Result<String, Error> {
+        if let Ok(name) = files::read(&self.dir.join(DEFAULT_FILE), files::NOTE_BYTES_MAX) {
             return Ok(name);
         }
         match self.names().as_slice() {
             [name] => Ok(name.clone()),
-            [] => {
-                Err(Failure::usage("there is no identity here yet: `outvote chat register NAME` makes one"))
-            }
-            names => {
-                Err(Failure::usage(format!("who are you? Say --as NAME; known here: {}", names.join(", "))))
-            }
+            [] => Err(Error::NoIdentity),
+            names => Err(Error::AmbiguousIdentity { known: names.to_vec() }),
         }
     }
 
     fn files(&self) -> Vec<String> {
-        let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
+        let entries = fs::read_dir(&self.dir).into_iter().flatten().flatten();
         entries.filter_map(|entry| entry.file_name().into_string().ok()).collect()
     }
 
@@ -225,11 +209,11 @@ impl Identities {
 
 /// Moves aside a truncated key file, which an older version left if it was killed while writing.
 /// Nothing was ever signed with such a key. Returns true if the file was moved.
-fn set_aside_if_cut(path: &Path) -> bool {
+fn move_if_truncated(path: &Path) -> bool {
     let is_malformed = matches!(KeyFile::load(path, KeyRole::Client), Err(KeyFileError::Malformed { .. }));
     let is_short = fs::metadata(path).is_ok_and(|file| file.len() <= files::NOTE_BYTES_MAX);
-    let is_cut = is_malformed && is_short && fs::read(path).is_ok_and(|bytes| !bytes.ends_with(b"\n"));
-    is_cut && fs::rename(path, path.with_extension("cut")).is_ok()
+    let is_truncated = is_malformed && is_short && fs::read(path).is_ok_and(|bytes| !bytes.ends_with(b"\n"));
+    is_truncated && fs::rename(path, path.with_extension("cut")).is_ok()
 }
 
 /// Returns true if a byte is safe in a file name.

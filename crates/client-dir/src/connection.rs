@@ -1,0 +1,74 @@
+//! Connects to the cluster through the ordinary client, which trusts no single replica.
+
+use crate::dir::ClientDir;
+use crate::error::Error;
+use crate::{following, seen};
+use outvote_client::{Client, ClientError, Committed, Finished, Outcome, SessionKey, Ticket, Tunables};
+use std::io::ErrorKind;
+use std::net::{SocketAddr, TcpStream};
+
+/// Connects to the cluster that `dir` belongs to. If a `signer` is given, its session is opened
+/// too.
+pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Client, Error> {
+    let file = dir.committee()?;
+    let demo = file.committee.demo.then(|| file.addresses.clone());
+    let seen = seen::load(dir, &file);
+    let (follows, place) = (following::may_follow(dir).await?, dir.clone());
+    let builder = Client::builder(file).tunables(tunables()?).seen(seen).follow_changes(follows);
+    let builder = builder.on_change(move |latest| following::save_if_possible(&place, latest));
+    let builder = match signer {
+        Some(signer) => builder.identity(signer),
+        None => builder,
+    };
+    match builder.connect().await {
+        // Say that the demo is stopped, instead of listing a connection error for each replica.
+        Err(ClientError::TooFewReachable { reached: 0, .. })
+            if demo.is_some_and(|all| are_all_stopped(&all)) =>
+        {
+            Err(Error::DemoStopped)
+        }
+        done => Ok(done?),
+    }
+}
+
+/// Explains why no replica of this directory's cluster has been reached.
+pub(crate) fn unreachable_reason(dir: &ClientDir) -> String {
+    match dir.committee() {
+        Ok(file) if file.committee.demo && are_all_stopped(&file.addresses) => Error::DemoStopped.to_string(),
+        _ => format!(
+            "no replica can be reached (run `outvote doctor` to find the cause). {}",
+            following::FETCH_ADVICE
+        ),
+    }
+}
+
+/// Returns true if nothing listens at any of these loopback addresses.
+pub fn are_all_stopped(addresses: &[String]) -> bool {
+    addresses.iter().all(|address| is_stopped(address))
+}
+
+/// Returns true if this is a loopback address at which nothing listens.
+pub fn is_stopped(address: &str) -> bool {
+    let is_refused = |address: SocketAddr| {
+        address.ip().is_loopback()
+            && TcpStream::connect(address).is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
+    };
+    address.parse().is_ok_and(is_refused)
+}
+
+/// Returns the default client settings with a random jitter seed, so that clients rejected at the
+/// same time do not all retry at the same time.
+pub fn tunables() -> Result<Tunables, Error> {
+    let mut seed = [0; 8];
+    getrandom::fill(&mut seed).map_err(|error| Error::Random(error.to_string()))?;
+    Ok(Tunables { seed: u64::from_le_bytes(seed), ..Tunables::default() })
+}
+
+/// Converts a finished submission into a result. A rejection and a missed deadline become errors.
+pub fn settled(Finished { ticket, outcome }: Finished) -> Result<(Ticket, Committed), Error> {
+    match outcome {
+        Outcome::Committed(committed) => Ok((ticket, committed)),
+        Outcome::Rejected(rejected) => Err(Error::rejected(rejected.code, rejected.reason)),
+        Outcome::Pending => Err(Error::Pending),
+    }
+}

@@ -1,0 +1,148 @@
+//! The layout of a client directory.
+
+use crate::committee_file::{OF_CLUSTER, committee_text, load_verified};
+use crate::error::Error;
+use crate::files::{self, written_at};
+use outvote_session::committee_file::machine_names;
+use outvote_session::{CommitteeFile, handovers_in};
+use outvote_types::handover::origin_of;
+use outvote_types::{Digest, Handovers, Origin};
+use std::path::{Path, PathBuf};
+
+/// The path of the installed committee file in a replica directory.
+const OF_REPLICA: &str = "config/committee.toml";
+/// The paths at which a replica and the command-line client save later committees.
+const SAVED_BY_REPLICA: &str = "data/committee.toml";
+const SAVED_BY_CLIENT: &str = "client/committee.toml";
+/// The file that stores the web app's URL.
+const WEB_ADDRESS: &str = "client/web-address";
+
+/// A directory from which a client talks to a cluster: a client's own directory, a replica
+/// directory, or the directory of a whole demo cluster.
+#[derive(Clone, Debug)]
+pub struct ClientDir {
+    path: PathBuf,
+}
+
+impl From<&Self> for ClientDir {
+    fn from(dir: &Self) -> Self {
+        dir.clone()
+    }
+}
+
+impl ClientDir {
+    /// Refers to the directory at `path`, which need not exist yet.
+    pub fn new(path: impl Into<PathBuf>) -> Self {
+        Self { path: path.into() }
+    }
+
+    /// Creates the directory if necessary, and writes its committee file.
+    pub fn install_committee(&self, text: &str) -> Result<(), Error> {
+        files::create_private_folder(&self.path)?;
+        files::replace_public(&self.path.join(OF_CLUSTER), text.as_bytes())
+    }
+
+    /// Returns the web app's URL that [`ClientDir::set_web_address`] stored.
+    pub fn web_address(&self) -> Option<String> {
+        files::read(&self.path.join(WEB_ADDRESS), files::NOTE_BYTES_MAX).ok().map(|url| url.trim().into())
+    }
+
+    /// Stores the URL that the user's invitation led to, for the links that they make later.
+    pub fn set_web_address(&self, url: &str) -> Result<(), Error> {
+        let path = self.path.join(WEB_ADDRESS);
+        path.parent().map_or(Ok(()), files::create_private_folder)?;
+        files::replace(&path, format!("{url}\n").as_bytes())
+    }
+
+    /// Returns true if a committee file has been installed in this directory.
+    pub fn has_committee(&self) -> Result<bool, Error> {
+        Ok(files::is_there(&self.path.join(OF_CLUSTER))? || files::is_there(&self.path.join(OF_REPLICA))?)
+    }
+
+    /// The IDs of this cluster and of the earlier clusters whose state it took over.
+    pub fn cluster_ids(&self) -> Result<Vec<Digest>, Error> {
+        let mut clusters = vec![self.committee()?.committee.cluster_id()];
+        clusters.extend(self.handovers().iter().map(|handover| handover.record.committee.cluster_id()));
+        Ok(clusters)
+    }
+
+    /// Returns the latest committee that the files in this directory prove.
+    pub fn committee(&self) -> Result<CommitteeFile, Error> {
+        Ok(load_verified(&self.committee_path()?)?.file.clone())
+    }
+
+    /// Returns the handovers from earlier clusters, latest first. The list is empty unless the
+    /// cluster started from a snapshot.
+    pub fn handovers(&self) -> Handovers {
+        let text = self.installed_path().and_then(|path| committee_text(&path));
+        text.map(|text| handovers_in(&text)).unwrap_or_default()
+    }
+
+    /// Returns the point from which the application's block numbers continue.
+    pub fn origin(&self) -> Origin {
+        origin_of(&self.handovers())
+    }
+
+    /// Returns each replica's machine name, if the committee file has one.
+    pub fn machine_names(&self) -> Vec<String> {
+        let text = self.committee_path().and_then(|path| committee_text(&path));
+        text.map(|text| machine_names(&text)).unwrap_or_default()
+    }
+
+    /// Returns the path of the latest committee file whose proof chain includes the installed
+    /// committee (H12). If two files have the same committee, the more recently written one wins,
+    /// because it has the newer addresses.
+    pub fn committee_path(&self) -> Result<PathBuf, Error> {
+        let installed = self.installed_path()?;
+        let of_replicas = self.replica_dirs().into_iter().map(|dir| dir.join(SAVED_BY_REPLICA));
+        let saved: Vec<_> =
+            of_replicas.chain([self.saved_committee_path()]).filter(|path| path.is_file()).collect();
+        if saved.is_empty() {
+            return Ok(installed);
+        }
+        // Return an invalid file unchanged, so that the caller reports the error when reading it.
+        let Ok(known) = load_verified(&installed) else { return Ok(installed) };
+        let known = &known.lineage;
+        let proven = saved.into_iter().filter_map(|path| {
+            let lineage = &load_verified(&path).ok()?.lineage;
+            let is_later = lineage.committee(known.epoch()) == Some(known.present());
+            is_later.then(|| (lineage.epoch(), written_at(&path), path))
+        });
+        Ok(proven.fold((known.epoch(), written_at(&installed), installed), Ord::max).2)
+    }
+
+    /// Returns the path at which clients save the committee after following a membership change.
+    pub fn saved_committee_path(&self) -> PathBuf {
+        self.path.join(SAVED_BY_CLIENT)
+    }
+
+    /// Returns the possible replica directories: this directory and its `replica-*` subdirectories.
+    pub fn replica_dirs(&self) -> Vec<PathBuf> {
+        let entries = std::fs::read_dir(&self.path).into_iter().flatten().flatten();
+        let within = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with("replica-"));
+        let mut dirs: Vec<_> = within.map(|entry| entry.path()).chain([self.path.clone()]).collect();
+        dirs.sort();
+        dirs
+    }
+
+    /// Returns the path of the committee file that was installed in this cluster or replica
+    /// directory.
+    fn installed_path(&self) -> Result<PathBuf, Error> {
+        for path in [self.path.join(OF_CLUSTER), self.path.join(OF_REPLICA)] {
+            if files::is_there(&path)? {
+                return Ok(path);
+            }
+        }
+        Err(Error::NoCommittee { dir: self.path.clone() })
+    }
+
+    /// Returns the directory that contains the users' key files.
+    pub fn identities_dir(&self) -> PathBuf {
+        self.path.join("client/identities")
+    }
+
+    /// Returns the directory's path.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+}

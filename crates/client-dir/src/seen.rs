@@ -1,0 +1,54 @@
+//! Records the latest block that a client in this directory has seen. The next client accepts no
+//! older state (R7), so users read their own writes, and an import sees what the previous one
+//! posted.
+
+use crate::dir::ClientDir;
+use crate::files::{self, NOTE_BYTES_MAX, written_at};
+use outvote_client::CommitteeFile;
+use outvote_types::Sequence;
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// How long the recorded block is enforced. It expires because a cluster that was restored from
+/// backups could otherwise never respond.
+const ENFORCED_FOR: Duration = Duration::from_secs(60);
+
+/// H23: after this long without contact, the known members' keys may have been discarded and
+/// recovered by an attacker.
+const STALE_AFTER: Duration = Duration::from_secs(180 * 86_400);
+
+/// H23: returns true if, within the last 180 days, a client in this directory saw a block, a
+/// replica in it stored one, or the committee file was written.
+pub fn is_recent(dir: impl Into<ClientDir>) -> bool {
+    let dir = &dir.into();
+    let states = dir.replica_dirs().into_iter().map(|home| home.join("data/state.redb"));
+    let signs = [path(dir)]
+        .into_iter()
+        .chain(states)
+        .chain(std::iter::once_with(|| dir.committee_path().ok()).flatten());
+    signs.filter_map(|sign| written_at(&sign)).any(|at| at.elapsed().unwrap_or_default() < STALE_AFTER)
+}
+
+fn path(dir: &ClientDir) -> PathBuf {
+    dir.path().join("client/seen")
+}
+
+/// Returns the recorded block number, or 0 if it has expired or belongs to another cluster.
+pub fn load(dir: &ClientDir, file: &CommitteeFile) -> Sequence {
+    let path = path(dir);
+    let age = fs::metadata(&path).and_then(|file| file.modified()).ok().and_then(|at| at.elapsed().ok());
+    let text = files::read(&path, NOTE_BYTES_MAX).ok().filter(|_| age.is_some_and(|age| age < ENFORCED_FOR));
+    let cluster = file.committee.cluster_id().to_hex();
+    let known = text.as_deref().and_then(|text| text.strip_prefix(&cluster)?.trim().parse().ok());
+    Sequence(known.unwrap_or(0))
+}
+
+/// Records the latest block that a client saw. Errors are ignored, because the next client then
+/// only risks reading slightly older state.
+pub fn note(dir: impl Into<ClientDir>, file: &CommitteeFile, sequence: Sequence) {
+    let dir = &dir.into();
+    if sequence > load(dir, file) {
+        let _ = fs::write(path(dir), format!("{} {}", file.committee.cluster_id().to_hex(), sequence.0));
+    }
+}

@@ -1,0 +1,184 @@
+//! Sends requests as a local user, through a persistent outbox next to the key file.
+
+use crate::connection::{connect, unreachable_reason};
+use crate::dir::ClientDir;
+use crate::error::Error;
+use crate::identities::{Identity, OUTBOX};
+use crate::seen;
+use outvote_client::{Client, CommitteeFile, Finished, Outbox, OutboxEvent, Outcome};
+use outvote_crypto::KeyPair;
+use outvote_types::PublicKey;
+use std::path::PathBuf;
+use std::pin::pin;
+use std::time::Duration;
+use tokio::sync::OnceCell;
+use tokio::time::{sleep, timeout};
+
+/// After this time, an operation is saved to the outbox even if its session is not connected yet.
+const SAVE_AFTER: Duration = Duration::from_millis(1_200);
+/// The delay before retrying a failed connection.
+const RETRY: Duration = Duration::from_millis(200);
+
+/// A function that restores the private details that replicas omit from an operation's outcome,
+/// because blocks are public.
+pub type Completer = fn(&PublicKey, &[u8], &mut Outcome);
+
+/// Submits operations as one identity.
+pub struct Sender {
+    dir: ClientDir,
+    identity: Identity,
+    outbox: Outbox,
+    outbox_file: PathBuf,
+    /// A client without a session, whose queries consume no nonces.
+    client: OnceCell<Client>,
+    complete: (PublicKey, Completer),
+}
+
+impl Sender {
+    /// Creates a sender that uses `client`, or connects on demand if that is `None`. `on_event`
+    /// receives warnings, and the outcomes of operations that earlier senders left pending.
+    pub fn new(
+        dir: &ClientDir,
+        identity: Identity,
+        client: Option<Client>,
+        on_event: impl Fn(OutboxEvent<'_>) + Send + Sync + 'static,
+    ) -> Result<Self, Error> {
+        let committee = dir.committee()?;
+        let cluster = committee.committee.cluster_id();
+        identity.take_along(&cluster, &dir.handovers());
+        // Nonces are specific to a key and a cluster, so each pair has its own outbox.
+        let outbox_file = identity.file_about(&cluster, OUTBOX);
+        // Lock the key file, as older versions do, because one of them may be running at the same
+        // time.
+        let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();
+        let own_dir = dir.clone();
+        let outbox = outbox.on_event(move |event| {
+            if let OutboxEvent::Delivered { outcome, .. } = event {
+                note_seen(&own_dir, &committee, outcome);
+            }
+            on_event(event);
+        });
+        let client = OnceCell::new_with(client);
+        Ok(Self {
+            dir: dir.clone(),
+            identity,
+            outbox,
+            outbox_file,
+            client,
+            complete: (PublicKey::default(), |_, _, _| ()),
+        })
+    }
+
+    /// Sets the function that completes outcomes, and the user's key that is passed to it.
+    #[must_use]
+    pub fn completing(self, person: PublicKey, complete: Completer) -> Self {
+        Self { complete: (person, complete), ..self }
+    }
+
+    /// Makes operations expire. See [`Outbox::expiring`].
+    #[must_use]
+    pub fn expiring(self, life: Duration, replacement: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
+        Self { outbox: self.outbox.expiring(life, replacement), ..self }
+    }
+
+    /// Returns the public key that signs the requests.
+    pub fn key(&self) -> PublicKey {
+        self.identity.keys.public_key()
+    }
+
+    /// Returns the identity's name.
+    pub fn name(&self) -> &str {
+        &self.identity.name
+    }
+
+    /// Returns the client for queries and receipts, connecting if necessary. It consumes no nonces.
+    pub async fn client(&self) -> Result<&Client, Error> {
+        self.client.get_or_try_init(|| connect(&self.dir, None)).await
+    }
+
+    /// Deletes the identity's key and outbox, for example after its name was rejected.
+    pub fn forget_identity(&self) {
+        // Errors are ignored, because the files may not exist.
+        let _ = std::fs::remove_file(&self.outbox_file);
+        let _ = std::fs::remove_file(&self.identity.file);
+    }
+
+    /// Returns the client once the replicas have reported the session's state.
+    async fn connected(&self) -> Result<&Client, Error> {
+        let client = self.client().await?;
+        self.outbox.connect(client).await?;
+        Ok(client)
+    }
+
+    /// Returns the operations that have no outcome yet.
+    pub fn waiting(&self) -> Result<Vec<Vec<u8>>, Error> {
+        Ok(self.outbox.waiting()?)
+    }
+
+    /// Sends all pending operations, without a timeout.
+    pub async fn flush(&self) -> Result<(), Error> {
+        Ok(self.outbox.flush(self.client().await?).await?)
+    }
+
+    /// Returns the [`Error::Queued`] for a caller that has stopped waiting for an operation.
+    pub async fn timeout_error(&self) -> Error {
+        Error::Queued { reason: self.delay_reason().await }
+    }
+
+    /// Explains why an operation has not been committed, as far as this client can tell.
+    async fn delay_reason(&self) -> String {
+        let Some(client) = self.client.get() else { return unreachable_reason(&self.dir) };
+        let up = client.links().await.unwrap_or_default().iter().filter(|link| link.up).count();
+        match client.committee().committee.quorum() {
+            Ok(quorum) if up < quorum.quorum() => {
+                format!(
+                    "only {up} of {} replicas are reachable, and {} are needed to commit",
+                    quorum.n(),
+                    quorum.quorum()
+                )
+            }
+            _ => "the replicas did not commit the request in time (run `outvote doctor` to find the cause)"
+                .into(),
+        }
+    }
+
+    /// Sends an operation after all pending ones, and waits for its outcome without a timeout. The
+    /// operation is saved to disk first.
+    pub async fn submit(&self, operation: Vec<u8>) -> Result<Finished, Error> {
+        self.submit_by(None, operation).await
+    }
+
+    /// Like `submit`, but additionally signed by `author` if given.
+    pub async fn submit_by(&self, author: Option<&KeyPair>, operation: Vec<u8>) -> Result<Finished, Error> {
+        let mut connecting = pin!(self.connected());
+        // If connecting fails immediately, as it does for a stopped demo, the operation is not
+        // saved.
+        let early = timeout(SAVE_AFTER, &mut connecting).await.ok().transpose()?;
+        let kept = match author {
+            Some(author) => self.outbox.keep_by(author, operation.clone())?,
+            None => self.outbox.keep(operation.clone())?,
+        };
+        if early.is_none() && connecting.await.is_err() {
+            while self.connected().await.is_err() {
+                sleep(RETRY).await;
+            }
+        }
+        let client = self.client().await?;
+        match kept.deliver(client).await {
+            Ok(mut finished) => {
+                let (person, complete) = &self.complete;
+                complete(person, &operation, &mut finished.outcome);
+                note_seen(&self.dir, client.committee(), Some(&finished.outcome));
+                Ok(finished)
+            }
+            Err(error) if kept.is_waiting()? => Err(Error::Queued { reason: error.to_string() }),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+fn note_seen(dir: &ClientDir, committee: &CommitteeFile, outcome: Option<&Outcome>) {
+    if let Some(Outcome::Committed(committed)) = outcome {
+        seen::note(dir, committee, committed.sequence);
+    }
+}
