@@ -4,7 +4,7 @@ use outvote_client::CommitteeFile;
 use outvote_types::PublicKey;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-const FORM: &str = "it must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
+const FORM: &str = "the address must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
 
 /// A validated address at which others can connect to a replica.
 #[derive(Clone, Debug)]
@@ -27,8 +27,8 @@ impl Reached {
             Err(_) => return Err(FORM.into()),
         };
         if port == 0 || ip.is_some_and(|ip| ip.is_unspecified()) {
-            return Err("others cannot dial that: name the address and the port by which others reach this \
-                        machine; where it listens itself is said with --listen"
+            return Err("other machines cannot connect to this address. Give this machine's public address and port. The local address to \
+                        listen on is set separately, with --listen"
                 .into());
         }
         Ok(Self { text: text.into(), ip, port })
@@ -95,6 +95,7 @@ pub fn addresses_for_link(file: &CommitteeFile, own: Option<PublicKey>) -> Vec<S
 /// cluster ID, which does not show them that the file's creator enabled demo mode.
 pub fn open_demo(file: &CommitteeFile) -> Option<&'static str> {
     let is_open = file.committee.demo && !file.addresses.iter().all(|address| is_here(address));
-    is_open
-        .then_some("its committee file says `demo = true`: everybody who reaches a replica can make it lie")
+    is_open.then_some(
+        "its committee file says `demo = true`: anyone who can connect to a replica can make it lie",
+    )
 }

@@ -49,7 +49,7 @@ pub async fn fetch_committee_file(
     };
     let mut latest = LatestCommittee::find(&first, &search.addresses()).await?;
     let members: Vec<PublicKey> = latest.file.committee.members.iter().map(|one| one.link_key).collect();
-    // With more than f members responded, the addresses do not all come from liars. Replicas of older
+    // If more than f members respond, the addresses do not all come from liars. Replicas of older
     // versions have no directory, so their web app's list has to be enough.
     let responded = members.iter().filter(|key| search.directory_of(key).is_some()).count();
     let needed = latest.file.committee.quorum().map_err(ClientError::from)?.weak();

@@ -47,7 +47,7 @@ pub async fn unless_stopped<T>(work: impl Future<Output = Result<T, Failure>>) -
 /// finishes.
 async fn watch(mut stop: Stop, told: oneshot::Sender<()>) {
     stop.told().await;
-    note("stopping (Ctrl-C once more ends it at once)");
+    note("stopping (press Ctrl-C again to exit immediately)");
     // The receiver is gone if the work has just finished.
     let _ = told.send(());
     stop.interrupt.recv().await;

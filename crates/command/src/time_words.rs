@@ -40,13 +40,16 @@ pub fn span(us: u64) -> String {
 pub fn wrong_clock(replica: &Value) -> String {
     let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
     let (side, consequence) = match (ahead_us < 0, costs_the_vote(ahead_us)) {
-        (true, _) => ("behind", "this replica votes for none of their blocks: a vote less"),
-        (false, true) => {
-            ("ahead of", "this replica votes for none of their blocks, nor they for its own: a vote less")
+        (true, _) => {
+            ("behind", "this replica does not vote for their blocks, and the cluster has one vote fewer")
         }
-        (false, false) => ("ahead of", "they vote for none of its blocks, and it cannot lead"),
+        (false, true) => (
+            "ahead of",
+            "this replica and the others reject each other's blocks, and the cluster has one vote fewer",
+        ),
+        (false, false) => ("ahead of", "they do not vote for its blocks, and it cannot be the leader"),
     };
-    format!("{} {side} the others', so {consequence}", span(ahead_us.unsigned_abs()))
+    format!("{} {side} the other replicas' clocks, so {consequence}", span(ahead_us.unsigned_abs()))
 }
 
 /// Lists the offsets of all clocks when no majority agrees, such as `replica 0 +3.0 s, replica 1
@@ -65,7 +68,7 @@ pub fn clocks_apart(report: &Value) -> String {
 pub fn wrong_date(report: &Value) -> Option<String> {
     let day = day(report["dated_us"].as_u64()?);
     Some(format!(
-        "new messages are dated {day} (UTC), because the replicas' clocks once showed that: the agreed time never goes back, and \
-         stands still until the clocks get there"
+        "new messages are dated {day} (UTC), because the replicas' clocks were once set to that date. The cluster's time never goes \
+         backwards, so it stays there until the clocks catch up"
     ))
 }

@@ -48,7 +48,7 @@ fn a_clock_that_is_a_minute_slow_is_named_and_counted_as_a_vote_less() {
     let port = stage.testnet("net");
     let mut others: Vec<Running> = [0, 1, 3].map(|id| start(&stage, id)).into();
     let _slow = start_off(&stage, 2, &library, "-60s");
-    let named = "60 s behind the others'";
+    let named = "60 s behind the other replicas' clocks";
     let wrong = format!("WRONG replica 2: clock: it is {named}");
     says(&stage, "doctor", &["clocks: those of replica 0 and 1 and 3 agree", &wrong]);
     says(&stage, "status", &[&format!("replica 2: its clock is {named}")]);

@@ -17,7 +17,7 @@ fn a_command_without_a_home_names_the_one_that_is_there_and_makes_no_key_in_anot
     stage.testnet("net");
     fs::rename(stage.path("net/replica-0"), stage.path("ada")).unwrap();
     let lost = stage.run(&["chat", "register", "ada"]);
-    assert!(lost.code == 2 && lost.err.contains("say `--home ada`, or set OUTVOTE_HOME"), "{lost:?}");
+    assert!(lost.code == 2 && lost.err.contains("Pass `--home ada`, or set OUTVOTE_HOME"), "{lost:?}");
 
     stage.testnet("outvote-demo");
     fs::write(stage.path("old.log"), "[10:00] <oak> one\n").unwrap();
@@ -37,7 +37,7 @@ fn keys_need_no_disk_that_tells_capitals_apart_or_locks_what_is_only_read() {
     let demo = Demo::start(&[]);
     let first = demo.json(&["chat", "register", "Ada"]);
     let stranger = demo.run(&["chat", "send", "lobby", "hm", "--as", "ada"]);
-    assert!(stranger.code == 2 && stranger.err.contains("known here: Ada"), "{stranger:?}");
+    assert!(stranger.code == 2 && stranger.err.contains("Available identities: Ada"), "{stranger:?}");
     let second = demo.json(&["chat", "register", "ada"]);
     let [one, other] = [&first, &second].map(|told| told["file"].as_str().unwrap());
     assert!(!one.eq_ignore_ascii_case(other), "{one} {other}");
