@@ -1,5 +1,6 @@
 //! Configures and connects a client.
 
+use crate::batching::{Batches, CommandQueues};
 use crate::client::Client;
 use crate::driver::Driver;
 use crate::epochs::{Files, Keeper, Scout};
@@ -17,12 +18,21 @@ use tokio::sync::mpsc;
 /// overflow any platform's clock.
 const LONGEST_PATIENCE: Duration = Duration::from_secs(30 * 365 * 24 * 60 * 60);
 
+/// The timeouts that a `Client` handle applies itself.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timeouts {
+    /// The timeout for connecting and for opening a session.
+    pub(crate) connect: Duration,
+    /// The default timeout for `Client::execute`.
+    pub(crate) execute: Duration,
+}
+
 /// Configures a client before it connects.
 pub struct ClientBuilder {
     committee: CommitteeFile,
     identity: Option<(SessionKey, Option<Nonce>)>,
     tunables: Tunables,
-    patience: Duration,
+    timeouts: Timeouts,
     seen: Sequence,
     follows_changes: bool,
     keeper: Keeper,
@@ -30,9 +40,10 @@ pub struct ClientBuilder {
 
 impl ClientBuilder {
     pub(crate) fn new(committee: CommitteeFile) -> Self {
-        let (tunables, patience) = (Tunables::default(), Duration::from_secs(10));
+        let tunables = Tunables::default();
+        let timeouts = Timeouts { connect: Duration::from_secs(10), execute: Duration::from_secs(30) };
         let (seen, keeper) = (Sequence(0), Keeper::default());
-        Self { committee, identity: None, tunables, patience, seen, follows_changes: true, keeper }
+        Self { committee, identity: None, tunables, timeouts, seen, follows_changes: true, keeper }
     }
 
     /// Sets the key that signs this client's requests. When the client connects, it asks the
@@ -66,7 +77,15 @@ impl ClientBuilder {
     /// Use [`Duration::MAX`] to wait indefinitely.
     #[must_use]
     pub fn patience(mut self, patience: Duration) -> Self {
-        self.patience = patience.min(LONGEST_PATIENCE);
+        self.timeouts.connect = patience.min(LONGEST_PATIENCE);
+        self
+    }
+
+    /// Sets how long [`Client::execute`] waits for a result. The default is 30 s. Use
+    /// [`Duration::MAX`] to wait indefinitely.
+    #[must_use]
+    pub fn execute_timeout(mut self, timeout: Duration) -> Self {
+        self.timeouts.execute = timeout;
         self
     }
 
@@ -110,7 +129,7 @@ impl ClientBuilder {
     }
 
     fn start(self) -> Result<Starting, ClientError> {
-        let Self { committee: file, identity, tunables, patience, seen, follows_changes, keeper } = self;
+        let Self { committee: file, identity, tunables, timeouts, seen, follows_changes, keeper } = self;
         let session = identity.as_ref().map(|(signer, _)| signer.public_key());
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
@@ -118,8 +137,10 @@ impl ClientBuilder {
         let (commands, asked) = mpsc::unbounded_channel();
         let (happened, files) = (link::serve_all(&file), Files::new(file));
         let (scout, findings) = Scout::start(Arc::clone(&files), follows_changes, keeper);
-        tokio::spawn(Driver::new(pool, scout).run(asked, happened, findings));
-        Ok(Starting { client: Client::new(files, commands, session, patience), identity })
+        let queues = Arc::new(CommandQueues::default());
+        let batches = Batches::new(Arc::clone(&queues));
+        tokio::spawn(Driver::new(pool, scout, batches).run(asked, happened, findings));
+        Ok(Starting { client: Client::new(files, commands, queues, session, timeouts), identity })
     }
 }
 

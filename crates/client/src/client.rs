@@ -1,6 +1,7 @@
 //! `Client`, the public handle to a connected client.
 
-use crate::builder::ClientBuilder;
+use crate::batching::CommandQueues;
+use crate::builder::{ClientBuilder, Timeouts};
 use crate::command::{Answer, Command, Work};
 use crate::epochs::Files;
 use crate::error::ClientError;
@@ -34,14 +35,15 @@ pub struct LinkState {
 /// same connections. Cloning is cheap. The connections close when the last handle is dropped.
 ///
 /// Create one client per program and clone it wherever you submit requests. Do not connect a new
-/// client for each request that your server handles.
+/// client for each request that your server handles. Use [`Client::execute`] to send commands: it
+/// batches and retries them for you.
 #[derive(Clone, Debug)]
 pub struct Client {
     files: Arc<Files>,
-    commands: mpsc::UnboundedSender<Command>,
+    pub(crate) commands: mpsc::UnboundedSender<Command>,
+    pub(crate) queues: Arc<CommandQueues>,
     session: Option<PublicKey>,
-    /// The timeout for opening a session.
-    patience: Duration,
+    pub(crate) timeouts: Timeouts,
     /// When the client started to connect.
     since: Instant,
 }
@@ -56,17 +58,18 @@ impl Client {
     pub(crate) fn new(
         files: Arc<Files>,
         commands: mpsc::UnboundedSender<Command>,
+        queues: Arc<CommandQueues>,
         session: Option<PublicKey>,
-        patience: Duration,
+        timeouts: Timeouts,
     ) -> Self {
-        Self { files, commands, session, patience, since: Instant::now() }
+        Self { files, commands, queues, session, timeouts, since: Instant::now() }
     }
 
     pub(crate) async fn wait_until_usable(
         self,
         identity: Option<(SessionKey, Option<Nonce>)>,
     ) -> Result<Self, ClientError> {
-        let until = Instant::now() + self.patience;
+        let until = Instant::now() + self.timeouts.connect;
         // Recompute the quorum each time, because the committee may change while the client
         // connects.
         let quorum = || self.committee().committee.quorum();
@@ -141,7 +144,7 @@ impl Client {
         signers: Vec<SessionKey>,
         next: Option<Nonce>,
     ) -> Result<Vec<Self>, ClientError> {
-        let until = Instant::now() + self.patience;
+        let until = Instant::now() + self.timeouts.connect;
         let opening: Vec<_> = signers
             .into_iter()
             .map(|signer| {
@@ -167,7 +170,8 @@ impl Client {
     }
 
     /// Submits one operation and waits for its outcome, or until the deadline in
-    /// [`Tunables`](crate::Tunables) has passed.
+    /// [`Tunables`](crate::Tunables) has passed. The operation gets its own request and signature.
+    /// [`Client::execute`] is much faster when many tasks share the client, and retries by itself.
     ///
     /// Do not wrap this call in a shorter timeout. You would lose the request's ticket although the
     /// operation may still be executed, and submitting it again would execute it twice. Instead,

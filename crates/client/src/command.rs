@@ -63,6 +63,10 @@ pub(crate) enum Command {
         work: Work,
         answer: Answer<Finished>,
     },
+    /// The session's queue of commands to batch is no longer empty.
+    CommandsQueued {
+        session: PublicKey,
+    },
     AskAgain {
         ticket: Ticket,
         answer: Answer<Finished>,

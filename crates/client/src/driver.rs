@@ -1,5 +1,6 @@
 //! The driver: the single task that owns the session pool and connects it to callers and sockets.
 
+use crate::batching::Batches;
 use crate::client::LinkState;
 use crate::command::{Answer, Blocks, Command, Work};
 use crate::epochs::Scout;
@@ -48,6 +49,7 @@ pub(crate) struct Driver {
     pub(crate) started: tokio::time::Instant,
     pub(crate) links: Vec<LinkSlot>,
     waiting: BTreeMap<PublicKey, WaitingSubmissions>,
+    pub(crate) batches: Batches,
     pub(crate) opening: BTreeMap<PublicKey, Vec<Answer<()>>>,
     pub(crate) finishing: BTreeMap<Ticket, Vec<Answer<Finished>>>,
     /// The time after which each expiring request must no longer be sent.
@@ -60,7 +62,7 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    pub(crate) fn new(pool: Pool, scout: Scout) -> Self {
+    pub(crate) fn new(pool: Pool, scout: Scout, batches: Batches) -> Self {
         let links = scout.files.latest().committee.members.iter().map(|_| LinkSlot::default()).collect();
         Self {
             pool,
@@ -68,6 +70,7 @@ impl Driver {
             started: tokio::time::Instant::now(),
             links,
             waiting: BTreeMap::new(),
+            batches,
             opening: BTreeMap::new(),
             finishing: BTreeMap::new(),
             expiries: BTreeMap::new(),
@@ -150,6 +153,7 @@ impl Driver {
 
     fn is_waiting(&self) -> bool {
         !(self.finishing.is_empty()
+            && self.batches.is_idle()
             && self.opening.is_empty()
             && self.answering.is_empty()
             && self.receipts.is_empty())
@@ -179,6 +183,7 @@ impl Driver {
             }
             Command::Close { session } => {
                 self.pool.close(&session);
+                self.batches.close(&session);
                 self.opening.remove(&session);
                 self.waiting.remove(&session);
                 self.finishing.retain(|ticket, _| ticket.session != session);
@@ -188,6 +193,7 @@ impl Driver {
                 respond(answer, next.map_err(Into::into));
             }
             Command::Submit { session, work, answer } => self.on_submit(now, session, work, answer),
+            Command::CommandsQueued { session } => self.batches.on_queued(session),
             Command::AskAgain { ticket, answer } => match self.pool.ask_again(now, ticket) {
                 Ok(()) => {
                     self.pool.check_standing(now, ticket);
@@ -280,6 +286,15 @@ impl Driver {
         }
     }
 
+    /// Like `pump`, after a request has finished. If the request timed out, also fails the
+    /// submissions that still find no room.
+    fn pump_after(&mut self, now: Instant, session: PublicKey, timed_out: bool) {
+        self.pump(now, session);
+        if timed_out && !self.pool.has_room(&session) {
+            self.refuse_waiting(&session);
+        }
+    }
+
     /// Fails the session's queued submissions. Called when unresolved requests fill the nonce
     /// window, so that callers do not wait forever.
     fn refuse_waiting(&mut self, session: &PublicKey) {
@@ -333,6 +348,34 @@ impl Driver {
             .collect()
     }
 
+    /// Delivers the outcome of a submission.
+    fn on_finished(&mut self, now: Instant, ticket: Ticket, outcome: Outcome) {
+        // If replicas disagree on the outcome or have discarded it, report an error.
+        // Otherwise the request would stay pending forever without an explanation.
+        let is_pending = outcome == Outcome::Pending;
+        if !is_pending {
+            self.expiries.remove(&ticket);
+        }
+        let is_lost =
+            is_pending && (self.pool.is_contradicted(&ticket) || self.pool.is_outcome_gone(now, &ticket));
+        let answers = self.finishing.remove(&ticket).unwrap_or_default();
+        // `repeat_n` moves the outcome into the last item, so the usual single caller needs
+        // no clone.
+        for (outcome, answer) in std::iter::repeat_n(outcome, answers.len()).zip(answers) {
+            let told = match is_lost {
+                true => Err(ClientError::Contradicted { ticket }),
+                false => Ok(Finished { ticket, outcome }),
+            };
+            respond(answer, told);
+        }
+        if self.waiting.contains_key(&ticket.session) {
+            // Offer the free nonce to batches first, or a steady stream of submissions would
+            // starve them. Submissions get the first turn when a batch finishes.
+            self.batches.send(now, &mut self.pool);
+        }
+        self.pump_after(now, ticket.session, is_pending);
+    }
+
     /// Delivers one output of the pool to the callers that wait for it.
     pub(crate) fn on_output(&mut self, now: Instant, output: Output) {
         if !matches!(output, Output::Distrust { .. }) {
@@ -341,30 +384,17 @@ impl Driver {
         match output {
             // `carry_out` sends these messages itself.
             Output::Send { .. } => {}
-            Output::Finished { ticket, outcome } => {
-                // If replicas disagree on the outcome or have discarded it, report an error.
-                // Otherwise the request would stay pending forever without an explanation.
-                let is_pending = outcome == Outcome::Pending;
-                if !is_pending {
-                    self.expiries.remove(&ticket);
-                }
-                let is_lost = is_pending
-                    && (self.pool.is_contradicted(&ticket) || self.pool.is_outcome_gone(now, &ticket));
-                let answers = self.finishing.remove(&ticket).unwrap_or_default();
-                // `repeat_n` moves the outcome into the last item, so the usual single caller needs
-                // no clone.
-                for (outcome, answer) in std::iter::repeat_n(outcome, answers.len()).zip(answers) {
-                    let told = match is_lost {
-                        true => Err(ClientError::Contradicted { ticket }),
-                        false => Ok(Finished { ticket, outcome }),
-                    };
-                    respond(answer, told);
-                }
-                self.pump(now, ticket.session);
-                if is_pending && !self.pool.has_room(&ticket.session) {
-                    self.refuse_waiting(&ticket.session);
-                }
+            Output::BatchExecuted(batch) => {
+                let session = batch.ticket.session;
+                self.batches.on_executed(batch);
+                self.pump(now, session);
             }
+            Output::Finished { ticket, outcome } if self.batches.contains(&ticket) => {
+                let is_pending = outcome == Outcome::Pending;
+                self.batches.on_not_executed(now, &mut self.pool, ticket, outcome);
+                self.pump_after(now, ticket.session, is_pending);
+            }
+            Output::Finished { ticket, outcome } => self.on_finished(now, ticket, outcome),
             Output::Late { ticket } => {
                 if self.pool.has_room(&ticket.session) {
                     self.pump(now, ticket.session);

@@ -118,6 +118,7 @@ impl Driver {
         self.watch_again();
         let mut encoder = Encoder::default();
         loop {
+            self.batches.send(now, &mut self.pool);
             let outputs = self.pool.drain();
             if outputs.is_empty() {
                 break;

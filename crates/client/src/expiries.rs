@@ -46,6 +46,7 @@ impl Driver {
 
     fn withdraw(&mut self, ticket: Ticket) {
         self.pool.withdraw(ticket);
+        self.batches.abandon(ticket);
         for answer in self.finishing.remove(&ticket).unwrap_or_default() {
             respond(answer, Ok(Finished { ticket, outcome: Outcome::Pending }));
         }

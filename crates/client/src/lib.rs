@@ -4,8 +4,8 @@
 //! [`Client::builder`] connects to a committee. All clones and all sessions of a [`Client`] share
 //! the same connections. One task, the driver, owns the sans-I/O session pool from
 //! `outvote-session`, and one further task serves each connection. They communicate through
-//! channels instead of locks. The client works even if up to `f` replicas are offline or lying from
-//! the start.
+//! channels, except for the queue of [`Client::execute`]. The client works even if up to `f`
+//! replicas are offline or lying from the start.
 
 mod epochs;
 mod error;
@@ -21,6 +21,7 @@ mod driver;
 mod driver_links;
 mod expiries;
 
+mod batching;
 mod builder;
 mod client;
 mod follow;
@@ -29,6 +30,7 @@ mod submission;
 
 mod outbox;
 
+pub use batching::{ExecuteError, Executed, Execution, PendingExecution};
 pub use builder::ClientBuilder;
 pub use client::{Client, LinkState};
 #[doc(hidden)]

@@ -130,9 +130,10 @@ pub use embedded::Embedded;
 pub use outvote_client::Verdict;
 pub use outvote_client::{
     AnswerError, Answered, Client, ClientBuilder, ClientError, Committed, CommittedBlock, CommitteeFile,
-    CommitteeFileError, Conclusion, Finished, Follow, KeptRequest, LinkState, MemberEntry, OperationResult,
-    Outbox, OutboxError, OutboxEvent, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey,
-    SignedAnswer, SignedStatement, Submission, SubmitError, Ticket, Tunables,
+    CommitteeFileError, Conclusion, ExecuteError, Executed, Execution, Finished, Follow, KeptRequest,
+    LinkState, MemberEntry, OperationResult, Outbox, OutboxError, OutboxEvent, Outcome, PendingExecution,
+    ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey, SignedAnswer, SignedStatement, Submission,
+    SubmitError, Ticket, Tunables,
 };
 pub use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Sign, sign_author, sign_request};
 pub use outvote_ledger::{Answer, Application, Context, Sandbox, StateReader, StateWriter};

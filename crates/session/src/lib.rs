@@ -57,7 +57,8 @@ pub use follow::Follower;
 pub use follower_output::{CommittedBlock, FollowerOutput};
 pub use handovers::handovers_in;
 pub use output::{
-    Answered, Committed, OperationResult, Outcome, Output, QueryId, ReceiptId, Rejected, SubmitError, Ticket,
+    Answered, BatchResults, Committed, OperationResult, Outcome, Output, QueryId, ReceiptId, Rejected,
+    SubmitError, Ticket,
 };
 pub use pool::Pool;
 pub use receipt::{Conclusion, ProvenOperation, Receipt, ReceiptError};

@@ -2,7 +2,9 @@
 
 use outvote_types::client::ToReplica;
 use outvote_types::reply::Outcome as SignedOutcome;
-use outvote_types::{Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, ResultKind, Sequence, Signed};
+use outvote_types::{
+    Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, Request, ResultKind, Sequence, Signed,
+};
 
 /// Identifies a request by its session and nonce. Retrying with the same ticket never executes the
 /// request twice.
@@ -40,6 +42,8 @@ pub enum Output {
         /// The request's outcome.
         outcome: Outcome,
     },
+    /// A request from `Pool::submit_batch` was executed. Replaces [`Output::Finished`].
+    BatchExecuted(BatchResults),
     /// A request that no caller is waiting for has progressed, so its session may have room for
     /// more requests.
     ///
@@ -115,6 +119,22 @@ impl Committed {
     pub fn answer(&self) -> Option<&Answer> {
         self.results.first().map(|result| &result.answer)
     }
+}
+
+/// The results of a request whose operations belong to different callers. Unlike [`Outcome`], it
+/// keeps each operation's result even if the application rejected all of them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BatchResults {
+    /// The request's ticket.
+    pub ticket: Ticket,
+    /// The request itself.
+    pub request: Request,
+    /// The sequence number of the block that executed the request.
+    pub sequence: Sequence,
+    /// The position of the first operation among that block's results.
+    pub position: u32,
+    /// One result per operation, in order.
+    pub answers: Vec<Answer>,
 }
 
 /// A request that `f + 1` replicas have rejected. None of its operations took effect.

@@ -1,6 +1,6 @@
 //! The state of one request that is waiting for its outcome.
 
-use crate::output::{Committed, OperationResult, Outcome, Rejected};
+use crate::output::{BatchResults, Committed, OperationResult, Outcome, Rejected, Ticket};
 use crate::tally::{Decision, Tally, Word};
 use crate::timers::after_ms;
 use outvote_types::client::{OperationOutcome, ProvenResult};
@@ -64,6 +64,8 @@ pub(crate) enum Weighed {
 pub(crate) struct Pending {
     pub(crate) request: Request,
     pub(crate) digest: Digest,
+    /// Whether the request came from `Pool::submit_batch`.
+    pub(crate) is_batch: bool,
     /// The time at which the caller submitted or last retried the request.
     pub(crate) launched: Instant,
     /// The time at which the request is reported as pending.
@@ -122,6 +124,7 @@ impl Pending {
         Self {
             request,
             digest,
+            is_batch: false,
             launched: never,
             deadline: never,
             spread_at: never,
@@ -195,7 +198,7 @@ impl Pending {
                 Weighed::Nothing
             }
             ResultKind::Applied | ResultKind::NonceReused | ResultKind::Refused => {
-                self.tally.add(reply, result.operations.into_inner());
+                self.tally.add(reply, result.position, result.operations.into_inner());
                 Weighed::Nothing
             }
         }
@@ -256,7 +259,7 @@ impl Pending {
         if self.displaced.count() >= weak {
             return Some(Outcome::Rejected(nonce_reused()));
         }
-        let Decision { word, results, proof } = self.tally.decision(weak)?;
+        let Decision { word, results, proof, .. } = self.tally.decision(weak)?;
         // R6: only "applied" proves execution.
         if !results.iter().any(|result| result.kind == ResultKind::Applied) {
             return results.first().map(|first| Outcome::Rejected(refusal(first)));
@@ -268,6 +271,19 @@ impl Pending {
         let results = results.collect();
         let (sequence, block, request) = (word.sequence, word.id, self.digest);
         Some(Outcome::Committed(Committed { sequence, block, request, results, proof }))
+    }
+
+    /// R3: returns the results of an executed batch once `weak` replicas agree on them. Returns
+    /// `None` until then, and for every other request.
+    pub(crate) fn batch_results(&self, ticket: Ticket, weak: usize) -> Option<BatchResults> {
+        let Decision { word, position, results, .. } = self.is_batch.then(|| self.tally.decision(weak))??;
+        // E5: a request whose nonce was used by another request never reached the application.
+        if results.iter().any(|result| result.kind == ResultKind::NonceReused) {
+            return None;
+        }
+        let answers = results.iter().map(|result| result.answer.clone()).collect();
+        let request = self.request.clone();
+        Some(BatchResults { ticket, request, sequence: word.sequence, position, answers })
     }
 
     /// Returns true if more than `liars` replicas disagree with the most common result.

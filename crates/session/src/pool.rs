@@ -177,6 +177,26 @@ impl Pool {
         self.submit_signed(now, request)
     }
 
+    /// Like [`Pool::submit`], for operations from different callers. If the request is executed,
+    /// [`Output::BatchExecuted`] follows, even after the deadline. [`Output::Finished`] only
+    /// reports that the request is pending or was rejected as a whole.
+    ///
+    /// # Errors
+    /// See [`SubmitError`]. Nothing is sent if this fails.
+    pub fn submit_batch(
+        &mut self,
+        now: Instant,
+        session: &PublicKey,
+        operations: Vec<Operation>,
+    ) -> Result<Ticket, SubmitError> {
+        let ticket = self.submit(now, session, operations)?;
+        let pending = self.sessions.get_mut(session).and_then(|state| state.pending.get_mut(&ticket.nonce));
+        if let Some(pending) = pending {
+            pending.is_batch = true;
+        }
+        Ok(ticket)
+    }
+
     /// Sends an already signed request, such as one signed elsewhere or saved before a restart.
     ///
     /// # Errors

@@ -1,7 +1,7 @@
 //! The pool's handling of messages from replicas.
 
 use crate::output::{Answered, Outcome, Output, QueryId, ReceiptId, Ticket};
-use crate::pending::{NONCE_REUSED_CODE, Weighed};
+use crate::pending::{NONCE_REUSED_CODE, Pending, Weighed};
 use crate::pool::Pool;
 use crate::tally::Word;
 use crate::timers::{Timer, after_ms};
@@ -133,19 +133,22 @@ impl Pool {
     fn settle(&mut self, now: Instant, ticket: Ticket) {
         // R2, R3: require f + 1 replicas, so that at least one is honest.
         let weak = if planted::is_on(Bug::OneWordIsEnough) { 1 } else { self.keyring().quorum().weak() };
+        let state = self.sessions.get(&ticket.session);
+        let Some(pending) = state.and_then(|state| state.pending.get(&ticket.nonce)) else { return };
+        if let Some(batch) = pending.batch_results(ticket, weak) {
+            self.remove_decided(now, ticket);
+            self.note_seen(batch.sequence);
+            self.outputs.push(Output::BatchExecuted(batch));
+            return self.send_put_off(now, ticket.session);
+        }
+        let Some(outcome) = pending.outcome(weak) else { return };
+        let Some(pending) = self.remove_decided(now, ticket) else { return };
         let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
-        let Some(outcome) = state.pending.get(&ticket.nonce).and_then(|pending| pending.outcome(weak)) else {
-            return;
-        };
-        let Some(pending) = state.pending.remove(&ticket.nonce) else { return };
-        self.inquiries.remove(&ticket);
-        state.on_outcome(now, pending.sent_at, self.links.is_crowded_since(pending.sent_at));
         // E2: only an invalid request leaves its nonce unused. A rejection by the application uses
         // up the nonce, whatever its error code.
         if pending.is_invalid(weak) || planted::is_on(Bug::RetriesUnderNewNonce) {
             state.release(ticket.nonce);
         }
-        self.timers.cancel(pending.timer_at, Timer::Request(ticket.session, ticket.nonce.0));
         if pending.is_told {
             state.keep_late(ticket.nonce, outcome.clone());
         }
@@ -164,6 +167,16 @@ impl Pool {
             self.finish(now, ticket, outcome);
         }
         self.send_put_off(now, ticket.session);
+    }
+
+    /// Removes a request that has an outcome, cancels its timer and updates the congestion window.
+    fn remove_decided(&mut self, now: Instant, ticket: Ticket) -> Option<Pending> {
+        let state = self.sessions.get_mut(&ticket.session)?;
+        let pending = state.pending.remove(&ticket.nonce)?;
+        self.inquiries.remove(&ticket);
+        state.on_outcome(now, pending.sent_at, self.links.is_crowded_since(pending.sent_at));
+        self.timers.cancel(pending.timer_at, Timer::Request(ticket.session, ticket.nonce.0));
+        Some(pending)
     }
 
     pub(crate) fn finish(&mut self, now: Instant, ticket: Ticket, outcome: Outcome) {

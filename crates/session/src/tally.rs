@@ -27,6 +27,8 @@ struct Claim {
     /// The operations' results. Claims with equal results share one allocation, so they can be
     /// compared by pointer.
     results: Arc<Vec<OperationOutcome>>,
+    /// The position of the first operation among the block's results.
+    position: u32,
 }
 
 impl Claim {
@@ -38,9 +40,10 @@ impl Claim {
         Arc::ptr_eq(&self.results, &other.results)
     }
 
-    /// Returns true if both claims have the same sequence number, block, result root and results.
+    /// Returns true if both claims have the same sequence number, block, result root, position and
+    /// results.
     fn is_like(&self, other: &Self) -> bool {
-        self.word() == other.word() && self.has_results_of(other)
+        self.word() == other.word() && self.position == other.position && self.has_results_of(other)
     }
 }
 
@@ -48,6 +51,8 @@ impl Claim {
 #[derive(Debug)]
 pub(crate) struct Decision<'a> {
     pub(crate) word: Word,
+    /// The position of the first operation among the block's results.
+    pub(crate) position: u32,
     /// One result per operation.
     pub(crate) results: &'a [OperationOutcome],
     /// Exactly as many matching replies as are needed to prove the result.
@@ -63,11 +68,11 @@ pub(crate) struct Tally {
 impl Tally {
     /// Records a claim whose signature and Merkle proof have been verified. It replaces the
     /// replica's earlier claim, because an honest replica only has one final result per request.
-    pub(crate) fn add(&mut self, reply: &Arc<Signed<Reply>>, results: Vec<OperationOutcome>) {
+    pub(crate) fn add(&mut self, reply: &Arc<Signed<Reply>>, position: u32, results: Vec<OperationOutcome>) {
         let known = self.claims.iter().find(|claim| *claim.results == results);
         let results = known.map_or_else(|| Arc::new(results), |claim| Arc::clone(&claim.results));
         self.claims.retain(|claim| claim.reply.body.replica != reply.body.replica);
-        self.claims.push(Claim { reply: Arc::clone(reply), results });
+        self.claims.push(Claim { reply: Arc::clone(reply), results, position });
     }
 
     /// Returns true if this reply from `from` is already recorded.
@@ -95,6 +100,6 @@ impl Tally {
             self.agreeing(first).map(|claim| (*claim.reply).clone()).collect();
         proof.sort_by_key(|reply| reply.body.replica);
         proof.truncate(weak);
-        Some(Decision { word: first.word(), results: &first.results, proof })
+        Some(Decision { word: first.word(), position: first.position, results: &first.results, proof })
     }
 }

@@ -204,7 +204,10 @@ impl SessionClient {
             Output::Finished { ticket, outcome } => self.on_outcome(now_us, ticket, outcome, wishes),
             Output::Answered { query, answer } => self.on_answer(query, answer, wishes),
             Output::Distrust { replica, why } => wishes.push(Wish::Distrust(replica, why)),
-            Output::Ready { .. } | Output::Receipt { .. } | Output::Late { .. } => {}
+            Output::Ready { .. }
+            | Output::Receipt { .. }
+            | Output::Late { .. }
+            | Output::BatchExecuted(_) => {}
         }
     }
 

@@ -4,6 +4,7 @@
 mod skipped;
 mod support;
 
+mod batching;
 mod changes;
 mod counting;
 mod damage;

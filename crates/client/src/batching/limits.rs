@@ -1,0 +1,58 @@
+//! Limits the size of a session's batches and the number of its commands in flight.
+
+use outvote_types::limits::MAX_ANSWER_BYTES;
+
+/// The maximum number of commands in a batch. At this size the signature is a negligible part of
+/// the cost, and busy replicas would admit larger requests later (P5).
+const MAX_COMMANDS: usize = 256;
+/// The maximum size of a batch's commands. A session has at most 64 requests in flight, so it holds
+/// at most 16 MiB of commands.
+pub(super) const MAX_BYTES: usize = 256 << 10;
+/// From this number of commands in flight, the session counts as heavily loaded.
+const HEAVY_LOAD_COMMANDS: usize = 512;
+/// The maximum number of batches in flight under heavy load. Throughput is then limited by CPU
+/// time, so fewer and larger batches are faster.
+const HEAVY_LOAD_BATCHES: usize = 32;
+/// The expected size of a batch's results stays below half of the limit for one request (E12).
+const RESULT_BYTES_PER_BATCH: usize = MAX_ANSWER_BYTES / 2;
+/// The expected size of all results in flight stays well below the limit for one block (E12).
+const RESULT_BYTES_IN_FLIGHT: usize = 4 * MAX_ANSWER_BYTES;
+
+/// One session's batches in flight, and the size of its recent results.
+#[derive(Debug, Default)]
+pub(super) struct Load {
+    batches: usize,
+    commands: usize,
+    /// The expected size of one result. It rises immediately and at most halves with each batch.
+    result_bytes: usize,
+}
+
+impl Load {
+    /// Returns the maximum number of commands for the next batch, or 0 if it has to wait for an
+    /// earlier batch to finish.
+    pub(super) fn batch_limit(&self) -> usize {
+        if self.commands >= HEAVY_LOAD_COMMANDS && self.batches >= HEAVY_LOAD_BATCHES {
+            return 0;
+        }
+        let result_bytes = self.result_bytes.clamp(1, MAX_ANSWER_BYTES);
+        let per_batch = (RESULT_BYTES_PER_BATCH / result_bytes).clamp(1, MAX_COMMANDS);
+        per_batch.min((RESULT_BYTES_IN_FLIGHT / result_bytes).saturating_sub(self.commands))
+    }
+
+    pub(super) const fn on_sent(&mut self, commands: usize) {
+        self.batches += 1;
+        self.commands += commands;
+    }
+
+    pub(super) const fn on_finished(&mut self, commands: usize) {
+        self.batches = self.batches.saturating_sub(1);
+        self.commands = self.commands.saturating_sub(commands);
+    }
+
+    /// Records that a batch returned `count` results with a total size of `bytes`.
+    pub(super) fn on_results(&mut self, count: usize, bytes: usize) {
+        if let Some(mean) = bytes.checked_div(count) {
+            self.result_bytes = mean.max(self.result_bytes / 2);
+        }
+    }
+}

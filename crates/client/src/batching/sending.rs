@@ -1,0 +1,172 @@
+//! The driver's part of batching: signs queued commands, retries them, and delivers their results.
+
+use crate::batching::limits::Load;
+use crate::batching::outcome::{BatchError, Executed};
+use crate::batching::queue::{Caller, CommandQueues};
+use crate::error::ClientError;
+use outvote_session::{BatchResults, Outcome, Pool, Ticket};
+use outvote_types::{Answer, Instant, PublicKey};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The error codes with which replicas reject a command because other results have used up the
+/// result budget of its request or its block (E12).
+const NO_ROOM_CODES: [&str; 2] = ["answers-too-long", "no-room-for-answer"];
+/// How often such a command is sent again before its caller receives the rejection. The limit is
+/// needed because an application could use the same codes for a final rejection.
+const MAX_RESENDS: u8 = 16;
+
+/// The batches of all sessions of a client.
+pub(crate) struct Batches {
+    queues: Arc<CommandQueues>,
+    /// The sessions that may have queued commands.
+    backlog: BTreeSet<PublicKey>,
+    loads: BTreeMap<PublicKey, Load>,
+    /// The callers of each request in flight, in the order of its operations.
+    in_flight: BTreeMap<Ticket, Vec<Caller>>,
+}
+
+impl Batches {
+    pub(crate) const fn new(queues: Arc<CommandQueues>) -> Self {
+        Self { queues, backlog: BTreeSet::new(), loads: BTreeMap::new(), in_flight: BTreeMap::new() }
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.in_flight.is_empty() && self.backlog.is_empty()
+    }
+
+    pub(crate) fn contains(&self, ticket: &Ticket) -> bool {
+        self.in_flight.contains_key(ticket)
+    }
+
+    /// Records that a caller has queued commands for `session`.
+    pub(crate) fn on_queued(&mut self, session: PublicKey) {
+        self.backlog.insert(session);
+    }
+
+    /// Sends as many queued commands as the limits allow.
+    pub(crate) fn send(&mut self, now: Instant, pool: &mut Pool) {
+        let mut backlog = std::mem::take(&mut self.backlog);
+        backlog.retain(|session| self.send_for(now, pool, session));
+        self.backlog = backlog;
+    }
+
+    /// Sends one session's queued commands. Returns true if some of them have to wait.
+    fn send_for(&mut self, now: Instant, pool: &mut Pool, session: &PublicKey) -> bool {
+        if pool.next_nonce(session).is_none() {
+            self.queues.discard(session);
+            return false;
+        }
+        let load = self.loads.entry(*session).or_default();
+        loop {
+            if !pool.has_room(session) {
+                // If the window is full of `submit` requests that timed out, only a retry frees it.
+                if !pool.is_at_work(session) {
+                    pool.take_up_again(now, session);
+                }
+                return true;
+            }
+            let limit = load.batch_limit();
+            if limit == 0 {
+                return true;
+            }
+            let taken = self.queues.take(session, limit);
+            if !taken.callers.is_empty() {
+                match pool.submit_batch(now, session, taken.operations) {
+                    Ok(ticket) => {
+                        load.on_sent(taken.callers.len());
+                        self.in_flight.insert(ticket, taken.callers);
+                    }
+                    Err(error) => report(taken.callers, &BatchError::Client(error.into())),
+                }
+            }
+            if !taken.has_more {
+                return false;
+            }
+        }
+    }
+
+    /// Delivers each command's result to its caller.
+    pub(crate) fn on_executed(&mut self, batch: BatchResults) {
+        let BatchResults { ticket, request, sequence, position, answers } = batch;
+        let (mut count, mut bytes) = (0, 0);
+        for ((caller, answer), index) in self.finish(ticket).into_iter().zip(answers).zip(0u32..) {
+            if had_no_room(&answer)
+                && caller.resends < MAX_RESENDS
+                && !caller.reply.is_closed()
+                && let Some(operation) = request.body.operations.get(index as usize)
+            {
+                // The rejection was final and had no effect, so a new request cannot execute the
+                // command twice.
+                let caller = Caller { resends: caller.resends + 1, ..caller };
+                self.queues.put_back(ticket.session, operation.payload.clone(), caller);
+                self.backlog.insert(ticket.session);
+                continue;
+            }
+            count += 1;
+            bytes += answer.length();
+            let position = position.saturating_add(index);
+            drop(caller.reply.send(Ok(Executed { answer, sequence, position, request_id: ticket, index })));
+        }
+        if let Some(load) = self.loads.get_mut(&ticket.session) {
+            load.on_results(count, bytes);
+        }
+    }
+
+    /// Handles a batch that was rejected as a whole or has missed the pool's deadline.
+    pub(crate) fn on_not_executed(
+        &mut self,
+        now: Instant,
+        pool: &mut Pool,
+        ticket: Ticket,
+        outcome: Outcome,
+    ) {
+        if let Outcome::Rejected(rejected) = outcome {
+            report(self.finish(ticket), &BatchError::Rejected(rejected));
+        } else if pool.is_contradicted(&ticket) || pool.is_outcome_gone(now, &ticket) {
+            self.abandon(ticket);
+        } else if pool.ask_again(now, ticket).is_ok() {
+            // Retry even if no caller is waiting, because later requests cannot be executed without
+            // this one (E2). `ask_again` fails only if the results are already among the outputs.
+            pool.check_standing(now, ticket);
+        }
+    }
+
+    /// Reports that the results of a batch cannot be determined.
+    pub(crate) fn abandon(&mut self, ticket: Ticket) {
+        report(self.finish(ticket), &BatchError::Client(ClientError::Contradicted { ticket }));
+    }
+
+    /// Forgets a session's commands. Their callers see a closed channel.
+    pub(crate) fn close(&mut self, session: &PublicKey) {
+        self.queues.discard(session);
+        self.backlog.remove(session);
+        self.loads.remove(session);
+        self.in_flight.retain(|ticket, _| ticket.session != *session);
+    }
+
+    /// Removes a batch from those in flight and returns its callers.
+    fn finish(&mut self, ticket: Ticket) -> Vec<Caller> {
+        let Some(callers) = self.in_flight.remove(&ticket) else { return Vec::new() };
+        if let Some(load) = self.loads.get_mut(&ticket.session) {
+            load.on_finished(callers.len());
+        }
+        callers
+    }
+}
+
+impl Drop for Batches {
+    fn drop(&mut self) {
+        self.queues.close();
+    }
+}
+
+fn had_no_room(answer: &Answer) -> bool {
+    matches!(answer, Answer::Refused { code, .. } if NO_ROOM_CODES.contains(&code.as_str()))
+}
+
+fn report(callers: Vec<Caller>, error: &BatchError) {
+    for caller in callers {
+        drop(caller.reply.send(Err(error.clone())));
+    }
+}
