@@ -4,7 +4,7 @@ use outvote_client::CommitteeFile;
 use outvote_types::PublicKey;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-const FORM: &str = "the address must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
+const EXPECTED_FORMAT: &str = "the address must be HOST:PORT, such as ada.example.org:4100 or 192.0.2.7:4100";
 
 /// A validated address at which others can connect to a replica.
 #[derive(Clone, Debug)]
@@ -18,13 +18,13 @@ pub struct Reached {
 impl Reached {
     /// Parses `HOST:PORT`. The error explains what is wrong with the text.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let (host, port) = text.rsplit_once(':').ok_or(FORM)?;
-        let port: u16 = port.parse().map_err(|_| FORM)?;
+        let (host, port) = text.rsplit_once(':').ok_or(EXPECTED_FORMAT)?;
+        let port: u16 = port.parse().map_err(|_| EXPECTED_FORMAT)?;
         let ip = match text.parse::<SocketAddr>() {
             Ok(address) => Some(address.ip()),
             Err(_) if host.eq_ignore_ascii_case("localhost") => Some(Ipv4Addr::LOCALHOST.into()),
             Err(_) if is_host_name(host) => None,
-            Err(_) => return Err(FORM.into()),
+            Err(_) => return Err(EXPECTED_FORMAT.into()),
         };
         if port == 0 || ip.is_some_and(|ip| ip.is_unspecified()) {
             return Err("other machines cannot connect to this address. Give this machine's public address and port. The local address to \
@@ -60,9 +60,9 @@ impl Reached {
 /// Returns true for a valid DNS name. A name that ends in a number is rejected as a mistyped IP
 /// address, which some systems would silently complete.
 fn is_host_name(host: &str) -> bool {
-    let is_fine = |character: char| character.is_ascii_alphanumeric() || matches!(character, '-' | '_');
+    let is_allowed = |character: char| character.is_ascii_alphanumeric() || matches!(character, '-' | '_');
     let labels = || host.strip_suffix('.').unwrap_or(host).split('.');
-    labels().all(|label| !label.is_empty() && label.chars().all(is_fine))
+    labels().all(|label| !label.is_empty() && label.chars().all(is_allowed))
         && labels().next_back().is_some_and(|last| !last.chars().all(|character| character.is_ascii_digit()))
 }
 

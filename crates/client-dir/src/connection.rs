@@ -13,9 +13,9 @@ pub async fn connect(dir: &ClientDir, signer: Option<SessionKey>) -> Result<Clie
     let file = dir.committee()?;
     let demo = file.committee.demo.then(|| file.addresses.clone());
     let seen = seen::load(dir, &file);
-    let (follows, place) = (following::may_follow(dir).await?, dir.clone());
+    let (follows, own_dir) = (following::may_follow(dir).await?, dir.clone());
     let builder = Client::builder(file).tunables(tunables()?).seen(seen).follow_changes(follows);
-    let builder = builder.on_change(move |latest| following::save_if_possible(&place, latest));
+    let builder = builder.on_change(move |latest| following::save_if_possible(&own_dir, latest));
     let builder = match signer {
         Some(signer) => builder.identity(signer),
         None => builder,

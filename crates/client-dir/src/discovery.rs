@@ -92,8 +92,8 @@ impl Search {
 
     /// Every address that any directory lists for a member.
     fn addresses(&self) -> Vec<String> {
-        let places = self.found.iter().flat_map(|one| one.places.values());
-        places.map(|place| place.address.clone()).collect::<BTreeSet<_>>().into_iter().collect()
+        let member_info = self.found.iter().flat_map(|one| one.member_info.values());
+        member_info.map(|info| info.address.clone()).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     fn directory_of(&self, link_key: &PublicKey) -> Option<&Directory> {
@@ -102,11 +102,10 @@ impl Search {
 
     /// The member's own statement, or else the one that most members make, or else the web app's.
     fn info_of(&self, link_key: &PublicKey, members: &[PublicKey]) -> Option<&MemberInfo> {
-        let stated_by = |member: &PublicKey| self.directory_of(member)?.places.get(link_key);
+        let stated_by = |member: &PublicKey| self.directory_of(member)?.member_info.get(link_key);
         let stated: Vec<&MemberInfo> = members.iter().filter_map(stated_by).collect();
-        let votes =
-            |place: &&MemberInfo| stated.iter().filter(|other| other.address == place.address).count();
-        let of_web_app = || self.found.iter().find(|one| one.sender.is_none())?.places.get(link_key);
+        let votes = |info: &&MemberInfo| stated.iter().filter(|other| other.address == info.address).count();
+        let of_web_app = || self.found.iter().find(|one| one.sender.is_none())?.member_info.get(link_key);
         stated_by(link_key).or_else(|| stated.iter().copied().max_by_key(votes)).or_else(of_web_app)
     }
 

@@ -25,9 +25,11 @@ pub fn stored(dir: &ClientDir) -> Result<LatestCommittee, Error> {
 /// theirs.
 fn with_known_names(mut latest: LatestCommittee, known: &LatestCommittee) -> LatestCommittee {
     for (member, name) in latest.file.committee.members.iter().zip(&mut latest.names) {
-        let place = known.file.committee.members.iter().position(|other| other == member);
-        if let Some(here) = place.and_then(|place| known.names.get(place)).filter(|here| !here.is_empty()) {
-            name.clone_from(here);
+        let index = known.file.committee.members.iter().position(|other| other == member);
+        if let Some(local_name) =
+            index.and_then(|index| known.names.get(index)).filter(|local_name| !local_name.is_empty())
+        {
+            name.clone_from(local_name);
         }
     }
     latest
@@ -81,8 +83,8 @@ pub fn save_if_possible(dir: &ClientDir, latest: &LatestCommittee) {
     let Ok(known) = stored(dir) else { return };
     // H23: new addresses do not prove recent contact, so saving them must not make a stale
     // directory look recent.
-    let is_news = latest.file != known.file && latest.lineage.epoch() >= known.lineage.epoch();
-    if is_own && is_news && seen::is_recent(dir) {
+    let is_new = latest.file != known.file && latest.lineage.epoch() >= known.lineage.epoch();
+    if is_own && is_new && seen::is_recent(dir) {
         let _ = save(dir, &with_known_names(latest.clone(), &known));
     }
 }

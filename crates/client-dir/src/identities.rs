@@ -53,21 +53,21 @@ impl Identity {
         Arc::clone(&self.keys) as SessionKey
     }
 
-    /// Returns the path of this identity's data file with the extension `what`. The name depends on
+    /// Returns the path of this identity's data file with the extension `extension`. The name depends on
     /// the cluster, so that a new cluster in the same directory ignores the old one's data.
-    pub fn file_about(&self, cluster: &Digest, what: &str) -> PathBuf {
+    pub fn file_about(&self, cluster: &Digest, extension: &str) -> PathBuf {
         let session = Digest::of_parts(&[&cluster.0, &self.keys.public_key().0]).to_hex();
-        self.file.with_extension(format!("{}.{what}", &session[..16]))
+        self.file.with_extension(format!("{}.{extension}", &session[..16]))
     }
 
     /// Renames this identity's data files from a predecessor cluster so that they apply to
     /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
     pub fn take_along(&self, cluster: &Digest, handovers: &[Handover]) {
-        for what in [OUTBOX, READ, WISHES, DEVICES, DRAFTS, KEYRING, UNSENT] {
-            let own = self.file_about(cluster, what);
+        for extension in [OUTBOX, READ, WISHES, DEVICES, DRAFTS, KEYRING, UNSENT] {
+            let own = self.file_about(cluster, extension);
             for handover in handovers.iter().filter(|_| !own.exists()) {
                 // Errors are ignored, because the old file usually does not exist.
-                let _ = fs::rename(self.file_about(&handover.record.committee.cluster_id(), what), &own);
+                let _ = fs::rename(self.file_about(&handover.record.committee.cluster_id(), extension), &own);
             }
         }
     }
@@ -137,11 +137,11 @@ impl Identities {
     pub fn save(&self, name: &str, pair: &KeyPair) -> Result<bool, Error> {
         files::create_private_folder(&self.dir)?;
         let path = self.path(name);
-        let draft = path.with_extension(format!("{}.new", std::process::id()));
+        let temporary = path.with_extension(format!("{}.new", std::process::id()));
         // Remove any leftover from an earlier process with the same process ID.
-        let _ = fs::remove_file(&draft);
-        KeyFile::save(&draft, KeyRole::Client, pair).map_err(|error| {
-            let _ = fs::remove_file(&draft);
+        let _ = fs::remove_file(&temporary);
+        KeyFile::save(&temporary, KeyRole::Client, pair).map_err(|error| {
+            let _ = fs::remove_file(&temporary);
             match error {
                 // Report the final path instead of the temporary one.
                 KeyFileError::Io { doing, source, .. } => {
@@ -150,13 +150,13 @@ impl Identities {
                 other => Error::KeyFile(other),
             }
         })?;
-        let linked = match fs::hard_link(&draft, &path) {
+        let linked = match fs::hard_link(&temporary, &path) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
             // Fall back to a rename on file systems without hard links.
-            Err(_) if !path.exists() => fs::rename(&draft, &path).map(|()| true),
+            Err(_) if !path.exists() => fs::rename(&temporary, &path).map(|()| true),
             linked => linked.map(|()| true),
         };
-        let _ = fs::remove_file(&draft);
+        let _ = fs::remove_file(&temporary);
         let synced = linked.and_then(|is_saved| outvote_fsync::sync_directory(&self.dir).map(|()| is_saved));
         synced.map_err(|error| files::cannot("write", &path, &error))
     }

@@ -23,11 +23,11 @@ const STALE_AFTER: Duration = Duration::from_secs(180 * 86_400);
 pub fn is_recent(dir: impl Into<ClientDir>) -> bool {
     let dir = &dir.into();
     let states = dir.replica_dirs().into_iter().map(|home| home.join("data/state.redb"));
-    let signs = [path(dir)]
+    let files = [path(dir)]
         .into_iter()
         .chain(states)
         .chain(std::iter::once_with(|| dir.committee_path().ok()).flatten());
-    signs.filter_map(|sign| written_at(&sign)).any(|at| at.elapsed().unwrap_or_default() < STALE_AFTER)
+    files.filter_map(|file| written_at(&file)).any(|at| at.elapsed().unwrap_or_default() < STALE_AFTER)
 }
 
 fn path(dir: &ClientDir) -> PathBuf {

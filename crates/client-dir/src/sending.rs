@@ -71,8 +71,8 @@ impl Sender {
 
     /// Sets the function that completes outcomes, and the user's key that is passed to it.
     #[must_use]
-    pub fn completing(self, person: PublicKey, complete: Completer) -> Self {
-        Self { complete: (person, complete), ..self }
+    pub fn completing(self, user: PublicKey, complete: Completer) -> Self {
+        Self { complete: (user, complete), ..self }
     }
 
     /// Makes operations expire. See [`Outbox::expiring`].
@@ -154,7 +154,7 @@ impl Sender {
         // If connecting fails immediately, as it does for a stopped demo, the operation is not
         // saved.
         let early = timeout(SAVE_AFTER, &mut connecting).await.ok().transpose()?;
-        let kept = match author {
+        let request = match author {
             Some(author) => self.outbox.keep_by(author, operation.clone())?,
             None => self.outbox.keep(operation.clone())?,
         };
@@ -164,14 +164,14 @@ impl Sender {
             }
         }
         let client = self.client().await?;
-        match kept.deliver(client).await {
+        match request.deliver(client).await {
             Ok(mut finished) => {
-                let (person, complete) = &self.complete;
-                complete(person, &operation, &mut finished.outcome);
+                let (user, complete) = &self.complete;
+                complete(user, &operation, &mut finished.outcome);
                 note_seen(&self.dir, client.committee(), Some(&finished.outcome));
                 Ok(finished)
             }
-            Err(error) if kept.is_waiting()? => Err(Error::Queued { reason: error.to_string() }),
+            Err(error) if request.is_waiting()? => Err(Error::Queued { reason: error.to_string() }),
             Err(error) => Err(error.into()),
         }
     }

@@ -12,10 +12,10 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 /// How long a replica may take to respond.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long to wait for the initial connections.
-const PATIENCE: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Adds each replica's machine name from the committee file to a report.
 pub fn name_machines(report: &mut Value, names: &[String]) {
@@ -28,10 +28,10 @@ pub fn name_machines(report: &mut Value, names: &[String]) {
 /// Asks every member of this committee for its status, without following membership changes, and
 /// merges the responses.
 pub async fn gather(file: CommitteeFile) -> Result<Value, Failure> {
-    match Client::builder(file.clone()).patience(PATIENCE).follow_changes(false).connect().await {
+    match Client::builder(file.clone()).patience(CONNECT_TIMEOUT).follow_changes(false).connect().await {
         Ok(client) => gather_with(&client).await,
         // If no replica is reachable, report them all as offline.
-        Err(_) => join(&file, Vec::new()).await,
+        Err(_) => merge(&file, Vec::new()).await,
     }
 }
 
@@ -41,37 +41,38 @@ pub async fn gather_with(client: &Client) -> Result<Value, Failure> {
     let quorum = file.committee.quorum().map_err(Failure::usage)?;
     let asked = quorum.members().map(|id| {
         let client = client.clone();
-        tokio::spawn(async move { ask(&client, id).await })
+        tokio::spawn(async move { request_status(&client, id).await })
     });
-    let mut answers = Vec::new();
-    for answer in asked.collect::<Vec<_>>() {
-        answers.push(answer.await.ok().flatten());
+    let mut responses = Vec::new();
+    for response in asked.collect::<Vec<_>>() {
+        responses.push(response.await.ok().flatten());
     }
-    join(&file, answers).await
+    merge(&file, responses).await
 }
 
 /// A replica's report and its clock reading. Older versions do not report their clock.
-type Answer = (Value, Option<ClockReading>);
+type StatusResponse = (Value, Option<ClockReading>);
 
-async fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Value, Failure> {
+async fn merge(file: &CommitteeFile, responses: Vec<Option<StatusResponse>>) -> Result<Value, Failure> {
     let committee = &file.committee;
     let quorum = committee.quorum().map_err(Failure::usage)?;
-    let clocks: Vec<_> = answers.iter().map(|answer| answer.as_ref().and_then(|(_, clock)| *clock)).collect();
-    let reports: Vec<_> = answers.into_iter().map(|answer| answer.map(|(report, _)| report)).collect();
+    let clocks: Vec<_> =
+        responses.iter().map(|response| response.as_ref().and_then(|(_, clock)| *clock)).collect();
+    let reports: Vec<_> = responses.into_iter().map(|response| response.map(|(report, _)| report)).collect();
     let reports = reports.as_slice();
     let Compared { clocks, has_majority } = compare(&clocks, quorum.f());
-    let mut replicas: Vec<Value> = quorum.members().map(|id| entry(file, reports, id)).collect();
+    let mut replicas: Vec<Value> = quorum.members().map(|id| replica_entry(file, reports, id)).collect();
     for (id, replica) in replicas.iter_mut().enumerate() {
         let found: Option<ClockFound> = clocks.get(id).copied().flatten();
         replica["clock_ahead_us"] = found.map(|clock| clock.ahead_us).into();
         replica["clock_wrong"] = (has_majority && found.is_some_and(|clock| clock.is_off)).into();
     }
-    dethrone(&mut replicas, quorum.f());
+    clear_stale_leaders(&mut replicas, quorum.f());
     let proofs = evidence_report::verify(file, reports).await?;
     let mut report = json!({
         "cluster": committee.cluster_id().to_hex(), "mode": committee.mode.name(), "demo": committee.demo,
         "n": quorum.n(), "f": quorum.f(), "quorum": quorum.quorum(), "epoch": committee.epoch.0,
-        "clocks_agree": has_majority, "dated_us": dated(reports, quorum.f()),
+        "clocks_agree": has_majority, "dated_us": future_timestamp(reports, quorum.f()),
         "replicas": replicas, "evidence": proofs.against_members, "former_evidence": proofs.against_former_members,
     });
     members_report::add(&mut report, committee, reports, quorum.f());
@@ -80,33 +81,33 @@ async fn join(file: &CommitteeFile, answers: Vec<Option<Answer>>) -> Result<Valu
 
 /// Returns the highest value of `field` that an honest replica supports, assuming that up to `f`
 /// replicas exaggerate. If at most `f` respond, returns the lowest value.
-fn backed(replicas: &[Value], field: &str, f: usize) -> Option<u64> {
+fn confirmed_maximum(replicas: &[Value], field: &str, f: usize) -> Option<u64> {
     let reachable = replicas.iter().filter(|replica| replica["reachable"] == true);
-    let mut stated: Vec<u64> = reachable.filter_map(|replica| replica[field].as_u64()).collect();
-    stated.sort_unstable_by(|a, b| b.cmp(a));
-    stated.get(f).or(stated.last()).copied()
+    let mut values: Vec<u64> = reachable.filter_map(|replica| replica[field].as_u64()).collect();
+    values.sort_unstable_by(|a, b| b.cmp(a));
+    values.get(f).or(values.last()).copied()
 }
 
 /// Returns the cluster's progress in `field`, discounting `f` possible liars. Replicas with a lower
 /// value are behind.
 pub fn furthest(report: &Value, field: &str) -> u64 {
     let f = report["f"].as_u64().and_then(|f| usize::try_from(f).ok()).unwrap_or(0);
-    report["replicas"].as_array().and_then(|replicas| backed(replicas, field, f)).unwrap_or(0)
+    report["replicas"].as_array().and_then(|replicas| confirmed_maximum(replicas, field, f)).unwrap_or(0)
 }
 
 /// Returns the timestamp of new messages, if more than `f` replicas report that it is ahead of
 /// their clocks.
-fn dated(reports: &[Option<Value>], f: usize) -> Option<u64> {
-    let mut stated: Vec<u64> =
+fn future_timestamp(reports: &[Option<Value>], f: usize) -> Option<u64> {
+    let mut values: Vec<u64> =
         reports.iter().flatten().filter_map(|report| report["dated_us"].as_u64()).collect();
-    stated.sort_unstable_by(|a, b| b.cmp(a));
-    stated.get(f).copied()
+    values.sort_unstable_by(|a, b| b.cmp(a));
+    values.get(f).copied()
 }
 
 /// Clears the leader flag of replicas that are in an old view. A replica that has just restarted
 /// may still believe that it leads.
-fn dethrone(replicas: &mut [Value], f: usize) {
-    let Some(current) = backed(replicas, "view", f) else { return };
+fn clear_stale_leaders(replicas: &mut [Value], f: usize) {
+    let Some(current) = confirmed_maximum(replicas, "view", f) else { return };
     for replica in replicas {
         if replica["view"].as_u64().is_some_and(|view| view < current) {
             replica["leader"] = false.into();
@@ -115,60 +116,64 @@ fn dethrone(replicas: &mut [Value], f: usize) {
 }
 
 /// Asks a replica for its report and its clock. A replica that does not respond counts as offline.
-async fn ask(client: &Client, id: ReplicaId) -> Option<Answer> {
-    let inspect = || tokio::time::timeout(ANSWER_TIMEOUT, client.inspect(id, "status"));
-    let read = |answer: String| serde_json::from_str::<Value>(&answer).ok();
+async fn request_status(client: &Client, id: ReplicaId) -> Option<StatusResponse> {
+    let inspect = || tokio::time::timeout(RESPONSE_TIMEOUT, client.inspect(id, "status"));
+    let read = |response: String| serde_json::from_str::<Value>(&response).ok();
     let first = read(inspect().await.ok()?.ok()?)?;
     // The first request may have waited for the connection, so read the clock with a second one.
     let (asked_us, asked_at) = (now_us(), Instant::now());
     let second = inspect().await.ok().and_then(Result::ok).and_then(read);
     let took = asked_at.elapsed();
-    let told_us = second.as_ref().and_then(|report| report["now_us"].as_u64());
-    Some((second.unwrap_or(first), told_us.map(|told_us| ClockReading::new(told_us, asked_us, took))))
+    let reported_us = second.as_ref().and_then(|report| report["now_us"].as_u64());
+    Some((
+        second.unwrap_or(first),
+        reported_us.map(|reported_us| ClockReading::new(reported_us, asked_us, took)),
+    ))
 }
 
-fn entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Value {
+fn replica_entry(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) -> Value {
     // A replica may send arbitrary JSON. A malformed entry counts as no response.
     let report = reports.get(id.index()).and_then(Option::as_ref).unwrap_or(&Value::Null);
-    let here = file.committee.cluster_id().to_hex();
+    let own_cluster = file.committee.cluster_id().to_hex();
     // A replica with the expected key and address may use another committee file, in which case its
     // report describes another cluster.
-    let other_cluster = report["cluster"].as_str().filter(|theirs| *theirs != here).unwrap_or_default();
+    let other_cluster =
+        report["cluster"].as_str().filter(|theirs| *theirs != own_cluster).unwrap_or_default();
     // A replica in another epoch may have another ID.
-    let is_elsewhen = report["epoch"].as_u64().is_some_and(|epoch| epoch != file.committee.epoch.0);
-    let place = report["me"].as_u64().filter(|_| is_elsewhen).and_then(|me| usize::try_from(me).ok());
+    let is_other_epoch = report["epoch"].as_u64().is_some_and(|epoch| epoch != file.committee.epoch.0);
+    let place = report["me"].as_u64().filter(|_| is_other_epoch).and_then(|me| usize::try_from(me).ok());
     let own = report["replicas"][place.unwrap_or(id.index())].clone();
     if let (true, Value::Object(mut own)) = (other_cluster.is_empty(), own) {
-        let others = report["replicas"].as_array().filter(|_| !is_elsewhen).into_iter().flatten();
-        let missed = others.filter(|other| other["reachable"] == false).map(|other| other["id"].clone());
-        for said in own.values_mut() {
-            if let Value::String(text) = said {
+        let others = report["replicas"].as_array().filter(|_| !is_other_epoch).into_iter().flatten();
+        let unreachable = others.filter(|other| other["reachable"] == false).map(|other| other["id"].clone());
+        for value in own.values_mut() {
+            if let Value::String(text) = value {
                 // Escape line breaks, so that a replica cannot forge a line about another replica
                 // in the output.
                 *text = escape(text).into_owned();
             }
         }
         own.insert("id".into(), id.0.into());
-        own.insert("cannot_reach".into(), missed.collect());
+        own.insert("cannot_reach".into(), unreachable.collect());
         own.insert("reached_by".into(), reached_by(file, reports, id));
         own.insert("other_cluster".into(), "".into());
         // Older versions report only `observer`, so derive `may_vote` from it.
         let may_vote = own.get("observer") != Some(&true.into());
         own.entry("may_vote").or_insert(may_vote.into());
-        own.insert("twin_met_by".into(), twin_met_by(reports, id));
+        own.insert("twin_met_by".into(), duplicate_detected_by(reports, id));
         return own.into();
     }
     json!({
         "id": id.0, "pid": 0, "address": file.address(id).unwrap_or_default(), "reachable": false, "leader": false,
         "view": 0, "committed": 0, "executed": 0, "stable_checkpoint": 0, "state_digest": "", "state_digest_at": 0,
         "sitting_out": false, "behaviour": "", "may_vote": null, "cannot_reach": [], "reached_by": reached_by(file, reports, id),
-        "other_cluster": beginning(other_cluster),
-        "twin_met_by": twin_met_by(reports, id),
+        "other_cluster": short_cluster_id(other_cluster),
+        "twin_met_by": duplicate_detected_by(reports, id),
     })
 }
 
 /// Shortens a cluster ID to the prefix that users compare.
-fn beginning(cluster: &str) -> String {
+fn short_cluster_id(cluster: &str) -> String {
     escape(&cluster.chars().take(16).collect::<String>()).into_owned()
 }
 
@@ -180,12 +185,12 @@ fn reached_by(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) ->
     };
     let others =
         reports.iter().enumerate().filter(|(other, report)| *other != id.index() && is_reached(report));
-    let is_elsewhere = file.address(id).is_some_and(|address| !is_here(address));
-    others.filter(|_| is_elsewhere).map(|(other, _)| other).collect()
+    let is_remote = file.address(id).is_some_and(|address| !is_here(address));
+    others.filter(|_| is_remote).map(|(other, _)| other).collect()
 }
 
 /// Returns the IDs of the replicas that have detected a second process with this replica's keys.
-fn twin_met_by(reports: &[Option<Value>], id: ReplicaId) -> Value {
+fn duplicate_detected_by(reports: &[Option<Value>], id: ReplicaId) -> Value {
     let others = reports.iter().flatten();
     let others = others.filter(|other| other["replicas"][id.index()]["twins_met"].as_u64() > Some(0));
     others.map(|other| other["me"].clone()).collect()

@@ -66,11 +66,11 @@ pub(crate) struct Proofs {
 /// Verifies the proofs in these reports of the members of `file`.
 pub(crate) async fn verify(file: &CommitteeFile, reports: &[Option<Value>]) -> Result<Proofs, Failure> {
     let epochs = usize::try_from(file.committee.epoch().0).unwrap_or(usize::MAX).saturating_add(1);
-    let most = (PROOFS_MAX * file.committee.members.len()).saturating_mul(epochs);
+    let limit = (PROOFS_MAX * file.committee.members.len()).saturating_mul(epochs);
     let mut offered = Vec::new();
     for report in reports.iter().flatten() {
         for list in ["evidence", "former_evidence"].into_iter().filter_map(|name| report[name].as_array()) {
-            offered.extend(list.iter().take(most).filter_map(|entry| entry["proof"].as_str()));
+            offered.extend(list.iter().take(limit).filter_map(|entry| entry["proof"].as_str()));
         }
     }
     if offered.is_empty() {
@@ -105,10 +105,11 @@ async fn committees_until(file: &CommitteeFile) -> Vec<Committee> {
     static FETCHED: Mutex<Option<Lineage>> = Mutex::new(None);
     let fetched = || FETCHED.lock().unwrap_or_else(PoisonError::into_inner);
     let (current, epoch) = (&file.committee, file.committee.epoch());
-    let leads_here = |lineage: &Lineage| lineage.committee(epoch) == Some(current);
-    let mut lineage = fetched().clone().filter(leads_here);
+    let includes_current = |lineage: &Lineage| lineage.committee(epoch) == Some(current);
+    let mut lineage = fetched().clone().filter(includes_current);
     if lineage.is_none() && epoch.0 > 0 {
-        lineage = LatestCommittee::find(file, &[]).await.ok().map(|latest| latest.lineage).filter(leads_here);
+        lineage =
+            LatestCommittee::find(file, &[]).await.ok().map(|latest| latest.lineage).filter(includes_current);
         fetched().clone_from(&lineage);
     }
     let all = lineage.iter().flat_map(Lineage::committees).map(|(_, committee)| committee);

@@ -54,9 +54,9 @@ impl Failure {
         Self { code: STOPPED, message: "stopped".into() }
     }
 
-    /// Replaces every occurrence of `words` in the message with `others`.
-    pub fn with(self, words: &str, others: &str) -> Self {
-        Self { message: self.message.replace(words, others), ..self }
+    /// Replaces every occurrence of `from` in the message with `to`.
+    pub fn with(self, from: &str, to: &str) -> Self {
+        Self { message: self.message.replace(from, to), ..self }
     }
 
     /// Returns the exit code.

@@ -7,10 +7,10 @@ use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Shells report a process killed by a signal with this exit code plus the signal's number.
-const BY_SIGNAL: i32 = 128;
+const SIGNAL_EXIT_BASE: i32 = 128;
 
 /// True once the command has installed its own handlers for a clean shutdown.
-static IS_LEFT_TO_COMMAND: AtomicBool = AtomicBool::new(false);
+static COMMAND_HANDLES_SIGNALS: AtomicBool = AtomicBool::new(false);
 
 /// Makes SIGTERM and SIGINT terminate this process even if it is PID 1.
 pub fn handle_signals() {
@@ -22,7 +22,7 @@ pub fn handle_signals() {
 
 /// Declares that the command handles SIGTERM and SIGINT itself from now on.
 pub fn leave_to_command() {
-    IS_LEFT_TO_COMMAND.store(true, Ordering::Release);
+    COMMAND_HANDLES_SIGNALS.store(true, Ordering::Release);
 }
 
 fn wait() {
@@ -37,8 +37,8 @@ fn wait() {
                 _ = terminated.recv() => terminate,
                 _ = interrupted.recv() => interrupt,
             };
-            if !IS_LEFT_TO_COMMAND.load(Ordering::Acquire) {
-                exit(BY_SIGNAL + ended_by.as_raw_value());
+            if !COMMAND_HANDLES_SIGNALS.load(Ordering::Acquire) {
+                exit(SIGNAL_EXIT_BASE + ended_by.as_raw_value());
             }
         }
     });

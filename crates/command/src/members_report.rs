@@ -10,31 +10,31 @@ const LISTED_MAX: usize = 256;
 
 /// Adds membership status, pending changes and forks to the merged report. `reports` has one entry
 /// per member of `committee`.
-pub fn add(joined: &mut Value, committee: &Committee, reports: &[Option<Value>], f: usize) {
+pub fn add(merged: &mut Value, committee: &Committee, reports: &[Option<Value>], f: usize) {
     let name = committee.config_digest().to_hex();
-    let present: Vec<&Value> =
+    let current: Vec<&Value> =
         reports.iter().flatten().filter(|report| report["committee"] == name).collect();
     let mut entered = Vec::new();
-    for (id, replica) in joined["replicas"].as_array_mut().into_iter().flatten().enumerate() {
+    for (id, replica) in merged["replicas"].as_array_mut().into_iter().flatten().enumerate() {
         let own = reports.get(id).and_then(Option::as_ref).unwrap_or(&Value::Null);
         // Versions that predate membership changes omit this field.
         let standing = own["standing"]
             .as_str()
-            .map(|said| if said == "member" && own["committee"] == name { "member" } else { "behind" });
+            .map(|state| if state == "member" && own["committee"] == name { "member" } else { "behind" });
         entered.extend((standing == Some("member")).then_some(id));
         replica["standing"] = standing.into();
         let mut since: Vec<u64> =
-            present.iter().filter_map(|report| report["replicas"][id]["away_since_us"].as_u64()).collect();
+            current.iter().filter_map(|report| report["replicas"][id]["away_since_us"].as_u64()).collect();
         since.sort_unstable();
-        let is_away = replica["reachable"] != true;
-        replica["away_since_us"] = since.get(f).copied().filter(|_| is_away).into();
+        let is_offline = replica["reachable"] != true;
+        replica["away_since_us"] = since.get(f).copied().filter(|_| is_offline).into();
     }
-    joined["entered"] = entered.into();
-    let mut changes = backed(&present, "changes", "id", f);
-    changes.iter_mut().for_each(|change| confirm(change, &present, f));
-    joined["changes"] = changes.into();
-    joined["forks"] = backed(&present, "forks", "epoch", f).into();
-    joined["committee"] = name.into();
+    merged["entered"] = entered.into();
+    let mut changes = confirmed_entries(&current, "changes", "id", f);
+    changes.iter_mut().for_each(|change| confirm(change, &current, f));
+    merged["changes"] = changes.into();
+    merged["forks"] = confirmed_entries(&current, "forks", "epoch", f).into();
+    merged["committee"] = name.into();
 }
 
 /// The fields that explain why a change or a new machine waits.
@@ -92,7 +92,7 @@ fn set_obstacle(entry: &mut Value, confirmed: Option<&Value>, unconfirmed: &str)
 
 /// Returns the entries of a list that more than `f` reports contain. For each entry, the `f`
 /// versions with the most approvals are skipped, because liars may have inflated them.
-fn backed(reports: &[&Value], list: &str, key: &str, f: usize) -> Vec<Value> {
+fn confirmed_entries(reports: &[&Value], list: &str, key: &str, f: usize) -> Vec<Value> {
     let lists = reports.iter().filter_map(|report| report[list].as_array());
     let lists: Vec<&[Value]> = lists.map(|all| &all[..all.len().min(LISTED_MAX)]).collect();
     let mut found: Vec<Value> = Vec::new();

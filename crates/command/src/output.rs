@@ -67,23 +67,23 @@ pub fn try_line(text: &str) -> io::Result<()> {
 }
 
 /// How long `note` waits for a blocked stderr.
-const NOTE_PATIENCE: Duration = Duration::from_secs(1);
+const NOTE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A callback that receives notes instead of stderr.
-type Aside = Box<dyn Fn(&str) + Send>;
-static ASIDE: Mutex<Option<Aside>> = Mutex::new(None);
+type NoteHandler = Box<dyn Fn(&str) + Send>;
+static NOTE_HANDLER: Mutex<Option<NoteHandler>> = Mutex::new(None);
 
-/// Redirects all notes to `aside`, or back to stderr if it is `None`. A full-screen interface uses
+/// Redirects all notes to `handler`, or back to stderr if it is `None`. A full-screen interface uses
 /// this so that notes do not corrupt its display.
-pub fn take_notes(aside: Option<Aside>) {
-    *ASIDE.lock().unwrap_or_else(PoisonError::into_inner) = aside;
+pub fn take_notes(handler: Option<NoteHandler>) {
+    *NOTE_HANDLER.lock().unwrap_or_else(PoisonError::into_inner) = handler;
 }
 
 /// Prints a message to stderr. The wait is bounded, so that a full pipe cannot stop the program
 /// from continuing or exiting.
 pub fn note(text: &str) {
-    if let Some(aside) = &*ASIDE.lock().unwrap_or_else(PoisonError::into_inner) {
-        return aside(text);
+    if let Some(handler) = &*NOTE_HANDLER.lock().unwrap_or_else(PoisonError::into_inner) {
+        return handler(text);
     }
     let line = format!("{}\n", escape_lines(text, 0));
     let (done, printed) = sync_channel(2);
@@ -97,7 +97,7 @@ pub fn note(text: &str) {
         // Start the timeout only once the thread is running, because it may start late on a busy
         // machine.
         let _ = printed.recv();
-        let _ = printed.recv_timeout(NOTE_PATIENCE);
+        let _ = printed.recv_timeout(NOTE_TIMEOUT);
     }
 }
 

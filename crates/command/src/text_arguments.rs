@@ -76,10 +76,10 @@ struct Grammar {
 /// Returns the grammar of the command in `words`, if that command takes a text.
 fn find(words: &[OsString], program: &Command) -> Option<Grammar> {
     let mut options = Options::of(program);
-    let outer_at = options.behind(words, 1);
+    let outer_at = options.skip_options(words, 1);
     let outer = program.find_subcommand(words.get(outer_at)?)?;
     options.0.extend(Options::of(outer).0);
-    let inner_at = options.behind(words, outer_at + 1);
+    let inner_at = options.skip_options(words, outer_at + 1);
     let inner = outer.find_subcommand(words.get(inner_at)?)?;
     let names = [outer.get_name(), inner.get_name()];
     let (_, before_text, is_optional) = *WITH_TEXT.iter().find(|(known, ..)| *known == names)?;
@@ -112,7 +112,7 @@ impl Options {
     }
 
     /// Returns the index of the first word, from `at` on, that is not part of a known option.
-    fn behind(&self, words: &[OsString], mut at: usize) -> usize {
+    fn skip_options(&self, words: &[OsString], mut at: usize) -> usize {
         while let Some(rest) = words.get(at..).filter(|rest| self.length(rest) > 0) {
             at += self.length(rest);
         }

@@ -1,7 +1,7 @@
 //! Escaping untrusted text for a terminal, so that it cannot move the cursor, change colours, ring
 //! the bell or reorder the text around it.
 
-use crate::joiners::{is_joiner_needed, picture as picture_in};
+use crate::joiners::{is_joiner_needed, leading_emoji};
 use crate::names::MAX_NAME_BYTES;
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -20,28 +20,28 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     if !text.contains(is_hidden) {
         return Cow::Borrowed(text);
     }
-    let mut shown = String::with_capacity(text.len() + 16);
+    let mut escaped = String::with_capacity(text.len() + 16);
     let (mut at, mut closing_at) = (0, None);
     while let Some(character) = text[at..].chars().next() {
         let (before, after) = (&text[..at], &text[at + character.len_utf8()..]);
-        let flag = if character == BLACK_FLAG { picture_in(&text[at..]) } else { "" };
+        let flag = if character == BLACK_FLAG { leading_emoji(&text[at..]) } else { "" };
         match character {
-            _ if !flag.is_empty() => shown.push_str(flag),
-            '\n' => shown.push_str("\\n"),
-            '\t' => shown.push_str("\\t"),
-            _ if !is_hidden(character) || closing_at == Some(at) => shown.push(character),
-            _ if is_part_of_writing(before, character, after) => shown.push(character),
+            _ if !flag.is_empty() => escaped.push_str(flag),
+            '\n' => escaped.push_str("\\n"),
+            '\t' => escaped.push_str("\\t"),
+            _ if !is_hidden(character) || closing_at == Some(at) => escaped.push(character),
+            _ if is_part_of_writing(before, character, after) => escaped.push(character),
             _ => match closing_offset(character, after) {
                 Some(offset) => {
                     closing_at = Some(text.len() - after.len() + offset);
-                    shown.push(character);
+                    escaped.push(character);
                 }
-                None => write_out(character, &mut shown),
+                None => push_escaped(character, &mut escaped),
             },
         }
         at += flag.len().max(character.len_utf8());
     }
-    Cow::Owned(shown)
+    Cow::Owned(escaped)
 }
 
 /// Returns true if an invisible character has an ordinary use between these neighbours.
@@ -114,57 +114,61 @@ pub fn escape_lines(text: &str, indent: usize) -> String {
 /// in `apps/chat/web/src/lib/escape.ts`.
 #[must_use]
 pub fn escape_name(name: &str) -> Cow<'_, str> {
-    if is_nfc(name) { escape_unseen(name) } else { escape_unseen(&take_apart(name)).into_owned().into() }
+    if is_nfc(name) {
+        escape_invisible(name)
+    } else {
+        escape_invisible(&escape_non_nfc(name)).into_owned().into()
+    }
 }
 
 /// Escapes each character that NFC normalisation would merge with the previous character or replace
 /// with an equivalent.
-fn take_apart(name: &str) -> String {
-    let (mut shown, mut whole) = (String::with_capacity(name.len() + 16), String::new());
+fn escape_non_nfc(name: &str) -> String {
+    let (mut escaped, mut whole) = (String::with_capacity(name.len() + 16), String::new());
     for character in name.chars() {
         let length = whole.len();
         whole.push(character);
         if length > MAX_NAME_BYTES || !is_nfc(&whole) {
             whole.truncate(length);
-            write_out(character, &mut shown);
+            push_escaped(character, &mut escaped);
             continue;
         }
-        shown.push(character);
+        escaped.push(character);
         if canonical_combining_class(character) == 0 {
             // Later characters cannot combine with anything before this base character.
             whole.drain(..length);
         }
     }
-    shown
+    escaped
 }
 
-fn escape_unseen(name: &str) -> Cow<'_, str> {
+fn escape_invisible(name: &str) -> Cow<'_, str> {
     if !name.contains(is_unseen) {
         return Cow::Borrowed(name);
     }
-    let mut shown = String::with_capacity(name.len() + 16);
+    let mut escaped = String::with_capacity(name.len() + 16);
     let mut at = 0;
     while let Some(character) = name[at..].chars().next() {
         let (before, rest) = name.split_at(at);
-        let picture = picture_in(rest);
+        let emoji = leading_emoji(rest);
         let after = &rest[character.len_utf8()..];
         let is_between_words =
             character == ' ' && !before.is_empty() && !before.ends_with(' ') && !after.is_empty();
-        if !picture.is_empty() {
-            shown.push_str(picture);
+        if !emoji.is_empty() {
+            escaped.push_str(emoji);
         } else if is_unseen(character) && !is_between_words && !is_joiner_needed(before, character, after) {
-            write_out(character, &mut shown);
+            push_escaped(character, &mut escaped);
         } else {
-            shown.push(character);
+            escaped.push(character);
         }
-        at += picture.len().max(character.len_utf8());
+        at += emoji.len().max(character.len_utf8());
     }
-    Cow::Owned(shown)
+    Cow::Owned(escaped)
 }
 
-fn write_out(character: char, shown: &mut String) {
+fn push_escaped(character: char, escaped: &mut String) {
     // Writing to a string cannot fail.
-    let _ = write!(shown, "\\u{{{:x}}}", u32::from(character));
+    let _ = write!(escaped, "\\u{{{:x}}}", u32::from(character));
 }
 
 /// Returns true for characters that are unsafe in a terminal: control characters (which start

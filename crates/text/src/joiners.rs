@@ -6,14 +6,14 @@
 const NON_JOINER: char = '\u{200c}';
 const JOINER: char = '\u{200d}';
 /// The number of code points in the longest emoji.
-const PICTURE_MAX: usize = 10;
+const EMOJI_CHARS_MAX: usize = 10;
 
 /// Returns the emoji at the start of the text, or an empty string. The emoji may be a sequence of
 /// several code points, some of which are invisible on their own.
-pub(crate) fn picture(text: &str) -> &str {
-    let ends = text.char_indices().map(|(at, character)| at + character.len_utf8()).take(PICTURE_MAX);
-    let is_picture = |part: &str| emojis::get(part).is_some_and(|emoji| emoji.as_str() == part);
-    ends.map(|end| &text[..end]).filter(|part| is_picture(part)).last().unwrap_or_default()
+pub(crate) fn leading_emoji(text: &str) -> &str {
+    let ends = text.char_indices().map(|(at, character)| at + character.len_utf8()).take(EMOJI_CHARS_MAX);
+    let is_emoji = |part: &str| emojis::get(part).is_some_and(|emoji| emoji.as_str() == part);
+    ends.map(|end| &text[..end]).filter(|part| is_emoji(part)).last().unwrap_or_default()
 }
 
 /// Returns true if a zero-width joiner or non-joiner visibly changes the adjacent letters.
@@ -22,7 +22,7 @@ pub(crate) fn is_joiner_needed(before: &str, joiner: char, after: &str) -> bool 
     let (Some(previous), next) = (previous, next.unwrap_or(' ')) else { return false };
     match joiner {
         NON_JOINER => {
-            parts_letters(before, after) || (forms_conjuncts(previous) && is_same_script(previous, next))
+            separates_letters(before, after) || (forms_conjuncts(previous) && is_same_script(previous, next))
         }
         JOINER => has_joined_forms(previous, next),
         _ => false,
@@ -31,7 +31,7 @@ pub(crate) fn is_joiner_needed(before: &str, joiner: char, after: &str) -> bool 
 
 /// Returns true if a non-joiner here separates two Arabic-script letters that would otherwise be
 /// connected, as is common in Persian.
-fn parts_letters(before: &str, after: &str) -> bool {
+fn separates_letters(before: &str, after: &str) -> bool {
     let is_letter = |character: &char| !is_vowel_mark(*character);
     let previous = before.chars().rev().find(is_letter);
     let next = after.chars().find(is_letter);

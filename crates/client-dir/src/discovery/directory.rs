@@ -42,7 +42,7 @@ pub(super) struct Directory {
     pub(super) first: Committee,
     pub(super) handovers: Handovers,
     /// The current members, by link key.
-    pub(super) places: BTreeMap<PublicKey, MemberInfo>,
+    pub(super) member_info: BTreeMap<PublicKey, MemberInfo>,
 }
 
 /// A replica's `directory` report.
@@ -56,7 +56,7 @@ struct Report {
 struct ReportedMember {
     link_key: String,
     #[serde(flatten)]
-    place: MemberInfo,
+    info: MemberInfo,
 }
 
 impl fmt::Display for Source {
@@ -84,8 +84,8 @@ async fn from_replica(address: &str) -> Result<Directory, String> {
     let report: Report = serde_json::from_slice(&json)
         .map_err(|_| "it did not list the members; it may run an older version of Outvote")?;
     let members = report.members.into_iter().take(MAX_REPLICAS);
-    let places = members.filter_map(|one| Some((PublicKey::from_hex(&one.link_key)?, one.place)));
-    Directory::new(Some(sender), &report.first_committee_file, places)
+    let member_info = members.filter_map(|one| Some((PublicKey::from_hex(&one.link_key)?, one.info)));
+    Directory::new(Some(sender), &report.first_committee_file, member_info)
 }
 
 async fn from_web_app(url: &str) -> Result<Directory, String> {
@@ -97,9 +97,9 @@ async fn from_web_app(url: &str) -> Result<Directory, String> {
     let error = body["error"]["message"].as_str().unwrap_or("it did not list the members");
     let text = body["committee_file"].as_str().ok_or(error)?;
     let file = CommitteeFile::parse(text).map_err(|error| error.to_string())?;
-    let places = file.addresses.into_iter().zip(file.http).zip(machine_names(text));
-    let places = places.map(|((address, http), name)| MemberInfo { address, http, name });
-    Directory::new(None, text, file.committee.members.iter().map(|one| one.link_key).zip(places))
+    let member_info = file.addresses.into_iter().zip(file.http).zip(machine_names(text));
+    let member_info = member_info.map(|((address, http), name)| MemberInfo { address, http, name });
+    Directory::new(None, text, file.committee.members.iter().map(|one| one.link_key).zip(member_info))
 }
 
 /// Splits a URL into its host, its port if it has one, and its path.
@@ -125,7 +125,7 @@ impl Directory {
     fn new(
         sender: Option<PublicKey>,
         committee_file: &str,
-        places: impl Iterator<Item = (PublicKey, MemberInfo)>,
+        member_info: impl Iterator<Item = (PublicKey, MemberInfo)>,
     ) -> Result<Self, String> {
         let (_, lineage) =
             CommitteeFile::parse_with_lineage(committee_file).map_err(|error| error.to_string())?;
@@ -135,9 +135,14 @@ impl Directory {
                 && (http.is_empty() || is_plain_address(http))
                 && (name.is_empty() || is_machine_name(name))
         };
-        let places = places.filter(|(_, place)| is_usable(place)).collect();
+        let member_info = member_info.filter(|(_, info)| is_usable(info)).collect();
         let first = lineage.first().clone();
-        Ok(Self { sender, handovers: proven_handovers(&first, &handovers_in(committee_file)), first, places })
+        Ok(Self {
+            sender,
+            handovers: proven_handovers(&first, &handovers_in(committee_file)),
+            first,
+            member_info,
+        })
     }
 
     /// How many signed handovers lead from the cluster with this ID to the described one: zero if
