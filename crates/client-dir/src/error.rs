@@ -13,7 +13,7 @@ use std::path::PathBuf;
 pub enum Error {
     /// A file or directory could not be created, written or removed.
     #[error(
-        "cannot {action} {}: {source}. Check that the directory exists and is writable, and that the disk has free space",
+        "cannot {action} {}: {source}. Check that the directory exists, has the right permissions and has free space",
         path.display()
     )]
     Io {
