@@ -49,7 +49,7 @@ pub(crate) const TABLE: &[Row] = &[
         name: TYPES,
         may_name: &[],
         // A pure hash and a codec; nothing that knows a clock, a disk, a socket or a random number.
-        may_use: Some(&["borsh", "sha2", "thiserror"]),
+        may_use: Some(&["borsh", "serde", "sha2", "thiserror"]),
         must_not_reach: &["tokio", "rand", "getrandom", "curve25519-dalek", "aws-lc-rs", "serde_json"],
     },
     // Means for all: they know nothing of what they bound.

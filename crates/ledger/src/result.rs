@@ -44,7 +44,7 @@ pub enum Alarm {
         /// The operation's position among the block's results.
         position: u32,
         /// A description of what differed between the runs.
-        what: &'static str,
+        what: String,
     },
 }
 

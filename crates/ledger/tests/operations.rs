@@ -145,8 +145,8 @@ fn executing_twice_finds_an_application_that_is_not_deterministic() {
     let mut chain = common::Chain::new();
     let result = executor.execute(&chain.block(vec![request(1, 1, &["answer", "write"])])).unwrap();
     let expected = [
-        Alarm::NotDeterministic { position: 0, what: "the answer" },
-        Alarm::NotDeterministic { position: 1, what: "what was written" },
+        Alarm::NotDeterministic { position: 0, what: "the answer".into() },
+        Alarm::NotDeterministic { position: 1, what: "the write to key \"count\"".into() },
     ];
     assert_eq!(result.alarms, expected);
     // A sound one raises no alarm and gives the same results as when it runs once.
@@ -158,7 +158,7 @@ fn executing_twice_finds_an_application_that_is_not_deterministic() {
 
 // Faults: F-P08
 #[test]
-#[should_panic(expected = "not deterministic: what was written differed")]
+#[should_panic(expected = "not deterministic: the write to key \"count\" differed")]
 fn an_applications_own_tests_find_that_it_is_not_deterministic() {
     Sandbox::new(Moody(Cell::new(0))).apply(client(1), b"write");
 }

@@ -27,6 +27,7 @@ pub mod verified;
 
 pub mod committee;
 mod rules_mark;
+mod serde_support;
 
 pub mod approval;
 pub mod block;

@@ -6,7 +6,9 @@ use crate::execution::application::{Application, Context};
 use crate::execution::session::{HeldRequest, Session, SessionError, Sessions, Turn};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
-use crate::state::{Authorship, BackendError, FaultCell, Reading, StateReader, StateWriter, Store, Undo};
+use crate::state::{
+    Authorship, BackendError, FaultCell, Reading, StateReader, StateWriter, Store, Undo, Writes,
+};
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
     Answer, Blob, Digest, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
@@ -18,6 +20,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Maximum combined size in bytes of a rejection's code and message.
 const MAX_REFUSAL_BYTES: usize = 4096;
+/// Maximum number of a key's bytes that a report of non-determinism shows.
+const MAX_SHOWN_KEY_BYTES: usize = 96;
 
 impl From<SessionError> for ExecutionError {
     fn from(error: SessionError) -> Self {
@@ -288,7 +292,7 @@ pub(crate) struct Attempt {
     pub(crate) is_concealed: bool,
     /// Set if a second run on the same state behaved differently, which means that the application
     /// is not deterministic. Describes what differed.
-    pub(crate) differs: Option<&'static str>,
+    pub(crate) differs: Option<String>,
 }
 
 /// Runs one operation atomically. If it is rejected, its writes are rolled back.
@@ -340,12 +344,25 @@ pub(crate) fn attempt_twice(
     let effect = store.effect(undo);
     store.roll_back(undo);
     let mut again = attempt(application, store, call, undo, room)?;
-    if again.answer != first.answer {
-        again.differs = Some("the answer");
-    } else if store.effect(undo) != effect {
-        again.differs = Some("what was written");
+    if let Some(key) = first_difference(&effect, &store.effect(undo)) {
+        // Skip the byte that marks application keys. A typed table's keys start with its name.
+        let shown = key.get(1..key.len().min(MAX_SHOWN_KEY_BYTES)).unwrap_or_default();
+        again.differs = Some(format!("the write to key \"{}\"", shown.escape_ascii()));
+    } else if again.answer != first.answer {
+        again.differs = Some("the answer".into());
     }
     Ok(again)
+}
+
+/// Returns the first key that two runs wrote differently, or that only one of them wrote.
+fn first_difference<'a>(one: &'a Writes, other: &'a Writes) -> Option<&'a [u8]> {
+    let (mut one, mut other) = (one.rows(), other.rows());
+    loop {
+        match (one.next(), other.next()) {
+            (Some(ours), Some(theirs)) if ours == theirs => {}
+            (ours, theirs) => return ours.into_iter().chain(theirs).map(|(key, _)| key).min(),
+        }
+    }
 }
 
 /// Runs a query. A panic becomes a rejection, as it does for operations.
@@ -365,7 +382,7 @@ const PANICKED: &str = "the application failed on this operation";
 
 fn judge(outcome: Result<Answer, Box<dyn Any + Send>>, faults: FaultCell) -> Result<Attempt, BackendError> {
     let (answer, panic) = match (faults.into_inner(), outcome) {
-        (Some(fault), _) => (fault.into_answer()?, None),
+        (Some(fault), _) => (bounded(fault.into_answer()?), None),
         (None, Ok(answer)) => (bounded(answer), None),
         // Keep the panic message out of the result, because it may differ between replicas (memory
         // addresses, thread names).

@@ -54,6 +54,15 @@ impl Contents {
         found.filter_map(|(key, written)| Some((key.to_vec(), written.value.clone()?))).take(limit).collect()
     }
 
+    pub(super) fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Pairs {
+        if to <= from {
+            return Pairs::new();
+        }
+        let (from, to) = (Key::of(&[from]), Key::of(&[to]));
+        let found = self.newest.range(&from, Some(&to)).rev();
+        found.filter_map(|(key, written)| Some((key.to_vec(), written.value.clone()?))).take(limit).collect()
+    }
+
     pub(super) fn commit(&mut self, rows: Vec<Row>) {
         self.now += 1;
         let since = self.now;

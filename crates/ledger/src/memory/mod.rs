@@ -157,6 +157,10 @@ impl Backend for MemoryBackend {
         Ok(self.lock().state.range(from, to, limit))
     }
 
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        Ok(self.lock().state.range_rev(from, to, limit))
+    }
+
     fn sums_per_row(&self) -> u8 {
         1
     }

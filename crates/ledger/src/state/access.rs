@@ -4,6 +4,7 @@ use crate::state::authorship::Authorship;
 use crate::state::backend::{BackendError, Value};
 use crate::state::layout::{self, MAX_APPLICATION_KEY_BYTES};
 use crate::state::members::Members;
+use crate::state::merge::Extent;
 use crate::state::state_source::StateSource;
 use crate::state::store::Store;
 use crate::state::undo::Undo;
@@ -20,6 +21,8 @@ pub const MAX_RANGE_BYTES: usize = 16 * 1024 * 1024;
 pub(crate) enum Fault {
     /// The operation exceeded a limit, so every replica rejects it with this code and message.
     Limit(&'static str, &'static str),
+    /// The application called [`StateReader::reject`] with this rejection.
+    Rejected(Answer),
     /// This replica's database failed, so the replica must stop.
     Backend(BackendError),
 }
@@ -29,6 +32,7 @@ impl Fault {
     pub(crate) fn into_answer(self) -> Result<Answer, BackendError> {
         match self {
             Self::Limit(code, message) => Ok(Answer::refused(code, message)),
+            Self::Rejected(answer) => Ok(answer),
             Self::Backend(error) => Err(error),
         }
     }
@@ -101,8 +105,18 @@ impl<'a> StateReader<'a> {
     /// `range-too-large`. Use a smaller `limit` to avoid that.
     #[must_use]
     pub fn range(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+        self.read_range(from, to, Extent { limit, bytes_max: MAX_RANGE_BYTES, is_descending: false })
+    }
+
+    /// Like [`range`](Self::range), but returns the last `limit` pairs, in descending key order.
+    #[must_use]
+    pub fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+        self.read_range(from, to, Extent { limit, bytes_max: MAX_RANGE_BYTES, is_descending: true })
+    }
+
+    fn read_range(&self, from: &[u8], to: &[u8], extent: Extent) -> Vec<(Vec<u8>, Vec<u8>)> {
         let upper = if to.is_empty() { layout::application_end() } else { layout::application_bound(to) };
-        let found = self.source.range(&layout::application_bound(from), &upper, limit, MAX_RANGE_BYTES);
+        let found = self.source.range(&layout::application_bound(from), &upper, extent);
         let Some(pairs) = self.checked(found) else { return Vec::new() };
         if pairs.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>() > MAX_RANGE_BYTES {
             note(self.faults, Fault::Limit("range-too-large", "one range holds more than 16 MiB"));
@@ -116,6 +130,13 @@ impl<'a> StateReader<'a> {
     #[must_use]
     pub fn prefix(&self, prefix: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.range(prefix, &behind_prefix(prefix), limit)
+    }
+
+    /// Rejects the current operation or query and rolls back its writes, whatever result it goes on
+    /// to return. This is for helper functions that cannot return an error to their caller. If it
+    /// is called several times, or a limit was exceeded before, the first rejection is used.
+    pub fn reject(&self, code: &str, message: &str) {
+        note(self.faults, Fault::Rejected(Answer::refused(code, message)));
     }
 
     fn checked<T>(&self, result: Result<T, BackendError>) -> Option<T> {
@@ -198,6 +219,13 @@ impl<'a> StateWriter<'a> {
     #[must_use]
     pub fn range(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.reader().range(from, to, limit)
+    }
+
+    /// Returns the last `limit` key-value pairs with `from <= key < to`. See
+    /// [`StateReader::range_rev`].
+    #[must_use]
+    pub fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
+        self.reader().range_rev(from, to, limit)
     }
 
     /// Returns the first `limit` key-value pairs whose keys start with `prefix`. See

@@ -94,6 +94,12 @@ pub trait Backend: Send {
         limit: usize,
     ) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
 
+    /// Returns the last `limit` pairs with `from <= key < to`, in descending key order.
+    ///
+    /// # Errors
+    /// Fails if the database cannot be read.
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
+
     /// Returns the number of bucket hashes to store per row, which must never change for a given
     /// database. Use [`SUMS_PER_DISK_ROW`] for a page-based database, and 1 if writing a row has no
     /// fixed cost.
@@ -110,8 +116,8 @@ pub trait Backend: Send {
     ///
     /// Until [`is_settled`](Self::is_settled) returns true, a read may see either the old or the
     /// new value of each key, and a power loss may undo the whole commit. Call
-    /// [`settle`](Self::settle) before using any other method except [`get`](Self::get) and
-    /// [`range`](Self::range).
+    /// [`settle`](Self::settle) before using any other method except [`get`](Self::get),
+    /// [`range`](Self::range) and [`range_rev`](Self::range_rev).
     ///
     /// # Errors
     /// Fails if the database cannot be written.

@@ -29,18 +29,24 @@ impl DeletedRanges {
         extent: Extent,
         read: impl Fn(&Key, &Key, &mut Page<'_>) -> Result<(), BackendError>,
     ) -> Result<Pairs, BackendError> {
-        let mut page = Page::new(from, extent);
-        let mut next = from.clone();
-        while next < *to && !page.is_full() {
-            let (is_void, end) = self.look(&next, to);
+        let mut page = Page::new(from, to, extent);
+        let (mut lower, mut upper) = (from.clone(), to.clone());
+        while lower < upper && !page.is_full() {
+            let (is_void, start, end);
+            if extent.is_descending {
+                (is_void, start) = self.look_back(&lower, &upper);
+                end = std::mem::replace(&mut upper, start.clone());
+            } else {
+                (is_void, end) = self.look(&lower, &upper);
+                start = std::mem::replace(&mut lower, end.clone());
+            }
             if is_void {
                 page.pass_void();
             } else {
-                read(&next, &end, &mut page)?;
+                read(&start, &end, &mut page)?;
             }
-            next = end;
         }
-        let (pairs, found) = page.end(to);
+        let (pairs, found) = page.end();
         found.into_iter().for_each(|(start, end)| self.add(start, end));
         Ok(pairs)
     }
@@ -55,6 +61,17 @@ impl DeletedRanges {
             None => stretches.range::<Key, _>(key..).next().map(|(start, _)| start),
         };
         (around.is_some(), end.map_or(to, |end| end.min(to)).clone())
+    }
+
+    /// Returns whether the keys just below `to` are in a known empty range, and the lowest key down
+    /// to which that holds, which is at least `from`.
+    fn look_back(&self, from: &Key, to: &Key) -> (bool, Key) {
+        let stretches = self.stretches.borrow();
+        match stretches.range::<Key, _>(..to).next_back() {
+            Some((start, end)) if end >= to => (true, start.max(from).clone()),
+            Some((_, end)) => (false, end.max(from).clone()),
+            None => (false, from.clone()),
+        }
     }
 
     /// Records that the range from `start` to `end` is empty, merging it with any ranges that it

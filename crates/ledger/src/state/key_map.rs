@@ -68,7 +68,7 @@ impl<T> KeyMap<T> {
 
     /// Returns the entries from `from` up to but excluding `to`, in key order. If `to` is `None`,
     /// there is no upper bound.
-    pub(crate) fn range(&self, from: &Key, to: Option<&Key>) -> impl Iterator<Item = (&Key, &T)> {
+    pub(crate) fn range(&self, from: &Key, to: Option<&Key>) -> impl DoubleEndedIterator<Item = (&Key, &T)> {
         let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
         let found = self.order.range((Bound::Included(from), upper));
         found.filter_map(move |(_, at)| self.values.get(*at)).map(|(key, value)| (key, value))

@@ -14,15 +14,17 @@ const FEW_BYTES: usize = MAX_VALUE_BYTES;
 /// shorter runs would split later reads into many small pieces.
 const RUN_MIN: usize = 8;
 
-/// Pairs in ascending order of their keys.
+/// Pairs in the order in which they were read.
 pub(crate) type Pairs = Vec<(Vec<u8>, Value)>;
 
-/// The limits of a range read.
+/// The limits and the direction of a range read.
 #[derive(Clone, Copy)]
 pub(crate) struct Extent {
     pub(crate) limit: usize,
     /// The read stops after the pair that takes the total size above this many bytes.
     pub(crate) bytes_max: usize,
+    /// Whether the read starts at the end of the range and moves towards its start.
+    pub(crate) is_descending: bool,
 }
 
 /// Collects the pairs of a range read, up to a count and a size limit.
@@ -30,6 +32,8 @@ pub(crate) struct Page<'a> {
     pairs: Pairs,
     /// The start of the range.
     from: &'a [u8],
+    /// The exclusive end of the range.
+    to: &'a [u8],
     extent: Extent,
     bytes: usize,
     /// The number of deleted keys seen since the last pair.
@@ -39,8 +43,8 @@ pub(crate) struct Page<'a> {
 }
 
 impl<'a> Page<'a> {
-    pub(crate) const fn new(from: &'a [u8], extent: Extent) -> Self {
-        Self { pairs: Pairs::new(), from, extent, bytes: 0, run: 0, voids: Vec::new() }
+    pub(crate) const fn new(from: &'a [u8], to: &'a [u8], extent: Extent) -> Self {
+        Self { pairs: Pairs::new(), from, to, extent, bytes: 0, run: 0, voids: Vec::new() }
     }
 
     /// Adds a pair, or counts a deleted key if `value` is `None`.
@@ -49,7 +53,7 @@ impl<'a> Page<'a> {
             self.run += 1;
             return;
         };
-        self.end_run(key);
+        self.end_run(Some(key));
         self.bytes += key.len() + value.len();
         self.pairs.push((key.to_vec(), value.clone()));
     }
@@ -60,13 +64,14 @@ impl<'a> Page<'a> {
         self.run += RUN_MIN;
     }
 
-    /// Ends the current run of deleted keys at `end`, and records it as an empty range if it is
-    /// long enough.
-    fn end_run(&mut self, end: &[u8]) {
+    /// Ends the current run of deleted keys at the key `next` or at the edge of the range, and
+    /// records it as an empty range if it is long enough.
+    fn end_run(&mut self, next: Option<&[u8]>) {
         if std::mem::take(&mut self.run) >= RUN_MIN {
-            let last = self.pairs.last();
-            let start = last.map_or_else(|| self.from.to_vec(), |(last, _)| layout::just_above(last));
-            self.voids.push((Key::of(&[&start]), Key::of(&[end])));
+            let previous = self.pairs.last().map(|(key, _)| &key[..]);
+            let (lower, upper) = if self.extent.is_descending { (next, previous) } else { (previous, next) };
+            let start = lower.map_or_else(|| self.from.to_vec(), layout::just_above);
+            self.voids.push((Key::of(&[&start]), Key::of(&[upper.unwrap_or(self.to)])));
         }
     }
 
@@ -74,17 +79,18 @@ impl<'a> Page<'a> {
         self.pairs.len() >= self.extent.limit || self.bytes > self.extent.bytes_max
     }
 
-    /// Finishes a read that is full or has reached `to`. Returns the pairs and the empty ranges
-    /// that were discovered.
-    pub(crate) fn end(mut self, to: &[u8]) -> (Pairs, Vec<(Key, Key)>) {
-        self.end_run(to);
+    /// Finishes a read that is full or has covered its range. Returns the pairs and the empty
+    /// ranges that were discovered.
+    pub(crate) fn end(mut self) -> (Pairs, Vec<(Key, Key)>) {
+        self.end_run(None);
         (self.pairs, self.voids)
     }
 }
 
-/// Merges the overlay and the backend into `page`, starting at `from`, until the page is full or
-/// the range ends. `written` yields the overlay's entries in key order, with `None` for a deleted
-/// key. `below` reads a given number of pairs from the backend, starting at a given key.
+/// Merges the overlay and the backend into `page`, starting at the bound `from`, until the page is
+/// full or the range ends. `written` yields the overlay's entries in the page's direction, with
+/// `None` for a deleted key. `below` reads a given number of pairs from the backend in the same
+/// direction, starting at a given bound. A lower bound is inclusive and an upper bound exclusive.
 pub(crate) fn merge<'w>(
     written: impl Iterator<Item = (&'w [u8], Option<&'w Value>)>,
     below: impl Fn(&[u8], usize) -> Result<Pairs, BackendError>,
@@ -93,13 +99,15 @@ pub(crate) fn merge<'w>(
 ) -> Result<(), BackendError> {
     let mut written = written.peekable();
     let mut next = from.to_vec();
+    let is_descending = page.extent.is_descending;
+    let comes_first = |one: &[u8], other: &[u8]| if is_descending { one > other } else { one < other };
     let first = if page.extent.bytes_max < FEW_BYTES { 1 } else { PAGE_PAIRS };
     let mut wanted = (page.extent.limit - page.pairs.len()).min(first);
     loop {
         let stored = below(&next, wanted)?;
         for (key, value) in &stored {
-            // First emit the overlay entries that sort before this stored key.
-            while let Some((above, value)) = written.next_if(|(written, _)| *written < &key[..]) {
+            // First emit the overlay entries that come before this stored key.
+            while let Some((above, value)) = written.next_if(|(written, _)| comes_first(written, key)) {
                 page.take(above, value);
                 if page.is_full() {
                     return Ok(());
@@ -112,7 +120,9 @@ pub(crate) fn merge<'w>(
             }
         }
         match stored.last() {
-            Some((last, _)) if stored.len() >= wanted => next = layout::just_above(last),
+            Some((last, _)) if stored.len() >= wanted => {
+                next = if is_descending { last.clone() } else { layout::just_above(last) };
+            }
             _ => break,
         }
         // Read more next time, because if some keys were deleted, more probably were too.

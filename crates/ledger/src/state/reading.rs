@@ -5,7 +5,7 @@ use crate::state::access::{Fault, FaultCell, note};
 use crate::state::backend::{BackendError, Value};
 use crate::state::key::Key;
 use crate::state::members::Members;
-use crate::state::merge::Pairs;
+use crate::state::merge::{Extent, Pairs};
 use crate::state::state_source::StateSource;
 use std::cell::Cell;
 
@@ -93,7 +93,7 @@ impl StateSource for Reading<'_> {
         self.source.get_uncounted(key)
     }
 
-    fn range(&self, from: &Key, to: &Key, limit: usize, bytes_max: usize) -> Result<Pairs, BackendError> {
+    fn range(&self, from: &Key, to: &Key, extent: Extent) -> Result<Pairs, BackendError> {
         let left = self.left();
         if left == 0 {
             self.refuse();
@@ -101,8 +101,9 @@ impl StateSource for Reading<'_> {
         }
         // Read one entry more than the budget allows, to detect that it is exceeded. Limit the
         // bytes in the same way. A read that stops early at either limit is rejected below.
-        let bytes_max = bytes_max.min(left.saturating_mul(PART_BYTES));
-        let pairs = self.source.range(from, to, limit.min(left + 1), bytes_max)?;
+        let bytes_max = extent.bytes_max.min(left.saturating_mul(PART_BYTES));
+        let limit = extent.limit.min(left + 1);
+        let pairs = self.source.range(from, to, Extent { limit, bytes_max, ..extent })?;
         let parts = pairs.iter().map(|(key, value)| 1 + (key.len() + value.len()) / PART_BYTES);
         Ok(if self.may_keep(parts.sum::<usize>().max(1)) { pairs } else { Pairs::new() })
     }

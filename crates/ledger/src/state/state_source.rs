@@ -3,7 +3,7 @@
 use crate::state::backend::{BackendError, Value};
 use crate::state::key::Key;
 use crate::state::members::Members;
-use crate::state::merge::Pairs;
+use crate::state::merge::{Extent, Pairs};
 
 /// A readable view of the state.
 pub(crate) trait StateSource {
@@ -12,8 +12,8 @@ pub(crate) trait StateSource {
     fn get_uncounted(&self, key: &Key) -> Result<Option<Value>, BackendError> {
         self.get(key)
     }
-    /// Reads a range. Stops early after the pair that takes the total size above `bytes_max`.
-    fn range(&self, from: &Key, to: &Key, limit: usize, bytes_max: usize) -> Result<Pairs, BackendError>;
+    /// Reads a range, in the direction and up to the limits of `extent`.
+    fn range(&self, from: &Key, to: &Key, extent: Extent) -> Result<Pairs, BackendError>;
     /// Returns true if the reader is a query that went through consensus.
     fn is_ordered(&self) -> bool {
         false

@@ -352,10 +352,14 @@ impl StateSource for Store {
         }
     }
 
-    fn range(&self, from: &Key, to: &Key, limit: usize, bytes_max: usize) -> Result<Pairs, BackendError> {
-        self.change.voids.read_around(from, to, Extent { limit, bytes_max }, |from, to, page| {
+    fn range(&self, from: &Key, to: &Key, extent: Extent) -> Result<Pairs, BackendError> {
+        self.change.voids.read_around(from, to, extent, |from, to, page| {
             let written = self.overlay.range(from, Some(to));
             let written = written.map(|(key, entry)| (&key[..], entry.current.as_ref()));
+            if extent.is_descending {
+                let below = |end: &[u8], limit| self.backend.range_rev(from, end, limit);
+                return merge(written.rev(), below, to, page);
+            }
             let below = |next: &[u8], limit| self.backend.range(next, Some(to), limit);
             merge(written, below, from, page)
         })

@@ -33,6 +33,10 @@ impl Backend for Failing {
         self.spend()?;
         self.inner.get(key)
     }
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        self.spend()?;
+        self.inner.range_rev(from, to, limit)
+    }
     fn range(
         &self,
         from: &[u8],

@@ -270,6 +270,9 @@ impl Backend for FailsLater {
     fn get(&self, key: &[u8]) -> Result<Option<Value>, BackendError> {
         self.inner.get(key)
     }
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        self.inner.range_rev(from, to, limit)
+    }
     fn range(
         &self,
         from: &[u8],

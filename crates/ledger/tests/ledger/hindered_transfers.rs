@@ -106,6 +106,11 @@ impl Backend for Watched {
         self.0.get(key)
     }
 
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        let pairs = self.0.range_rev(from, to, limit)?;
+        self.1.lock().unwrap().read += pairs.len();
+        Ok(pairs)
+    }
     fn range(
         &self,
         from: &[u8],

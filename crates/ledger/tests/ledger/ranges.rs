@@ -52,6 +52,26 @@ impl Application for Between {
     }
 }
 
+#[test]
+fn descending_reads_skip_deleted_keys_after_the_first_read() {
+    let seen = Arc::new(Mutex::new(Seen::default()));
+    let watched = Watched(MemoryBackend::new(), Arc::clone(&seen));
+    let mut executor = Executor::open(Box::new(watched), Box::new(Bytes), config(1_000)).unwrap();
+    let mut chain = Chain::new();
+    let writes = |keys: std::ops::Range<u8>, value| {
+        [String::from_utf8(keys.flat_map(|key| [key, value]).collect()).unwrap()]
+    };
+    executor.execute(&chain.block(vec![request(1, 1, &writes(0..100, 1))])).unwrap();
+    executor.flush().unwrap();
+    executor.execute(&chain.block(vec![request(1, 2, &writes(1..100, 0))])).unwrap();
+    let before = seen.lock().unwrap().read;
+    for _ in 0..100 {
+        assert_eq!(executor.query(&[0, 200, 1, 1]).unwrap(), Answer::done(vec![0, 1]));
+    }
+    let read = seen.lock().unwrap().read - before;
+    assert!(read <= 200, "{read} pairs were read for 100 responses of one pair");
+}
+
 // B1: where a range found nothing is remembered from its beginning to its end, and a client may
 // name longer ones than any key.
 #[test]
@@ -86,12 +106,14 @@ impl Application for Bytes {
             // What is found between two writes must not be believed after them, nor once they are
             // taken back.
             let _ = state.range(&[key.saturating_sub(9)], &[], 2);
+            let _ = state.range_rev(&[], &[key + 9], 2);
         }
         if rest.is_empty() { Answer::done(Vec::new()) } else { Answer::refused("no", "because") }
     }
 
     fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
-        let pairs = state.range(&question[..1], &question[1..2], usize::from(question[2]));
+        let read = if question.len() > 3 { StateReader::range_rev } else { StateReader::range };
+        let pairs = read(state, &question[..1], &question[1..2], usize::from(question[2]));
         Answer::done(pairs.into_iter().flat_map(|(key, value)| [key, value].concat()).collect())
     }
 }
@@ -133,6 +155,9 @@ proptest! {
                 _ => {}
             }
             let found = model.iter().filter(|(key, value)| (from..to).contains(*key) && **value > 0);
+            let last = found.clone().rev().take(usize::from(limit));
+            let expected = last.flat_map(|(key, value)| [*key, *value]).collect();
+            prop_assert_eq!(executor.query(&[from, to, limit, 1]).unwrap(), Answer::done(expected));
             let expected = found.take(usize::from(limit)).flat_map(|(key, value)| [*key, *value]).collect();
             prop_assert_eq!(executor.query(&[from, to, limit]).unwrap(), Answer::done(expected));
         }

@@ -184,6 +184,10 @@ impl Backend for RedbBackend {
         self.read(|now| page(now, from, to, limit))
     }
 
+    fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+        self.read(|now| page_rev(now, from, to, limit))
+    }
+
     fn commit(&mut self, writes: Writes) -> Result<(), BackendError> {
         self.settle()?;
         let changes = self.changes(Arc::new(writes))?;
@@ -286,6 +290,24 @@ fn page(
         match page.next {
             Some(next) => start = next,
             None => break,
+        }
+    }
+    Ok(pairs)
+}
+
+fn page_rev(
+    snapshot: &Snapshot,
+    from: &[u8],
+    to: &[u8],
+    limit: usize,
+) -> Result<Vec<(Vec<u8>, Value)>, BackendError> {
+    let mut pairs: Vec<(Vec<u8>, Value)> = Vec::new();
+    while pairs.len() < limit {
+        let end = Bound::Excluded(pairs.last().map_or(to, |(key, _)| key));
+        let page = snapshot.last(limit - pairs.len(), STATE, Bound::Included(from), end).map_err(failed)?;
+        pairs.extend(page.entries.into_iter().map(|(key, value)| (key, Value::from(value))));
+        if page.next.is_none() {
+            break;
         }
     }
     Ok(pairs)

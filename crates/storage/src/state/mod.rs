@@ -305,6 +305,27 @@ impl Snapshot {
         from: Bound<&[u8]>,
         to: Bound<&[u8]>,
     ) -> Result<Page, StorageError> {
+        self.page(entries, table, (from, to), false)
+    }
+
+    /// Like `first`, but starts at the end of the range and returns entries in descending order.
+    pub fn last(
+        &self,
+        entries: usize,
+        table: &str,
+        from: Bound<&[u8]>,
+        to: Bound<&[u8]>,
+    ) -> Result<Page, StorageError> {
+        self.page(entries, table, (from, to), true)
+    }
+
+    fn page(
+        &self,
+        entries: usize,
+        table: &str,
+        (from, to): (Bound<&[u8]>, Bound<&[u8]>),
+        is_descending: bool,
+    ) -> Result<Page, StorageError> {
         let entries_max = entries.clamp(1, PAGE_MAX_ENTRIES);
         if is_void(from, to) {
             return Ok(Page::default());
@@ -313,7 +334,8 @@ impl Snapshot {
             let mut page = Page::default();
             let Some(table) = self.table(table)? else { return Ok(page) };
             let mut bytes = 0;
-            for entry in table.range_owned::<&[u8]>((from, to))? {
+            let mut range = table.range_owned::<&[u8]>((from, to))?;
+            while let Some(entry) = if is_descending { range.next_back() } else { range.next() } {
                 let (key, value) = entry?;
                 if page.entries.len() == entries_max || bytes >= PAGE_MAX_BYTES {
                     page.next = Some(key.value().to_vec());
