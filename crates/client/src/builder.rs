@@ -2,10 +2,10 @@
 
 use crate::batching::{Batches, CommandQueues};
 use crate::client::Client;
+use crate::discovery::{ChangeCallback, CommitteeDiscovery, CommitteeHistory};
 use crate::driver::Driver;
-use crate::epochs::{Files, Keeper, Scout};
 use crate::error::ClientError;
-use crate::latest::LatestCommittee;
+use crate::latest_committee::LatestCommittee;
 use crate::link;
 use outvote_crypto::Verifier;
 use outvote_session::{CommitteeFile, Pool, SessionKey, Tunables};
@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 
 /// The upper limit for the connection timeout. Thirty years is effectively forever, but does not
 /// overflow any platform's clock.
-const LONGEST_PATIENCE: Duration = Duration::from_secs(30 * 365 * 24 * 60 * 60);
+const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(30 * 365 * 24 * 60 * 60);
 
 /// The timeouts that a `Client` handle applies itself.
 #[derive(Clone, Copy, Debug)]
@@ -35,15 +35,15 @@ pub struct ClientBuilder {
     timeouts: Timeouts,
     seen: Sequence,
     follows_changes: bool,
-    keeper: Keeper,
+    on_change: ChangeCallback,
 }
 
 impl ClientBuilder {
     pub(crate) fn new(committee: CommitteeFile) -> Self {
         let tunables = Tunables::default();
         let timeouts = Timeouts { connect: Duration::from_secs(10), execute: Duration::from_secs(30) };
-        let (seen, keeper) = (Sequence(0), Keeper::default());
-        Self { committee, identity: None, tunables, timeouts, seen, follows_changes: true, keeper }
+        let (seen, on_change) = (Sequence(0), ChangeCallback::default());
+        Self { committee, identity: None, tunables, timeouts, seen, follows_changes: true, on_change }
     }
 
     /// Sets the key that signs this client's requests. When the client connects, it asks the
@@ -76,8 +76,8 @@ impl ClientBuilder {
     /// Sets the timeout for [`ClientBuilder::connect`] and [`Client::open`]. The default is 10 s.
     /// Use [`Duration::MAX`] to wait indefinitely.
     #[must_use]
-    pub fn patience(mut self, patience: Duration) -> Self {
-        self.timeouts.connect = patience.min(LONGEST_PATIENCE);
+    pub fn connect_timeout(mut self, timeout: Duration) -> Self {
+        self.timeouts.connect = timeout.min(MAX_CONNECT_TIMEOUT);
         self
     }
 
@@ -111,8 +111,8 @@ impl ClientBuilder {
     /// addresses. If your program stores the new committee, it can find its cluster even after all
     /// the original members have left.
     #[must_use]
-    pub fn on_change(mut self, keep: impl Fn(&LatestCommittee) + Send + Sync + 'static) -> Self {
-        self.keeper = Keeper(Some(Arc::new(keep)));
+    pub fn on_change(mut self, callback: impl Fn(&LatestCommittee) + Send + Sync + 'static) -> Self {
+        self.on_change = ChangeCallback(Some(Arc::new(callback)));
         self
     }
 
@@ -129,18 +129,19 @@ impl ClientBuilder {
     }
 
     fn start(self) -> Result<Starting, ClientError> {
-        let Self { committee: file, identity, tunables, timeouts, seen, follows_changes, keeper } = self;
+        let Self { committee: file, identity, tunables, timeouts, seen, follows_changes, on_change } = self;
         let session = identity.as_ref().map(|(signer, _)| signer.public_key());
         let tunables = session.map_or(tunables, |key| tunables.seeded_by(&key));
         let mut pool = Pool::new(&file.committee, Arc::new(Verifier::default()), tunables)?;
-        pool.note_seen(seen);
-        let (commands, asked) = mpsc::unbounded_channel();
-        let (happened, files) = (link::serve_all(&file), Files::new(file));
-        let (scout, findings) = Scout::start(Arc::clone(&files), follows_changes, keeper);
+        pool.record_seen(seen);
+        let (commands, command_receiver) = mpsc::unbounded_channel();
+        let (events, committees) = (link::serve_all(&file), CommitteeHistory::new(file));
+        let (discovery, discoveries) =
+            CommitteeDiscovery::start(Arc::clone(&committees), follows_changes, on_change);
         let queues = Arc::new(CommandQueues::default());
         let batches = Batches::new(Arc::clone(&queues));
-        tokio::spawn(Driver::new(pool, scout, batches).run(asked, happened, findings));
-        Ok(Starting { client: Client::new(files, commands, queues, session, timeouts), identity })
+        tokio::spawn(Driver::new(pool, discovery, batches).run(command_receiver, events, discoveries));
+        Ok(Starting { client: Client::new(committees, commands, queues, session, timeouts), identity })
     }
 }
 

@@ -1,28 +1,28 @@
 //! `Client`, the public handle to a connected client.
 
 use crate::batching::CommandQueues;
+use crate::block_stream::BlockStream;
 use crate::builder::{ClientBuilder, Timeouts};
-use crate::command::{Answer, Command, Work};
-use crate::epochs::Files;
+use crate::command::{Command, Responder, Work};
+use crate::discovery::CommitteeHistory;
 use crate::error::ClientError;
-use crate::follow::Follow;
 use crate::submission::{Finished, Submission};
-use outvote_session::{CommitteeFile, Receipt, SessionKey, SubmitError, Ticket};
+use outvote_session::{CommitteeFile, Receipt, RequestId, SessionKey, SubmitError};
 use outvote_types::{Blob, Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 
 /// The timeout for a report from a single replica.
-const REPORT_PATIENCE: Duration = Duration::from_secs(3);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a new client waits for a connection before it reports the replica as unreachable.
-const GRACE: Duration = Duration::from_millis(700);
+const CONNECT_GRACE_PERIOD: Duration = Duration::from_millis(700);
 /// How often a starting client polls the state of its connections.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The state of the client's connection to one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LinkState {
+pub struct ConnectionState {
     /// The replica at the other end.
     pub replica: ReplicaId,
     /// True if the connection is established.
@@ -39,7 +39,7 @@ pub struct LinkState {
 /// batches and retries them for you.
 #[derive(Clone, Debug)]
 pub struct Client {
-    files: Arc<Files>,
+    committees: Arc<CommitteeHistory>,
     pub(crate) commands: mpsc::UnboundedSender<Command>,
     pub(crate) queues: Arc<CommandQueues>,
     session: Option<PublicKey>,
@@ -56,13 +56,13 @@ impl Client {
     }
 
     pub(crate) fn new(
-        files: Arc<Files>,
+        committees: Arc<CommitteeHistory>,
         commands: mpsc::UnboundedSender<Command>,
         queues: Arc<CommandQueues>,
         session: Option<PublicKey>,
         timeouts: Timeouts,
     ) -> Self {
-        Self { files, commands, queues, session, timeouts, since: Instant::now() }
+        Self { committees, commands, queues, session, timeouts, since: Instant::now() }
     }
 
     pub(crate) async fn wait_until_usable(
@@ -74,22 +74,22 @@ impl Client {
         // connects.
         let quorum = || self.committee().committee.quorum();
         let needed = || quorum().map(|quorum| if identity.is_some() { quorum.weak() } else { 1 });
-        let mut links = self.links().await?;
+        let mut links = self.connections().await?;
         while links.iter().filter(|link| link.up).count() < needed()? && Instant::now() < until {
-            tokio::time::sleep(LOOK_EVERY).await;
-            links = self.links().await?;
+            tokio::time::sleep(POLL_INTERVAL).await;
+            links = self.connections().await?;
         }
         let (reached, needed) = (links.iter().filter(|link| link.up).count(), needed()?);
         if reached < needed {
-            return Err(too_few(&links, reached, needed));
+            return Err(too_few_reachable(&links, reached, needed));
         }
         if let Some((signer, next)) = identity {
-            let opening = self.ask(|answer| Command::Open { signer, next, answer });
+            let opening = self.ask(|responder| Command::Open { signer, next, responder });
             if tokio::time::timeout_at(until.into(), opening).await.is_err() {
-                let links = self.links().await?;
+                let links = self.connections().await?;
                 let (reached, needed) = (links.iter().filter(|link| link.up).count(), quorum()?.quorum());
                 return Err(if reached < needed {
-                    too_few(&links, reached, needed)
+                    too_few_reachable(&links, reached, needed)
                 } else {
                     ClientError::NotReady
                 });
@@ -101,7 +101,7 @@ impl Client {
     /// Returns the latest known committee and its members' addresses.
     #[must_use]
     pub fn committee(&self) -> &CommitteeFile {
-        self.files.latest()
+        self.committees.latest()
     }
 
     /// Returns this handle's session key, or `None` if it has no identity.
@@ -120,7 +120,7 @@ impl Client {
     /// Fails if this handle has no identity or the client has shut down.
     pub async fn next_nonce(&self) -> Result<Nonce, ClientError> {
         let session = self.session.ok_or(ClientError::NoIdentity)?;
-        self.ask(|answer| Command::NextNonce { session, answer }).await
+        self.ask(|responder| Command::NextNonce { session, responder }).await
     }
 
     /// Opens another session on the same connections. If you pass the session's `next` nonce (1 for
@@ -149,7 +149,7 @@ impl Client {
             .into_iter()
             .map(|signer| {
                 let session = Some(signer.public_key());
-                (session, self.send(|answer| Command::Open { signer, next, answer }))
+                (session, self.send(|responder| Command::Open { signer, next, responder }))
             })
             .collect();
         let mut clients = Vec::with_capacity(opening.len());
@@ -173,9 +173,9 @@ impl Client {
     /// [`Tunables`](crate::Tunables) has passed. The operation gets its own request and signature.
     /// [`Client::execute`] is much faster when many tasks share the client, and retries by itself.
     ///
-    /// Do not wrap this call in a shorter timeout. You would lose the request's ticket although the
+    /// Do not wrap this call in a shorter timeout. You would lose the request's ID although the
     /// operation may still be executed, and submitting it again would execute it twice. Instead,
-    /// set `deadline_ms` and call `ask_again` if the outcome is pending.
+    /// set `deadline_ms` and call `retry` if the outcome is pending.
     ///
     /// # Errors
     /// Fails if the request could not be submitted, or if replicas disagree on its result. A
@@ -195,9 +195,9 @@ impl Client {
 
     /// Submits each list of operations as one request. All requests are in flight concurrently, and
     /// their outcomes are returned in order.
-    pub async fn submit_many(&self, envelopes: Vec<Vec<Operation>>) -> Vec<Result<Finished, ClientError>> {
+    pub async fn submit_many(&self, requests: Vec<Vec<Operation>>) -> Vec<Result<Finished, ClientError>> {
         let started: Vec<Submission> =
-            envelopes.into_iter().map(|operations| self.start(operations)).collect();
+            requests.into_iter().map(|operations| self.start(operations)).collect();
         let mut finished = Vec::with_capacity(started.len());
         for submission in started {
             finished.push(submission.finished().await);
@@ -227,12 +227,12 @@ impl Client {
     }
 
     pub(crate) fn begin(&self, work: Work) -> Submission {
-        let (answer, finished) = oneshot::channel();
+        let (responder, finished) = oneshot::channel();
         match self.session {
-            // If sending fails, `answer` is dropped, and the submission reports
+            // If sending fails, `responder` is dropped, and the submission reports
             // `ClientError::Closed`.
-            Some(session) => drop(self.commands.send(Command::Submit { session, work, answer })),
-            None => drop(answer.send(Err(ClientError::NoIdentity))),
+            Some(session) => drop(self.commands.send(Command::Submit { session, work, responder })),
+            None => drop(responder.send(Err(ClientError::NoIdentity))),
         }
         Submission(finished)
     }
@@ -241,17 +241,17 @@ impl Client {
     /// twice.
     ///
     /// # Errors
-    /// Fails if the client does not know the ticket.
-    pub async fn ask_again(&self, ticket: Ticket) -> Result<Finished, ClientError> {
-        self.ask(|answer| Command::AskAgain { ticket, answer }).await
+    /// Fails if the client does not know the request.
+    pub async fn retry(&self, request_id: RequestId) -> Result<Finished, ClientError> {
+        self.ask(|responder| Command::Retry { request_id, responder }).await
     }
 
     /// Fetches and verifies the receipt for operation number `index` of a request.
     ///
     /// # Errors
     /// Fails if too few replicas return matching parts of the receipt before the deadline.
-    pub async fn receipt(&self, ticket: Ticket, index: u32) -> Result<Receipt, ClientError> {
-        self.receipt_knowing(ticket, index, Vec::new()).await
+    pub async fn receipt(&self, request_id: RequestId, index: u32) -> Result<Receipt, ClientError> {
+        self.receipt_with_payloads(request_id, index, Vec::new()).await
     }
 
     /// Like `receipt`, for an operation whose bytes the application conceals and that this client
@@ -259,13 +259,13 @@ impl Client {
     ///
     /// # Errors
     /// See [`Client::receipt`].
-    pub async fn receipt_knowing(
+    pub async fn receipt_with_payloads(
         &self,
-        ticket: Ticket,
+        request_id: RequestId,
         index: u32,
         payloads: Vec<Vec<u8>>,
     ) -> Result<Receipt, ClientError> {
-        self.ask(|answer| Command::Receipt { ticket, index, payloads, answer }).await
+        self.ask(|responder| Command::Receipt { request_id, index, payloads, responder }).await
     }
 
     /// Fetches and verifies the receipt for the result at `position` in block `sequence`.
@@ -273,7 +273,7 @@ impl Client {
     /// # Errors
     /// Fails if too few replicas return matching parts of the receipt before the deadline.
     pub async fn receipt_at(&self, sequence: Sequence, position: u32) -> Result<Receipt, ClientError> {
-        self.receipt_of(sequence, position, Vec::new()).await
+        self.receipt_at_with_payloads(sequence, position, Vec::new()).await
     }
 
     /// Like `receipt_at`, for an operation whose bytes the application conceals. Replicas prove the
@@ -282,13 +282,13 @@ impl Client {
     ///
     /// # Errors
     /// Fails like [`Client::receipt_at`], and also if none of `payloads` matches the operation.
-    pub async fn receipt_of(
+    pub async fn receipt_at_with_payloads(
         &self,
         sequence: Sequence,
         position: u32,
         payloads: Vec<Vec<u8>>,
     ) -> Result<Receipt, ClientError> {
-        self.ask(|answer| Command::ReceiptAt { sequence, position, payloads, answer }).await
+        self.ask(|responder| Command::ReceiptAt { sequence, position, payloads, responder }).await
     }
 
     /// Streams the committed blocks starting at `from` (the first block is 1), and then new blocks
@@ -296,10 +296,10 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the client has shut down or already has a block stream.
-    pub async fn follow(&self, from: Sequence) -> Result<Follow, ClientError> {
+    pub async fn follow(&self, from: Sequence) -> Result<BlockStream, ClientError> {
         let (sender, blocks) = mpsc::unbounded_channel();
-        let id = self.ask(|answer| Command::Follow { from, blocks: sender, answer }).await?;
-        Ok(Follow { id, blocks, commands: self.commands.downgrade() })
+        let id = self.ask(|responder| Command::Follow { from, blocks: sender, responder }).await?;
+        Ok(BlockStream { id, blocks, commands: self.commands.downgrade() })
     }
 
     /// Fetches one replica's `status` or `evidence` report as JSON. The report is not verified, so
@@ -308,15 +308,15 @@ impl Client {
     /// # Errors
     /// Fails if the replica does not respond.
     pub async fn inspect(&self, replica: ReplicaId, what: &str) -> Result<String, ClientError> {
-        self.report(replica, |answer| Command::Inspect { replica, what: what.into(), answer }).await
+        self.report(replica, |responder| Command::Inspect { replica, what: what.into(), responder }).await
     }
 
     /// Makes a replica of a demo cluster lie, or stop lying with `honest`.
     ///
     /// # Errors
     /// Fails if the replica does not respond or refuses.
-    pub async fn behave(&self, replica: ReplicaId, behaviour: &str) -> Result<(), ClientError> {
-        let command = |answer| Command::Behave { replica, behaviour: behaviour.to_owned(), answer };
+    pub async fn set_behaviour(&self, replica: ReplicaId, behaviour: &str) -> Result<(), ClientError> {
+        let command = |responder| Command::Behave { replica, behaviour: behaviour.to_owned(), responder };
         let refusal = self.report(replica, command).await?;
         if refusal.is_empty() { Ok(()) } else { Err(ClientError::Refused { replica, reason: refusal }) }
     }
@@ -325,45 +325,50 @@ impl Client {
     ///
     /// # Errors
     /// Fails if the client has shut down.
-    pub async fn links(&self) -> Result<Vec<LinkState>, ClientError> {
-        self.ask(|answer| Command::Links { answer }).await
+    pub async fn connections(&self) -> Result<Vec<ConnectionState>, ClientError> {
+        self.ask(|responder| Command::Links { responder }).await
     }
 
     pub(crate) async fn report(
         &self,
         replica: ReplicaId,
-        command: impl Fn(Answer<String>) -> Command,
+        command: impl Fn(Responder<String>) -> Command,
     ) -> Result<String, ClientError> {
         let asking = async {
-            let mut answer = self.ask(&command).await;
-            while matches!(answer, Err(ClientError::Unreachable { .. })) && self.since.elapsed() < GRACE {
-                tokio::time::sleep(LOOK_EVERY).await;
-                answer = self.ask(&command).await;
+            let mut responder = self.ask(&command).await;
+            while matches!(responder, Err(ClientError::Unreachable { .. }))
+                && self.since.elapsed() < CONNECT_GRACE_PERIOD
+            {
+                tokio::time::sleep(POLL_INTERVAL).await;
+                responder = self.ask(&command).await;
             }
-            answer
+            responder
         };
-        match tokio::time::timeout(REPORT_PATIENCE, asking).await {
-            Ok(answer) => answer,
+        match tokio::time::timeout(REPORT_TIMEOUT, asking).await {
+            Ok(responder) => responder,
             Err(_) => Err(ClientError::Unreachable { replica, details: "no answer within 3 s".into() }),
         }
     }
 
     fn send<T>(
         &self,
-        command: impl FnOnce(Answer<T>) -> Command,
+        command: impl FnOnce(Responder<T>) -> Command,
     ) -> oneshot::Receiver<Result<T, ClientError>> {
-        let (answer, receiver) = oneshot::channel();
-        // If sending fails, `answer` is dropped, which the receiver sees as a closed channel.
-        drop(self.commands.send(command(answer)));
+        let (responder, receiver) = oneshot::channel();
+        // If sending fails, `responder` is dropped, which the receiver sees as a closed channel.
+        drop(self.commands.send(command(responder)));
         receiver
     }
 
-    pub(crate) async fn ask<T>(&self, command: impl FnOnce(Answer<T>) -> Command) -> Result<T, ClientError> {
+    pub(crate) async fn ask<T>(
+        &self,
+        command: impl FnOnce(Responder<T>) -> Command,
+    ) -> Result<T, ClientError> {
         self.send(command).await.unwrap_or(Err(ClientError::Closed))
     }
 }
 
-fn too_few(links: &[LinkState], reached: usize, needed: usize) -> ClientError {
+fn too_few_reachable(links: &[ConnectionState], reached: usize, needed: usize) -> ClientError {
     let details: Vec<String> = links
         .iter()
         .filter(|link| !link.up)

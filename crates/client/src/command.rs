@@ -1,9 +1,9 @@
 //! The commands that `Client` handles send to the driver task.
 
-use crate::client::LinkState;
+use crate::client::ConnectionState;
 use crate::error::ClientError;
 use crate::submission::Finished;
-use outvote_session::{Answered, CommittedBlock, Receipt, SessionKey, Ticket};
+use outvote_session::{Answered, CommittedBlock, Receipt, RequestId, SessionKey};
 use outvote_types::{Nonce, Operation, PublicKey, ReplicaId, Request, Sequence};
 use std::time::SystemTime;
 use tokio::sync::{mpsc, oneshot};
@@ -39,9 +39,9 @@ impl Work {
 }
 
 /// The channel on which the driver returns a command's result.
-pub(crate) type Answer<T> = oneshot::Sender<Result<T, ClientError>>;
-/// The channel that carries blocks to a `Follow` stream. The stream's flow control window bounds
-/// its length.
+pub(crate) type Responder<T> = oneshot::Sender<Result<T, ClientError>>;
+/// The channel that carries blocks to a `BlockStream` stream. The stream's flow control window
+/// bounds its length.
 pub(crate) type Blocks = mpsc::UnboundedSender<Result<CommittedBlock, ClientError>>;
 
 /// A command from a `Client` handle to the driver.
@@ -49,65 +49,65 @@ pub(crate) enum Command {
     Open {
         signer: SessionKey,
         next: Option<Nonce>,
-        answer: Answer<()>,
+        responder: Responder<()>,
     },
     Close {
         session: PublicKey,
     },
     NextNonce {
         session: PublicKey,
-        answer: Answer<Nonce>,
+        responder: Responder<Nonce>,
     },
     Submit {
         session: PublicKey,
         work: Work,
-        answer: Answer<Finished>,
+        responder: Responder<Finished>,
     },
     /// The session's queue of commands to batch is no longer empty.
     CommandsQueued {
         session: PublicKey,
     },
-    AskAgain {
-        ticket: Ticket,
-        answer: Answer<Finished>,
+    Retry {
+        request_id: RequestId,
+        responder: Responder<Finished>,
     },
     Query {
         via: Option<PublicKey>,
         question: Vec<u8>,
         min_sequence: Option<Sequence>,
-        answer: Answer<Answered>,
+        responder: Responder<Answered>,
     },
     QueryLatest {
         via: Option<PublicKey>,
         question: Vec<u8>,
-        answer: Answer<Answered>,
+        responder: Responder<Answered>,
     },
     Read {
         via: Option<PublicKey>,
         question: Vec<u8>,
         is_latest: bool,
-        answer: Answer<Answered>,
+        responder: Responder<Answered>,
     },
     Receipt {
-        ticket: Ticket,
+        request_id: RequestId,
         index: u32,
         /// Candidates for the operation's payload, if the caller knows any.
         payloads: Vec<Vec<u8>>,
-        answer: Answer<Receipt>,
+        responder: Responder<Receipt>,
     },
     ReceiptAt {
         sequence: Sequence,
         position: u32,
         /// Candidates for the operation's payload, if the caller knows any.
         payloads: Vec<Vec<u8>>,
-        answer: Answer<Receipt>,
+        responder: Responder<Receipt>,
     },
     Follow {
         from: Sequence,
         blocks: Blocks,
-        answer: Answer<u64>,
+        responder: Responder<u64>,
     },
-    Taken {
+    Consumed {
         follow: u64,
         upto: Sequence,
     },
@@ -117,14 +117,14 @@ pub(crate) enum Command {
     Inspect {
         replica: ReplicaId,
         what: Vec<u8>,
-        answer: Answer<String>,
+        responder: Responder<String>,
     },
     Behave {
         replica: ReplicaId,
         behaviour: String,
-        answer: Answer<String>,
+        responder: Responder<String>,
     },
     Links {
-        answer: Answer<Vec<LinkState>>,
+        responder: Responder<Vec<ConnectionState>>,
     },
 }

@@ -1,11 +1,11 @@
 //! The driver's handling of connection events and outgoing messages.
 
-use crate::command::Answer;
+use crate::command::Responder;
 use crate::driver::{Driver, respond};
 use crate::error::ClientError;
 use crate::link::LinkEvent;
 use crate::send_queue::{Frame, SendQueue};
-use outvote_session::{FollowerOutput, Output};
+use outvote_session::{Output, SubscriberOutput};
 use outvote_types::client::{ToClient, ToReplica};
 use outvote_types::{Blob, Instant, ReplicaId, encode};
 
@@ -26,28 +26,28 @@ impl Driver {
                 });
                 if was_up {
                     self.on_link(now, replica, false);
-                    self.scout.on_broken_link();
+                    self.discovery.on_broken_link();
                 } else {
-                    self.scout.doubt(now);
+                    self.discovery.suspect_change(now);
                 }
                 self.fail_reports(replica, &why);
             }
-            LinkEvent::Message(replica, message, _turn) => self.on_message(now, replica, *message),
+            LinkEvent::Message(replica, message, _permit) => self.on_message(now, replica, *message),
         }
     }
 
     fn on_link(&mut self, now: Instant, replica: ReplicaId, up: bool) {
         self.pool.on_link(replica, up);
-        for (follower, _) in self.followers.values_mut() {
-            follower.on_link(now, replica, up);
+        for (subscriber, _) in self.subscribers.values_mut() {
+            subscriber.on_link(now, replica, up);
         }
     }
 
     fn on_message(&mut self, now: Instant, replica: ReplicaId, message: ToClient) {
         match message {
             ToClient::Block { .. } | ToClient::StreamGone { .. } => {
-                for (follower, _) in self.followers.values_mut() {
-                    follower.on_message(now, replica, message.clone());
+                for (subscriber, _) in self.subscribers.values_mut() {
+                    subscriber.on_message(now, replica, message.clone());
                 }
             }
             ToClient::Report { id, json } if self.reports.contains_key(&id) => {
@@ -61,9 +61,9 @@ impl Driver {
     fn on_report(&mut self, replica: ReplicaId, id: u64, text: &[u8]) {
         // Accept the report only from the replica that was asked.
         if self.reports.get(&id).is_some_and(|(asked, _)| *asked == replica)
-            && let Some((_, answer)) = self.reports.remove(&id)
+            && let Some((_, responder)) = self.reports.remove(&id)
         {
-            respond(answer, Ok(String::from_utf8_lossy(text).into_owned()));
+            respond(responder, Ok(String::from_utf8_lossy(text).into_owned()));
         }
     }
 
@@ -71,26 +71,26 @@ impl Driver {
         let lost: Vec<u64> =
             self.reports.iter().filter(|(_, (asked, _))| *asked == replica).map(|(id, _)| *id).collect();
         for id in lost {
-            if let Some((_, answer)) = self.reports.remove(&id) {
-                respond(answer, Err(ClientError::Unreachable { replica, details: details.into() }));
+            if let Some((_, responder)) = self.reports.remove(&id) {
+                respond(responder, Err(ClientError::Unreachable { replica, details: details.into() }));
             }
         }
     }
 
-    pub(crate) fn inspect(&mut self, replica: ReplicaId, what: Vec<u8>, answer: Answer<String>) {
+    pub(crate) fn inspect(&mut self, replica: ReplicaId, what: Vec<u8>, responder: Responder<String>) {
         let what = Blob::new(what);
-        self.ask_one(replica, answer, |id| what.map(|what| ToReplica::Inspect { id, what }));
+        self.ask_one(replica, responder, |id| what.map(|what| ToReplica::Inspect { id, what }));
     }
 
-    pub(crate) fn behave(&mut self, replica: ReplicaId, behaviour: &str, answer: Answer<String>) {
+    pub(crate) fn behave(&mut self, replica: ReplicaId, behaviour: &str, responder: Responder<String>) {
         let behaviour = Blob::new(behaviour.as_bytes().to_vec());
-        self.ask_one(replica, answer, |id| behaviour.map(|behaviour| ToReplica::Behave { id, behaviour }));
+        self.ask_one(replica, responder, |id| behaviour.map(|behaviour| ToReplica::Behave { id, behaviour }));
     }
 
     fn ask_one(
         &mut self,
         replica: ReplicaId,
-        answer: Answer<String>,
+        responder: Responder<String>,
         message: impl FnOnce(u64) -> Option<ToReplica>,
     ) {
         // Remove the entries of callers that have stopped waiting.
@@ -98,24 +98,24 @@ impl Driver {
         let id = self.pool.fresh_id();
         let Some(message) = message(id) else {
             let reason = "a name of more than 64 bytes".into();
-            return respond(answer, Err(ClientError::Refused { replica, reason }));
+            return respond(responder, Err(ClientError::Refused { replica, reason }));
         };
         let slot = self.links.get(replica.index());
         match slot.and_then(|slot| slot.queue.as_ref()) {
             Some(queue) if queue.push(encode(&message).into()) => {
-                self.reports.insert(id, (replica, answer));
+                self.reports.insert(id, (replica, responder));
             }
             _ => {
                 let known = slot.and_then(|slot| slot.last_error.clone());
                 let details = known.unwrap_or_else(|| "no connection yet".into());
-                respond(answer, Err(ClientError::Unreachable { replica, details }));
+                respond(responder, Err(ClientError::Unreachable { replica, details }));
             }
         }
     }
 
     /// Performs all actions that the pool and the block streams have requested.
-    pub(crate) fn carry_out(&mut self, now: Instant) {
-        self.watch_again();
+    pub(crate) fn process_outputs(&mut self, now: Instant) {
+        self.resubscribe();
         let mut encoder = Encoder::default();
         loop {
             self.batches.send(now, &mut self.pool);
@@ -132,20 +132,20 @@ impl Driver {
         }
         let mut ended = Vec::new();
         let mut sends = Vec::new();
-        for (id, (follower, blocks)) in &mut self.followers {
-            for output in follower.drain() {
+        for (id, (subscriber, blocks)) in &mut self.subscribers {
+            for output in subscriber.drain() {
                 let delivered = match output {
-                    FollowerOutput::Send { to, message } => {
+                    SubscriberOutput::Send { to, message } => {
                         sends.push((to, message));
                         Ok(())
                     }
-                    FollowerOutput::Block(block) => blocks.send(Ok(*block)),
-                    FollowerOutput::Gone(oldest) => {
+                    SubscriberOutput::Block(block) => blocks.send(Ok(*block)),
+                    SubscriberOutput::Gone(oldest) => {
                         ended.push(*id);
                         blocks.send(Err(ClientError::StreamGone { oldest }))
                     }
-                    FollowerOutput::Distrust { replica, why } => {
-                        self.scout.doubt(now);
+                    SubscriberOutput::Misbehaviour { replica, why } => {
+                        self.discovery.suspect_change(now);
                         tracing::debug!(replica = replica.0, why, "a replica sent what no honest one sends");
                         Ok(())
                     }
@@ -159,18 +159,18 @@ impl Driver {
             self.send(to, message, &mut encoder);
         }
         for id in ended {
-            self.followers.remove(&id);
+            self.subscribers.remove(&id);
         }
     }
 
     /// R1: resends subscriptions (`Watch` messages) that were dropped. Without its subscription, a
     /// replica would not push results, and the client would have to request each one until it
     /// reconnects.
-    fn watch_again(&mut self) {
+    fn resubscribe(&mut self) {
         for (slot, id) in self.links.iter_mut().zip((0..).map(ReplicaId)) {
             if slot.is_watch_lost && slot.queue.as_ref().is_some_and(SendQueue::has_room) {
                 slot.is_watch_lost = false;
-                self.pool.watch_again(id);
+                self.pool.resubscribe(id);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! The client's error type.
 
-use outvote_session::{SubmitError, Ticket};
+use outvote_session::{RequestId, SubmitError};
 use outvote_types::{QuorumError, ReplicaId, Sequence};
 
 /// An error from a client operation. A request that is rejected or misses its deadline is reported
@@ -47,8 +47,8 @@ pub enum ClientError {
          its tests find out with `Sandbox`"
     )]
     Contradicted {
-        /// Identifies the request, so that you can retry it with `ask_again`.
-        ticket: Ticket,
+        /// Identifies the request, so that you can pass it to `Client::retry`.
+        ticket: RequestId,
     },
     /// Too many submissions are queued because this session's nonce window is full.
     #[error("more than {limit} requests of this session wait already; take some outcomes first")]

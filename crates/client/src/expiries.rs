@@ -3,7 +3,7 @@
 
 use crate::driver::{Driver, respond};
 use crate::submission::Finished;
-use outvote_session::{Outcome, SubmitError, Ticket};
+use outvote_session::{Outcome, RequestId, SubmitError};
 use outvote_types::{Instant, Request};
 use std::time::SystemTime;
 
@@ -15,40 +15,40 @@ impl Driver {
         now: Instant,
         request: Request,
         until: Option<SystemTime>,
-    ) -> Result<Ticket, SubmitError> {
-        let ticket = Ticket { session: request.body.session, nonce: request.body.nonce };
+    ) -> Result<RequestId, SubmitError> {
+        let request_id = RequestId { session: request.body.session, nonce: request.body.nonce };
         match self.pool.submit_signed(now, request.clone()) {
             Err(SubmitError::NonceTaken) => {
-                self.withdraw(ticket);
+                self.withdraw(request_id);
                 self.pool.submit_signed(now, request)?
             }
             submitted => submitted?,
         };
         if let Some(until) = until {
-            self.expiries.insert(ticket, until);
+            self.expiries.insert(request_id, until);
         } else {
-            self.expiries.remove(&ticket);
+            self.expiries.remove(&request_id);
             // The nonce may have been used so long ago that no replica still reports a result for
             // it, so also ask for the session's next nonce.
-            self.pool.check_standing(now, ticket);
+            self.pool.check_nonce_used(now, request_id);
         }
-        Ok(ticket)
+        Ok(request_id)
     }
 
     /// Withdraws all expired requests. Uses the wall clock, which keeps running while a laptop
     /// sleeps.
     pub(crate) fn expire(&mut self) {
         let expired: Vec<_> = self.expiries.extract_if(.., |_, until| *until <= SystemTime::now()).collect();
-        for (ticket, _) in expired {
-            self.withdraw(ticket);
+        for (request_id, _) in expired {
+            self.withdraw(request_id);
         }
     }
 
-    fn withdraw(&mut self, ticket: Ticket) {
-        self.pool.withdraw(ticket);
-        self.batches.abandon(ticket);
-        for answer in self.finishing.remove(&ticket).unwrap_or_default() {
-            respond(answer, Ok(Finished { ticket, outcome: Outcome::Pending }));
+    fn withdraw(&mut self, request_id: RequestId) {
+        self.pool.withdraw(request_id);
+        self.batches.abandon(request_id);
+        for responder in self.outcome_waiters.remove(&request_id).unwrap_or_default() {
+            respond(responder, Ok(Finished { ticket: request_id, outcome: Outcome::Pending }));
         }
     }
 }

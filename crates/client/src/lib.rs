@@ -7,12 +7,12 @@
 //! channels, except for the queue of [`Client::execute`]. The client works even if up to `f`
 //! replicas are offline or lying from the start.
 
-mod epochs;
+mod discovery;
 mod error;
 
 mod command;
 mod directory;
-mod latest;
+mod latest_committee;
 mod link;
 mod send_queue;
 mod waiting_submissions;
@@ -22,29 +22,40 @@ mod driver_links;
 mod expiries;
 
 mod batching;
+mod block_stream;
 mod builder;
 mod client;
-mod follow;
-mod questions;
+mod queries;
 mod submission;
 
 mod outbox;
 
+mod aliases;
+
 pub use batching::{ExecuteError, Executed, Execution, PendingExecution};
+pub use block_stream::BlockStream;
 pub use builder::ClientBuilder;
-pub use client::{Client, LinkState};
+pub use client::{Client, ConnectionState};
 #[doc(hidden)]
 pub use directory::request_directory;
 pub use error::ClientError;
-pub use follow::Follow;
-pub use latest::LatestCommittee;
-pub use outbox::{KeptRequest, Outbox, OutboxError, OutboxEvent};
+pub use latest_committee::LatestCommittee;
+pub use outbox::{Outbox, OutboxError, OutboxEvent, StoredRequest};
 pub use outvote_session::{
     AnswerError, Answered, Committed, CommittedBlock, CommitteeFile, CommitteeFileError, Conclusion,
-    MemberEntry, OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, SessionKey,
-    SignedAnswer, SignedStatement, SubmitError, Ticket, Tunables,
+    MemberEntry, OperationResult, Outcome, ProvenOperation, Receipt, ReceiptError, Rejected, RequestId,
+    SessionKey, SignedAnswer, SignedStatement, SubmitError, Tunables,
 };
 pub use submission::{Finished, Submission};
+
+/// The original name of [`BlockStream`].
+pub use BlockStream as Follow;
+/// The original name of [`ConnectionState`].
+pub use ConnectionState as LinkState;
+/// The original name of [`RequestId`].
+pub use RequestId as Ticket;
+/// The original name of [`StoredRequest`].
+pub use StoredRequest as KeptRequest;
 
 // The former name, kept for compatibility with programs that use a released version.
 #[doc(hidden)]

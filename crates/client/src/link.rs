@@ -17,20 +17,20 @@ const MAX_QUEUED_EVENTS: usize = 1024;
 /// connection stops reading. All connections share the driver's queue, and verifying a message of a
 /// few hundred kilobytes can take tens of milliseconds. Without the limit, a thousand messages from
 /// a liar could delay the other replicas' responses by half a minute.
-const MAX_UNHEARD_BYTES: u32 = 1 << 20;
-/// The minimum size that a message counts against `MAX_UNHEARD_BYTES`, because short messages can
-/// also contain signatures to verify.
+const MAX_UNPROCESSED_BYTES: u32 = 1 << 20;
+/// The minimum size that a message counts against `MAX_UNPROCESSED_BYTES`, because short messages
+/// can also contain signatures to verify.
 const MIN_MESSAGE_BYTES: u32 = 4096;
 /// The maximum number of frames per write.
 const MAX_FRAMES_PER_WRITE: usize = 64;
 /// The initial delay before reconnecting.
-const FIRST_PAUSE: Duration = Duration::from_millis(50);
+const INITIAL_BACKOFF: Duration = Duration::from_millis(50);
 /// The maximum delay before reconnecting.
-const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+const MAX_BACKOFF: Duration = Duration::from_secs(2);
 
 /// The reconnection backoff is reset only if the connection lasted this long. Otherwise, a liar
 /// that disconnects immediately could make the client perform handshakes continuously.
-const GOOD_LINK: Duration = Duration::from_secs(1);
+const STABLE_CONNECTION: Duration = Duration::from_secs(1);
 
 /// An event that a connection's task sends to the driver.
 pub(crate) enum LinkEvent {
@@ -45,13 +45,13 @@ pub(crate) enum LinkEvent {
 
 /// Spawns one task per member that keeps a connection open until the returned receiver is dropped.
 pub(crate) fn serve_all(file: &CommitteeFile) -> mpsc::Receiver<LinkEvent> {
-    let (events, happened) = mpsc::channel(MAX_QUEUED_EVENTS);
+    let (events, receiver) = mpsc::channel(MAX_QUEUED_EVENTS);
     for (id, (member, address)) in
         (0..).map(ReplicaId).zip(file.committee.members.iter().zip(&file.addresses))
     {
         tokio::spawn(serve(id, address.clone(), member.link_key, Limits::default(), events.clone()));
     }
-    happened
+    receiver
 }
 
 pub(crate) async fn serve(
@@ -61,40 +61,40 @@ pub(crate) async fn serve(
     limits: Limits,
     events: mpsc::Sender<LinkEvent>,
 ) {
-    let mut pause = FIRST_PAUSE;
+    let mut backoff = INITIAL_BACKOFF;
     loop {
-        let why = match connect_client(&address, key, &limits).await {
+        let reason = match connect_client(&address, key, &limits).await {
             Ok((reader, writer)) => {
                 let since = Instant::now();
                 let (queue, frames) = queue();
                 if events.send(LinkEvent::Up(replica, queue)).await.is_err() {
                     return;
                 }
-                let why = tokio::select! {
-                    why = read(replica, reader, &events) => why,
-                    why = write(writer, frames) => why,
+                let reason = tokio::select! {
+                    reason = read(replica, reader, &events) => reason,
+                    reason = write(writer, frames) => reason,
                 };
-                if since.elapsed() >= GOOD_LINK {
-                    pause = FIRST_PAUSE;
+                if since.elapsed() >= STABLE_CONNECTION {
+                    backoff = INITIAL_BACKOFF;
                 }
-                why
+                reason
             }
             Err(error) => error.to_string(),
         };
-        tracing::debug!(replica = replica.0, %address, %why, "link down");
-        if events.send(LinkEvent::Down(replica, why)).await.is_err() {
+        tracing::debug!(replica = replica.0, %address, %reason, "link down");
+        if events.send(LinkEvent::Down(replica, reason)).await.is_err() {
             return;
         }
         tokio::select! {
-            () = tokio::time::sleep(pause) => {}
+            () = tokio::time::sleep(backoff) => {}
             () = events.closed() => return,
         }
-        pause = (pause * 2).min(LONGEST_PAUSE);
+        backoff = (backoff * 2).min(MAX_BACKOFF);
     }
 }
 
 async fn read(replica: ReplicaId, mut reader: FrameReader, events: &mpsc::Sender<LinkEvent>) -> String {
-    let room = Arc::new(Semaphore::new(MAX_UNHEARD_BYTES as usize));
+    let budget = Arc::new(Semaphore::new(MAX_UNPROCESSED_BYTES as usize));
     loop {
         let frame = match reader.next().await {
             Ok(Some(frame)) => frame,
@@ -108,25 +108,25 @@ async fn read(replica: ReplicaId, mut reader: FrameReader, events: &mpsc::Sender
         // B3: each replica has its own byte limit, so a replica that floods the client delays only
         // its own messages.
         let bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
-        let counted = bytes.clamp(MIN_MESSAGE_BYTES, MAX_UNHEARD_BYTES);
-        let is_heard = match Arc::clone(&room).acquire_many_owned(counted).await {
-            Ok(turn) => events.send(LinkEvent::Message(replica, message, turn)).await.is_ok(),
+        let counted = bytes.clamp(MIN_MESSAGE_BYTES, MAX_UNPROCESSED_BYTES);
+        let is_delivered = match Arc::clone(&budget).acquire_many_owned(counted).await {
+            Ok(permit) => events.send(LinkEvent::Message(replica, message, permit)).await.is_ok(),
             Err(_) => false,
         };
-        if !is_heard {
+        if !is_delivered {
             return "nobody listens any more".into();
         }
     }
 }
 
 async fn write(mut writer: FrameWriter, mut frames: mpsc::Receiver<Queued>) -> String {
-    let mut together = Vec::with_capacity(MAX_FRAMES_PER_WRITE);
-    while frames.recv_many(&mut together, MAX_FRAMES_PER_WRITE).await > 0 {
-        let sent: Result<(), TransportError> = writer.send(&together).await;
+    let mut pending_frames = Vec::with_capacity(MAX_FRAMES_PER_WRITE);
+    while frames.recv_many(&mut pending_frames, MAX_FRAMES_PER_WRITE).await > 0 {
+        let sent: Result<(), TransportError> = writer.send(&pending_frames).await;
         if let Err(error) = sent {
             return error.to_string();
         }
-        together.clear();
+        pending_frames.clear();
     }
     writer.close().await;
     "closed by this client".into()

@@ -18,7 +18,7 @@ pub(crate) type Frame = Arc<[u8]>;
 /// A queued frame. Its bytes count against the queue's limit until it is dropped.
 pub(crate) struct Queued {
     frame: Frame,
-    _room: Share,
+    _permit: Share,
 }
 
 impl AsRef<[u8]> for Queued {
@@ -30,25 +30,25 @@ impl AsRef<[u8]> for Queued {
 /// The sending end of an established connection's queue.
 pub(crate) struct SendQueue {
     frames: mpsc::Sender<Queued>,
-    room: Budget,
+    budget: Budget,
 }
 
 /// Creates a connection's queue and the receiver from which its writer takes frames.
 pub(crate) fn queue() -> (SendQueue, mpsc::Receiver<Queued>) {
     let (frames, waiting) = mpsc::channel(MAX_FRAMES);
-    (SendQueue { frames, room: Budget::new(MAX_BYTES) }, waiting)
+    (SendQueue { frames, budget: Budget::new(MAX_BYTES) }, waiting)
 }
 
 impl SendQueue {
     /// Returns true if the queue is at most half full, in both frames and bytes.
     pub(crate) fn has_room(&self) -> bool {
-        self.frames.capacity() >= MAX_FRAMES / 2 && self.room.free() >= MAX_BYTES / 2
+        self.frames.capacity() >= MAX_FRAMES / 2 && self.budget.free() >= MAX_BYTES / 2
     }
 
     /// B1: appends a frame. Returns false and drops the frame if the queue is full or the
     /// connection has closed.
     pub(crate) fn push(&self, frame: Frame) -> bool {
-        let room = self.room.take(frame.len());
-        room.is_some_and(|room| self.frames.try_send(Queued { frame, _room: room }).is_ok())
+        let budget = self.budget.take(frame.len());
+        budget.is_some_and(|budget| self.frames.try_send(Queued { frame, _permit: budget }).is_ok())
     }
 }

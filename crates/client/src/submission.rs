@@ -1,14 +1,14 @@
 //! A submitted request and its outcome.
 
 use crate::error::ClientError;
-use outvote_session::{Outcome, Ticket};
+use outvote_session::{Outcome, RequestId};
 use tokio::sync::oneshot;
 
-/// The outcome of a submission, with the ticket that you need to retry it or to fetch its receipt.
+/// The outcome of a submission, with the ID that you need to retry it or to fetch its receipt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finished {
     /// Identifies the request.
-    pub ticket: Ticket,
+    pub ticket: RequestId,
     /// Committed, rejected or pending.
     pub outcome: Outcome,
 }

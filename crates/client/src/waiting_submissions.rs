@@ -1,6 +1,6 @@
 //! Queues a session's submissions while its nonce window is full.
 
-use crate::command::{Answer, Work};
+use crate::command::{Responder, Work};
 use crate::error::ClientError;
 use crate::submission::Finished;
 use std::collections::VecDeque;
@@ -13,7 +13,7 @@ const MAX_BYTES: usize = 64 << 20;
 /// A bounded queue of submissions, in the order in which they were started.
 #[derive(Default)]
 pub(crate) struct WaitingSubmissions {
-    queue: VecDeque<(Work, Answer<Finished>)>,
+    queue: VecDeque<(Work, Responder<Finished>)>,
     bytes: usize,
 }
 
@@ -29,9 +29,9 @@ impl WaitingSubmissions {
         Ok(())
     }
 
-    pub(crate) fn push(&mut self, work: Work, answer: Answer<Finished>) {
+    pub(crate) fn push(&mut self, work: Work, responder: Responder<Finished>) {
         self.bytes += work.bytes();
-        self.queue.push_back((work, answer));
+        self.queue.push_back((work, responder));
     }
 
     /// Returns the oldest queued submission.
@@ -39,15 +39,15 @@ impl WaitingSubmissions {
         self.queue.front().map(|(work, _)| work)
     }
 
-    pub(crate) fn pop(&mut self) -> Option<(Work, Answer<Finished>)> {
-        let (work, answer) = self.queue.pop_front()?;
+    pub(crate) fn pop(&mut self) -> Option<(Work, Responder<Finished>)> {
+        let (work, responder) = self.queue.pop_front()?;
         self.bytes -= work.bytes();
-        Some((work, answer))
+        Some((work, responder))
     }
 
     /// Discards the queued work and returns the callers' result channels, so that the driver can
     /// report an error.
-    pub(crate) fn into_answers(self) -> impl Iterator<Item = Answer<Finished>> {
-        self.queue.into_iter().map(|(_, answer)| answer)
+    pub(crate) fn into_responders(self) -> impl Iterator<Item = Responder<Finished>> {
+        self.queue.into_iter().map(|(_, responder)| responder)
     }
 }

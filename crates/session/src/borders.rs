@@ -31,18 +31,21 @@ pub fn lineage_in(text: &str) -> Result<Lineage, CommitteeFileError> {
 /// H12: verifies that the file's proofs lead from genesis to `committee`. The cluster ID that a
 /// later committee claims proves nothing by itself.
 pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, CommitteeFileError> {
-    let unsound = |why: &dyn std::fmt::Display| {
-        let cure = "get the file again with `outvote committee fetch`";
-        top.bad(KEY, &format!("does not lead from the cluster's first committee to this one ({why}): {cure}"))
+    let invalid = |why: &dyn std::fmt::Display| {
+        let advice = "get the file again with `outvote committee fetch`";
+        top.bad(
+            KEY,
+            &format!("does not lead from the cluster's first committee to this one ({why}): {advice}"),
+        )
     };
     let (first, proofs) = match top.get(KEY) {
-        Some(value) => read(value.get_ref()).ok_or_else(|| unsound(&"an entry cannot be read"))?,
+        Some(value) => read(value.get_ref()).ok_or_else(|| invalid(&"an entry cannot be read"))?,
         None if committee.epoch().0 == 0 => (committee.clone(), Vec::new()),
         None => return Err(top.bad("epoch", "must be 0: a later committee is believed only with its proofs")),
     };
-    check_committee(&first).map_err(|error| unsound(&error))?;
-    let lineage = Lineage::of(&Verifier::default(), first, proofs).map_err(|error| unsound(&error))?;
-    if lineage.present() == committee { Ok(lineage) } else { Err(unsound(&"it leads to another one")) }
+    check_committee(&first).map_err(|error| invalid(&error))?;
+    let lineage = Lineage::of(&Verifier::default(), first, proofs).map_err(|error| invalid(&error))?;
+    if lineage.present() == committee { Ok(lineage) } else { Err(invalid(&"it leads to another one")) }
 }
 
 /// Adds the epoch change proofs from `lineage` to `text`, which must be the committee file of the
@@ -54,9 +57,9 @@ pub fn with_lineage(text: &str, lineage: &Lineage) -> String {
     }
     let entries = std::iter::once(encode(lineage.first())).chain(lineage.proofs().iter().map(encode));
     let lines: Vec<String> = entries.map(|bytes| format!("  \"{}\",\n", hex::encode(bytes))).collect();
-    let about = "# The cluster's first committee, and the proof of each change of its members.";
+    let comment = "# The cluster's first committee, and the proof of each change of its members.";
     let (top, members) = text.split_once("\n[[member]]").unwrap_or((text, ""));
-    format!("{top}{about}\n{KEY} = [\n{}]\n\n[[member]]{members}", lines.concat())
+    format!("{top}{comment}\n{KEY} = [\n{}]\n\n[[member]]{members}", lines.concat())
 }
 
 /// Decodes the genesis committee and the proofs without verifying them.

@@ -276,7 +276,7 @@ impl CommitteeFile {
                 writeln!(text, "# The generation of the application's rules with which the cluster began.");
             let _ = writeln!(text, "rules = {rules}");
         }
-        text.push_str(&committee_parameters::written(&committee.parameters));
+        text.push_str(&committee_parameters::to_toml(&committee.parameters));
         let names = names.iter().map(String::as_str).chain(std::iter::repeat(""));
         let members = committee.members.iter().zip(&self.addresses).zip(&self.http).zip(names);
         for (((member, address), http), name) in members {

@@ -40,9 +40,9 @@ pub(crate) fn read(top: &Fields<'_>) -> Result<Parameters, CommitteeFileError> {
 }
 
 /// Formats the settings as TOML, each preceded by a comment that describes it.
-pub(crate) fn written(parameters: &Parameters) -> String {
+pub(crate) fn to_toml(parameters: &Parameters) -> String {
     let Parameters { checkpoint_interval, checkpoint_bytes, tenure_blocks, tenure_ms } = *parameters;
     let values = [checkpoint_interval, checkpoint_bytes, tenure_blocks, tenure_ms];
     let lines = PARAMETERS.iter().zip(values);
-    lines.map(|((key, _, meaning), value)| format!("# {meaning}\n{key} = {value}\n")).collect()
+    lines.map(|((key, _, description), value)| format!("# {description}\n{key} = {value}\n")).collect()
 }

@@ -16,10 +16,10 @@ use outvote_types::limits::NONCE_WINDOW;
 /// Minimum time between two reductions of the window, in microseconds. Replicas reject many
 /// requests at once and may briefly keep reporting congestion after it has ended, and all of that
 /// should count as one event.
-const SHRINKS_EVERY_US: u64 = 200_000;
+const MIN_SHRINK_INTERVAL_US: u64 = 200_000;
 /// After this many microseconds without congestion, the window grows as fast as in slow start
 /// again.
-const CALM_AFTER_US: u64 = 1_000_000;
+const SLOW_START_AFTER_US: u64 = 1_000_000;
 
 /// The number of requests that a session may have in flight, based on the replicas' apparent
 /// capacity.
@@ -34,13 +34,13 @@ pub(crate) struct CongestionWindow {
 
 /// The initial window. It is small so that a thousand sessions starting together do not each send a
 /// full window.
-const FIRST: usize = 4;
+const INITIAL_WINDOW: usize = 4;
 /// The maximum window.
-const MOST: usize = NONCE_WINDOW as usize;
+const MAX_WINDOW: usize = NONCE_WINDOW as usize;
 
 impl Default for CongestionWindow {
     fn default() -> Self {
-        Self { requests: FIRST, outcomes: 0, shrunk_at: None }
+        Self { requests: INITIAL_WINDOW, outcomes: 0, shrunk_at: None }
     }
 }
 
@@ -49,10 +49,10 @@ impl CongestionWindow {
         self.requests
     }
 
-    /// Shrinks the window because replicas rejected a request while `under_way` requests were in
+    /// Shrinks the window because replicas rejected a request while `sent_count` requests were in
     /// flight.
-    pub(crate) fn refuse(&mut self, now: Instant, under_way: usize) {
-        self.shrink(now, under_way, 1);
+    pub(crate) fn on_rejection(&mut self, now: Instant, sent_count: usize) {
+        self.shrink(now, sent_count, 1);
     }
 
     /// Shrinks the window because replicas reported congestion with the outcome of a request sent
@@ -61,19 +61,19 @@ impl CongestionWindow {
     ///
     /// This signal never shrinks the window below its initial size: an attacker needs only a few
     /// keys to cause congestion, and a session with few requests in flight is not the cause.
-    pub(crate) fn give_way(&mut self, now: Instant, sent_at: Instant, under_way: usize) {
-        if self.requests < FIRST {
+    pub(crate) fn on_congestion(&mut self, now: Instant, sent_at: Instant, sent_count: usize) {
+        if self.requests < INITIAL_WINDOW {
             // Earlier rejections have left this session with a smaller window than a new session's,
             // so let it recover.
             self.grow(now);
         } else if self.shrunk_at.is_none_or(|at| sent_at >= at) {
-            self.shrink(now, under_way, FIRST);
+            self.shrink(now, sent_count, INITIAL_WINDOW);
         }
     }
 
-    fn shrink(&mut self, now: Instant, under_way: usize, least: usize) {
-        if self.shrunk_at.is_none_or(|at| now.since(at) >= SHRINKS_EVERY_US) {
-            let requests = (self.requests.min(under_way) / 2).max(least);
+    fn shrink(&mut self, now: Instant, sent_count: usize, minimum: usize) {
+        if self.shrunk_at.is_none_or(|at| now.since(at) >= MIN_SHRINK_INTERVAL_US) {
+            let requests = (self.requests.min(sent_count) / 2).max(minimum);
             *self = Self { requests, outcomes: 0, shrunk_at: Some(now) };
         }
     }
@@ -81,8 +81,8 @@ impl CongestionWindow {
     /// Grows the window because an outcome arrived without a congestion signal.
     pub(crate) fn grow(&mut self, now: Instant) {
         self.outcomes += 1;
-        let is_calm = self.shrunk_at.is_none_or(|at| now.since(at) >= CALM_AFTER_US);
-        if (is_calm || self.outcomes >= self.requests) && self.requests < MOST {
+        let is_slow_start = self.shrunk_at.is_none_or(|at| now.since(at) >= SLOW_START_AFTER_US);
+        if (is_slow_start || self.outcomes >= self.requests) && self.requests < MAX_WINDOW {
             (self.requests, self.outcomes) = (self.requests + 1, 0);
         }
     }

@@ -9,27 +9,27 @@ use std::collections::BTreeMap;
 
 /// A pending request for a receipt.
 #[derive(Debug)]
-pub(crate) struct ReceiptWish {
+pub(crate) struct ReceiptRequest {
     /// The message that is sent to every replica.
     pub(crate) ask: ToReplica,
     pub(crate) deadline: Instant,
-    pub(crate) ask_again_at: Instant,
+    pub(crate) retry_at: Instant,
     /// Candidate payloads supplied by the caller, for an operation whose payload the replicas
     /// conceal.
     known: Vec<Blob<MAX_OPERATION_BYTES>>,
     parts: BTreeMap<ReplicaId, ReceiptParts>,
 }
 
-impl ReceiptWish {
-    pub(crate) const fn new(ask: ToReplica, deadline: Instant, ask_again_at: Instant) -> Self {
-        Self { ask, deadline, ask_again_at, known: Vec::new(), parts: BTreeMap::new() }
+impl ReceiptRequest {
+    pub(crate) const fn new(ask: ToReplica, deadline: Instant, retry_at: Instant) -> Self {
+        Self { ask, deadline, retry_at, known: Vec::new(), parts: BTreeMap::new() }
     }
 
-    pub(crate) fn know(&mut self, payloads: Vec<Vec<u8>>) {
+    pub(crate) fn set_receipt_payloads(&mut self, payloads: Vec<Vec<u8>>) {
         self.known = payloads.into_iter().filter_map(Blob::new).collect();
     }
 
-    pub(crate) fn ask_anew(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.parts.clear();
     }
 

@@ -28,8 +28,8 @@ pub fn with_handovers(text: &str, handovers: &[Handover]) -> String {
     }
     let lines: Vec<String> =
         handovers.iter().map(|handover| format!("  \"{}\",\n", hex::encode(encode(handover)))).collect();
-    let about = "# The committees before this one, and what their members signed of it (docs/members.md).";
-    let key = format!("{about}\n{KEY} = [\n{}]\n", lines.concat());
+    let comment = "# The committees before this one, and what their members signed of it (docs/members.md).";
+    let key = format!("{comment}\n{KEY} = [\n{}]\n", lines.concat());
     let (top, members) = text.split_once("\n[[member]]").unwrap_or((text, ""));
     format!("{top}{key}\n[[member]]{members}")
 }

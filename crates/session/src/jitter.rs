@@ -18,9 +18,9 @@ impl Jitter {
         mixed ^ (mixed >> 31)
     }
 
-    /// Returns a pseudo-random delay between `pause` and 1.5 times `pause`.
-    pub(crate) fn around(&mut self, pause: u64) -> u64 {
-        let spread = (pause / 2).max(1);
-        pause.saturating_add(self.next() % spread)
+    /// Returns a pseudo-random delay between `backoff` and 1.5 times `backoff`.
+    pub(crate) fn around(&mut self, backoff: u64) -> u64 {
+        let spread = (backoff / 2).max(1);
+        backoff.saturating_add(self.next() % spread)
     }
 }

@@ -9,8 +9,8 @@
 //! number of replicas that may lie.
 //!
 //! Suggested reading order: `tunables`, `output`, `links`, `verifier`, `tally`, `pending`,
-//! `session_state`, `next_nonce`, `query`, `fetch_receipt`, `pool`, `follow`, and then the offline
-//! parts: `receipt`, `signed_answer` and `committee_file`.
+//! `session_state`, `next_nonce`, `query`, `fetch_receipt`, `pool`, `block_subscriber`, and then
+//! the offline parts: `receipt`, `signed_answer` and `committee_file`.
 
 pub mod output;
 pub mod tunables;
@@ -28,7 +28,7 @@ mod query;
 mod session_state;
 mod timers;
 
-mod gone;
+mod outcome_lookup;
 mod pool;
 mod pool_epochs;
 mod pool_messages;
@@ -37,10 +37,10 @@ mod pool_reads;
 mod pool_receipts;
 mod pool_sending;
 mod session;
-mod watching;
+mod subscriptions;
 
-mod follow;
-mod follower_output;
+mod block_subscriber;
+mod subscriber_output;
 
 pub mod borders;
 mod committee_fields;
@@ -51,22 +51,25 @@ pub mod handovers;
 pub mod receipt;
 mod signed_answer;
 
+pub use block_subscriber::BlockSubscriber;
 pub use committee_file::{CommitteeFile, CommitteeFileError, MemberEntry};
 pub use committee_parameters::PARAMETERS;
-pub use follow::Follower;
-pub use follower_output::{CommittedBlock, FollowerOutput};
 pub use handovers::handovers_in;
 pub use output::{
     Answered, BatchResults, Committed, OperationResult, Outcome, Output, QueryId, ReceiptId, Rejected,
-    SubmitError, Ticket,
+    RequestId, SubmitError,
 };
 pub use pool::Pool;
 pub use receipt::{Conclusion, ProvenOperation, Receipt, ReceiptError};
 pub use session::Session;
 pub use session_state::SessionKey;
 pub use signed_answer::{ANSWER_FORMAT, AnswerError, AnswerSignature, SignedAnswer, SignedStatement};
+pub use subscriber_output::{CommittedBlock, SubscriberOutput};
 pub use tunables::Tunables;
 pub use verifier::{ReplyVerifier, SharedVerify};
+
+/// The original name of [`RequestId`].
+pub use RequestId as Ticket;
 
 // The type's former name, kept for backward compatibility.
 #[doc(hidden)]

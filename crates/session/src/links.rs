@@ -1,6 +1,6 @@
 //! Tracks which replicas are reachable and which one is probably the leader.
 
-use crate::tunables::{BASE_WINDOW_MS, WINDOW_MAX_MS};
+use crate::tunables::{BASE_VIEW_TIMEOUT_MS, MAX_VIEW_TIMEOUT_MS};
 use outvote_types::client::Hint;
 use outvote_types::{Instant, Quorum, ReplicaId, View};
 
@@ -14,7 +14,7 @@ pub(crate) struct Links {
     heard_at: Vec<Instant>,
     /// The highest view and, independently, the highest view timeout that `f + 1` replicas have
     /// reached.
-    believed: (View, u32),
+    agreed: (View, u32),
     turn: usize,
 }
 
@@ -23,8 +23,8 @@ impl Links {
         let n = quorum.n();
         // Start the rotation at a different replica for each client, to spread the load.
         let turn = usize::try_from(seed % u64::try_from(n).unwrap_or(1)).unwrap_or(0);
-        let (hints, believed) = (vec![Hint::default(); n], (View(0), 0));
-        Self { quorum, up: vec![false; n], hints, heard_at: vec![Instant(0); n], believed, turn }
+        let (hints, agreed) = (vec![Hint::default(); n], (View(0), 0));
+        Self { quorum, up: vec![false; n], hints, heard_at: vec![Instant(0); n], agreed, turn }
     }
 
     pub(crate) fn set(&mut self, peer: ReplicaId, up: bool) -> bool {
@@ -34,7 +34,7 @@ impl Links {
                 if !up {
                     // Forget the replica's timeout and load reports, which are now stale. It sends
                     // new ones when it reconnects.
-                    self.believe(peer, Hint { view: self.hints[peer.index()].view, ..Hint::default() });
+                    self.update_hint(peer, Hint { view: self.hints[peer.index()].view, ..Hint::default() });
                 }
                 true
             }
@@ -51,17 +51,17 @@ impl Links {
         if let Some(heard_at) = self.heard_at.get_mut(from.index()) {
             *heard_at = now;
         }
-        self.believe(from, hint)
+        self.update_hint(from, hint)
     }
 
-    fn believe(&mut self, from: ReplicaId, hint: Hint) -> bool {
+    fn update_hint(&mut self, from: ReplicaId, hint: Hint) -> bool {
         let Some(slot) = self.hints.get_mut(from.index()).filter(|slot| **slot != hint) else {
             return false;
         };
         *slot = hint;
         let before = self.leader();
         let view = self.reached(|hint| hint.view);
-        self.believed = (view, self.reached(|hint| hint.window_ms));
+        self.agreed = (view, self.reached(|hint| hint.window_ms));
         self.leader() != before
     }
 
@@ -76,18 +76,18 @@ impl Links {
     /// Returns the highest view that `f + 1` replicas have reached, so a liar cannot pose as the
     /// leader.
     pub(crate) const fn view(&self) -> View {
-        self.believed.0
+        self.agreed.0
     }
 
     /// R4: returns the longest view timeout, in milliseconds, that `f + 1` replicas have reached,
     /// so a liar cannot make the client wait longer.
-    pub(crate) fn window_ms(&self) -> u64 {
-        u64::from(self.believed.1).clamp(BASE_WINDOW_MS, WINDOW_MAX_MS)
+    pub(crate) fn view_timeout_ms(&self) -> u64 {
+        u64::from(self.agreed.1).clamp(BASE_VIEW_TIMEOUT_MS, MAX_VIEW_TIMEOUT_MS)
     }
 
     /// P5: returns true if `f + 1` replicas, and thus at least one honest one, have reported
     /// congestion since `then`.
-    pub(crate) fn is_crowded_since(&self, then: Instant) -> bool {
+    pub(crate) fn is_congested_since(&self, then: Instant) -> bool {
         let crowded =
             self.hints.iter().zip(&self.heard_at).filter(|(hint, at)| hint.is_crowded && **at >= then);
         crowded.count() >= self.quorum.weak()
@@ -104,7 +104,7 @@ impl Links {
     /// R4: returns the `f + 1` reachable replicas that get a request first: the probable leader,
     /// and others in rotation. If one replica is enough and the leader is unreachable, returns the
     /// next leader instead.
-    pub(crate) fn first_choice(&self) -> Vec<ReplicaId> {
+    pub(crate) fn initial_targets(&self) -> Vec<ReplicaId> {
         let leader = self.leader();
         let others: Vec<ReplicaId> = self.reachable().into_iter().filter(|id| *id != leader).collect();
         let start = match self.quorum.weak() {

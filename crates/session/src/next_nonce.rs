@@ -8,12 +8,12 @@ use std::collections::BTreeMap;
 pub(crate) struct NextNonce {
     answers: BTreeMap<ReplicaId, Nonce>,
     pub(crate) grace_until: Instant,
-    pub(crate) ask_again_at: Instant,
+    pub(crate) retry_at: Instant,
 }
 
 impl NextNonce {
-    pub(crate) const fn new(grace_until: Instant, ask_again_at: Instant) -> Self {
-        Self { answers: BTreeMap::new(), grace_until, ask_again_at }
+    pub(crate) const fn new(grace_until: Instant, retry_at: Instant) -> Self {
+        Self { answers: BTreeMap::new(), grace_until, retry_at }
     }
 
     /// Records a replica's response, replacing any earlier one.

@@ -6,10 +6,10 @@ use outvote_types::{
     Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, Request, ResultKind, Sequence, Signed,
 };
 
-/// Identifies a request by its session and nonce. Retrying with the same ticket never executes the
-/// request twice.
+/// Identifies a request by its session and nonce. Retrying with the same request ID never executes
+/// the request twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ticket {
+pub struct RequestId {
     /// The session's public key.
     pub session: PublicKey,
     /// The request's nonce.
@@ -35,10 +35,10 @@ pub enum Output {
         message: ToReplica,
     },
     /// A submission has finished. Reported exactly once per submission, and once more for each call
-    /// to `Pool::ask_again`.
+    /// to `Pool::retry`.
     Finished {
-        /// The request's ticket.
-        ticket: Ticket,
+        /// The request's ID.
+        request_id: RequestId,
         /// The request's outcome.
         outcome: Outcome,
     },
@@ -48,11 +48,11 @@ pub enum Output {
     /// more requests.
     ///
     /// Either the request was an ordered query, or it was already reported as pending. In the
-    /// second case it has now passed another deadline, or has an outcome that `Pool::ask_again`
+    /// second case it has now passed another deadline, or has an outcome that `Pool::retry`
     /// will deliver.
     Late {
-        /// The request's ticket.
-        ticket: Ticket,
+        /// The request's ID.
+        request_id: RequestId,
     },
     /// The session's next nonce is known, so the session now accepts submissions.
     Ready {
@@ -78,7 +78,7 @@ pub enum Output {
     },
     /// A replica sent a message that no honest replica would send. This is only for logging and
     /// diagnostics: the pool ignores the message and carries on.
-    Distrust {
+    Misbehaviour {
         /// The misbehaving replica.
         replica: ReplicaId,
         /// A description of the misbehaviour.
@@ -125,8 +125,8 @@ impl Committed {
 /// keeps each operation's result even if the application rejected all of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchResults {
-    /// The request's ticket.
-    pub ticket: Ticket,
+    /// The request's ID.
+    pub request_id: RequestId,
     /// The request itself.
     pub request: Request,
     /// The sequence number of the block that executed the request.
@@ -154,8 +154,8 @@ pub enum Outcome {
     /// The request was rejected, for a reason on which all honest replicas agree.
     Rejected(Rejected),
     /// The deadline passed without a result, but the request may still be executed. Retrying with
-    /// the same ticket is safe and never executes it twice. Submitting a later request in the same
-    /// session also resends this one, because a session's requests are executed in order.
+    /// the same request ID is safe and never executes it twice. Submitting a later request in the
+    /// same session also resends this one, because a session's requests are executed in order.
     Pending,
 }
 
@@ -196,7 +196,7 @@ pub enum SubmitError {
     /// The nonce already belongs to a different request.
     #[error("this nonce already belongs to another request")]
     NonceTaken,
-    /// The pool knows no request with this ticket.
+    /// The pool knows no request with this ID.
     #[error("no request is known under this ticket; submit the signed request again")]
     UnknownTicket,
 }

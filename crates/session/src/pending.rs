@@ -1,7 +1,7 @@
 //! The state of one request that is waiting for its outcome.
 
-use crate::output::{BatchResults, Committed, OperationResult, Outcome, Rejected, Ticket};
-use crate::tally::{Decision, Tally, Word};
+use crate::output::{BatchResults, Committed, OperationResult, Outcome, Rejected, RequestId};
+use crate::tally::{BlockResult, Decision, Tally};
 use crate::timers::after_ms;
 use outvote_types::client::{OperationOutcome, ProvenResult};
 use outvote_types::{Answer, Digest, Instant, ReplicaId, Reply, Request, ResultKind, Signed};
@@ -20,9 +20,9 @@ const NONCE_REUSED: &str = "another request was ordered under this session's non
 
 /// A set of replicas, stored as a bitmask. A committee has at most 128 members.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Members(u128);
+pub(crate) struct ReplicaSet(u128);
 
-impl Members {
+impl ReplicaSet {
     /// Adds `id`, and returns true if it was not in the set before.
     pub(crate) const fn add(&mut self, id: ReplicaId) -> bool {
         let fresh = !self.has(id);
@@ -49,7 +49,7 @@ impl Members {
 
 /// The follow-up that one replica's result requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Weighed {
+pub(crate) enum FollowUp {
     /// No follow-up is needed, beyond checking whether the request is now decided.
     Nothing,
     /// The replica had already executed the request, so ask it for the original result.
@@ -72,34 +72,34 @@ pub(crate) struct Pending {
     pub(crate) deadline: Instant,
     /// The time at which the request is broadcast to all replicas. Set to the maximum [`Instant`]
     /// afterwards.
-    pub(crate) spread_at: Instant,
+    pub(crate) broadcast_at: Instant,
     /// The time of the next retransmission.
     pub(crate) resend_at: Instant,
     /// The current retransmission interval in milliseconds.
-    pub(crate) pause_ms: u64,
+    pub(crate) backoff_ms: u64,
     /// Whether the request is now sent to all replicas rather than `f + 1`.
-    pub(crate) spread: bool,
+    pub(crate) is_broadcast: bool,
     /// Whether the request is parked because its deadline passed. Results are still counted, but
     /// the request is not sent again until the caller retries it or submits a later request that
     /// depends on it.
     pub(crate) parked: bool,
     /// The time since which, in the current attempt, the nonce has been known to be used by this
     /// request or another. The maximum [`Instant`] if the nonce is not known to be used.
-    pub(crate) passed_at: Instant,
+    pub(crate) nonce_used_at: Instant,
     /// Whether the request has been reported as pending, so that no caller is waiting for its
     /// outcome.
-    pub(crate) is_told: bool,
+    pub(crate) is_reported_pending: bool,
     /// Whether the request has been sent in the current attempt.
     pub(crate) is_sent: bool,
     /// The time at which the request was sent, or at which the attempt started if it has not been
     /// sent yet.
     pub(crate) sent_at: Instant,
     /// Whether the request is due to be sent but is waiting for earlier requests of its session.
-    pub(crate) put_off: bool,
+    pub(crate) is_deferred: bool,
     /// The time for which the request's timer is set.
     pub(crate) timer_at: Instant,
     /// The replicas that have been asked for the original result since the last retransmission.
-    pub(crate) asked: Members,
+    pub(crate) asked: ReplicaSet,
     /// The replicas that responded "busy", each with the time at which to resend the request to it.
     pub(crate) waiting_for: BTreeMap<ReplicaId, Instant>,
     /// The number of "busy" responses from each replica, for exponential backoff.
@@ -107,9 +107,9 @@ pub(crate) struct Pending {
     tally: Tally,
     invalid: BTreeMap<ReplicaId, String>,
     /// The replicas that report that a different request was executed with this nonce.
-    displaced: Members,
+    displaced: ReplicaSet,
     /// The replicas that report that they had no room to hold this request.
-    not_held: Members,
+    not_held: ReplicaSet,
 }
 
 impl Pending {
@@ -127,79 +127,79 @@ impl Pending {
             is_batch: false,
             launched: never,
             deadline: never,
-            spread_at: never,
+            broadcast_at: never,
             resend_at: never,
-            pause_ms: 0,
-            spread: false,
+            backoff_ms: 0,
+            is_broadcast: false,
             parked: false,
-            passed_at: never,
-            is_told: false,
+            nonce_used_at: never,
+            is_reported_pending: false,
             is_sent: false,
             sent_at: never,
-            put_off: false,
+            is_deferred: false,
             timer_at: never,
-            asked: Members::default(),
+            asked: ReplicaSet::default(),
             waiting_for: BTreeMap::new(),
             busy: BTreeMap::new(),
             tally: Tally::default(),
             invalid: BTreeMap::new(),
-            displaced: Members::default(),
-            not_held: Members::default(),
+            displaced: ReplicaSet::default(),
+            not_held: ReplicaSet::default(),
         }
     }
 
     /// R4: schedules the broadcast to all replicas after half the retry timeout, and the first
-    /// retransmission after `pause_ms`.
-    pub(crate) const fn start_clocks(&mut self, now: Instant, patience_ms: u64, pause_ms: u64) {
+    /// retransmission after `backoff_ms`.
+    pub(crate) const fn start_timers(&mut self, now: Instant, retry_timeout_ms: u64, backoff_ms: u64) {
         self.sent_at = now;
-        self.spread_at = after_ms(now, patience_ms / 2);
-        self.resend_at = after_ms(now, pause_ms);
+        self.broadcast_at = after_ms(now, retry_timeout_ms / 2);
+        self.resend_at = after_ms(now, backoff_ms);
     }
 
     /// Returns the time of the request's next deadline, retransmission or broadcast.
-    pub(crate) fn next_moment(&self) -> Instant {
+    pub(crate) fn next_timeout(&self) -> Instant {
         let due = self.deadline.min(self.resend_at);
         // R4: the retry timeout only starts once the request has been sent. Under overload most
         // requests queue in the client for seconds, and waking up for each of them would cost as
         // much as sending it.
-        if self.is_sent { due.min(self.spread_at) } else { due }
+        if self.is_sent { due.min(self.broadcast_at) } else { due }
     }
 
     /// Returns true if this result from `from` is for this request and is not already recorded.
     /// Called before verifying the signature, to avoid needless work.
-    pub(crate) fn wants(&self, from: ReplicaId, result: &ProvenResult, word: &Word) -> bool {
+    pub(crate) fn wants(&self, from: ReplicaId, result: &ProvenResult, block_result: &BlockResult) -> bool {
         // A request is executed entirely in one block, and honest replicas send all of its results
         // together.
         result.request == self.digest
             && result.operations.len() == self.request.body.operations.len()
-            && !self.tally.has(from, word)
+            && !self.tally.has(from, block_result)
     }
 
     /// Processes a result for which `wants` returned true. The caller must have verified the
     /// reply's signature and the Merkle proof.
-    pub(crate) fn weigh(&mut self, reply: &Arc<Signed<Reply>>, result: ProvenResult) -> Weighed {
+    pub(crate) fn on_result(&mut self, reply: &Arc<Signed<Reply>>, result: ProvenResult) -> FollowUp {
         // The first operation's kind is representative, because operations of one request differ
         // only in whether the application rejected them.
         let Some(kind) = result.operations.first().map(|first| first.kind) else {
-            return Weighed::Nothing;
+            return FollowUp::Nothing;
         };
         match kind {
             // E3: a held request gets its final result in the block that releases it.
-            ResultKind::Held => Weighed::Nothing,
+            ResultKind::Held => FollowUp::Nothing,
             // E4: the request was executed earlier, and only the original result leaves can prove
             // its outcome.
-            ResultKind::Duplicate if self.asked.add(reply.body.replica) => Weighed::AskOriginal,
-            ResultKind::Duplicate => Weighed::Nothing,
+            ResultKind::Duplicate if self.asked.add(reply.body.replica) => FollowUp::AskOriginal,
+            ResultKind::Duplicate => FollowUp::Nothing,
             // E6: the session is unchanged, so the request can be sent again.
-            ResultKind::TooFar => Weighed::NotHeld,
+            ResultKind::TooFar => FollowUp::NotHeld,
             // E9: the request was only deferred. It is retransmitted like any other request without
             // an outcome.
             ResultKind::Refused if result.operations.iter().all(|one| kind.is_put_off(&one.answer)) => {
-                Weighed::Nothing
+                FollowUp::Nothing
             }
             ResultKind::Applied | ResultKind::NonceReused | ResultKind::Refused => {
                 self.tally.add(reply, result.position, result.operations.into_inner());
-                Weighed::Nothing
+                FollowUp::Nothing
             }
         }
     }
@@ -213,15 +213,15 @@ impl Pending {
         self.not_held.add(from);
         if self.not_held.count() >= weak {
             self.not_held.clear();
-            self.put_off = true;
+            self.is_deferred = true;
         }
     }
 
     /// Records a replica's report that the request is invalid.
     pub(crate) fn on_invalid(&mut self, from: ReplicaId, reason: &[u8]) {
-        let words = String::from_utf8_lossy(reason);
-        let words = words.chars().filter(|c| !c.is_control()).take(MAX_REASON_CHARACTERS).collect();
-        self.invalid.insert(from, words);
+        let text = String::from_utf8_lossy(reason);
+        let text = text.chars().filter(|c| !c.is_control()).take(MAX_REASON_CHARACTERS).collect();
+        self.invalid.insert(from, text);
     }
 
     /// Returns true if `from` newly reports that a different request was executed with this nonce.
@@ -259,7 +259,7 @@ impl Pending {
         if self.displaced.count() >= weak {
             return Some(Outcome::Rejected(nonce_reused()));
         }
-        let Decision { word, results, proof, .. } = self.tally.decision(weak)?;
+        let Decision { block_result, results, proof, .. } = self.tally.decision(weak)?;
         // R6: only "applied" proves execution.
         if !results.iter().any(|result| result.kind == ResultKind::Applied) {
             return results.first().map(|first| Outcome::Rejected(refusal(first)));
@@ -269,21 +269,22 @@ impl Pending {
             OperationResult { index, kind, answer }
         });
         let results = results.collect();
-        let (sequence, block, request) = (word.sequence, word.id, self.digest);
+        let (sequence, block, request) = (block_result.sequence, block_result.id, self.digest);
         Some(Outcome::Committed(Committed { sequence, block, request, results, proof }))
     }
 
     /// R3: returns the results of an executed batch once `weak` replicas agree on them. Returns
     /// `None` until then, and for every other request.
-    pub(crate) fn batch_results(&self, ticket: Ticket, weak: usize) -> Option<BatchResults> {
-        let Decision { word, position, results, .. } = self.is_batch.then(|| self.tally.decision(weak))??;
+    pub(crate) fn batch_results(&self, request_id: RequestId, weak: usize) -> Option<BatchResults> {
+        let Decision { block_result, position, results, .. } =
+            self.is_batch.then(|| self.tally.decision(weak))??;
         // E5: a request whose nonce was used by another request never reached the application.
         if results.iter().any(|result| result.kind == ResultKind::NonceReused) {
             return None;
         }
         let answers = results.iter().map(|result| result.answer.clone()).collect();
         let request = self.request.clone();
-        Some(BatchResults { ticket, request, sequence: word.sequence, position, answers })
+        Some(BatchResults { request_id, request, sequence: block_result.sequence, position, answers })
     }
 
     /// Returns true if more than `liars` replicas disagree with the most common result.

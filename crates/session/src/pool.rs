@@ -1,18 +1,18 @@
 //! The client's state machine, which runs many sessions over one set of connections.
 
-use crate::fetch_receipt::ReceiptWish;
-use crate::gone::Inquiry;
+use crate::fetch_receipt::ReceiptRequest;
 use crate::jitter::Jitter;
 use crate::links::Links;
 use crate::next_nonce::NextNonce;
-use crate::output::{Output, SubmitError, Ticket};
+use crate::outcome_lookup::OutcomeLookup;
+use crate::output::{Output, RequestId, SubmitError};
 use crate::pool_reads::Reads;
 use crate::query::Query;
 use crate::session_state::{SessionKey, SessionState};
+use crate::subscriptions::watches;
 use crate::timers::{Timer, Timers, after_ms};
 use crate::tunables::Tunables;
 use crate::verifier::{ReplyVerifier, SharedVerify};
-use crate::watching::watches;
 use outvote_crypto::{Keyring, Lineage};
 use outvote_types::client::{MAX_REQUESTS_PER_MESSAGE, ToReplica};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
@@ -37,14 +37,14 @@ pub struct Pool {
     pub(crate) reads: Reads,
     /// The replicas that the next [`Pool::drain`] asks for their lock, each with the ID of the
     /// latest query that needs it.
-    pub(crate) lock_wishes: BTreeMap<ReplicaId, u64>,
+    pub(crate) lock_requests: BTreeMap<ReplicaId, u64>,
     /// For each replica, the highest ID with which its lock was requested, and the number of status
     /// statements still outstanding.
-    pub(crate) locks_owed: BTreeMap<ReplicaId, (u64, u64)>,
-    pub(crate) ordered: BTreeMap<Ticket, u64>,
-    pub(crate) wishes: BTreeMap<u64, ReceiptWish>,
+    pub(crate) locks_outstanding: BTreeMap<ReplicaId, (u64, u64)>,
+    pub(crate) ordered: BTreeMap<RequestId, u64>,
+    pub(crate) receipt_requests: BTreeMap<u64, ReceiptRequest>,
     /// The chain of committees to include in receipts. After the first epoch it is `None` until
-    /// `know_lineage` supplies it.
+    /// `set_committee_chain` supplies it.
     pub(crate) lineage: Option<Lineage>,
     pub(crate) timers: Timers,
     pub(crate) jitter: Jitter,
@@ -54,7 +54,7 @@ pub struct Pool {
     /// Newly opened sessions whose results the pool has not subscribed to yet.
     pub(crate) unwatched: Vec<PublicKey>,
     /// Pending lookups of the outcomes of requests whose nonces have been used.
-    pub(crate) inquiries: BTreeMap<Ticket, Inquiry>,
+    pub(crate) outcome_lookups: BTreeMap<RequestId, OutcomeLookup>,
     next_id: u64,
     seen: Sequence,
 }
@@ -76,17 +76,17 @@ impl Pool {
             next_nonces: BTreeMap::new(),
             queries: BTreeMap::new(),
             reads: Reads::default(),
-            lock_wishes: BTreeMap::new(),
-            locks_owed: BTreeMap::new(),
+            lock_requests: BTreeMap::new(),
+            locks_outstanding: BTreeMap::new(),
             ordered: BTreeMap::new(),
-            wishes: BTreeMap::new(),
+            receipt_requests: BTreeMap::new(),
             lineage: Lineage::new(committee.clone()).ok(),
             timers: Timers::default(),
             jitter: Jitter::new(tunables.seed),
             outputs: Vec::new(),
             requests: BTreeMap::new(),
             unwatched: Vec::new(),
-            inquiries: BTreeMap::new(),
+            outcome_lookups: BTreeMap::new(),
             next_id: 0,
             seen: Sequence(0),
         })
@@ -103,17 +103,17 @@ impl Pool {
             // Ignore `next` until the replicas have responded, because other callers are still
             // waiting for `Ready`.
             if let Some(next) = next.filter(|_| state.is_ready()) {
-                state.stands_at(next);
+                state.mark_used_below(next);
             }
             return key;
         }
         self.sessions.insert(key, SessionState::new(signer, next));
-        if !self.is_one_enough() {
+        if !self.is_one_reply_enough() {
             self.unwatched.push(key);
         }
         match next {
             Some(next) => self.outputs.push(Output::Ready { session: key, next }),
-            None => self.ask_standing(now, key),
+            None => self.request_next_nonce(now, key),
         }
         key
     }
@@ -127,14 +127,14 @@ impl Pool {
             }
         }
         self.next_nonces.remove(session);
-        self.inquiries.retain(|ticket, _| ticket.session != *session);
+        self.outcome_lookups.retain(|request_id, _| request_id.session != *session);
         self.unwatched.retain(|key| key != session);
         // A query that was being ordered through this session will get no outcome now. It can only
         // finish if enough replicas' direct responses agree.
-        let unordered = self.ordered.extract_if(.., |ticket, _| ticket.session == *session);
+        let unordered = self.ordered.extract_if(.., |request_id, _| request_id.session == *session);
         for (_, id) in unordered {
             if let Some(query) = self.queries.get_mut(&id) {
-                (query.ticket, query.via, query.timer_at) = (None, None, query.deadline);
+                (query.request_id, query.via, query.timer_at) = (None, None, query.deadline);
                 self.timers.set(query.deadline, Timer::Query(id));
             }
         }
@@ -156,8 +156,8 @@ impl Pool {
     /// Returns true if the pool is actively sending or waiting for a request of this session. If
     /// not, do not wait for an [`Output`] about the session's undecided requests.
     #[must_use]
-    pub fn is_at_work(&self, session: &PublicKey) -> bool {
-        self.sessions.get(session).is_some_and(SessionState::is_at_work)
+    pub fn is_active(&self, session: &PublicKey) -> bool {
+        self.sessions.get(session).is_some_and(SessionState::is_active)
     }
 
     /// Signs `operations` as one request of `session` and sends it. Exactly one
@@ -170,7 +170,7 @@ impl Pool {
         now: Instant,
         session: &PublicKey,
         operations: Vec<Operation>,
-    ) -> Result<Ticket, SubmitError> {
+    ) -> Result<RequestId, SubmitError> {
         let state = self.sessions.get_mut(session).ok_or(SubmitError::UnknownSession)?;
         let domain = *self.verifier.keyring().client_domain();
         let request = state.sign(&domain, operations, self.tunables.in_flight)?;
@@ -188,25 +188,26 @@ impl Pool {
         now: Instant,
         session: &PublicKey,
         operations: Vec<Operation>,
-    ) -> Result<Ticket, SubmitError> {
-        let ticket = self.submit(now, session, operations)?;
-        let pending = self.sessions.get_mut(session).and_then(|state| state.pending.get_mut(&ticket.nonce));
+    ) -> Result<RequestId, SubmitError> {
+        let request_id = self.submit(now, session, operations)?;
+        let pending =
+            self.sessions.get_mut(session).and_then(|state| state.pending.get_mut(&request_id.nonce));
         if let Some(pending) = pending {
             pending.is_batch = true;
         }
-        Ok(ticket)
+        Ok(request_id)
     }
 
     /// Sends an already signed request, such as one signed elsewhere or saved before a restart.
     ///
     /// # Errors
     /// See [`SubmitError`]. Nothing is sent if this fails.
-    pub fn submit_signed(&mut self, now: Instant, request: Request) -> Result<Ticket, SubmitError> {
-        let ticket = Ticket { session: request.body.session, nonce: request.body.nonce };
-        let state = self.sessions.get_mut(&ticket.session).ok_or(SubmitError::UnknownSession)?;
-        state.admit(request)?.is_told = false;
-        self.launch(now, ticket);
-        Ok(ticket)
+    pub fn submit_signed(&mut self, now: Instant, request: Request) -> Result<RequestId, SubmitError> {
+        let request_id = RequestId { session: request.body.session, nonce: request.body.nonce };
+        let state = self.sessions.get_mut(&request_id.session).ok_or(SubmitError::UnknownSession)?;
+        state.admit(request)?.is_reported_pending = false;
+        self.launch(now, request_id);
+        Ok(request_id)
     }
 
     /// Retries a request whose deadline has passed. The retry uses the same bytes and nonce, so the
@@ -215,14 +216,15 @@ impl Pool {
     /// # Errors
     /// Returns [`SubmitError::UnknownTicket`] if the request's final outcome has already been
     /// reported, or if it was never submitted to this pool.
-    pub fn ask_again(&mut self, now: Instant, ticket: Ticket) -> Result<(), SubmitError> {
-        let state = self.sessions.get_mut(&ticket.session).ok_or(SubmitError::UnknownSession)?;
-        if let Some(outcome) = state.take_late(ticket.nonce) {
-            self.outputs.push(Output::Finished { ticket, outcome });
+    pub fn retry(&mut self, now: Instant, request_id: RequestId) -> Result<(), SubmitError> {
+        let state = self.sessions.get_mut(&request_id.session).ok_or(SubmitError::UnknownSession)?;
+        if let Some(outcome) = state.take_late(request_id.nonce) {
+            self.outputs.push(Output::Finished { request_id, outcome });
             return Ok(());
         }
-        state.pending.get_mut(&ticket.nonce).ok_or(SubmitError::UnknownTicket)?.is_told = false;
-        self.launch(now, ticket);
+        state.pending.get_mut(&request_id.nonce).ok_or(SubmitError::UnknownTicket)?.is_reported_pending =
+            false;
+        self.launch(now, request_id);
         Ok(())
     }
 
@@ -232,7 +234,7 @@ impl Pool {
             return;
         }
         if up {
-            self.greet(peer);
+            self.on_connected(peer);
         } else {
             self.requests.remove(&peer);
             self.forget_watch(peer);
@@ -249,10 +251,10 @@ impl Pool {
         while let Some(timer) = self.timers.pop_due(now) {
             match timer {
                 Timer::Request(session, nonce) => {
-                    self.on_request_timer(now, Ticket { session, nonce: Nonce(nonce) })
+                    self.on_request_timer(now, RequestId { session, nonce: Nonce(nonce) })
                 }
                 Timer::Busy(session, nonce, peer) => {
-                    self.on_busy_timer(Ticket { session, nonce: Nonce(nonce) }, peer);
+                    self.on_busy_timer(RequestId { session, nonce: Nonce(nonce) }, peer);
                 }
                 Timer::NextNonce(session) => self.on_next_nonce_timer(now, session),
                 Timer::Query(id) => self.on_query_timer(now, id),
@@ -305,7 +307,7 @@ impl Pool {
             self.links.turn();
         }
         for (to, requests) in requests {
-            outputs.extend(self.watch_what_is_asked(to, &requests));
+            outputs.extend(self.subscribe_for_requests(to, &requests));
             submit(to, requests, &mut outputs);
         }
         outputs
@@ -313,13 +315,18 @@ impl Pool {
 
     /// Sends the current subscriptions and all unanswered lookups and queries to a replica that has
     /// just become reachable.
-    fn greet(&mut self, peer: ReplicaId) {
-        self.watch_again(peer);
+    fn on_connected(&mut self, peer: ReplicaId) {
+        self.resubscribe(peer);
         let unanswered =
             self.next_nonces.iter().filter(|(_, question)| !question.has(peer)).map(|(key, _)| *key);
         let asks: Vec<ToReplica> = unanswered
             .map(ToReplica::Session)
-            .chain(self.wishes.values().filter(|wish| !wish.has(peer)).map(|wish| wish.ask.clone()))
+            .chain(
+                self.receipt_requests
+                    .values()
+                    .filter(|receipt_request| !receipt_request.has(peer))
+                    .map(|receipt_request| receipt_request.ask.clone()),
+            )
             .collect();
         self.outputs.extend(asks.into_iter().map(|message| Output::Send { to: peer, message }));
         let open: Vec<u64> =
@@ -329,7 +336,7 @@ impl Pool {
         }
     }
 
-    pub(crate) fn ask_standing(&mut self, now: Instant, session: PublicKey) {
+    pub(crate) fn request_next_nonce(&mut self, now: Instant, session: PublicKey) {
         let grace = after_ms(now, self.tunables.standing_grace_ms);
         let again = after_ms(now, self.tunables.retransmit_ms);
         self.timers.set(grace, Timer::NextNonce(session));
@@ -342,7 +349,7 @@ impl Pool {
 
     /// R4: returns how long to wait for an outcome, given the replicas' current view timeout.
     pub(crate) fn deadline_ms(&self) -> u64 {
-        self.tunables.deadline_in(self.links.window_ms())
+        self.tunables.deadline_for(self.links.view_timeout_ms())
     }
 
     pub(crate) fn queue_request(&mut self, to: ReplicaId, request: &Request) {
@@ -351,7 +358,7 @@ impl Pool {
 
     /// Raises the sequence number returned by `seen`. `f + 1` replicas must have confirmed
     /// `sequence`.
-    pub fn note_seen(&mut self, sequence: Sequence) {
+    pub fn record_seen(&mut self, sequence: Sequence) {
         self.seen = self.seen.max(sequence);
     }
 

@@ -1,9 +1,9 @@
 //! The pool's handling of messages from replicas.
 
-use crate::output::{Answered, Outcome, Output, QueryId, ReceiptId, Ticket};
-use crate::pending::{NONCE_REUSED_CODE, Pending, Weighed};
+use crate::output::{Answered, Outcome, Output, QueryId, ReceiptId, RequestId};
+use crate::pending::{FollowUp, NONCE_REUSED_CODE, Pending};
 use crate::pool::Pool;
-use crate::tally::Word;
+use crate::tally::BlockResult;
 use crate::timers::{Timer, after_ms};
 use outvote_types::client::{Bundle, Hint, ProvenResult, ReceiptParts, ToClient, ToReplica};
 use outvote_types::planted::{self, Bug};
@@ -32,24 +32,24 @@ impl Pool {
                 if cluster == self.keyring().committee().cluster_id() {
                     self.on_hint(now, from, hint);
                 } else {
-                    self.distrust(from, "it belongs to another cluster");
+                    self.report_misbehaviour(from, "it belongs to another cluster");
                 }
             }
             ToClient::Busy { session, nonce, retry_after_ms } => {
-                self.on_busy(now, from, Ticket { session, nonce }, u64::from(retry_after_ms));
+                self.on_busy(now, from, RequestId { session, nonce }, u64::from(retry_after_ms));
             }
             ToClient::Invalid { session, nonce, reason } => {
-                self.on_invalid(now, from, Ticket { session, nonce }, &reason);
+                self.on_invalid(now, from, RequestId { session, nonce }, &reason);
             }
-            ToClient::Session { session, next, .. } => self.on_standing(now, from, session, next),
+            ToClient::Session { session, next, .. } => self.on_next_nonce(now, from, session, next),
             ToClient::Answer { id, outcome, answer } => self.on_answer(now, from, id, outcome, answer),
             ToClient::Answers { outcomes, answers } => {
                 self.on_answers(now, from, outcomes, answers.into_inner())
             }
             ToClient::Receipt { id, parts } => self.on_receipt_parts(from, id, parts.map(|parts| *parts)),
             ToClient::Report { id, json } => self.on_statement(now, from, id, &json),
-            // These messages are handled by a `Follower`, or by the caller that contacted this
-            // replica directly.
+            // These messages are handled by a `BlockSubscriber`, or by the caller that contacted
+            // this replica directly.
             ToClient::Block { .. }
             | ToClient::StreamGone { .. }
             | ToClient::Behaved { .. }
@@ -58,18 +58,20 @@ impl Pool {
         }
     }
 
-    pub(crate) fn distrust(&mut self, replica: ReplicaId, why: &'static str) {
-        self.outputs.push(Output::Distrust { replica, why });
+    pub(crate) fn report_misbehaviour(&mut self, replica: ReplicaId, why: &'static str) {
+        self.outputs.push(Output::Misbehaviour { replica, why });
     }
 
     /// Handles a replica's report that a request is invalid. The report names only the nonce, so it
     /// may be a late report about an earlier request that released this nonce. Trusting it could
     /// make the user resubmit a request that was in fact executed, so the request is also checked
     /// locally.
-    fn on_invalid(&mut self, now: Instant, from: ReplicaId, ticket: Ticket, reason: &[u8]) {
+    fn on_invalid(&mut self, now: Instant, from: ReplicaId, request_id: RequestId, reason: &[u8]) {
         let weak = self.keyring().quorum().weak();
-        let Some(pending) =
-            self.sessions.get_mut(&ticket.session).and_then(|state| state.pending.get_mut(&ticket.nonce))
+        let Some(pending) = self
+            .sessions
+            .get_mut(&request_id.session)
+            .and_then(|state| state.pending.get_mut(&request_id.nonce))
         else {
             return;
         };
@@ -79,16 +81,16 @@ impl Pool {
         if pending.is_invalid(weak) && self.verifier.is_valid_request(&pending.request) {
             return pending.forget_invalid();
         }
-        self.settle(now, ticket);
+        self.settle(now, request_id);
     }
 
     fn on_results(&mut self, now: Instant, from: ReplicaId, reply: Signed<Reply>, bundle: Bundle) {
-        let (word, weak) = (Word::of(&reply.body), self.keyring().quorum().weak());
+        let (block_result, weak) = (BlockResult::of(&reply.body), self.keyring().quorum().weak());
         let is_wanted = |result: &ProvenResult| {
             let state = self.sessions.get(&result.session);
             let pending = state.and_then(|state| state.pending.get(&result.nonce));
             pending.is_some_and(|pending| {
-                pending.wants(from, result, &word) || pending.is_displaced(from, result)
+                pending.wants(from, result, &block_result) || pending.is_displaced(from, result)
             })
         };
         // R1: one signature and one Merkle proof cover all of these results. Skip verifying them if
@@ -96,103 +98,103 @@ impl Pool {
         if !bundle.results.iter().any(is_wanted) {
             return;
         }
-        if !self.verifier.is_word_of(from, &reply) {
-            return self.distrust(from, "a REPLY without its own valid signature");
+        if !self.verifier.is_reply_signed_by(from, &reply) {
+            return self.report_misbehaviour(from, "a REPLY without its own valid signature");
         }
         // R2: the Merkle proof must lead from the results to the signed root.
         let is_covered = self.verifier.is_proven(&bundle, reply.body.result_root);
         if !is_covered {
-            return self.distrust(from, "results that its own signed root does not cover");
+            return self.report_misbehaviour(from, "results that its own signed root does not cover");
         }
         let reply = Arc::new(reply);
         for result in bundle.results.into_inner() {
-            let ticket = Ticket { session: result.session, nonce: result.nonce };
+            let request_id = RequestId { session: result.session, nonce: result.nonce };
             let Some(pending) =
-                self.sessions.get_mut(&ticket.session).and_then(|l| l.pending.get_mut(&ticket.nonce))
+                self.sessions.get_mut(&request_id.session).and_then(|l| l.pending.get_mut(&request_id.nonce))
             else {
                 continue;
             };
-            if !pending.wants(from, &result, &word) {
+            if !pending.wants(from, &result, &block_result) {
                 if pending.on_other(from, &result) {
-                    self.settle(now, ticket);
+                    self.settle(now, request_id);
                 }
                 continue;
             }
-            match pending.weigh(&reply, result) {
-                Weighed::Nothing => self.settle(now, ticket),
-                Weighed::AskOriginal => {
-                    let message = ToReplica::Ask { session: ticket.session, nonce: ticket.nonce };
+            match pending.on_result(&reply, result) {
+                FollowUp::Nothing => self.settle(now, request_id),
+                FollowUp::AskOriginal => {
+                    let message = ToReplica::Ask { session: request_id.session, nonce: request_id.nonce };
                     self.outputs.push(Output::Send { to: from, message });
                 }
-                Weighed::NotHeld => pending.on_not_held(from, weak),
+                FollowUp::NotHeld => pending.on_not_held(from, weak),
             }
         }
     }
 
     /// Reports a request's outcome if enough replicas agree on it.
-    fn settle(&mut self, now: Instant, ticket: Ticket) {
+    fn settle(&mut self, now: Instant, request_id: RequestId) {
         // R2, R3: require f + 1 replicas, so that at least one is honest.
         let weak = if planted::is_on(Bug::OneWordIsEnough) { 1 } else { self.keyring().quorum().weak() };
-        let state = self.sessions.get(&ticket.session);
-        let Some(pending) = state.and_then(|state| state.pending.get(&ticket.nonce)) else { return };
-        if let Some(batch) = pending.batch_results(ticket, weak) {
-            self.remove_decided(now, ticket);
-            self.note_seen(batch.sequence);
+        let state = self.sessions.get(&request_id.session);
+        let Some(pending) = state.and_then(|state| state.pending.get(&request_id.nonce)) else { return };
+        if let Some(batch) = pending.batch_results(request_id, weak) {
+            self.remove_decided(now, request_id);
+            self.record_seen(batch.sequence);
             self.outputs.push(Output::BatchExecuted(batch));
-            return self.send_put_off(now, ticket.session);
+            return self.send_deferred(now, request_id.session);
         }
         let Some(outcome) = pending.outcome(weak) else { return };
-        let Some(pending) = self.remove_decided(now, ticket) else { return };
-        let Some(state) = self.sessions.get_mut(&ticket.session) else { return };
+        let Some(pending) = self.remove_decided(now, request_id) else { return };
+        let Some(state) = self.sessions.get_mut(&request_id.session) else { return };
         // E2: only an invalid request leaves its nonce unused. A rejection by the application uses
         // up the nonce, whatever its error code.
         if pending.is_invalid(weak) || planted::is_on(Bug::RetriesUnderNewNonce) {
-            state.release(ticket.nonce);
+            state.release(request_id.nonce);
         }
-        if pending.is_told {
-            state.keep_late(ticket.nonce, outcome.clone());
+        if pending.is_reported_pending {
+            state.store_late(request_id.nonce, outcome.clone());
         }
         if let Outcome::Committed(committed) = &outcome {
-            self.note_seen(committed.sequence);
+            self.record_seen(committed.sequence);
         }
         let is_behind = matches!(&outcome, Outcome::Rejected(why) if why.code == NONCE_REUSED_CODE);
-        if is_behind && !self.next_nonces.contains_key(&ticket.session) {
+        if is_behind && !self.next_nonces.contains_key(&request_id.session) {
             // Another program with this key may have used many more nonces. Fetch the next nonce
             // again, so that later requests are not rejected too.
-            self.ask_standing(now, ticket.session);
+            self.request_next_nonce(now, request_id.session);
         }
-        if pending.is_told {
-            self.outputs.push(Output::Late { ticket });
+        if pending.is_reported_pending {
+            self.outputs.push(Output::Late { request_id });
         } else {
-            self.finish(now, ticket, outcome);
+            self.finish(now, request_id, outcome);
         }
-        self.send_put_off(now, ticket.session);
+        self.send_deferred(now, request_id.session);
     }
 
     /// Removes a request that has an outcome, cancels its timer and updates the congestion window.
-    fn remove_decided(&mut self, now: Instant, ticket: Ticket) -> Option<Pending> {
-        let state = self.sessions.get_mut(&ticket.session)?;
-        let pending = state.pending.remove(&ticket.nonce)?;
-        self.inquiries.remove(&ticket);
-        state.on_outcome(now, pending.sent_at, self.links.is_crowded_since(pending.sent_at));
-        self.timers.cancel(pending.timer_at, Timer::Request(ticket.session, ticket.nonce.0));
+    fn remove_decided(&mut self, now: Instant, request_id: RequestId) -> Option<Pending> {
+        let state = self.sessions.get_mut(&request_id.session)?;
+        let pending = state.pending.remove(&request_id.nonce)?;
+        self.outcome_lookups.remove(&request_id);
+        state.on_outcome(now, pending.sent_at, self.links.is_congested_since(pending.sent_at));
+        self.timers.cancel(pending.timer_at, Timer::Request(request_id.session, request_id.nonce.0));
         Some(pending)
     }
 
-    pub(crate) fn finish(&mut self, now: Instant, ticket: Ticket, outcome: Outcome) {
-        let Some(id) = self.ordered.remove(&ticket) else {
-            self.outputs.push(Output::Finished { ticket, outcome });
+    pub(crate) fn finish(&mut self, now: Instant, request_id: RequestId, outcome: Outcome) {
+        let Some(id) = self.ordered.remove(&request_id) else {
+            self.outputs.push(Output::Finished { request_id, outcome });
             return;
         };
         // An ordered query produces no `Finished`, so emit `Late` to wake callers that are waiting
         // for room in this session.
-        self.outputs.push(Output::Late { ticket });
+        self.outputs.push(Output::Late { request_id });
         let is_displaced = matches!(&outcome, Outcome::Rejected(why) if why.code == NONCE_REUSED_CODE);
         if is_displaced && let Some(query) = self.queries.get_mut(&id) {
             // E5: the query lost its nonce to another request. It has no side effects, so its timer
             // can safely submit it again.
             self.timers.cancel(query.timer_at, Timer::Query(id));
-            (query.ticket, query.timer_at) = (None, after_ms(now, REPEAT_MS).min(query.deadline));
+            (query.request_id, query.timer_at) = (None, after_ms(now, REPEAT_MS).min(query.deadline));
             self.timers.set(query.timer_at, Timer::Query(id));
             return;
         }
@@ -220,8 +222,9 @@ impl Pool {
     /// explain. The request was executed, and the usual cause is a non-deterministic application.
     /// The request gets no outcome while the disagreement lasts.
     #[must_use]
-    pub fn is_contradicted(&self, ticket: &Ticket) -> bool {
-        let pending = self.sessions.get(&ticket.session).and_then(|state| state.pending.get(&ticket.nonce));
+    pub fn is_contradicted(&self, request_id: &RequestId) -> bool {
+        let pending =
+            self.sessions.get(&request_id.session).and_then(|state| state.pending.get(&request_id.nonce));
         pending.is_some_and(|pending| pending.is_contradicted(self.keyring().quorum().f()))
     }
 
@@ -233,7 +236,7 @@ impl Pool {
         }
     }
 
-    fn on_standing(&mut self, now: Instant, from: ReplicaId, session: PublicKey, next: Nonce) {
+    fn on_next_nonce(&mut self, now: Instant, from: ReplicaId, session: PublicKey, next: Nonce) {
         if let Some(question) = self.next_nonces.get_mut(&session) {
             question.on_answer(from, next);
             self.try_ready(now, session);
@@ -249,14 +252,14 @@ impl Pool {
         self.next_nonces.remove(&session);
         let Some(state) = self.sessions.get_mut(&session) else { return };
         let was_ready = state.is_ready();
-        state.is_said_to_stand_at(now, next);
+        state.on_reported_next_nonce(now, next);
         let passed = state.pending.keys().next().copied().filter(|nonce| *nonce < next);
         if !was_ready {
             self.outputs.push(Output::Ready { session, next });
         } else if let Some(nonce) = passed {
             // This request's nonce has been used, so it no longer blocks later requests and the
             // session may have room.
-            self.outputs.push(Output::Late { ticket: Ticket { session, nonce } });
+            self.outputs.push(Output::Late { request_id: RequestId { session, nonce } });
         }
     }
 
@@ -264,11 +267,11 @@ impl Pool {
         self.try_ready(now, session);
         let reachable = self.links.reachable();
         let Some(question) = self.next_nonces.get_mut(&session) else { return };
-        if now < question.ask_again_at {
+        if now < question.retry_at {
             return;
         }
-        question.ask_again_at = after_ms(now, self.tunables.retransmit_ms);
-        self.timers.set(question.ask_again_at, Timer::NextNonce(session));
+        question.retry_at = after_ms(now, self.tunables.retransmit_ms);
+        self.timers.set(question.retry_at, Timer::NextNonce(session));
         // Ask all replicas again, because their earlier responses may be outdated.
         for to in reachable {
             self.outputs.push(Output::Send { to, message: ToReplica::Session(session) });
@@ -277,19 +280,21 @@ impl Pool {
 
     fn on_receipt_parts(&mut self, from: ReplicaId, id: u64, parts: Option<ReceiptParts>) {
         if parts.is_none() {
-            self.on_silence(from, id);
+            self.on_no_result(from, id);
         }
-        let Some(wish) = self.wishes.get_mut(&id) else { return };
+        let Some(receipt_request) = self.receipt_requests.get_mut(&id) else { return };
         // The timer asks again if a replica has no parts yet. Only accept a replica's first parts,
         // because each new set would trigger verifying dozens of signatures again.
-        let Some(parts) = parts.filter(|_| !wish.has(from)) else { return };
-        if !wish.on_parts(from, parts) {
-            self.distrust(from, "parts of a receipt that nobody asked for");
+        let Some(parts) = parts.filter(|_| !receipt_request.has(from)) else { return };
+        if !receipt_request.on_parts(from, parts) {
+            self.report_misbehaviour(from, "parts of a receipt that nobody asked for");
             return;
         }
-        if let Some(receipt) = self.lineage.as_ref().and_then(|all| wish.build(all, self.verifier.verify())) {
-            let at = wish.ask_again_at;
-            self.wishes.remove(&id);
+        if let Some(receipt) =
+            self.lineage.as_ref().and_then(|all| receipt_request.build(all, self.verifier.verify()))
+        {
+            let at = receipt_request.retry_at;
+            self.receipt_requests.remove(&id);
             self.timers.cancel(at, Timer::Receipt(id));
             self.outputs.push(Output::Receipt { receipt: ReceiptId(id), result: Some(Box::new(receipt)) });
         }
@@ -297,16 +302,16 @@ impl Pool {
 
     pub(crate) fn on_receipt_timer(&mut self, now: Instant, id: u64) {
         let reachable = self.links.reachable();
-        let Some(wish) = self.wishes.get_mut(&id) else { return };
-        if now >= wish.deadline {
-            self.wishes.remove(&id);
+        let Some(receipt_request) = self.receipt_requests.get_mut(&id) else { return };
+        if now >= receipt_request.deadline {
+            self.receipt_requests.remove(&id);
             self.outputs.push(Output::Receipt { receipt: ReceiptId(id), result: None });
             return;
         }
-        wish.ask_again_at = after_ms(now, REPEAT_MS).min(wish.deadline);
-        self.timers.set(wish.ask_again_at, Timer::Receipt(id));
-        for to in reachable.into_iter().filter(|to| !wish.has(*to)) {
-            self.outputs.push(Output::Send { to, message: wish.ask.clone() });
+        receipt_request.retry_at = after_ms(now, REPEAT_MS).min(receipt_request.deadline);
+        self.timers.set(receipt_request.retry_at, Timer::Receipt(id));
+        for to in reachable.into_iter().filter(|to| !receipt_request.has(*to)) {
+            self.outputs.push(Output::Send { to, message: receipt_request.ask.clone() });
         }
     }
 }

@@ -3,7 +3,7 @@
 use crate::output::{Output, QueryId};
 use crate::pool::Pool;
 use crate::pool_messages::REPEAT_MS;
-use crate::query::{Query, Word};
+use crate::query::{BlockResult, Query};
 use crate::signed_answer::SignedStatement;
 use crate::timers::{Timer, after_ms};
 use crate::verifier::ReplyVerifier;
@@ -61,7 +61,7 @@ impl Pool {
         fits.then(|| Query::new(question, min_sequence, via, deadline, order_at))
     }
 
-    pub(crate) fn keep_query(&mut self, query: Query) -> u64 {
+    pub(crate) fn insert_query(&mut self, query: Query) -> u64 {
         let id = self.fresh_id();
         self.timers.set(query.timer_at, Timer::Query(id));
         self.queries.insert(id, query);
@@ -69,7 +69,7 @@ impl Pool {
     }
 
     fn begin_query(&mut self, query: Query) -> QueryId {
-        let id = self.keep_query(query);
+        let id = self.insert_query(query);
         for to in self.links.reachable() {
             self.send_query(to, id);
         }
@@ -85,7 +85,7 @@ impl Pool {
     pub(crate) fn send_query(&mut self, to: ReplicaId, id: u64) {
         let Some(query) = self.queries.get(&id) else { return };
         if query.locks.is_some() {
-            let last = self.lock_wishes.entry(to).or_default();
+            let last = self.lock_requests.entry(to).or_default();
             *last = id.max(*last);
         }
         let message = query.message(id, self.keyring().quorum());
@@ -95,8 +95,8 @@ impl Pool {
     /// R10: asks each replica for its lock once on behalf of all queries that need it, using the
     /// latest query's ID.
     pub(crate) fn ask_for_locks(&mut self) {
-        for (to, id) in core::mem::take(&mut self.lock_wishes) {
-            let (highest, owed) = self.locks_owed.entry(to).or_default();
+        for (to, id) in core::mem::take(&mut self.lock_requests) {
+            let (highest, owed) = self.locks_outstanding.entry(to).or_default();
             (*highest, *owed) = (id.max(*highest), *owed + 1);
             // No challenge is needed, because the authenticated connection and the ID already show
             // that the statement is fresh.
@@ -114,7 +114,8 @@ impl Pool {
     /// statement was requested after all queries up to `id` had started. It must not be used for
     /// later queries.
     pub(crate) fn on_statement(&mut self, now: Instant, from: ReplicaId, id: u64, json: &[u8]) {
-        let Some((_, owed)) = self.locks_owed.get_mut(&from).filter(|(highest, _)| id <= *highest) else {
+        let Some((_, owed)) = self.locks_outstanding.get_mut(&from).filter(|(highest, _)| id <= *highest)
+        else {
             return;
         };
         // An older replica responds that it has no such report, which does not parse as a
@@ -123,7 +124,7 @@ impl Pool {
         let Some(statement) =
             decode(&signed.body.0).ok().filter(|body: &StatusStatement| body.replica == from)
         else {
-            return self.distrust(from, "a statement that is not its own");
+            return self.report_misbehaviour(from, "a statement that is not its own");
         };
         // B3: each statement costs a scan of all pending queries, so accept no more statements than
         // were requested.
@@ -136,7 +137,7 @@ impl Pool {
             return;
         }
         if signed.verify_with(self.verifier.keyring(), self.verifier.verify()).is_err() {
-            return self.distrust(from, "a statement without its own valid signature");
+            return self.report_misbehaviour(from, "a statement without its own valid signature");
         }
         // D17: ignore the lock of a replica that has lost the record of its votes.
         if statement.may_vote {
@@ -168,34 +169,39 @@ impl Pool {
         outcome: Signed<SignedOutcome>,
         answer: Answer,
     ) {
-        self.on_word(now, from, id, (outcome, answer), |verifier, outcome| {
-            verifier.is_answer_of(from, outcome)
+        self.on_response(now, from, id, (outcome, answer), |verifier, outcome| {
+            verifier.is_response_signed_by(from, outcome)
         });
     }
 
     /// Handles one replica's response to a query. `is_signed` is expensive, so it is called last
     /// and only if necessary.
-    pub(crate) fn on_word(
+    pub(crate) fn on_response(
         &mut self,
         now: Instant,
         from: ReplicaId,
         id: u64,
-        (outcome, answer): Word,
+        (outcome, answer): BlockResult,
         is_signed: impl FnOnce(&ReplyVerifier, &Signed<SignedOutcome>) -> bool,
     ) {
         let (quorum, (id, lead)) = (self.keyring().quorum(), id_and_lead(id & !SHARES_SIGNATURE));
         let Some(query) = self.queries.get_mut(&id) else { return };
         let fits = query.fits(&outcome.body, &answer);
-        if query.has(from) && query.ticket.is_none() && !fits {
+        if query.has(from) && query.request_id.is_none() && !fits {
             return;
         }
         if !fits || outcome.body.replica != from || !is_signed(&self.verifier, &outcome) {
-            return self.distrust(from, "an answer that does not fit the question, or without its signature");
+            return self.report_misbehaviour(
+                from,
+                "an answer that does not fit the question, or without its signature",
+            );
         }
         query.on_answer(lead, outcome, answer);
         self.try_decide(now, id);
-        let Some(query) = self.queries.get_mut(&id).filter(|query| query.ticket.is_none()) else { return };
-        if query.have_few_answered(quorum) {
+        let Some(query) = self.queries.get_mut(&id).filter(|query| query.request_id.is_none()) else {
+            return;
+        };
+        if query.has_subset_responded(quorum) {
             self.ask_the_others(id);
         } else if query.is_exhausted(quorum) {
             self.order_query(now, id);
@@ -214,7 +220,7 @@ impl Pool {
         self.queries.remove(&id);
         // R7: remember this sequence number, so that later queries never return older state. An
         // honest replica has reached it, so it is real.
-        self.note_seen(answer.sequence);
+        self.record_seen(answer.sequence);
         self.outputs.push(Output::Answered { query: QueryId(id), answer: Some(answer) });
     }
 
@@ -228,10 +234,10 @@ impl Pool {
         let Some(payload) = Blob::new(question) else { return };
         let operation = Operation { author: None, query: true, payload };
         // Ignore failures such as a full session window, because the query's timer tries again.
-        if let Ok(ticket) = self.submit(now, &via, vec![operation]) {
-            self.ordered.insert(ticket, id);
+        if let Ok(request_id) = self.submit(now, &via, vec![operation]) {
+            self.ordered.insert(request_id, id);
             if let Some(query) = self.queries.get_mut(&id) {
-                query.ticket = Some(ticket);
+                query.request_id = Some(request_id);
             }
         }
     }
@@ -239,7 +245,7 @@ impl Pool {
     pub(crate) fn on_query_timer(&mut self, now: Instant, id: u64) {
         let Some(query) = self.queries.get(&id) else { return };
         // A query that is going through consensus finishes when its request does.
-        if query.ticket.is_some() {
+        if query.request_id.is_some() {
             return;
         }
         if now >= query.deadline {
@@ -253,7 +259,7 @@ impl Pool {
         if now >= query.order_at && query.via.is_some() {
             self.order_query(now, id);
         }
-        let Some(query) = self.queries.get_mut(&id).filter(|query| query.ticket.is_none()) else {
+        let Some(query) = self.queries.get_mut(&id).filter(|query| query.request_id.is_none()) else {
             return;
         };
         query.timer_at = after_ms(now, REPEAT_MS).min(query.deadline);

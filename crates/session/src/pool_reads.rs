@@ -2,7 +2,7 @@
 //! (R12).
 
 use crate::output::{Output, QueryId};
-use crate::pending::Members;
+use crate::pending::ReplicaSet;
 use crate::pool::Pool;
 use crate::timers::after_ms;
 use outvote_types::client::{SHARES_SIGNATURE, id_and_lead};
@@ -16,19 +16,19 @@ const COMPANY: usize = 8;
 /// before asking the others. Within these bounds, the wait is twice the latency of a recent read
 /// sent to all replicas, which a liar cannot prolong. A fixed wait would double the queries to a
 /// cluster that is already slow under load.
-const LATE_MS: (u64, u64) = (50, 400);
+const READ_TIMEOUT_RANGE_MS: (u64, u64) = (50, 400);
 /// How many milliseconds a measured read latency remains valid.
-const LATELY_MS: u64 = 10_000;
+const LATENCY_VALID_MS: u64 = 10_000;
 /// How many milliseconds reads go to all replicas after a timeout, so that an unresponsive replica
 /// delays only a few reads.
-const ALL_FOR_MS: u64 = 1_000;
+const BROADCAST_PERIOD_MS: u64 = 1_000;
 
 /// The state for choosing which replicas get the next reads.
 #[derive(Debug, Default)]
 pub(crate) struct Reads {
     /// The reads to send in the next drain, each with the time at which it became ready.
     pub(crate) fresh: Vec<(Instant, u64)>,
-    all_until: Instant,
+    broadcast_until: Instant,
     /// The latency in microseconds of the last read sent to all replicas, and the time at which
     /// this measurement expires.
     took: (u64, Instant),
@@ -38,13 +38,13 @@ pub(crate) struct Reads {
 impl Reads {
     /// Records the latency of a read that was sent to all replicas at `asked_at`.
     pub(crate) fn on_answered(&mut self, now: Instant, asked_at: Instant) {
-        self.took = (now.since(asked_at), after_ms(now, LATELY_MS));
+        self.took = (now.since(asked_at), after_ms(now, LATENCY_VALID_MS));
     }
 
     fn late_at(&self, now: Instant) -> Instant {
         let (took_us, until) = self.took;
         let twice_ms = if now < until { took_us / 500 } else { 0 };
-        after_ms(now, twice_ms.clamp(LATE_MS.0, LATE_MS.1))
+        after_ms(now, twice_ms.clamp(READ_TIMEOUT_RANGE_MS.0, READ_TIMEOUT_RANGE_MS.1))
     }
 }
 
@@ -54,7 +54,7 @@ impl Pool {
     pub fn read(&mut self, now: Instant, via: Option<PublicKey>, question: Vec<u8>) -> Option<QueryId> {
         let mut query = self.new_query(now, via, question, self.seen())?;
         query.is_read = true;
-        let id = self.keep_query(query);
+        let id = self.insert_query(query);
         self.reads.fresh.push((now, id));
         Some(QueryId(id))
     }
@@ -88,9 +88,9 @@ impl Pool {
             let Some(query) = self.queries.get_mut(&id) else { continue };
             let Some(message) = query.message(id, quorum) else { continue };
             let mut asked = &reachable[..];
-            if has_choice && now >= self.reads.all_until {
+            if has_choice && now >= self.reads.broadcast_until {
                 asked = &asked[..quorum.weak()];
-                let few = query.few.insert(Members::default());
+                let few = query.few.insert(ReplicaSet::default());
                 for to in asked {
                     few.add(*to);
                 }
@@ -105,7 +105,7 @@ impl Pool {
 
     /// Falls back to all replicas because the first `f + 1` did not all respond in time.
     pub(crate) fn on_late_read(&mut self, now: Instant, id: u64) {
-        self.reads.all_until = after_ms(now, ALL_FOR_MS);
+        self.reads.broadcast_until = after_ms(now, BROADCAST_PERIOD_MS);
         self.ask_the_others(id);
     }
 
@@ -136,13 +136,13 @@ impl Pool {
         if !outcomes.body.each.iter().any(|(id, _)| is_wanted(self, *id)) {
             return;
         }
-        if !self.verifier.are_answers_of(from, &outcomes) {
-            return self.distrust(from, "answers without its own valid signature");
+        if !self.verifier.are_responses_signed_by(from, &outcomes) {
+            return self.report_misbehaviour(from, "answers without its own valid signature");
         }
         for ((id, body), answer) in outcomes.body.each.into_inner().into_iter().zip(answers) {
             if is_wanted(self, id) {
                 let outcome = Signed { body, signature: Signature::default() };
-                self.on_word(now, from, id, (outcome, answer), |_, _| true);
+                self.on_response(now, from, id, (outcome, answer), |_, _| true);
             }
         }
     }

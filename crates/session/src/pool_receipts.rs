@@ -1,7 +1,7 @@
 //! The pool's methods for requesting receipts.
 
-use crate::fetch_receipt::ReceiptWish;
-use crate::output::{Output, ReceiptId, Ticket};
+use crate::fetch_receipt::ReceiptRequest;
+use crate::output::{Output, ReceiptId, RequestId};
 use crate::pool::Pool;
 use crate::timers::{Timer, after_ms};
 use outvote_crypto::Lineage;
@@ -15,41 +15,45 @@ const RECEIPT_REPEAT_MS: u64 = 200;
 impl Pool {
     /// Supplies the chain of committees that leads to this pool's committee. After the first epoch,
     /// the pool cannot build receipts without it (H24).
-    pub fn know_lineage(&mut self, lineage: Lineage) {
+    pub fn set_committee_chain(&mut self, lineage: Lineage) {
         if lineage.present() == self.verifier.keyring().committee() {
             self.lineage = Some(lineage);
-            self.wishes.values_mut().for_each(ReceiptWish::ask_anew);
+            self.receipt_requests.values_mut().for_each(ReceiptRequest::reset);
         }
     }
 
     /// Requests the receipt for operation `index` of a committed request. The result arrives as
     /// [`Output::Receipt`].
-    pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {
+    pub fn receipt(&mut self, now: Instant, request_id: RequestId, index: u32) -> ReceiptId {
         let id = self.fresh_id();
-        self.wish(now, id, ToReplica::Receipt { id, session: ticket.session, nonce: ticket.nonce, index })
+        self.receipt_request(
+            now,
+            id,
+            ToReplica::Receipt { id, session: request_id.session, nonce: request_id.nonce, index },
+        )
     }
 
     /// Requests the receipt for result number `position` in the block at `sequence`. The result
     /// arrives as [`Output::Receipt`].
     pub fn receipt_at(&mut self, now: Instant, sequence: Sequence, position: u32) -> ReceiptId {
         let id = self.fresh_id();
-        self.wish(now, id, ToReplica::ReceiptAt { id, sequence, position })
+        self.receipt_request(now, id, ToReplica::ReceiptAt { id, sequence, position })
     }
 
     /// Supplies candidate payloads for a requested receipt. Replicas prove the position of every
     /// operation but conceal the payloads of some, and the receipt then needs the payload from the
     /// caller.
-    pub fn know(&mut self, receipt: ReceiptId, payloads: Vec<Vec<u8>>) {
-        if let Some(wish) = self.wishes.get_mut(&receipt.0) {
-            wish.know(payloads);
+    pub fn set_receipt_payloads(&mut self, receipt: ReceiptId, payloads: Vec<Vec<u8>>) {
+        if let Some(receipt_request) = self.receipt_requests.get_mut(&receipt.0) {
+            receipt_request.set_receipt_payloads(payloads);
         }
     }
 
-    fn wish(&mut self, now: Instant, id: u64, ask: ToReplica) -> ReceiptId {
+    fn receipt_request(&mut self, now: Instant, id: u64, ask: ToReplica) -> ReceiptId {
         let deadline = after_ms(now, self.deadline_ms());
-        let ask_again_at = after_ms(now, RECEIPT_REPEAT_MS);
-        self.timers.set(ask_again_at, Timer::Receipt(id));
-        self.wishes.insert(id, ReceiptWish::new(ask.clone(), deadline, ask_again_at));
+        let retry_at = after_ms(now, RECEIPT_REPEAT_MS);
+        self.timers.set(retry_at, Timer::Receipt(id));
+        self.receipt_requests.insert(id, ReceiptRequest::new(ask.clone(), deadline, retry_at));
         for to in self.links.reachable() {
             self.outputs.push(Output::Send { to, message: ask.clone() });
         }

@@ -1,7 +1,7 @@
 //! Queries that bypass consensus and are accepted once `f + 1` replicas give the same response.
 
-use crate::output::{Answered, Ticket};
-use crate::pending::Members;
+use crate::output::{Answered, RequestId};
+use crate::pending::ReplicaSet;
 use outvote_types::client::{MAX_LEAD, SHARES_SIGNATURE, ToReplica, id_with_lead};
 use outvote_types::planted::{self, Bug};
 use outvote_types::reply::Outcome as SignedOutcome;
@@ -17,7 +17,7 @@ const REPEATS_PER_ROUND: u8 = 3;
 
 /// One replica's response. For a read, the signature may be blank because a shared signature has
 /// already been verified.
-pub(crate) type Word = (Signed<SignedOutcome>, Answer);
+pub(crate) type BlockResult = (Signed<SignedOutcome>, Answer);
 
 /// A query in flight.
 #[derive(Debug)]
@@ -28,7 +28,7 @@ pub(crate) struct Query {
     /// The session through which the query is ordered if the replicas do not agree in time.
     pub(crate) via: Option<PublicKey>,
     /// Set once the query has been submitted through consensus.
-    pub(crate) ticket: Option<Ticket>,
+    pub(crate) request_id: Option<RequestId>,
     pub(crate) deadline: Instant,
     pub(crate) order_at: Instant,
     pub(crate) timer_at: Instant,
@@ -38,13 +38,13 @@ pub(crate) struct Query {
     /// R12: whether replicas may sign the response together with others.
     pub(crate) is_read: bool,
     /// The replicas that got the query, as long as it has only gone to a subset.
-    pub(crate) few: Option<Members>,
+    pub(crate) few: Option<ReplicaSet>,
     /// The time of sending, if this is a read that went to all replicas at once.
     pub(crate) asked_of_all_at: Option<Instant>,
     /// Each replica's latest response without a lead and latest response with one. They are kept
     /// apart so that the response to a repetition does not overwrite one that the other replicas
     /// are about to match.
-    answers: BTreeMap<(ReplicaId, bool), Word>,
+    answers: BTreeMap<(ReplicaId, bool), BlockResult>,
     round: Round,
 }
 
@@ -54,7 +54,7 @@ struct Round {
     /// The sequence number to which the lead is added.
     base: Sequence,
     lead: u16,
-    answered: Members,
+    answered: ReplicaSet,
     /// The number of times that the query has been repeated during this round.
     repeats: u8,
 }
@@ -72,7 +72,7 @@ impl Query {
             question,
             min_sequence,
             via,
-            ticket: None,
+            request_id: None,
             deadline,
             order_at,
             timer_at: order_at.min(deadline),
@@ -95,7 +95,7 @@ impl Query {
     }
 
     /// Returns true if the query went to a subset of the replicas and all of them have responded.
-    pub(crate) fn have_few_answered(&self, quorum: Quorum) -> bool {
+    pub(crate) fn has_subset_responded(&self, quorum: Quorum) -> bool {
         self.few.as_ref().is_some_and(|few| quorum.members().all(|id| !few.has(id) || self.has(id)))
     }
 
@@ -192,7 +192,7 @@ impl Query {
 
     /// Returns true if all responses are from the same, sufficiently recent block. Differences
     /// between them are then not caused by replicas lagging.
-    fn is_level(&self, quorum: Quorum) -> bool {
+    fn is_at_same_block(&self, quorum: Quorum) -> bool {
         let sequences = self.sequences();
         let lowest = sequences.values().min().copied();
         lowest == sequences.values().max().copied() && lowest >= self.floor(quorum)
@@ -201,14 +201,14 @@ impl Query {
     /// Returns true if every replica has responded at the same block, so waiting longer cannot
     /// produce agreement.
     pub(crate) fn is_exhausted(&self, quorum: Quorum) -> bool {
-        self.sequences().len() >= quorum.n() && self.is_level(quorum)
+        self.sequences().len() >= quorum.n() && self.is_at_same_block(quorum)
     }
 
     /// R11: starts a new round once a quorum has responded at different blocks. Returns a query
     /// that asks all replicas to respond at one future block.
     pub(crate) fn next_round(&mut self, id: u64, quorum: Quorum) -> Option<ToReplica> {
         let last = &self.round;
-        if last.answered.count() < quorum.quorum() || last.lead >= MAX_LEAD || self.is_level(quorum) {
+        if last.answered.count() < quorum.quorum() || last.lead >= MAX_LEAD || self.is_at_same_block(quorum) {
             return None;
         }
         let base = reached(self.sequences().into_values(), quorum).max(self.min_sequence);

@@ -1,6 +1,6 @@
 //! A convenience wrapper for a single session.
 
-use crate::output::{Output, QueryId, ReceiptId, SubmitError, Ticket};
+use crate::output::{Output, QueryId, ReceiptId, RequestId, SubmitError};
 use crate::pool::Pool;
 use crate::session_state::SessionKey;
 use crate::tunables::Tunables;
@@ -44,7 +44,7 @@ impl Session {
     ///
     /// # Errors
     /// See [`SubmitError`].
-    pub fn submit(&mut self, now: Instant, operations: Vec<Operation>) -> Result<Ticket, SubmitError> {
+    pub fn submit(&mut self, now: Instant, operations: Vec<Operation>) -> Result<RequestId, SubmitError> {
         self.pool.submit(now, &self.key, operations)
     }
 
@@ -52,19 +52,19 @@ impl Session {
     ///
     /// # Errors
     /// See [`SubmitError`].
-    pub fn submit_signed(&mut self, now: Instant, request: Request) -> Result<Ticket, SubmitError> {
+    pub fn submit_signed(&mut self, now: Instant, request: Request) -> Result<RequestId, SubmitError> {
         self.pool.submit_signed(now, request)
     }
 
     /// Retries a request whose deadline has passed. Also asks for the session's next nonce, because
     /// later requests would otherwise keep waiting for a request whose outcome can no longer be
-    /// determined. See [`Pool::ask_again`].
+    /// determined. See [`Pool::retry`].
     ///
     /// # Errors
     /// See [`SubmitError`].
-    pub fn ask_again(&mut self, now: Instant, ticket: Ticket) -> Result<(), SubmitError> {
-        self.pool.ask_again(now, ticket)?;
-        self.pool.check_standing(now, ticket);
+    pub fn retry(&mut self, now: Instant, request_id: RequestId) -> Result<(), SubmitError> {
+        self.pool.retry(now, request_id)?;
+        self.pool.check_nonce_used(now, request_id);
         Ok(())
     }
 
@@ -93,8 +93,8 @@ impl Session {
     }
 
     /// Requests a receipt. See [`Pool::receipt`].
-    pub fn receipt(&mut self, now: Instant, ticket: Ticket, index: u32) -> ReceiptId {
-        self.pool.receipt(now, ticket, index)
+    pub fn receipt(&mut self, now: Instant, request_id: RequestId, index: u32) -> ReceiptId {
+        self.pool.receipt(now, request_id, index)
     }
 
     /// Returns the nonce of the next request, if it is known.

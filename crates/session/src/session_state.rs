@@ -2,7 +2,7 @@
 
 use crate::congestion_window::CongestionWindow;
 use crate::output::{Outcome, SubmitError};
-use crate::pending::{Members, Pending};
+use crate::pending::{Pending, ReplicaSet};
 use crate::timers::after_ms;
 use outvote_crypto::{Sign, sign_request};
 use outvote_types::limits::{MAX_REQUEST_BYTES, NONCE_WINDOW};
@@ -17,7 +17,7 @@ const MAX_LATE_OUTCOMES: usize = 64;
 /// Maximum number of a session's requests that are retransmitted at the same time. Requests are
 /// executed in order, so resending later ones gains nothing. Resending all of them whenever
 /// replicas are slow would also keep the replicas slow.
-const REPEATED_AT_ONCE: usize = 8;
+const MAX_CONCURRENT_RETRANSMISSIONS: usize = 8;
 
 /// The signer of a session: a key pair, or another implementation of [`Sign`] such as the
 /// simulator's.
@@ -34,17 +34,17 @@ pub(crate) struct SessionState {
     /// All nonces below this one have been used. An undecided request with such a nonce has either
     /// been executed or never will be (E2), although too few replicas may still know its result.
     /// Later requests need not wait for it.
-    reached: Nonce,
-    /// Like `reached`, but based only on the replicas' responses and not on what the caller
+    used_below: Nonce,
+    /// Like `used_below`, but based only on the replicas' responses and not on what the caller
     /// claimed.
-    stated: Nonce,
+    reported_next: Nonce,
     /// The requests without an outcome, including those whose deadline has passed.
     pub(crate) pending: BTreeMap<Nonce, Pending>,
     late: BTreeMap<Nonce, Outcome>,
     window: CongestionWindow,
     /// In crash-tolerant mode, the replicas from which the pool has subscribed to this session's
     /// results.
-    pub(crate) watched_by: Members,
+    pub(crate) watched_by: ReplicaSet,
 }
 
 impl SessionState {
@@ -55,12 +55,12 @@ impl SessionState {
             signer,
             next,
             free: BTreeSet::new(),
-            reached: Nonce::default(),
-            stated: Nonce::default(),
+            used_below: Nonce::default(),
+            reported_next: Nonce::default(),
             pending: BTreeMap::new(),
             late: BTreeMap::new(),
             window: CongestionWindow::default(),
-            watched_by: Members::default(),
+            watched_by: ReplicaSet::default(),
         }
     }
 
@@ -69,30 +69,30 @@ impl SessionState {
     }
 
     /// Records that all nonces below `next` have been used.
-    pub(crate) fn stands_at(&mut self, next: Nonce) {
+    pub(crate) fn mark_used_below(&mut self, next: Nonce) {
         self.next = self.next.max(Some(next));
         self.free = self.free.split_off(&next);
-        self.reached = self.reached.max(next);
+        self.used_below = self.used_below.max(next);
     }
 
-    /// Like `stands_at`, for a nonce that the replicas themselves have reported.
-    pub(crate) fn is_said_to_stand_at(&mut self, now: Instant, next: Nonce) {
-        self.stands_at(next);
-        self.stated = self.stated.max(next);
+    /// Like `mark_used_below`, for a nonce that the replicas themselves have reported.
+    pub(crate) fn on_reported_next_nonce(&mut self, now: Instant, next: Nonce) {
+        self.mark_used_below(next);
+        self.reported_next = self.reported_next.max(next);
         for (_, pending) in self.pending.range_mut(..next) {
-            pending.passed_at = pending.passed_at.min(now);
+            pending.nonce_used_at = pending.nonce_used_at.min(now);
         }
     }
 
     /// Returns true if the replicas have reported that this nonce has been used.
-    pub(crate) fn has_passed(&self, nonce: Nonce) -> bool {
-        nonce < self.stated
+    pub(crate) fn is_nonce_used(&self, nonce: Nonce) -> bool {
+        nonce < self.reported_next
     }
 
     /// Returns the undecided requests that block later ones, because their nonces are not known to
     /// be used.
     fn open(&self) -> impl Iterator<Item = (Nonce, &Pending)> {
-        self.pending.range(self.reached..).map(|(nonce, pending)| (*nonce, pending))
+        self.pending.range(self.used_below..).map(|(nonce, pending)| (*nonce, pending))
     }
 
     /// Returns the nonce for the next new request, reusing a free nonce if there is one.
@@ -155,29 +155,29 @@ impl SessionState {
     }
 
     /// Returns true if the session has a request that is not parked.
-    pub(crate) fn is_at_work(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         self.pending.values().any(|pending| !pending.parked)
     }
 
     /// Returns the nonces of the parked requests that block the request `before`, earliest first.
-    pub(crate) fn given_up(&self, before: Nonce) -> Vec<Nonce> {
+    pub(crate) fn parked_before(&self, before: Nonce) -> Vec<Nonce> {
         let earlier = self.open().take_while(|(nonce, _)| *nonce < before);
         earlier.filter(|(_, pending)| pending.parked).map(|(nonce, _)| nonce).collect()
     }
 
     /// Returns true if the earliest blocking request has already timed out and been reported as
     /// pending.
-    pub(crate) fn is_held_up(&self) -> bool {
-        self.open().next().is_some_and(|(_, pending)| pending.is_told)
+    pub(crate) fn is_blocked(&self) -> bool {
+        self.open().next().is_some_and(|(_, pending)| pending.is_reported_pending)
     }
 
     /// Returns the latest deadline among the later requests that depend on `nonce` and that a
     /// caller is still waiting for, or `None` if there are none.
     pub(crate) fn needed_until(&self, nonce: Nonce, deadline_ms: u64) -> Option<Instant> {
-        if nonce < self.reached {
+        if nonce < self.used_below {
             return None;
         }
-        let later = self.open().filter(|(later, pending)| *later > nonce && !pending.is_told);
+        let later = self.open().filter(|(later, pending)| *later > nonce && !pending.is_reported_pending);
         // R4: the view timeout, and with it the deadline, may have grown since the request was
         // submitted.
         later.map(|(_, pending)| pending.deadline.max(after_ms(pending.launched, deadline_ms))).max()
@@ -186,7 +186,7 @@ impl SessionState {
     /// Returns the earlier requests that are not parked and that `nonce` must wait for. If `nonce`
     /// itself has already been used, returns all earlier requests that are not parked.
     fn waiting_before(&self, nonce: Nonce) -> impl Iterator<Item = &Pending> {
-        let first = if nonce < self.reached { Nonce::default() } else { self.reached };
+        let first = if nonce < self.used_below { Nonce::default() } else { self.used_below };
         self.pending.range(first..nonce).map(|(_, pending)| pending).filter(|pending| !pending.parked)
     }
 
@@ -198,8 +198,8 @@ impl SessionState {
         // Stop counting at the window size, because the exact number beyond that does not matter.
         let before = self.waiting_before(nonce).take(room).count();
         let Some(pending) = self.pending.get_mut(&nonce) else { return false };
-        let may = before < if pending.is_sent { room.min(REPEATED_AT_ONCE) } else { room };
-        (pending.put_off, pending.is_sent) = (!may, pending.is_sent || may);
+        let may = before < if pending.is_sent { room.min(MAX_CONCURRENT_RETRANSMISSIONS) } else { room };
+        (pending.is_deferred, pending.is_sent) = (!may, pending.is_sent || may);
         may
     }
 
@@ -210,33 +210,34 @@ impl SessionState {
 
     /// Returns the deferred requests that may be sent now, each with a flag that is true for a
     /// first transmission.
-    pub(crate) fn take_put_off(&mut self) -> Vec<(Nonce, bool)> {
+    pub(crate) fn take_deferred(&mut self) -> Vec<(Nonce, bool)> {
         let room = self.window.get();
         let is_waiting = |(_, pending): &(&Nonce, &Pending)| !pending.parked;
-        let passed = self.pending.range(..self.reached).filter(is_waiting).take(room);
-        let open = self.pending.range(self.reached..).filter(is_waiting).take(room);
-        let put_off = passed.chain(open).filter(|(_, pending)| pending.put_off);
-        let due: Vec<(Nonce, bool)> = put_off.map(|(nonce, pending)| (*nonce, !pending.is_sent)).collect();
+        let passed = self.pending.range(..self.used_below).filter(is_waiting).take(room);
+        let open = self.pending.range(self.used_below..).filter(is_waiting).take(room);
+        let is_deferred = passed.chain(open).filter(|(_, pending)| pending.is_deferred);
+        let due: Vec<(Nonce, bool)> =
+            is_deferred.map(|(nonce, pending)| (*nonce, !pending.is_sent)).collect();
         due.into_iter().filter(|(nonce, _)| self.may_send(*nonce)).collect()
     }
 
     /// Returns the number of undecided requests that have been sent.
-    fn under_way(&self) -> usize {
+    fn sent_count(&self) -> usize {
         self.pending.values().filter(|pending| pending.is_sent).count()
     }
 
     /// Shrinks the congestion window because `f + 1` replicas were too busy for one of this
     /// session's requests.
     pub(crate) fn on_full(&mut self, now: Instant) {
-        self.window.refuse(now, self.under_way());
+        self.window.on_rejection(now, self.sent_count());
     }
 
-    /// Updates the congestion window for the outcome of a request sent at `sent_at`. `is_crowded`
+    /// Updates the congestion window for the outcome of a request sent at `sent_at`. `is_congested`
     /// is true if the replicas reported congestion.
-    pub(crate) fn on_outcome(&mut self, now: Instant, sent_at: Instant, is_crowded: bool) {
-        if is_crowded {
+    pub(crate) fn on_outcome(&mut self, now: Instant, sent_at: Instant, is_congested: bool) {
+        if is_congested {
             // Add one for the request that has just finished.
-            self.window.give_way(now, sent_at, self.under_way() + 1);
+            self.window.on_congestion(now, sent_at, self.sent_count() + 1);
         } else {
             self.window.grow(now);
         }
@@ -246,13 +247,13 @@ impl SessionState {
     pub(crate) fn release(&mut self, nonce: Nonce) {
         // Never reuse nonce 0, which is always rejected, or a nonce that another program has used
         // in the meantime.
-        if nonce >= self.reached.max(Nonce(1)) {
+        if nonce >= self.used_below.max(Nonce(1)) {
             self.free.insert(nonce);
         }
     }
 
     /// Stores an outcome that arrived while no caller was waiting for it.
-    pub(crate) fn keep_late(&mut self, nonce: Nonce, outcome: Outcome) {
+    pub(crate) fn store_late(&mut self, nonce: Nonce, outcome: Outcome) {
         if self.late.len() >= MAX_LATE_OUTCOMES {
             self.late.pop_first();
         }

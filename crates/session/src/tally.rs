@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 /// The contents of a REPLY without its signer: a block and its result root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Word {
+pub(crate) struct BlockResult {
     pub(crate) sequence: Sequence,
     pub(crate) id: Digest,
     pub(crate) result_root: Digest,
 }
 
-impl Word {
+impl BlockResult {
     pub(crate) const fn of(reply: &Reply) -> Self {
         Self { sequence: reply.sequence, id: reply.id, result_root: reply.result_root }
     }
@@ -32,8 +32,8 @@ struct Claim {
 }
 
 impl Claim {
-    fn word(&self) -> Word {
-        Word::of(&self.reply.body)
+    fn block_result(&self) -> BlockResult {
+        BlockResult::of(&self.reply.body)
     }
 
     fn has_results_of(&self, other: &Self) -> bool {
@@ -42,15 +42,17 @@ impl Claim {
 
     /// Returns true if both claims have the same sequence number, block, result root, position and
     /// results.
-    fn is_like(&self, other: &Self) -> bool {
-        self.word() == other.word() && self.position == other.position && self.has_results_of(other)
+    fn matches(&self, other: &Self) -> bool {
+        self.block_result() == other.block_result()
+            && self.position == other.position
+            && self.has_results_of(other)
     }
 }
 
 /// A result on which `f + 1` replicas agree.
 #[derive(Debug)]
 pub(crate) struct Decision<'a> {
-    pub(crate) word: Word,
+    pub(crate) block_result: BlockResult,
     /// The position of the first operation among the block's results.
     pub(crate) position: u32,
     /// One result per operation.
@@ -76,20 +78,22 @@ impl Tally {
     }
 
     /// Returns true if this reply from `from` is already recorded.
-    pub(crate) fn has(&self, from: ReplicaId, word: &Word) -> bool {
-        self.claims.iter().any(|claim| claim.reply.body.replica == from && claim.word() == *word)
+    pub(crate) fn has(&self, from: ReplicaId, block_result: &BlockResult) -> bool {
+        self.claims
+            .iter()
+            .any(|claim| claim.reply.body.replica == from && claim.block_result() == *block_result)
     }
 
     /// Returns true if more than `liars` replicas disagree with the most common claim. That should
     /// be impossible, because honest replicas all make the same claim.
     pub(crate) fn is_contradicted(&self, liars: usize) -> bool {
-        let alike = |first: &Claim| self.claims.iter().filter(|claim| claim.is_like(first)).count();
+        let alike = |first: &Claim| self.claims.iter().filter(|claim| claim.matches(first)).count();
         self.claims.len() > self.claims.iter().map(alike).max().unwrap_or(0) + liars
     }
 
     /// Returns the claims that match `first`.
     fn agreeing(&self, first: &Claim) -> impl Iterator<Item = &Claim> {
-        self.claims.iter().filter(move |claim| claim.is_like(first))
+        self.claims.iter().filter(move |claim| claim.matches(first))
     }
 
     /// R2: returns the result on which `weak` distinct replicas agree, if there is one.
@@ -100,6 +104,11 @@ impl Tally {
             self.agreeing(first).map(|claim| (*claim.reply).clone()).collect();
         proof.sort_by_key(|reply| reply.body.replica);
         proof.truncate(weak);
-        Some(Decision { word: first.word(), position: first.position, results: &first.results, proof })
+        Some(Decision {
+            block_result: first.block_result(),
+            position: first.position,
+            results: &first.results,
+            proof,
+        })
     }
 }

@@ -51,13 +51,13 @@ impl Default for Tunables {
 }
 
 /// The replicas' initial view timeout (`T0`).
-pub(crate) const BASE_WINDOW_MS: u64 = 500;
+pub(crate) const BASE_VIEW_TIMEOUT_MS: u64 = 500;
 /// The replicas' maximum view timeout (`T_MAX`). Larger reported values are capped at this.
-pub(crate) const WINDOW_MAX_MS: u64 = 10_000;
+pub(crate) const MAX_VIEW_TIMEOUT_MS: u64 = 10_000;
 /// The minimum deadline, in view timeouts.
-const DEADLINE_WINDOWS: u64 = 4;
+const DEADLINE_VIEW_TIMEOUTS: u64 = 4;
 /// The minimum retry timeout, in view timeouts.
-const PATIENCE_WINDOWS: u64 = 2;
+const RETRY_VIEW_TIMEOUTS: u64 = 2;
 
 impl Tunables {
     /// Derives the seed from `key`, unless a non-zero seed is already set.
@@ -78,13 +78,13 @@ impl Tunables {
         self
     }
 
-    /// R4: returns the deadline for a view timeout of `window_ms`.
-    pub(crate) fn deadline_in(&self, window_ms: u64) -> u64 {
-        self.deadline_ms.max(DEADLINE_WINDOWS * window_ms)
+    /// R4: returns the deadline for a view timeout of `view_timeout_ms`.
+    pub(crate) fn deadline_for(&self, view_timeout_ms: u64) -> u64 {
+        self.deadline_ms.max(DEADLINE_VIEW_TIMEOUTS * view_timeout_ms)
     }
 
-    /// R4: returns the retry timeout for a view timeout of `window_ms`.
-    pub(crate) fn patience_in(&self, window_ms: u64) -> u64 {
-        self.patience_ms.max(PATIENCE_WINDOWS * window_ms)
+    /// R4: returns the retry timeout for a view timeout of `view_timeout_ms`.
+    pub(crate) fn retry_timeout_for(&self, view_timeout_ms: u64) -> u64 {
+        self.patience_ms.max(RETRY_VIEW_TIMEOUTS * view_timeout_ms)
     }
 }

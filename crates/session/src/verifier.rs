@@ -12,7 +12,7 @@ pub type SharedVerify = Arc<dyn Verify + Send + Sync>;
 
 /// Minimum number of verified replies that stay cached. This covers a few seconds of blocks from
 /// every replica.
-const CHECKED_WORDS: usize = 4096;
+const VERIFIED_REPLIES: usize = 4096;
 
 /// Verifies replicas' signatures for all sessions of a pool. Each replica's signature on a block is
 /// verified only once, however many sessions have results in that block.
@@ -33,11 +33,11 @@ impl ReplyVerifier {
     /// Creates a verifier for the signatures of this committee's members.
     #[must_use]
     pub fn new(keyring: Arc<Keyring>, verify: SharedVerify) -> Self {
-        Self { verify, keyring, checked: Recent::new(CHECKED_WORDS), proven: None }
+        Self { verify, keyring, checked: Recent::new(VERIFIED_REPLIES), proven: None }
     }
 
     /// Returns true if `reply` names `from` as its signer and has a valid signature.
-    pub fn is_word_of(&mut self, from: ReplicaId, reply: &Signed<Reply>) -> bool {
+    pub fn is_reply_signed_by(&mut self, from: ReplicaId, reply: &Signed<Reply>) -> bool {
         if reply.body.replica != from {
             return false;
         }
@@ -67,13 +67,13 @@ impl ReplyVerifier {
 
     /// Returns true if the query response names `from` as its signer and has a valid signature.
     #[must_use]
-    pub fn is_answer_of(&self, from: ReplicaId, outcome: &Signed<Outcome>) -> bool {
+    pub fn is_response_signed_by(&self, from: ReplicaId, outcome: &Signed<Outcome>) -> bool {
         outcome.body.replica == from && check_outcome(&*self.verify, &self.keyring, outcome)
     }
 
     /// Returns true if the batch of query responses names `from` as its signer and has a valid
     /// signature.
-    pub(crate) fn are_answers_of(&self, from: ReplicaId, outcomes: &Signed<Outcomes>) -> bool {
+    pub(crate) fn are_responses_signed_by(&self, from: ReplicaId, outcomes: &Signed<Outcomes>) -> bool {
         let check = self.keyring.check_signed(outcomes).filter(|_| outcomes.body.replica == from);
         check.is_some_and(|check| self.verify.verify_one(&check))
     }

@@ -201,9 +201,11 @@ impl SessionClient {
                 }
                 wishes.push(Wish::Send(to, Box::new(message)));
             }
-            Output::Finished { ticket, outcome } => self.on_outcome(now_us, ticket, outcome, wishes),
+            Output::Finished { request_id: ticket, outcome } => {
+                self.on_outcome(now_us, ticket, outcome, wishes)
+            }
             Output::Answered { query, answer } => self.on_answer(query, answer, wishes),
-            Output::Distrust { replica, why } => wishes.push(Wish::Distrust(replica, why)),
+            Output::Misbehaviour { replica, why } => wishes.push(Wish::Distrust(replica, why)),
             Output::Ready { .. }
             | Output::Receipt { .. }
             | Output::Late { .. }
@@ -221,7 +223,7 @@ impl SessionClient {
         if outcome == Outcome::Pending {
             // R3: no error, and asking again executes nothing twice.
             self.asked_again += 1;
-            if let Err(error) = self.session.ask_again(Instant(now_us), ticket) {
+            if let Err(error) = self.session.retry(Instant(now_us), ticket) {
                 wishes.push(Wish::Fault("session", format!("nonce {} is forgotten: {error}", ticket.nonce)));
             }
             return;

@@ -79,7 +79,7 @@ impl Client {
 
     /// Fetches and verifies the receipt for one command, which proves its execution to anyone who
     /// has the committee file. If the application conceals the command's bytes, use
-    /// [`Client::receipt_knowing`] instead.
+    /// [`Client::receipt_with_payloads`] instead.
     ///
     /// # Errors
     /// See [`Client::receipt`].

@@ -1,7 +1,7 @@
 //! The outcome of one command.
 
 use crate::error::ClientError;
-use outvote_session::{Rejected, Ticket};
+use outvote_session::{Rejected, RequestId};
 use outvote_types::{Answer, Sequence};
 
 /// The result of a command, confirmed by `f + 1` replicas, and its position in the log.
@@ -19,7 +19,7 @@ pub struct Executed {
     /// The command's position among the results of that block.
     pub position: u32,
     /// The ID of the request that carried the command. Other commands may share it.
-    pub request_id: Ticket,
+    pub request_id: RequestId,
     /// The command's index within that request.
     pub index: u32,
 }

@@ -41,7 +41,7 @@ struct Queues {
 
 /// Commands taken from the front of a queue.
 #[derive(Default)]
-pub(super) struct Taken {
+pub(super) struct Consumed {
     pub(super) operations: Vec<Operation>,
     pub(super) callers: Vec<Caller>,
     /// Whether commands remain in the queue.
@@ -80,9 +80,9 @@ impl CommandQueues {
     }
 
     /// Takes the session's next batch, with at most `limit` commands.
-    pub(super) fn take(&self, session: &PublicKey, limit: usize) -> Taken {
+    pub(super) fn take(&self, session: &PublicKey, limit: usize) -> Consumed {
         let mut queues = self.lock();
-        let Some(queue) = queues.sessions.get_mut(session) else { return Taken::default() };
+        let Some(queue) = queues.sessions.get_mut(session) else { return Consumed::default() };
         let capacity = limit.min(queue.len());
         let (mut operations, mut callers) = (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
         let mut bytes = 0;
@@ -104,7 +104,7 @@ impl CommandQueues {
         if !has_more {
             queues.sessions.remove(session);
         }
-        Taken { operations, callers, has_more }
+        Consumed { operations, callers, has_more }
     }
 
     /// Discards a session's commands. Their callers see a closed channel.

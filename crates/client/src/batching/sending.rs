@@ -4,7 +4,7 @@ use crate::batching::limits::Load;
 use crate::batching::outcome::{BatchError, Executed};
 use crate::batching::queue::{Caller, CommandQueues};
 use crate::error::ClientError;
-use outvote_session::{BatchResults, Outcome, Pool, Ticket};
+use outvote_session::{BatchResults, Outcome, Pool, RequestId};
 use outvote_types::{Answer, Instant, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,7 +23,7 @@ pub(crate) struct Batches {
     backlog: BTreeSet<PublicKey>,
     loads: BTreeMap<PublicKey, Load>,
     /// The callers of each request in flight, in the order of its operations.
-    in_flight: BTreeMap<Ticket, Vec<Caller>>,
+    in_flight: BTreeMap<RequestId, Vec<Caller>>,
 }
 
 impl Batches {
@@ -35,8 +35,8 @@ impl Batches {
         self.in_flight.is_empty() && self.backlog.is_empty()
     }
 
-    pub(crate) fn contains(&self, ticket: &Ticket) -> bool {
-        self.in_flight.contains_key(ticket)
+    pub(crate) fn contains(&self, request_id: &RequestId) -> bool {
+        self.in_flight.contains_key(request_id)
     }
 
     /// Records that a caller has queued commands for `session`.
@@ -61,8 +61,8 @@ impl Batches {
         loop {
             if !pool.has_room(session) {
                 // If the window is full of `submit` requests that timed out, only a retry frees it.
-                if !pool.is_at_work(session) {
-                    pool.take_up_again(now, session);
+                if !pool.is_active(session) {
+                    pool.resume_session(now, session);
                 }
                 return true;
             }
@@ -73,9 +73,9 @@ impl Batches {
             let taken = self.queues.take(session, limit);
             if !taken.callers.is_empty() {
                 match pool.submit_batch(now, session, taken.operations) {
-                    Ok(ticket) => {
+                    Ok(request_id) => {
                         load.on_sent(taken.callers.len());
-                        self.in_flight.insert(ticket, taken.callers);
+                        self.in_flight.insert(request_id, taken.callers);
                     }
                     Err(error) => report(taken.callers, &BatchError::Client(error.into())),
                 }
@@ -88,9 +88,9 @@ impl Batches {
 
     /// Delivers each command's result to its caller.
     pub(crate) fn on_executed(&mut self, batch: BatchResults) {
-        let BatchResults { ticket, request, sequence, position, answers } = batch;
+        let BatchResults { request_id, request, sequence, position, answers } = batch;
         let (mut count, mut bytes) = (0, 0);
-        for ((caller, answer), index) in self.finish(ticket).into_iter().zip(answers).zip(0u32..) {
+        for ((caller, answer), index) in self.finish(request_id).into_iter().zip(answers).zip(0u32..) {
             if had_no_room(&answer)
                 && caller.resends < MAX_RESENDS
                 && !caller.reply.is_closed()
@@ -99,16 +99,16 @@ impl Batches {
                 // The rejection was final and had no effect, so a new request cannot execute the
                 // command twice.
                 let caller = Caller { resends: caller.resends + 1, ..caller };
-                self.queues.put_back(ticket.session, operation.payload.clone(), caller);
-                self.backlog.insert(ticket.session);
+                self.queues.put_back(request_id.session, operation.payload.clone(), caller);
+                self.backlog.insert(request_id.session);
                 continue;
             }
             count += 1;
             bytes += answer.length();
             let position = position.saturating_add(index);
-            drop(caller.reply.send(Ok(Executed { answer, sequence, position, request_id: ticket, index })));
+            drop(caller.reply.send(Ok(Executed { answer, sequence, position, request_id, index })));
         }
-        if let Some(load) = self.loads.get_mut(&ticket.session) {
+        if let Some(load) = self.loads.get_mut(&request_id.session) {
             load.on_results(count, bytes);
         }
     }
@@ -118,23 +118,26 @@ impl Batches {
         &mut self,
         now: Instant,
         pool: &mut Pool,
-        ticket: Ticket,
+        request_id: RequestId,
         outcome: Outcome,
     ) {
         if let Outcome::Rejected(rejected) = outcome {
-            report(self.finish(ticket), &BatchError::Rejected(rejected));
-        } else if pool.is_contradicted(&ticket) || pool.is_outcome_gone(now, &ticket) {
-            self.abandon(ticket);
-        } else if pool.ask_again(now, ticket).is_ok() {
+            report(self.finish(request_id), &BatchError::Rejected(rejected));
+        } else if pool.is_contradicted(&request_id) || pool.is_outcome_gone(now, &request_id) {
+            self.abandon(request_id);
+        } else if pool.retry(now, request_id).is_ok() {
             // Retry even if no caller is waiting, because later requests cannot be executed without
-            // this one (E2). `ask_again` fails only if the results are already among the outputs.
-            pool.check_standing(now, ticket);
+            // this one (E2). `retry` fails only if the results are already among the outputs.
+            pool.check_nonce_used(now, request_id);
         }
     }
 
     /// Reports that the results of a batch cannot be determined.
-    pub(crate) fn abandon(&mut self, ticket: Ticket) {
-        report(self.finish(ticket), &BatchError::Client(ClientError::Contradicted { ticket }));
+    pub(crate) fn abandon(&mut self, request_id: RequestId) {
+        report(
+            self.finish(request_id),
+            &BatchError::Client(ClientError::Contradicted { ticket: request_id }),
+        );
     }
 
     /// Forgets a session's commands. Their callers see a closed channel.
@@ -142,13 +145,13 @@ impl Batches {
         self.queues.discard(session);
         self.backlog.remove(session);
         self.loads.remove(session);
-        self.in_flight.retain(|ticket, _| ticket.session != *session);
+        self.in_flight.retain(|request_id, _| request_id.session != *session);
     }
 
     /// Removes a batch from those in flight and returns its callers.
-    fn finish(&mut self, ticket: Ticket) -> Vec<Caller> {
-        let Some(callers) = self.in_flight.remove(&ticket) else { return Vec::new() };
-        if let Some(load) = self.loads.get_mut(&ticket.session) {
+    fn finish(&mut self, request_id: RequestId) -> Vec<Caller> {
+        let Some(callers) = self.in_flight.remove(&request_id) else { return Vec::new() };
+        if let Some(load) = self.loads.get_mut(&request_id.session) {
             load.on_finished(callers.len());
         }
         callers

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// For this many seconds after a request's outcome, slow replicas may not know yet that its nonce
 /// is used.
-const SETTLING_S: u64 = 60;
+const PROPAGATION_DELAY_S: u64 = 60;
 
 /// One operation that has no outcome yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,7 +27,7 @@ pub(crate) struct WaitingRequest {
 
 /// A session's next nonce, as reported by the replicas.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Standing {
+pub(crate) struct NonceStatus {
     /// The next nonce. All lower nonces are used.
     pub(crate) next: u64,
     /// When the replicas were asked, seconds since the Unix epoch.
@@ -58,17 +58,17 @@ impl Contents {
 
     /// Assigns the lowest free nonce in the session's window to each request that has none. Returns
     /// the first unused nonce.
-    pub(crate) fn number(&mut self, standing: &Standing) -> u64 {
+    pub(crate) fn number(&mut self, nonce_status: &NonceStatus) -> u64 {
         // The replicas may not have known about a recent outcome when they were asked. After
-        // `SETTLING_S`, trust their nonce even if it is lower. Otherwise, a cluster that was
-        // restored from backups would wait forever for the missing nonces.
-        let is_recent = self.settled_s.saturating_add(SETTLING_S) >= standing.asked_s;
+        // `PROPAGATION_DELAY_S`, trust their nonce even if it is lower. Otherwise, a cluster that
+        // was restored from backups would wait forever for the missing nonces.
+        let is_recent = self.settled_s.saturating_add(PROPAGATION_DELAY_S) >= nonce_status.asked_s;
         if !is_recent {
             // Store the lower nonce, so that the next outcome, which will count as recent, does not
             // bring the higher one back.
-            self.next = self.next.min(standing.next);
+            self.next = self.next.min(nonce_status.next);
         }
-        let next = standing.next.max(self.next);
+        let next = nonce_status.next.max(self.next);
         let mut free: Vec<u64> = (next..next.saturating_add(NONCE_WINDOW))
             .filter(|nonce| self.waiting.iter().all(|request| request.nonce != Some(*nonce)))
             .rev()
@@ -97,16 +97,16 @@ impl Contents {
     pub(crate) fn renumber(
         &mut self,
         displaced: &WaitingRequest,
-        standing: &Standing,
+        nonce_status: &NonceStatus,
         now_s: u64,
     ) -> Option<WaitingRequest> {
-        self.used_up_below(standing.next, now_s);
+        self.used_up_below(nonce_status.next, now_s);
         // Another process may already have renumbered or completed the request.
         let kept = self.waiting.iter_mut().find(|kept| kept.id == displaced.id)?;
         if kept.nonce == displaced.nonce {
             kept.nonce = None;
         }
-        self.number(standing);
+        self.number(nonce_status);
         self.find(displaced.id).cloned()
     }
 

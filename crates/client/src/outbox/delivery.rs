@@ -1,7 +1,7 @@
 //! Sends an outbox's stored requests and waits for their outcomes.
 
-use super::contents::{Standing, WaitingRequest};
-use super::{KeptRequest, Outbox, OutboxError, OutboxEvent, now_s};
+use super::contents::{NonceStatus, WaitingRequest};
+use super::{Outbox, OutboxError, OutboxEvent, StoredRequest, now_s};
 use crate::client::Client;
 use crate::command::Work;
 use crate::error::ClientError;
@@ -14,27 +14,27 @@ use tokio::time::{sleep, timeout};
 
 /// The timeout for looking up the outcome of a request whose nonce is already used. Too few
 /// replicas may still know the outcome.
-const LOOKUP: Duration = Duration::from_secs(2);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often to check whether the session's nonce window has room for a request.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The state of one call to `deliver` or `flush`.
 pub(super) struct Delivery<'a> {
     outbox: &'a Outbox,
     /// A handle for the outbox's session.
     client: Client,
-    standing: Standing,
+    nonce_status: NonceStatus,
 }
 
 /// The version of a request that is being sent with its nonce.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Form {
+enum Version {
     /// The original request, which never expires.
-    Lasting,
+    NonExpiring,
     /// The original request, which has not expired yet.
     Fresh,
     /// The substitute for an expired request.
-    StandIn,
+    Substitute,
     /// The expired original, resent to learn its outcome because the substitute found the nonce
     /// already used.
     Taken,
@@ -43,42 +43,42 @@ enum Form {
 /// A request that has been sent and has no outcome yet.
 struct InFlight<'a> {
     request: WaitingRequest,
-    submission: (Form, Submission),
+    submission: (Version, Submission),
     /// `None` for the caller's own request, which the caller has already claimed.
-    claim: Option<KeptRequest<'a>>,
+    claim: Option<StoredRequest<'a>>,
 }
 
 impl<'a> Delivery<'a> {
     pub(super) async fn begin(outbox: &'a Outbox, client: &Client) -> Result<Self, OutboxError> {
-        let standing = outbox.standing(client).await?;
-        let client = client.open(outbox.signer.clone(), Some(Nonce(standing.next))).await?;
-        Ok(Self { outbox, client, standing })
+        let nonce_status = outbox.nonce_status(client).await?;
+        let client = client.open(outbox.signer.clone(), Some(Nonce(nonce_status.next))).await?;
+        Ok(Self { outbox, client, nonce_status })
     }
 
     /// Sends the stored requests up to and including `own`, and returns the outcome of `own`. If
     /// `own` is `None`, sends all stored requests.
     pub(super) async fn run(&self, own: Option<u64>) -> Result<Option<Finished>, OutboxError> {
         loop {
-            let (next, mut waiting) = self.numbered().await?;
+            let (next, mut waiting) = self.assign_nonces().await?;
             if own.is_some() {
                 let Some(at) = waiting.iter().position(|request| Some(request.id) == own) else {
                     return Ok(None);
                 };
                 waiting.truncate(at + 1);
             }
-            let (mut in_flight, mut is_crowded) = (Vec::new(), false);
+            let (mut in_flight, mut is_window_full) = (Vec::new(), false);
             for request in waiting {
                 let claim = self.outbox.claim(request.id);
                 match request.nonce {
                     _ if claim.is_none() && Some(request.id) != own => {}
                     Some(_) => in_flight.push(InFlight { submission: self.start(&request), request, claim }),
-                    None => is_crowded = true,
+                    None => is_window_full = true,
                 }
             }
-            match (in_flight.is_empty(), is_crowded) {
+            match (in_flight.is_empty(), is_window_full) {
                 (true, false) => return Ok(None),
                 // The nonce window is full of requests that other calls are delivering.
-                (true, true) => sleep(LOOK_EVERY).await,
+                (true, true) => sleep(POLL_INTERVAL).await,
                 (false, _) => {}
             }
             for one in in_flight {
@@ -94,9 +94,9 @@ impl<'a> Delivery<'a> {
     }
 
     /// Assigns nonces, and returns the first unused nonce and all stored requests.
-    async fn numbered(&self) -> Result<(u64, Vec<WaitingRequest>), OutboxError> {
+    async fn assign_nonces(&self) -> Result<(u64, Vec<WaitingRequest>), OutboxError> {
         let (next, waiting) =
-            self.outbox.update(|contents| (contents.number(&self.standing), contents.waiting.clone()))?;
+            self.outbox.update(|contents| (contents.number(&self.nonce_status), contents.waiting.clone()))?;
         // Update the session, because other processes may have used nonces that this process has
         // not seen.
         self.client.open(self.outbox.signer.clone(), Some(Nonce(next))).await?;
@@ -104,20 +104,28 @@ impl<'a> Delivery<'a> {
     }
 
     /// Sends a request, or its substitute if the request has expired.
-    fn start(&self, request: &WaitingRequest) -> (Form, Submission) {
-        let expiry =
-            self.outbox.expiry.and_then(|(life, stand_in)| Some((life, stand_in(&request.operation)?)));
-        let Some((life, operation)) = expiry else {
-            return (Form::Lasting, self.client.start_signed(self.sign(request)));
+    fn start(&self, request: &WaitingRequest) -> (Version, Submission) {
+        let expiry = self
+            .outbox
+            .expiry
+            .and_then(|(lifetime, substitute)| Some((lifetime, substitute(&request.operation)?)));
+        let Some((lifetime, operation)) = expiry else {
+            return (Version::NonExpiring, self.client.start_signed(self.sign(request)));
         };
         let now = SystemTime::now();
         // If the clock was set back, the request's age is unknown, so treat the request as expired.
         let since =
             UNIX_EPOCH.checked_add(Duration::from_secs(request.since_s)).filter(|since| *since <= now);
-        if since.is_some_and(|since| now.duration_since(since).is_ok_and(|age| age < life)) {
-            return (Form::Fresh, self.replace(request, since.and_then(|since| since.checked_add(life))));
+        if since.is_some_and(|since| now.duration_since(since).is_ok_and(|age| age < lifetime)) {
+            return (
+                Version::Fresh,
+                self.replace(request, since.and_then(|since| since.checked_add(lifetime))),
+            );
         }
-        (Form::StandIn, self.replace(&WaitingRequest { operation, author: Vec::new(), ..*request }, None))
+        (
+            Version::Substitute,
+            self.replace(&WaitingRequest { operation, author: Vec::new(), ..*request }, None),
+        )
     }
 
     fn replace(&self, request: &WaitingRequest, until: Option<SystemTime>) -> Submission {
@@ -146,7 +154,7 @@ impl<'a> Delivery<'a> {
         let following = self.follow(request.clone(), submission);
         let finished = if request.nonce < Some(next) {
             // The nonce is used, so the request has either been executed or never will be.
-            timeout(LOOKUP, following).await.unwrap_or(Ok(None))?
+            timeout(LOOKUP_TIMEOUT, following).await.unwrap_or(Ok(None))?
         } else {
             following.await?
         };
@@ -168,36 +176,40 @@ impl<'a> Delivery<'a> {
     async fn follow(
         &self,
         mut request: WaitingRequest,
-        (mut form, submission): (Form, Submission),
+        (mut version, submission): (Version, Submission),
     ) -> Result<Option<Finished>, OutboxError> {
         let mut finished = submission.finished().await;
         loop {
             finished = match finished {
-                Ok(Finished { ticket, outcome: Outcome::Pending }) if form == Form::Lasting => {
+                Ok(Finished { ticket: request_id, outcome: Outcome::Pending })
+                    if version == Version::NonExpiring =>
+                {
                     self.start_abandoned(&request).await?;
-                    self.client.ask_again(ticket).await
+                    self.client.retry(request_id).await
                 }
-                // Submit the request again instead of retrying by ticket. Another outbox on the
-                // same client may have replaced it with a different `Form` under that ticket.
+                // Submit the request again instead of retrying by ID. Another outbox on the
+                // same client may have replaced it with a different `Version` under that ID.
                 Ok(Finished { outcome: Outcome::Pending, .. }) => {
                     self.start_abandoned(&request).await?;
-                    sleep(LOOK_EVERY).await;
+                    sleep(POLL_INTERVAL).await;
                     let again;
-                    (form, again) = match form {
-                        Form::Taken => (form, self.replace(&request, None)),
+                    (version, again) = match version {
+                        Version::Taken => (version, self.replace(&request, None)),
                         _ => self.start(&request),
                     };
                     again.finished().await
                 }
-                Ok(Finished { ticket, outcome }) if form == Form::StandIn && has_got_its_nonce(&outcome) => {
+                Ok(Finished { ticket: request_id, outcome })
+                    if version == Version::Substitute && consumed_nonce(&outcome) =>
+                {
                     let reason = "it waited too long, and was not executed: ask for it again".into();
                     let outcome = Outcome::Rejected(Rejected { code: "expired".into(), reason });
-                    return Ok(Some(Finished { ticket, outcome }));
+                    return Ok(Some(Finished { ticket: request_id, outcome }));
                 }
                 Ok(Finished { outcome, .. }) if is_rejected_as(&outcome, "nonce-reused") => {
                     let again;
-                    (form, again) = if form == Form::StandIn {
-                        (Form::Taken, self.replace(&request, None))
+                    (version, again) = if version == Version::Substitute {
+                        (Version::Taken, self.replace(&request, None))
                     } else {
                         let Some(renumbered) = self.renumber(&request).await? else { return Ok(None) };
                         request = renumbered;
@@ -218,7 +230,7 @@ impl<'a> Delivery<'a> {
     /// Sends earlier requests whose callers have stopped waiting, because this request cannot be
     /// executed before them. They stay in the outbox until a later call sees their outcomes.
     async fn start_abandoned(&self, before: &WaitingRequest) -> Result<(), OutboxError> {
-        for request in self.numbered().await?.1 {
+        for request in self.assign_nonces().await?.1 {
             if request.nonce.is_some()
                 && request.nonce < before.nonce
                 && self.outbox.claim(request.id).is_some()
@@ -236,9 +248,9 @@ impl<'a> Delivery<'a> {
         let (asked_s, signer) = (now_s(), &self.outbox.signer);
         let fresh =
             Client::builder(self.client.committee().clone()).identity(signer.clone()).connect().await?;
-        let standing = Standing { next: fresh.next_nonce().await?.0, asked_s };
-        let renumbered = self.outbox.update(|contents| contents.renumber(request, &standing, now_s()))?;
-        self.client.open(signer.clone(), Some(Nonce(standing.next))).await?;
+        let nonce_status = NonceStatus { next: fresh.next_nonce().await?.0, asked_s };
+        let renumbered = self.outbox.update(|contents| contents.renumber(request, &nonce_status, now_s()))?;
+        self.client.open(signer.clone(), Some(Nonce(nonce_status.next))).await?;
         match renumbered {
             Some(WaitingRequest { nonce: None, .. }) => {
                 Err(ClientError::from(SubmitError::WindowFull).into())
@@ -250,7 +262,7 @@ impl<'a> Delivery<'a> {
 
 /// Returns true if this outcome means that the request was executed. A refusal by the application
 /// counts as execution.
-fn has_got_its_nonce(outcome: &Outcome) -> bool {
+fn consumed_nonce(outcome: &Outcome) -> bool {
     !["nonce-reused", "bad-nonce", "invalid"].iter().any(|code| is_rejected_as(outcome, code))
 }
 

@@ -10,19 +10,19 @@ use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
 /// The maximum file size, which is enough for a full outbox of maximum-size operations.
-const BYTES_MAX: u64 = 256 << 20;
+const MAX_BYTES: u64 = 256 << 20;
 /// How long to wait for the file lock before reporting `OutboxEvent::Locked`. Other processes
 /// normally release it sooner.
-const TURN: Duration = Duration::from_secs(1);
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+const LOCK_WARNING_DELAY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Only the owner may read the file, because it can contain authors' secret keys.
 const OWNER_ONLY: u32 = 0o600;
 
-/// An update that could not be written: the file's contents (`said`) and the intended contents
+/// An update that could not be written: the file's contents (`on_disk`) and the intended contents
 /// (`wanted`).
 #[derive(Debug)]
 pub(super) struct Unwritten {
-    said: Contents,
+    on_disk: Contents,
     wanted: Contents,
 }
 
@@ -31,34 +31,34 @@ impl Outbox {
     pub(super) fn update<T>(&self, change: impl FnOnce(&mut Contents) -> T) -> Result<T, OutboxError> {
         let mut unwritten = self.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
         let lock = self.lock()?;
-        let said = match (self.read(), &*unwritten) {
-            (Err(_), Some(earlier)) => earlier.said.clone(),
-            (said, _) => said?,
+        let on_disk = match (self.read(), &*unwritten) {
+            (Err(_), Some(earlier)) => earlier.on_disk.clone(),
+            (on_disk, _) => on_disk?,
         };
         // Merge any unwritten update into the file's contents, preserving what other processes have
         // written since.
         let mut contents = match &*unwritten {
-            Some(earlier) => said.with_changes(&earlier.said, &earlier.wanted),
-            None => said.clone(),
+            Some(earlier) => on_disk.with_changes(&earlier.on_disk, &earlier.wanted),
+            None => on_disk.clone(),
         };
-        let given = change(&mut contents);
-        let written = if contents == said { Ok(()) } else { self.write(&contents, lock.is_some()) };
+        let result = change(&mut contents);
+        let written = if contents == on_disk { Ok(()) } else { self.write(&contents, lock.is_some()) };
         match written.map_err(|source| file_error("write", &self.path, source)) {
             Ok(()) => *unwritten = None,
             Err(error) if self.is_best_effort => {
-                if unwritten.replace(Unwritten { said, wanted: contents }).is_none() {
+                if unwritten.replace(Unwritten { on_disk, wanted: contents }).is_none() {
                     (self.listener)(OutboxEvent::NotWritten(&error));
                 }
             }
             Err(error) => return Err(error),
         }
-        Ok(given)
+        Ok(result)
     }
 
     fn read(&self) -> Result<Contents, OutboxError> {
         let mut bytes = Vec::new();
         let mut contents =
-            match File::open(&self.path).and_then(|file| file.take(BYTES_MAX).read_to_end(&mut bytes)) {
+            match File::open(&self.path).and_then(|file| file.take(MAX_BYTES).read_to_end(&mut bytes)) {
                 Ok(_) => serde_json::from_slice(&bytes)
                     .map_err(|why| OutboxError::Damaged { path: self.path.clone(), why: why.to_string() })?,
                 Err(error) if error.kind() == ErrorKind::NotFound => Contents::default(),
@@ -78,13 +78,13 @@ impl Outbox {
         // While the lock is held, an existing temporary file can only be left over from a crash.
         // Without the lock, each process needs its own temporary file.
         let writer = if is_locked { String::new() } else { format!("-{}", std::process::id()) };
-        let draft = with_ending(&self.path, &format!(".new{writer}"));
-        let _ = fs::remove_file(&draft);
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(OWNER_ONLY).open(&draft)?;
+        let temporary = with_suffix(&self.path, &format!(".new{writer}"));
+        let _ = fs::remove_file(&temporary);
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(OWNER_ONLY).open(&temporary)?;
         let written =
             file.write_all(&serde_json::to_vec(contents)?).and_then(|()| outvote_fsync::sync_all(&file));
-        if let Err(error) = written.and_then(|()| fs::rename(&draft, &self.path)) {
-            let _ = fs::remove_file(&draft);
+        if let Err(error) = written.and_then(|()| fs::rename(&temporary, &self.path)) {
+            let _ = fs::remove_file(&temporary);
             return Err(error);
         }
         let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
@@ -94,7 +94,7 @@ impl Outbox {
     /// Blocks until this process holds the file lock. Returns `None` if the file system does not
     /// support locks.
     fn lock(&self) -> Result<Option<File>, OutboxError> {
-        let own = with_ending(&self.path, ".lock");
+        let own = with_suffix(&self.path, ".lock");
         let path = self.lock_file.as_ref().unwrap_or(&own);
         // NFS locks a file exclusively only if it is open for writing.
         let mut options = OpenOptions::new();
@@ -106,7 +106,9 @@ impl Outbox {
             match file.try_lock() {
                 Ok(()) => return Ok(Some(file)),
                 Err(TryLockError::Error(_)) => return Ok(None),
-                Err(TryLockError::WouldBlock) if since.elapsed() < TURN => std::thread::sleep(LOOK_EVERY),
+                Err(TryLockError::WouldBlock) if since.elapsed() < LOCK_WARNING_DELAY => {
+                    std::thread::sleep(POLL_INTERVAL)
+                }
                 Err(TryLockError::WouldBlock) => break,
             }
         }
@@ -116,9 +118,9 @@ impl Outbox {
     }
 }
 
-fn with_ending(path: &Path, ending: &str) -> PathBuf {
+fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut path = path.as_os_str().to_owned();
-    path.push(ending);
+    path.push(suffix);
     path.into()
 }
 

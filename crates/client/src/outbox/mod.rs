@@ -12,7 +12,7 @@ pub use error::OutboxError;
 use crate::client::Client;
 use crate::error::ClientError;
 use crate::submission::Finished;
-use contents::{Standing, WaitingRequest};
+use contents::{NonceStatus, WaitingRequest};
 use delivery::Delivery;
 use file::Unwritten;
 use outvote_crypto::KeyPair;
@@ -26,11 +26,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::OnceCell;
 
 /// The maximum number of requests in an outbox.
-const WAITING_MAX: usize = 1_000;
+const MAX_REQUESTS: usize = 1_000;
 
 /// Returns the substitute to send once an operation has expired, or `None` if the operation never
 /// expires.
-type StandIn = fn(&[u8]) -> Option<Vec<u8>>;
+type Substitute = fn(&[u8]) -> Option<Vec<u8>>;
 
 /// A persistent queue of requests that survives a crash. Each request is executed exactly once, in
 /// the order in which it was stored.
@@ -72,8 +72,8 @@ pub struct Outbox {
     signer: SessionKey,
     listener: Box<dyn Fn(OutboxEvent<'_>) + Send + Sync>,
     is_best_effort: bool,
-    expiry: Option<(Duration, StandIn)>,
-    standing: OnceCell<Standing>,
+    expiry: Option<(Duration, Substitute)>,
+    nonce_status: OnceCell<NonceStatus>,
     unwritten: Mutex<Option<Unwritten>>,
     /// The IDs of the requests that a call in this process is responsible for.
     claimed: Mutex<BTreeSet<u64>>,
@@ -104,7 +104,7 @@ pub enum OutboxEvent<'a> {
 /// A handle to a stored request, through which the caller obtains its outcome. Dropping the handle
 /// does not cancel the request: the next delivery sends it.
 #[derive(Debug)]
-pub struct KeptRequest<'a> {
+pub struct StoredRequest<'a> {
     outbox: &'a Outbox,
     id: u64,
 }
@@ -121,7 +121,7 @@ impl Outbox {
             listener: Box::new(|_| {}),
             is_best_effort: false,
             expiry: None,
-            standing: OnceCell::new(),
+            nonce_status: OnceCell::new(),
             unwritten: Mutex::default(),
             claimed: Mutex::default(),
         }
@@ -148,8 +148,8 @@ impl Outbox {
         Self { is_best_effort: true, ..self }
     }
 
-    /// Makes operations expire, for cases in which replicas must not see them late. If `stand_in`
-    /// returns a substitute for an operation, the operation is sent for at most `life`, counted
+    /// Makes operations expire, for cases in which replicas must not see them late. If `substitute`
+    /// returns a substitute for an operation, the operation is sent for at most `lifetime`, counted
     /// from the second in which it was stored. After that, the substitute is sent with the same
     /// nonce. The substitute must be deterministic and must not change the state.
     ///
@@ -157,22 +157,22 @@ impl Outbox {
     /// nonce is already used, the original operation is sent once more to learn its outcome. The
     /// replicas already have it in that case, unless another program uses the same key.
     #[must_use]
-    pub fn expiring(self, life: Duration, stand_in: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
-        Self { expiry: Some((life, stand_in)), ..self }
+    pub fn expiring(self, lifetime: Duration, substitute: fn(&[u8]) -> Option<Vec<u8>>) -> Self {
+        Self { expiry: Some((lifetime, substitute)), ..self }
     }
 
     /// Stores an operation, sends it after all earlier requests, and returns its outcome. The
     /// outcome is committed or rejected, never pending.
     ///
     /// # Errors
-    /// See [`Outbox::keep`] and [`KeptRequest::deliver`]. Call them separately if you need to know
-    /// which step failed.
+    /// See [`Outbox::store`] and [`StoredRequest::deliver`]. Call them separately if you need to
+    /// know which step failed.
     pub async fn submit(
         &self,
         client: &Client,
         operation: impl Into<Vec<u8>>,
     ) -> Result<Finished, OutboxError> {
-        self.keep(operation)?.deliver(client).await
+        self.store(operation)?.deliver(client).await
     }
 
     /// Stores an operation on disk without using the network.
@@ -180,20 +180,20 @@ impl Outbox {
     /// # Errors
     /// Fails if the operation is too long, the outbox is full, or the file cannot be read or
     /// written.
-    pub fn keep(&self, operation: impl Into<Vec<u8>>) -> Result<KeptRequest<'_>, OutboxError> {
+    pub fn store(&self, operation: impl Into<Vec<u8>>) -> Result<StoredRequest<'_>, OutboxError> {
         self.add(Vec::new(), operation.into())
     }
 
-    /// Like `keep`, for an operation that a different key signs as its author. The author's secret
+    /// Like `store`, for an operation that a different key signs as its author. The author's secret
     /// key is stored in the file until the outcome is known.
     ///
     /// # Errors
-    /// See [`Outbox::keep`].
-    pub fn keep_by(
+    /// See [`Outbox::store`].
+    pub fn store_with_author(
         &self,
         author: &KeyPair,
         operation: impl Into<Vec<u8>>,
-    ) -> Result<KeptRequest<'_>, OutboxError> {
+    ) -> Result<StoredRequest<'_>, OutboxError> {
         self.add(author.seed().to_vec(), operation.into())
     }
 
@@ -201,7 +201,7 @@ impl Outbox {
     /// for.
     ///
     /// # Errors
-    /// See [`KeptRequest::deliver`].
+    /// See [`StoredRequest::deliver`].
     pub async fn flush(&self, client: &Client) -> Result<(), OutboxError> {
         Delivery::begin(self, client).await?.run(None).await.map(drop)
     }
@@ -212,7 +212,7 @@ impl Outbox {
     /// # Errors
     /// See [`Client::open`].
     pub async fn connect(&self, client: &Client) -> Result<(), OutboxError> {
-        self.standing(client).await.map(drop)
+        self.nonce_status(client).await.map(drop)
     }
 
     /// Returns the operations that have no outcome yet, oldest first.
@@ -223,12 +223,12 @@ impl Outbox {
         self.update(|contents| contents.waiting.iter().map(|request| request.operation.clone()).collect())
     }
 
-    fn add(&self, author: Vec<u8>, operation: Vec<u8>) -> Result<KeptRequest<'_>, OutboxError> {
+    fn add(&self, author: Vec<u8>, operation: Vec<u8>) -> Result<StoredRequest<'_>, OutboxError> {
         if operation.len() > MAX_OPERATION_BYTES {
             return Err(ClientError::from(SubmitError::TooLarge).into());
         }
         let kept = self.update(|contents| {
-            if contents.waiting.len() >= WAITING_MAX {
+            if contents.waiting.len() >= MAX_REQUESTS {
                 return None;
             }
             contents.entries = contents.entries.saturating_add(1);
@@ -236,39 +236,39 @@ impl Outbox {
             // to the file. It has 52 bits so that it fits in a JSON number.
             let id = getrandom::u64().map_or(contents.entries, |random| random >> 12);
             contents.waiting.push(WaitingRequest { id, nonce: None, since_s: now_s(), author, operation });
-            if let Some(standing) = self.standing.get() {
-                contents.number(standing);
+            if let Some(nonce_status) = self.nonce_status.get() {
+                contents.number(nonce_status);
             }
             // Claim the request while holding the lock, so that no other task sees it unclaimed.
             self.claim(id)
         })?;
-        kept.ok_or(OutboxError::Full { limit: WAITING_MAX })
+        kept.ok_or(OutboxError::Full { limit: MAX_REQUESTS })
     }
 
     /// Takes responsibility for a request. Returns `None` if another call in this process has
     /// already claimed it.
-    fn claim(&self, id: u64) -> Option<KeptRequest<'_>> {
+    fn claim(&self, id: u64) -> Option<StoredRequest<'_>> {
         let is_free = self.claimed.lock().unwrap_or_else(PoisonError::into_inner).insert(id);
-        is_free.then(|| KeptRequest { outbox: self, id })
+        is_free.then(|| StoredRequest { outbox: self, id })
     }
 
-    async fn standing(&self, client: &Client) -> Result<Standing, OutboxError> {
+    async fn nonce_status(&self, client: &Client) -> Result<NonceStatus, OutboxError> {
         let ask = || async {
             let asked_s = now_s();
             let next = client.open(self.signer.clone(), None).await?.next_nonce().await?.0;
-            Ok(Standing { next, asked_s })
+            Ok(NonceStatus { next, asked_s })
         };
-        self.standing.get_or_try_init(ask).await.copied()
+        self.nonce_status.get_or_try_init(ask).await.copied()
     }
 }
 
-impl KeptRequest<'_> {
+impl StoredRequest<'_> {
     /// Sends this request after all earlier ones and returns its outcome. The outcome is committed
     /// or rejected, never pending.
     ///
     /// # Errors
     /// Fails if the client fails or the file cannot be read or written. If
-    /// [`KeptRequest::is_waiting`] then returns true, the request will be sent later, so do not
+    /// [`StoredRequest::is_waiting`] then returns true, the request will be sent later, so do not
     /// store the operation again.
     pub async fn deliver(&self, client: &Client) -> Result<Finished, OutboxError> {
         let finished = Delivery::begin(self.outbox, client).await?.run(Some(self.id)).await?;
@@ -284,7 +284,7 @@ impl KeptRequest<'_> {
     }
 }
 
-impl Drop for KeptRequest<'_> {
+impl Drop for StoredRequest<'_> {
     fn drop(&mut self) {
         self.outbox.claimed.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.id);
     }

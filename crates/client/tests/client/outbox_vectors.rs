@@ -1,6 +1,6 @@
 //! Which request of an outbox gets which nonce. The page's outbox plays the same vectors.
 
-use crate::contents::{Contents, Standing, WaitingRequest};
+use crate::contents::{Contents, NonceStatus, WaitingRequest};
 use serde::Deserialize;
 
 const NOW_S: u64 = 1_000;
@@ -27,7 +27,7 @@ enum Step {
     Waiting(Vec<Option<u64>>),
 }
 
-fn keep(contents: &mut Contents, standing: &Standing) -> Option<u64> {
+fn keep(contents: &mut Contents, standing: &NonceStatus) -> Option<u64> {
     contents.entries += 1;
     let id = contents.entries;
     contents.waiting.push(WaitingRequest {
@@ -50,7 +50,7 @@ fn settle(contents: &mut Contents, nonce: u64, is_used_up: bool) {
 fn requests_get_the_nonces_of_the_vectors() {
     let vectors: Vectors = serde_json::from_str(include_str!("../../vectors/outbox.json")).unwrap();
     for Case { name, next, steps } in vectors.cases {
-        let (mut contents, mut standing) = (Contents::default(), Standing { next, asked_s: NOW_S });
+        let (mut contents, mut standing) = (Contents::default(), NonceStatus { next, asked_s: NOW_S });
         for step in steps {
             match step {
                 Step::Keep(nonces) => {
@@ -75,18 +75,18 @@ fn requests_get_the_nonces_of_the_vectors() {
 #[test]
 fn a_cluster_that_was_put_back_from_copies_is_believed_after_a_minute() {
     let mut contents = Contents::default();
-    keep(&mut contents, &Standing { next: 9, asked_s: NOW_S });
+    keep(&mut contents, &NonceStatus { next: 9, asked_s: NOW_S });
     settle(&mut contents, 9, true);
-    assert_eq!(contents.number(&Standing { next: 4, asked_s: NOW_S + 60 }), 10);
-    assert_eq!(contents.number(&Standing { next: 4, asked_s: NOW_S + 61 }), 4);
+    assert_eq!(contents.number(&NonceStatus { next: 4, asked_s: NOW_S + 60 }), 10);
+    assert_eq!(contents.number(&NonceStatus { next: 4, asked_s: NOW_S + 61 }), 4);
 }
 
 #[test]
 fn a_cluster_that_was_put_back_from_copies_gets_one_nonce_after_the_other() {
     let mut contents = Contents::default();
-    keep(&mut contents, &Standing { next: 99, asked_s: NOW_S });
+    keep(&mut contents, &NonceStatus { next: 99, asked_s: NOW_S });
     settle(&mut contents, 99, true);
-    let (on_disk, standing) = (contents.clone(), Standing { next: 4, asked_s: NOW_S + 61 });
+    let (on_disk, standing) = (contents.clone(), NonceStatus { next: 4, asked_s: NOW_S + 61 });
     for nonce in 4..7 {
         assert_eq!(keep(&mut contents, &standing), Some(nonce));
         assert!(contents.settle(contents.entries, Some(nonce), true, standing.asked_s));

@@ -104,8 +104,8 @@ fn equal_replies<V: Verify + ?Sized>(
     verify: &V,
 ) -> Vec<SignaturePart> {
     let mut words: BTreeMap<ReplicaId, Signature> = BTreeMap::new();
-    let backers = parts.iter().filter(|part| is_same(part, base));
-    for reply in backers.map(|part| &part.reply) {
+    let signers = parts.iter().filter(|part| is_same(part, base));
+    for reply in signers.map(|part| &part.reply) {
         let mut expected = base.reply.body;
         expected.replica = reply.body.replica;
         if reply.body == expected && check_reply(verify, keyring, reply) {

@@ -208,9 +208,9 @@ impl Receipt {
         receipt.check_format()?;
         // serde also accepts an array in place of an object, and a missing field in place of
         // `null`. Reject both, so that each receipt has only one JSON structure.
-        let is_spelled_so = serde_json::from_str::<Value>(text)
+        let has_canonical_shape = serde_json::from_str::<Value>(text)
             .is_ok_and(|found| serde_json::to_value(&receipt).is_ok_and(|own| own == found));
-        if is_spelled_so {
+        if has_canonical_shape {
             Ok(receipt)
         } else {
             Err(ReceiptError::NotAReceipt(

@@ -257,13 +257,13 @@ impl Receipt {
         let (sequence, id, weak) = (executed.sequence, executed.id(), keyring.quorum().weak());
         // Require exactly `f + 1` signatures, so that the receipt contains no signature that it
         // does not depend on.
-        let is_sound = self.replies.len() == weak
+        let is_valid = self.replies.len() == weak
             && is_ascending(&self.replies)
             && self.replies.iter().map(SignaturePart::pair).all(|(replica, signature)| {
                 let body = Reply { sequence, id, result_root, replica };
                 check_reply(verify, keyring, &Signed { body, signature })
             });
-        if is_sound { Ok(()) } else { Err(ReceiptError::NotAnswered { weak }) }
+        if is_valid { Ok(()) } else { Err(ReceiptError::NotAnswered { weak }) }
     }
 }
 

@@ -1,15 +1,15 @@
 //! The client's half of the protocol, without links.
 
 mod committee_files;
-mod hindrances;
+mod in_flight;
 mod latest;
 mod outcomes;
-mod patience;
 mod pools;
-mod questions;
+mod queries;
 mod reads;
 mod receipt_checks;
 mod receipt_vectors;
 mod streams;
 mod support;
-mod under_way;
+mod timeouts;
+mod unreliable_replicas;

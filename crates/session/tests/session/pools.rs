@@ -4,7 +4,7 @@
 use crate::support::{Cluster, answer, at, distrusted, key, operation, outcomes, request, result, verify};
 use outvote_crypto::{Verifier, sign_body};
 use outvote_session::{
-    Answered, Outcome, Output, Pool, QueryId, SharedVerify, SubmitError, Ticket, Tunables,
+    Answered, Outcome, Output, Pool, QueryId, RequestId, SharedVerify, SubmitError, Tunables,
 };
 use outvote_types::client::{Hint, ToClient, ToReplica};
 use outvote_types::reply::Outcome as SignedOutcome;
@@ -83,7 +83,7 @@ fn a_replica_is_told_which_sessions_to_watch_when_its_link_comes_up() {
     let outputs = pool.drain();
     assert_eq!((watched(&outputs, 2), watched(&outputs, 1)), (5, 0));
     // What it was told may be lost while the link stands.
-    pool.watch_again(ReplicaId(1));
+    pool.resubscribe(ReplicaId(1));
     let outputs = pool.drain();
     assert_eq!((watched(&outputs, 2), watched(&outputs, 1)), (0, 5));
 }
@@ -160,7 +160,7 @@ fn a_receipt_is_built_from_two_matching_parts_and_not_from_a_liars() {
     let other = request(&cluster, &key(2), 1, &["another"]);
     let block = cluster.applied(&[asked.clone(), other]);
     let mut pool = connected(&cluster, verify());
-    let ticket = Ticket { session: asked.body.session, nonce: Nonce(1) };
+    let ticket = RequestId { session: asked.body.session, nonce: Nonce(1) };
     let id = pool.receipt(at(0), ticket, 0);
     assert_eq!(pool.drain().len(), 4);
     let parts = |replica: u16, request: usize| ToClient::Receipt {
@@ -197,7 +197,7 @@ fn a_replica_that_sends_parts_of_a_receipt_ever_anew_has_them_judged_once() {
     let block = cluster.applied(core::slice::from_ref(&asked));
     let count = Arc::new(AtomicUsize::new(0));
     let mut pool = connected(&cluster, Arc::new(Counting(Verifier::default(), count.clone())));
-    let id = pool.receipt(at(0), Ticket { session: asked.body.session, nonce: Nonce(1) }, 0);
+    let id = pool.receipt(at(0), RequestId { session: asked.body.session, nonce: Nonce(1) }, 0);
     let mut tell = |replica: u16, text: &str| {
         let mut parts = cluster.parts(replica, &[&block], 0, 0);
         parts.answer = answer(text);
@@ -296,18 +296,18 @@ fn what_is_taken_up_again_reports_no_second_outcome() {
     let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
     let first = pool.submit(at(0), &session, vec![operation("x")]).unwrap();
     assert_eq!(outcomes(&pass_time(&mut pool, 10_000)), [(1, Outcome::Pending)]);
-    assert!(!pool.is_at_work(&session));
-    pool.take_up_again(at(11_000), &session);
+    assert!(!pool.is_active(&session));
+    pool.resume_session(at(11_000), &session);
     assert_eq!(nonces(&pool.drain()), [1]);
     let outputs = pass_time(&mut pool, 21_000);
     assert!(outcomes(&outputs).is_empty());
-    assert!(outputs.contains(&Output::Late { ticket: first }), "given up again");
-    pool.take_up_again(at(22_000), &session);
+    assert!(outputs.contains(&Output::Late { request_id: first }), "given up again");
+    pool.resume_session(at(22_000), &session);
     commit(&mut cluster, &mut pool, 22_001, 1, "x");
     let outputs = pool.drain();
     assert!(outcomes(&outputs).is_empty());
-    assert!(outputs.contains(&Output::Late { ticket: first }));
-    pool.ask_again(at(22_002), first).unwrap();
+    assert!(outputs.contains(&Output::Late { request_id: first }));
+    pool.retry(at(22_002), first).unwrap();
     assert!(crate::support::single::is_committed(&outcomes(&pool.drain())[0].1));
 }
 

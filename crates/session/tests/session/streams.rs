@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::support::{Cluster, Executed, at, key, request, verify};
-use outvote_session::{CommittedBlock, Follower, FollowerOutput};
+use outvote_session::{BlockSubscriber, CommittedBlock, SubscriberOutput};
 use outvote_types::client::{StreamedOperation, ToClient, ToReplica};
 use outvote_types::{Blob, BoundedVec, ReplicaId, Sequence};
 
@@ -16,29 +16,29 @@ fn chain(cluster: &mut Cluster, count: u64) -> Vec<Executed> {
         .collect()
 }
 
-fn follower(cluster: &Cluster, from: u64) -> Follower {
-    let mut follower = Follower::new(&cluster.committee, verify(), Sequence(from)).unwrap();
+fn follower(cluster: &Cluster, from: u64) -> BlockSubscriber {
+    let mut follower = BlockSubscriber::new(&cluster.committee, verify(), Sequence(from)).unwrap();
     for replica in 0..4 {
         follower.on_link(at(0), ReplicaId(replica), true);
     }
     follower
 }
 
-fn blocks(outputs: Vec<FollowerOutput>) -> Vec<CommittedBlock> {
+fn blocks(outputs: Vec<SubscriberOutput>) -> Vec<CommittedBlock> {
     outputs
         .into_iter()
         .filter_map(|output| match output {
-            FollowerOutput::Block(block) => Some(*block),
+            SubscriberOutput::Block(block) => Some(*block),
             _ => None,
         })
         .collect()
 }
 
-fn followed(outputs: &[FollowerOutput]) -> Vec<u16> {
+fn followed(outputs: &[SubscriberOutput]) -> Vec<u16> {
     outputs
         .iter()
         .filter_map(|output| match output {
-            FollowerOutput::Send { to, message: ToReplica::Follow { .. } } => Some(to.0),
+            SubscriberOutput::Send { to, message: ToReplica::Follow { .. } } => Some(to.0),
             _ => None,
         })
         .collect()
@@ -74,7 +74,7 @@ fn a_follower_resumes_at_its_cursor() {
     let mut follower = follower(&cluster, 4);
     assert!(matches!(
         follower.drain()[0],
-        FollowerOutput::Send { message: ToReplica::Follow { from: Sequence(4) }, .. }
+        SubscriberOutput::Send { message: ToReplica::Follow { from: Sequence(4) }, .. }
     ));
     for replica in 0..2 {
         for block in &chain {
@@ -155,11 +155,11 @@ fn a_stream_is_gone_only_when_too_few_are_left_to_show_it() {
     follower.on_message(at(1), ReplicaId(0), ToClient::StreamGone { oldest: Sequence(1_000_000) });
     let outputs = follower.drain();
     assert_eq!(followed(&outputs), [2, 3], "the others are asked");
-    assert!(!outputs.iter().any(|output| matches!(output, FollowerOutput::Gone(_))));
+    assert!(!outputs.iter().any(|output| matches!(output, SubscriberOutput::Gone(_))));
     follower.on_message(at(2), ReplicaId(2), ToClient::StreamGone { oldest: Sequence(100) });
     assert!(follower.drain().is_empty(), "two were away for long, and the two others may have it all");
     follower.on_message(at(3), ReplicaId(1), ToClient::StreamGone { oldest: Sequence(200) });
-    assert!(follower.drain().contains(&FollowerOutput::Gone(Sequence(100))));
+    assert!(follower.drain().contains(&SubscriberOutput::Gone(Sequence(100))));
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn a_block_that_too_few_show_is_given_up_after_a_while() {
     let chain = chain(&mut cluster, 1);
     let mut follower = follower(&cluster, 1);
     let (mut now, mut outputs) = (at(0), follower.drain());
-    let gone = FollowerOutput::Gone(Sequence(9));
+    let gone = SubscriberOutput::Gone(Sequence(9));
     for _ in 0..20 {
         for replica in followed(&outputs) {
             let message = match replica {
@@ -228,12 +228,12 @@ fn what_is_taken_is_acknowledged_to_those_who_send() {
     let cluster = Cluster::new(4);
     let mut follower = follower(&cluster, 1);
     let _ = follower.drain();
-    follower.taken(at(1), Sequence(9));
+    follower.consumed(at(1), Sequence(9));
     let more = follower.drain();
     assert_eq!(more.len(), 2);
     assert!(more.iter().all(|output| matches!(
         output,
-        FollowerOutput::Send { message: ToReplica::More { upto: Sequence(9) }, .. }
+        SubscriberOutput::Send { message: ToReplica::More { upto: Sequence(9) }, .. }
     )));
 }
 
@@ -254,7 +254,7 @@ fn a_slow_consumer_is_not_buried_by_a_replica_that_goes_ahead() {
     assert_eq!(follower.wake_at(), None, "nobody is asked for more");
     follower.on_link(at(3), ReplicaId(0), false);
     assert!(followed(&follower.drain()).is_empty());
-    follower.taken(at(4), Sequence(1));
+    follower.consumed(at(4), Sequence(1));
     assert_eq!(followed(&follower.drain()), [2], "in the place of the one that is gone");
 }
 
@@ -272,7 +272,7 @@ fn a_block_that_never_becomes_whole_is_noticed() {
     follower.on_message(at(1), ReplicaId(0), page(operations.into_inner().drain(..1).collect()));
     let _ = follower.drain();
     follower.on_message(at(1), ReplicaId(0), page(Vec::new()));
-    assert!(matches!(follower.drain()[..], [FollowerOutput::Distrust { replica: ReplicaId(0), .. }]));
+    assert!(matches!(follower.drain()[..], [SubscriberOutput::Misbehaviour { replica: ReplicaId(0), .. }]));
 }
 
 // B1: what one replica may make a follower hold is bounded in bytes, too.

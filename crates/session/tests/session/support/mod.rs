@@ -287,7 +287,7 @@ pub fn outcomes(outputs: &[Output]) -> Vec<(u64, Outcome)> {
     outputs
         .iter()
         .filter_map(|output| match output {
-            Output::Finished { ticket, outcome } => Some((ticket.nonce.0, outcome.clone())),
+            Output::Finished { request_id: ticket, outcome } => Some((ticket.nonce.0, outcome.clone())),
             _ => None,
         })
         .collect()
@@ -310,7 +310,7 @@ pub fn distrusted(outputs: &[Output]) -> Vec<u16> {
     outputs
         .iter()
         .filter_map(|output| match output {
-            Output::Distrust { replica, .. } => Some(replica.0),
+            Output::Misbehaviour { replica, .. } => Some(replica.0),
             _ => None,
         })
         .collect()

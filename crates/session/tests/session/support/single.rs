@@ -1,7 +1,7 @@
 //! One session whose links are up, and what its clock makes of it.
 
 use super::{Cluster, at, key, operation, verify};
-use outvote_session::{Outcome, Output, Session, Ticket, Tunables};
+use outvote_session::{Outcome, Output, RequestId, Session, Tunables};
 use outvote_types::client::ToReplica;
 use outvote_types::{Nonce, ReplicaId};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub fn session(cluster: &Cluster) -> Session {
 }
 
 /// A session with one request in flight, and that request.
-pub fn one_in_flight(cluster: &Cluster) -> (Session, Ticket, outvote_types::Request) {
+pub fn one_in_flight(cluster: &Cluster) -> (Session, RequestId, outvote_types::Request) {
     let mut session = session(cluster);
     let ticket = session.submit(at(0), vec![operation("hello")]).unwrap();
     let request = session

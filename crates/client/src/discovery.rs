@@ -5,7 +5,7 @@
 //! connection breaks, a signature is invalid, or its requests make no progress.
 
 use crate::driver::{Driver, LinkSlot};
-use crate::latest::LatestCommittee;
+use crate::latest_committee::LatestCommittee;
 use crate::link::{self, LinkEvent};
 use outvote_crypto::{Lineage, Verifier};
 use outvote_session::CommitteeFile;
@@ -16,95 +16,104 @@ use tokio::sync::mpsc;
 
 /// The minimum interval between searches that a suspected committee change triggers, in
 /// microseconds. Requests that make no progress for this long also trigger a search.
-const DOUBT_US: u64 = 1_000_000;
+const SEARCH_INTERVAL_US: u64 = 1_000_000;
 /// A liar can trigger searches indefinitely, so the interval between them doubles, up to 16 s.
-const MOST_DOUBLINGS: u32 = 4;
+const MAX_DOUBLINGS: u32 = 4;
 
 /// The minimum interval between address changes. Each change reopens all connections, and a liar
 /// could announce new addresses continuously. A change that is found too soon is ignored until a
 /// later search finds it again. No timer retries it.
-const MOVES_APART: Duration = Duration::from_secs(60);
+const ADDRESS_CHANGE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// An append-only list of the committees that a client has used. Old entries are kept because
 /// callers may still borrow them.
 #[derive(Debug)]
-pub(crate) struct Files {
+pub(crate) struct CommitteeHistory {
     file: CommitteeFile,
-    next: OnceLock<Arc<Files>>,
+    next: OnceLock<Arc<CommitteeHistory>>,
 }
 
-impl Files {
+impl CommitteeHistory {
     pub(crate) fn new(file: CommitteeFile) -> Arc<Self> {
         Arc::new(Self { file, next: OnceLock::new() })
     }
 
     pub(crate) fn latest(&self) -> &CommitteeFile {
-        let mut files = self;
-        while let Some(next) = files.next.get() {
-            files = next;
+        let mut committees = self;
+        while let Some(next) = committees.next.get() {
+            committees = next;
         }
-        &files.file
+        &committees.file
     }
 }
 
-type Keep = dyn Fn(&LatestCommittee) + Send + Sync;
+type ChangeFn = dyn Fn(&LatestCommittee) + Send + Sync;
 
 /// The optional callback that is notified when a search finds a new committee or new addresses.
 #[derive(Clone, Default)]
-pub(crate) struct Keeper(pub(crate) Option<Arc<Keep>>);
+pub(crate) struct ChangeCallback(pub(crate) Option<Arc<ChangeFn>>);
 
-impl std::fmt::Debug for Keeper {
+impl std::fmt::Debug for ChangeCallback {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Keeper").finish_non_exhaustive()
     }
 }
 
 /// The driver's handle to the committee discovery task.
-pub(crate) struct Scout {
+pub(crate) struct CommitteeDiscovery {
     /// The latest entry in the list of committees.
-    pub(crate) files: Arc<Files>,
+    pub(crate) committees: Arc<CommitteeHistory>,
     /// Requests a search. The value is true if a connection has just broken.
-    wishes: mpsc::Sender<bool>,
+    search_requests: mpsc::Sender<bool>,
     /// When the client last made progress or had no outstanding requests.
     pub(crate) progress_at: Instant,
-    quiet_until: Instant,
-    in_vain: u32,
+    next_search_at: Instant,
+    failed_attempts: u32,
 }
 
-impl Scout {
+impl CommitteeDiscovery {
     /// Starts the discovery task. If `follows` is false, the task only fetches the proofs for the
     /// client's own committee, which receipts need.
     pub(crate) fn start(
-        files: Arc<Files>,
+        committees: Arc<CommitteeHistory>,
         follows: bool,
-        keeper: Keeper,
+        on_change: ChangeCallback,
     ) -> (Self, mpsc::Receiver<LatestCommittee>) {
-        let ((wishes, wished), (found, findings)) = (mpsc::channel(2), mpsc::channel(1));
-        if files.file.committee.epoch.0 > 0 {
-            let _ = wishes.try_send(false);
+        let ((search_requests, requests), (found, discoveries)) = (mpsc::channel(2), mpsc::channel(1));
+        if committees.file.committee.epoch.0 > 0 {
+            let _ = search_requests.try_send(false);
         }
-        tokio::spawn(search(files.file.clone(), follows, keeper, wished, found));
-        (Self { files, wishes, progress_at: Instant(0), quiet_until: Instant(0), in_vain: 0 }, findings)
+        tokio::spawn(search(committees.file.clone(), follows, on_change, requests, found));
+        (
+            Self {
+                committees,
+                search_requests,
+                progress_at: Instant(0),
+                next_search_at: Instant(0),
+                failed_attempts: 0,
+            },
+            discoveries,
+        )
     }
 
     pub(crate) fn on_broken_link(&self) {
         // If the channel is full, a search is already pending.
-        let _ = self.wishes.try_send(true);
+        let _ = self.search_requests.try_send(true);
     }
 
-    pub(crate) fn doubt(&mut self, now: Instant) {
-        if now >= self.quiet_until {
-            self.quiet_until = Instant(now.0.saturating_add(DOUBT_US << self.in_vain));
-            self.in_vain = (self.in_vain + 1).min(MOST_DOUBLINGS);
-            let _ = self.wishes.try_send(false);
+    pub(crate) fn suspect_change(&mut self, now: Instant) {
+        if now >= self.next_search_at {
+            self.next_search_at = Instant(now.0.saturating_add(SEARCH_INTERVAL_US << self.failed_attempts));
+            self.failed_attempts = (self.failed_attempts + 1).min(MAX_DOUBLINGS);
+            let _ = self.search_requests.try_send(false);
         }
     }
 
-    pub(crate) fn on_turn(&mut self, now: Instant, is_waiting: bool) {
+    pub(crate) fn on_iteration(&mut self, now: Instant, is_waiting: bool) {
         if !is_waiting {
             self.progress_at = now;
-        } else if now.0.saturating_sub(self.progress_at.0) >= DOUBT_US {
-            self.doubt(now);
+        } else if now.0.saturating_sub(self.progress_at.0) >= SEARCH_INTERVAL_US {
+            self.suspect_change(now);
         }
     }
 }
@@ -112,28 +121,28 @@ impl Scout {
 async fn search(
     mut file: CommitteeFile,
     follows: bool,
-    keeper: Keeper,
-    mut wished: mpsc::Receiver<bool>,
+    on_change: ChangeCallback,
+    mut requests: mpsc::Receiver<bool>,
     found: mpsc::Sender<LatestCommittee>,
 ) {
     let mut proven = Lineage::new(file.committee.clone()).ok();
     let mut moved_at: Option<tokio::time::Instant> = None;
-    while let Some(is_hasty) = wished.recv().await {
+    while let Some(is_urgent) = requests.recv().await {
         if !follows && proven.is_some() {
             continue;
         }
-        match LatestCommittee::search(&file, proven.clone(), &[], is_hasty).await {
+        match LatestCommittee::search(&file, proven.clone(), &[], is_urgent).await {
             Ok(latest) if !follows && latest.file.committee != file.committee => {}
             Ok(latest) if latest.file == file && proven.is_some() => {}
             Ok(latest) => {
                 if latest.file.committee == file.committee && proven.is_some() {
-                    if moved_at.is_some_and(|at| at.elapsed() < MOVES_APART) {
+                    if moved_at.is_some_and(|at| at.elapsed() < ADDRESS_CHANGE_INTERVAL) {
                         continue;
                     }
                     moved_at = Some(tokio::time::Instant::now());
                 }
-                if let Some(keep) = keeper.0.as_ref().filter(|_| latest.file != file) {
-                    keep(&latest);
+                if let Some(callback) = on_change.0.as_ref().filter(|_| latest.file != file) {
+                    callback(&latest);
                 }
                 (file, proven) = (latest.file.clone(), Some(latest.lineage.clone()));
                 let _ = found.send(latest).await;
@@ -153,25 +162,26 @@ impl Driver {
         events: &mut mpsc::Receiver<LinkEvent>,
     ) {
         let LatestCommittee { file, lineage, .. } = latest;
-        if file == *self.scout.files.latest() {
-            return self.pool.know_lineage(lineage);
+        if file == *self.discovery.committees.latest() {
+            return self.pool.set_committee_chain(lineage);
         }
         // This should not fail, because a proven committee always has a valid size.
-        if self.pool.enter(now, lineage).is_err() {
+        if self.pool.switch_committee(now, lineage).is_err() {
             return;
         }
-        for (follower, _) in self.followers.values_mut() {
-            let _ = follower.enter(&file.committee, Arc::new(Verifier::default()));
+        for (subscriber, _) in self.subscribers.values_mut() {
+            let _ = subscriber.switch_committee(&file.committee, Arc::new(Verifier::default()));
         }
-        for (_, (replica, answer)) in std::mem::take(&mut self.reports) {
+        for (_, (replica, responder)) in std::mem::take(&mut self.reports) {
             let details = "the members have changed; ask again".into();
-            drop(answer.send(Err(crate::ClientError::Unreachable { replica, details })));
+            drop(responder.send(Err(crate::ClientError::Unreachable { replica, details })));
         }
         self.links = file.committee.members.iter().map(|_| LinkSlot::default()).collect();
         *events = link::serve_all(&file);
-        let files = Files::new(file);
+        let committees = CommitteeHistory::new(file);
         // This cannot fail, because only this task sets `next`, and only once per entry.
-        let _ = self.scout.files.next.set(Arc::clone(&files));
-        (self.scout.files, self.scout.quiet_until, self.scout.in_vain) = (files, now, 0);
+        let _ = self.discovery.committees.next.set(Arc::clone(&committees));
+        (self.discovery.committees, self.discovery.next_search_at, self.discovery.failed_attempts) =
+            (committees, now, 0);
     }
 }

@@ -137,7 +137,7 @@ fn the_deadline_gives_pending_and_asking_again_sends_the_same_bytes() {
     assert!(outcomes(&tick_to(&mut session, 9_999)).is_empty(), "nothing surfaces before the deadline");
     assert_eq!(outcomes(&tick_to(&mut session, 10_000)), [(1, Outcome::Pending)]);
     assert_eq!(session.wake_at(), None, "nothing is sent for nobody");
-    session.ask_again(at(20_000), ticket).unwrap();
+    session.retry(at(20_000), ticket).unwrap();
     let resent = session.drain().into_iter().find_map(|output| match output {
         Output::Send { message: ToReplica::Submit(requests), .. } => Some(requests[0].clone()),
         _ => None,
@@ -211,9 +211,9 @@ fn a_late_outcome_waits_for_whoever_asks_again() {
     session.on_message(at(11_000), ReplicaId(0), cluster.results(0, &block));
     session.on_message(at(11_000), ReplicaId(1), cluster.results(1, &block));
     assert!(outcomes(&session.drain()).is_empty(), "pending was the one outcome of that submission");
-    session.ask_again(at(12_000), ticket).unwrap();
+    session.retry(at(12_000), ticket).unwrap();
     assert!(is_committed(&outcomes(&session.drain())[0].1));
-    assert_eq!(session.ask_again(at(12_001), ticket), Err(SubmitError::UnknownTicket));
+    assert_eq!(session.retry(at(12_001), ticket), Err(SubmitError::UnknownTicket));
 }
 
 // R4: "busy" is no outcome.

@@ -10,24 +10,24 @@ use outvote_types::{BoundedVec, PublicKey, ReplicaId, Request};
 impl Pool {
     /// Resends the subscriptions to `peer`, in case it missed them. Nothing else repeats them while
     /// the connection stays up.
-    pub fn watch_again(&mut self, peer: ReplicaId) {
-        let is_one_enough = self.is_one_enough();
+    pub fn resubscribe(&mut self, peer: ReplicaId) {
+        let is_one_reply_enough = self.is_one_reply_enough();
         let is_known = |(key, state): &(&PublicKey, &SessionState)| {
-            if is_one_enough { state.watched_by.has(peer) } else { !self.unwatched.contains(key) }
+            if is_one_reply_enough { state.watched_by.has(peer) } else { !self.unwatched.contains(key) }
         };
         let known: Vec<PublicKey> = self.sessions.iter().filter(is_known).map(|(key, _)| *key).collect();
         self.outputs.extend(watches(peer, &known));
     }
 
     /// R8: returns true if a single replica's response is enough, as in crash-tolerant mode.
-    pub(crate) fn is_one_enough(&self) -> bool {
+    pub(crate) fn is_one_reply_enough(&self) -> bool {
         self.keyring().quorum().one_answer_suffices()
     }
 
     /// In crash-tolerant mode, returns the messages that subscribe to the results of `requests` at
     /// `peer`, for sessions that are not subscribed there yet.
-    pub(crate) fn watch_what_is_asked(&mut self, peer: ReplicaId, requests: &[Request]) -> Vec<Output> {
-        if !self.is_one_enough() {
+    pub(crate) fn subscribe_for_requests(&mut self, peer: ReplicaId, requests: &[Request]) -> Vec<Output> {
+        if !self.is_one_reply_enough() {
             return Vec::new();
         }
         let sessions = requests.iter().map(|request| request.body.session);

@@ -3,7 +3,7 @@
 
 use crate::pools::{answered, commit, connected, nonces, pass_time, says};
 use crate::support::{Cluster, answer, at, distrusted, key, operation, outcomes, verify};
-use outvote_session::{Output, Ticket};
+use outvote_session::{Output, RequestId};
 use outvote_types::client::ToReplica;
 use outvote_types::{Nonce, ReplicaId, Sequence};
 use std::sync::Arc;
@@ -84,14 +84,17 @@ fn a_question_without_agreement_is_ordered() {
     });
     let ordered = ordered.unwrap();
     assert!(ordered.body.operations[0].query);
-    let ticket = Ticket { session, nonce: ordered.body.nonce };
+    let ticket = RequestId { session, nonce: ordered.body.nonce };
     let block = cluster.applied(&[ordered]);
     for replica in [0, 3] {
         pool.on_message(at(701), ReplicaId(replica), cluster.results(replica, &block));
     }
     let outputs = pool.drain();
     assert!(outcomes(&outputs).is_empty(), "its request is the question's own affair");
-    assert!(outputs.contains(&Output::Late { ticket }), "what waits for its place hears that it is free");
+    assert!(
+        outputs.contains(&Output::Late { request_id: ticket }),
+        "what waits for its place hears that it is free"
+    );
     let answers = answered(&outputs);
     assert!(matches!(&answers[..], [Some(settled)] if settled.ordered && settled.answer == answer("done")));
 }

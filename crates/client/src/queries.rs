@@ -22,7 +22,7 @@ impl Client {
     /// Fails if no such response arrives before the deadline.
     pub async fn query(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
-        self.ask(|answer| Command::Query { via, question, min_sequence: None, answer }).await
+        self.ask(|responder| Command::Query { via, question, min_sequence: None, responder }).await
     }
 
     /// Like `query`, but requires a response from block `min_sequence` or later.
@@ -35,7 +35,7 @@ impl Client {
         min_sequence: Sequence,
     ) -> Result<Answered, ClientError> {
         let (via, question, min_sequence) = (self.session(), question.into(), Some(min_sequence));
-        self.ask(|answer| Command::Query { via, question, min_sequence, answer }).await
+        self.ask(|responder| Command::Query { via, question, min_sequence, responder }).await
     }
 
     /// Like `query`, but linearizable: the response reflects every result that any client received
@@ -48,7 +48,7 @@ impl Client {
     /// Fails if no such response arrives before the deadline.
     pub async fn query_latest(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
-        self.ask(|answer| Command::QueryLatest { via, question, answer }).await
+        self.ask(|responder| Command::QueryLatest { via, question, responder }).await
     }
 
     /// A cheaper [`Client::query`] for responses that you do not need to prove to a third party.
@@ -60,7 +60,7 @@ impl Client {
     /// Fails if no such response arrives before the deadline.
     pub async fn read(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
-        self.ask(|answer| Command::Read { via, question, is_latest: false, answer }).await
+        self.ask(|responder| Command::Read { via, question, is_latest: false, responder }).await
     }
 
     /// A cheaper [`Client::query_latest`] for responses that you do not need to prove to a third
@@ -70,7 +70,7 @@ impl Client {
     /// Fails if no such response arrives before the deadline.
     pub async fn read_latest(&self, question: impl Into<Vec<u8>>) -> Result<Answered, ClientError> {
         let (via, question) = (self.session(), question.into());
-        self.ask(|answer| Command::Read { via, question, is_latest: true, answer }).await
+        self.ask(|responder| Command::Read { via, question, is_latest: true, responder }).await
     }
 
     /// Fetches a replica's signed status statement and verifies its signature and challenge. A
@@ -85,14 +85,15 @@ impl Client {
         challenge: Challenge,
     ) -> Result<SignedStatement, ClientError> {
         let what = challenge.report_name();
-        let json =
-            self.report(replica, |answer| Command::Inspect { replica, what: what.to_vec(), answer }).await?;
+        let json = self
+            .report(replica, |responder| Command::Inspect { replica, what: what.to_vec(), responder })
+            .await?;
         let keyring = Keyring::new(self.committee().committee.clone());
-        let is_its_own = |signed: &SignedStatement| {
+        let is_valid = |signed: &SignedStatement| {
             let statement = signed.verify_with(&keyring, &Verifier::default());
             statement.is_ok_and(|statement| (statement.replica, statement.challenge) == (replica, challenge))
         };
-        SignedStatement::from_json(&json).ok().filter(is_its_own).ok_or_else(|| ClientError::Refused {
+        SignedStatement::from_json(&json).ok().filter(is_valid).ok_or_else(|| ClientError::Refused {
             replica,
             reason: "it signs no statement of itself; if it runs an older version, upgrade it".into(),
         })

@@ -14,13 +14,13 @@ use tokio::sync::mpsc;
 ///
 /// The stream ends when the last clone of its `Client` is dropped, so keep one while you read.
 #[derive(Debug)]
-pub struct Follow {
+pub struct BlockStream {
     pub(crate) id: u64,
     pub(crate) blocks: mpsc::UnboundedReceiver<Result<CommittedBlock, ClientError>>,
     pub(crate) commands: mpsc::WeakUnboundedSender<Command>,
 }
 
-impl Follow {
+impl BlockStream {
     /// Waits for the next block. Returns `None` after the client has shut down. This method is
     /// cancel safe: cancelling it loses no block.
     ///
@@ -31,13 +31,13 @@ impl Follow {
         let item = self.blocks.recv().await?;
         if let (Ok(block), Some(commands)) = (&item, self.commands.upgrade()) {
             // Sending fails only if the client has shut down, which the next call reports.
-            let _ = commands.send(Command::Taken { follow: self.id, upto: block.header.sequence });
+            let _ = commands.send(Command::Consumed { follow: self.id, upto: block.header.sequence });
         }
         Some(item)
     }
 }
 
-impl Drop for Follow {
+impl Drop for BlockStream {
     fn drop(&mut self) {
         if let Some(commands) = self.commands.upgrade() {
             let _ = commands.send(Command::Unfollow { follow: self.id });

@@ -1,9 +1,9 @@
 //! How much a session has under way at once, and what slows it down (P5).
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use crate::patience::requests_in;
 use crate::support::single::{CLIENT, PROVEN_NEXT, finish, proven_session, session, tick_to};
 use crate::support::{Cluster, at, key, operation, submitted, verify};
+use crate::timeouts::requests_in;
 use outvote_session::{Session, SubmitError, Tunables};
 use outvote_types::client::{Hint, ToClient};
 use outvote_types::{Nonce, ReplicaId, View};

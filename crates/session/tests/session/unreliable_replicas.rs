@@ -7,12 +7,12 @@ use crate::support::single::{CLIENT, finish, is_committed, one_in_flight, sessio
 use crate::support::{
     Cluster, answer, at, forged, key, operation, outcomes, request, result, submitted, verify,
 };
-use outvote_session::{Outcome, Output, SubmitError, Ticket};
+use outvote_session::{Outcome, Output, RequestId, SubmitError};
 use outvote_types::client::{Hint, ToClient, ToReplica};
 use outvote_types::{Answer, Blob, Nonce, ReplicaId, ResultKind, Sequence, View};
 use std::sync::Arc;
 
-fn invalid(ticket: Ticket) -> ToClient {
+fn invalid(ticket: RequestId) -> ToClient {
     ToClient::Invalid { session: ticket.session, nonce: ticket.nonce, reason: Blob::default() }
 }
 
@@ -52,7 +52,7 @@ fn a_nonce_that_another_program_has_used_up_since_is_not_given_back() {
     let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
     let ticket = pool.submit(at(0), &session, vec![forged()]).unwrap();
     assert_eq!(outcomes(&pass_time(&mut pool, 10_000)), [(1, Outcome::Pending)]);
-    pool.take_up_again(at(11_000), &session);
+    pool.resume_session(at(11_000), &session);
     let stands = ToClient::Session { session, next: Nonce(5), sequence: Sequence(9) };
     (0..4).for_each(|replica| pool.on_message(at(11_001), ReplicaId(replica), stands.clone()));
     (0..2).for_each(|replica| pool.on_message(at(11_002), ReplicaId(replica), invalid(ticket)));
@@ -87,7 +87,7 @@ fn what_was_given_up_is_sent_for_as_long_as_somebody_waits_for_what_comes_after_
     commit(&mut cluster, &mut pool, 11_002, 2, "y");
     let ended = outcomes(&pool.drain());
     assert!(matches!(&ended[..], [(2, outcome)] if is_committed(outcome)), "{ended:?}");
-    pool.ask_again(at(11_003), first).unwrap();
+    pool.retry(at(11_003), first).unwrap();
     assert!(is_committed(&outcomes(&pool.drain())[0].1));
 }
 
@@ -103,7 +103,7 @@ fn requests_whose_outcome_nobody_can_tell_any_more_fill_no_window() {
     }
     assert_eq!(outcomes(&pass_time(&mut pool, 10_000)).len(), 64);
     assert!(!pool.has_room(&session));
-    pool.take_up_again(at(11_000), &session);
+    pool.resume_session(at(11_000), &session);
     let _ = pool.drain();
     let stands = ToClient::Session { session, next: Nonce(65), sequence: Sequence(9) };
     (0..4).for_each(|replica| pool.on_message(at(11_001), ReplicaId(replica), stands.clone()));
@@ -118,10 +118,10 @@ fn what_is_asked_for_again_in_vain_holds_up_nothing() {
     let cluster = Cluster::new(4);
     let mut session = session(&cluster);
     let submit = |_| session.submit(at(0), vec![operation("x")]).unwrap();
-    let tickets: Vec<Ticket> = (0..8).map(submit).collect();
+    let tickets: Vec<RequestId> = (0..8).map(submit).collect();
     assert_eq!(nonces(&session.drain()), [1, 2, 3, 4]);
     assert_eq!(outcomes(&tick_to(&mut session, 10_000)).len(), 8);
-    tickets.iter().for_each(|ticket| session.ask_again(at(11_000), *ticket).unwrap());
+    tickets.iter().for_each(|ticket| session.retry(at(11_000), *ticket).unwrap());
     assert_eq!(nonces(&session.drain()), [1, 2, 3, 4]);
     let stands = ToClient::Session { session: session.key(), next: Nonce(5), sequence: Sequence(9) };
     (0..4).for_each(|replica| session.on_message(at(11_001), ReplicaId(replica), stands.clone()));
@@ -136,11 +136,11 @@ fn only_of_what_a_quorum_was_asked_for_and_does_not_know_is_the_outcome_gone() {
     let mut pool = connected(&cluster, verify());
     let session = pool.open(at(0), Arc::new(key(1)), Some(Nonce(1)));
     let submit = |_| pool.submit(at(0), &session, vec![operation("x")]).unwrap();
-    let tickets: Vec<Ticket> = (0..8).map(submit).collect();
+    let tickets: Vec<RequestId> = (0..8).map(submit).collect();
     assert_eq!(outcomes(&pass_time(&mut pool, 10_000)).len(), 8);
     for ticket in &tickets {
-        pool.ask_again(at(11_000), *ticket).unwrap();
-        pool.check_standing(at(11_000), *ticket);
+        pool.retry(at(11_000), *ticket).unwrap();
+        pool.check_nonce_used(at(11_000), *ticket);
     }
     assert_eq!(nonces(&pool.drain()), [1, 2, 3, 4]);
     let stands = ToClient::Session { session, next: Nonce(9), sequence: Sequence(9) };
@@ -157,7 +157,7 @@ fn only_of_what_a_quorum_was_asked_for_and_does_not_know_is_the_outcome_gone() {
         }
     }
     assert_eq!(outcomes(&pass_time(&mut pool, 21_000)).len(), 8);
-    let is_gone = |ticket: &&Ticket| pool.is_outcome_gone(at(21_000), ticket);
+    let is_gone = |ticket: &&RequestId| pool.is_outcome_gone(at(21_000), ticket);
     assert_eq!(tickets.iter().filter(is_gone).collect::<Vec<_>>(), [&tickets[0], &tickets[1]]);
 }
 

@@ -1,4 +1,4 @@
-//! The outputs of a `Follower`.
+//! The outputs of a `BlockSubscriber`.
 
 use outvote_types::client::{StreamedOperation, ToReplica};
 use outvote_types::{Header, ReplicaId, Reply, ResultKind, Sequence, Signed};
@@ -26,9 +26,9 @@ impl CommittedBlock {
     }
 }
 
-/// An action that a `Follower` requests, or an event that it reports.
+/// An action that a `BlockSubscriber` requests, or an event that it reports.
 #[derive(Clone, Debug, PartialEq)]
-pub enum FollowerOutput {
+pub enum SubscriberOutput {
     /// Send a message to a replica.
     Send {
         /// The recipient.
@@ -42,7 +42,7 @@ pub enum FollowerOutput {
     /// that the replicas which pruned it claim to have.
     Gone(Sequence),
     /// A replica sent a message that no honest replica would send.
-    Distrust {
+    Misbehaviour {
         /// The misbehaving replica.
         replica: ReplicaId,
         /// A description of the misbehaviour.

@@ -1,7 +1,7 @@
 //! The client side of the stream of committed blocks. A block is accepted only when `f + 1`
 //! replicas send identical copies.
 
-use crate::follower_output::{CommittedBlock, FollowerOutput};
+use crate::subscriber_output::{CommittedBlock, SubscriberOutput};
 use crate::timers::after_ms;
 use crate::verifier::{ReplyVerifier, SharedVerify};
 use outvote_crypto::Keyring;
@@ -17,15 +17,15 @@ use std::sync::Arc;
 const MAX_BLOCKS_AHEAD: usize = 2 * FOLLOW_WINDOW_BLOCKS as usize;
 /// Maximum number of operations in one streamed block, including the held operations that it
 /// releases (E3). A replica that sends more is reported as faulty.
-const MAX_SHOWN_OPERATIONS: usize = 1 << 18;
+const MAX_BLOCK_OPERATIONS: usize = 1 << 18;
 /// Maximum number of bytes buffered per replica. No valid block is larger, even with all the held
 /// requests that it may release (N8, E3, E12).
-const MAX_SHOWN_BYTES: usize = 128 * 1024 * 1024;
+const MAX_BUFFERED_BYTES: usize = 128 * 1024 * 1024;
 /// The memory overhead charged per buffered operation, in addition to its payload and result.
 const OPERATION_BYTES: usize = 256;
 /// How many milliseconds to wait for the other subscribed replicas after one has sent the next
 /// block, before subscribing to all replicas.
-const PATIENCE_MS: u64 = 500;
+const STALL_TIMEOUT_MS: u64 = 500;
 /// Maximum number of times that the wait doubles when resubscribing does not help. The backoff is
 /// needed because each resubscription restarts the next block, so a large block could never
 /// complete over a slow connection.
@@ -33,7 +33,7 @@ const MAX_DOUBLINGS: u32 = 6;
 
 /// One replica's copy of a block, possibly with only its first pages of operations.
 #[derive(Debug)]
-struct Shown {
+struct BlockCopy {
     header: Header,
     reply: Signed<Reply>,
     operations: Vec<StreamedOperation>,
@@ -52,25 +52,25 @@ struct Shown {
 ///
 /// For exactly-once processing, store each block's sequence number atomically with its effects, and
 /// resume from the next number.
-pub struct Follower {
+pub struct BlockSubscriber {
     next: Sequence,
     /// The last block that the consumer has processed.
-    taken: Sequence,
+    consumed: Sequence,
     verifier: ReplyVerifier,
     up: Vec<bool>,
-    followed: Vec<bool>,
-    shown: Vec<VecDeque<Shown>>,
+    subscribed: Vec<bool>,
+    copies: Vec<VecDeque<BlockCopy>>,
     gone: BTreeMap<ReplicaId, Sequence>,
     parent: Option<Digest>,
     stalled_at: Option<Instant>,
-    /// The number of times that the follower has resubscribed after a stall since its buffers were
-    /// last empty. Drives the exponential backoff.
-    in_vain: u32,
-    outputs: Vec<FollowerOutput>,
+    /// The number of times that the subscriber has resubscribed after a stall since its buffers
+    /// were last empty. Drives the exponential backoff.
+    failed_attempts: u32,
+    outputs: Vec<SubscriberOutput>,
 }
 
-impl Follower {
-    /// Creates a follower that starts at block `from`. The log's first block is 1.
+impl BlockSubscriber {
+    /// Creates a subscriber that starts at block `from`. The log's first block is 1.
     ///
     /// # Errors
     /// Fails if the committee's size is not supported in its mode.
@@ -79,15 +79,15 @@ impl Follower {
         let next = from.max(Sequence(1));
         Ok(Self {
             next,
-            taken: Sequence(next.0 - 1),
+            consumed: Sequence(next.0 - 1),
             verifier: ReplyVerifier::new(Arc::new(Keyring::new(committee.clone())), verify),
             up: vec![false; n],
-            followed: vec![false; n],
-            shown: (0..n).map(|_| VecDeque::new()).collect(),
+            subscribed: vec![false; n],
+            copies: (0..n).map(|_| VecDeque::new()).collect(),
             gone: BTreeMap::new(),
             parent: None,
             stalled_at: None,
-            in_vain: 0,
+            failed_attempts: 0,
             outputs: Vec::new(),
         })
     }
@@ -102,20 +102,24 @@ impl Follower {
     pub fn on_link(&mut self, now: Instant, peer: ReplicaId, up: bool) {
         let Some(slot) = self.up.get_mut(peer.index()) else { return };
         *slot = up;
-        self.unfollow(peer);
-        self.follow_some(now);
+        self.unsubscribe(peer);
+        self.subscribe(now);
     }
 
     /// Switches to a new committee and keeps the position in the stream. All connections are then
     /// considered down (H22).
     ///
     /// # Errors
-    /// Fails in the same cases as [`Follower::new`].
-    pub fn enter(&mut self, committee: &Committee, verify: SharedVerify) -> Result<(), QuorumError> {
+    /// Fails in the same cases as [`BlockSubscriber::new`].
+    pub fn switch_committee(
+        &mut self,
+        committee: &Committee,
+        verify: SharedVerify,
+    ) -> Result<(), QuorumError> {
         let mut outputs = self.drain();
-        outputs.retain(|output| !matches!(output, FollowerOutput::Send { .. }));
+        outputs.retain(|output| !matches!(output, SubscriberOutput::Send { .. }));
         *self = Self {
-            taken: self.taken,
+            consumed: self.consumed,
             parent: self.parent,
             outputs,
             ..Self::new(committee, verify, self.next)?
@@ -123,12 +127,12 @@ impl Follower {
         Ok(())
     }
 
-    fn unfollow(&mut self, peer: ReplicaId) {
-        if let Some(slot) = self.followed.get_mut(peer.index()) {
+    fn unsubscribe(&mut self, peer: ReplicaId) {
+        if let Some(slot) = self.subscribed.get_mut(peer.index()) {
             *slot = false;
         }
-        if let Some(shown) = self.shown.get_mut(peer.index()) {
-            shown.clear();
+        if let Some(copies) = self.copies.get_mut(peer.index()) {
+            copies.clear();
         }
         self.gone.remove(&peer);
     }
@@ -138,31 +142,31 @@ impl Follower {
     /// resubscriptions by sending the next block alone. Without this check, unconsumed blocks would
     /// pile up.
     const fn has_room(&self) -> bool {
-        self.next.0 <= self.taken.0.saturating_add(FOLLOW_WINDOW_BLOCKS)
+        self.next.0 <= self.consumed.0.saturating_add(FOLLOW_WINDOW_BLOCKS)
     }
 
     /// Keeps `f + 1` replicas subscribed, or all of them if those do not agree in time.
-    fn follow_some(&mut self, now: Instant) {
+    fn subscribe(&mut self, now: Instant) {
         if !self.has_room() {
             return;
         }
         let quorum = self.verifier.keyring().quorum();
-        let is_stalled = self.stalled_at.is_some_and(|since| now >= after_ms(since, PATIENCE_MS));
-        let is_calm = !is_stalled && self.in_vain == 0 && self.gone.is_empty();
-        let wanted = if is_calm { quorum.weak() } else { quorum.n() };
+        let is_stalled = self.stalled_at.is_some_and(|since| now >= after_ms(since, STALL_TIMEOUT_MS));
+        let is_slow_start = !is_stalled && self.failed_attempts == 0 && self.gone.is_empty();
+        let wanted = if is_slow_start { quorum.weak() } else { quorum.n() };
         for to in quorum.members() {
-            let followed = self.followed.iter().filter(|followed| **followed).count();
-            if followed >= wanted {
+            let subscribed = self.subscribed.iter().filter(|subscribed| **subscribed).count();
+            if subscribed >= wanted {
                 return;
             }
             let index = to.index();
             // B1: a replica that exceeded its buffer limit is resubscribed only once the buffer is
             // at most half full.
-            let is_full = held(&self.shown[index]) > MAX_SHOWN_BYTES / 2;
-            if self.up[index] && !self.followed[index] && !is_full {
-                self.followed[index] = true;
+            let is_full = held(&self.copies[index]) > MAX_BUFFERED_BYTES / 2;
+            if self.up[index] && !self.subscribed[index] && !is_full {
+                self.subscribed[index] = true;
                 self.outputs
-                    .push(FollowerOutput::Send { to, message: ToReplica::Follow { from: self.next } });
+                    .push(SubscriberOutput::Send { to, message: ToReplica::Follow { from: self.next } });
             }
         }
     }
@@ -177,7 +181,7 @@ impl Follower {
             }
             ToClient::StreamGone { oldest } if oldest > self.next => {
                 self.gone.insert(from, oldest);
-                self.follow_some(now);
+                self.subscribe(now);
                 let quorum = self.verifier.keyring().quorum();
                 // A replica that was offline for a long time has a gap in its archive, but others
                 // may still have the block. Give up only if fewer than `f + 1` replicas remain.
@@ -198,12 +202,12 @@ impl Follower {
         // Report the lowest claimed sequence number, so that resuming there skips nothing that an
         // honest replica still has.
         if let Some(oldest) = self.gone.values().min() {
-            self.outputs.push(FollowerOutput::Gone(*oldest));
+            self.outputs.push(SubscriberOutput::Gone(*oldest));
         }
     }
 
-    fn distrust(&mut self, replica: ReplicaId, why: &'static str) {
-        self.outputs.push(FollowerOutput::Distrust { replica, why });
+    fn report_misbehaviour(&mut self, replica: ReplicaId, why: &'static str) {
+        self.outputs.push(SubscriberOutput::Misbehaviour { replica, why });
     }
 
     fn on_block(
@@ -213,19 +217,20 @@ impl Follower {
         reply: Signed<Reply>,
         operations: Vec<StreamedOperation>,
     ) {
-        if header.sequence < self.next || !self.followed.get(from.index()).copied().unwrap_or(false) {
+        if header.sequence < self.next || !self.subscribed.get(from.index()).copied().unwrap_or(false) {
             return;
         }
         let id = header.id();
         let fits = reply.body.sequence == header.sequence && reply.body.id == id;
         let answers_fit =
             operations.iter().all(|operation| operation.answer.digest() == operation.leaf.answer);
-        if !fits || !answers_fit || !self.verifier.is_word_of(from, &reply) {
-            return self.distrust(from, "a block of the stream that its own signed word does not cover");
+        if !fits || !answers_fit || !self.verifier.is_reply_signed_by(from, &reply) {
+            return self
+                .report_misbehaviour(from, "a block of the stream that its own signed word does not cover");
         }
         let next = self.next;
-        let Some(shown) = self.shown.get_mut(from.index()) else { return };
-        let expected = shown.back().map_or(next, |last| match last.complete {
+        let Some(copies) = self.copies.get_mut(from.index()) else { return };
+        let expected = copies.back().map_or(next, |last| match last.complete {
             Some(_) => last.header.sequence.next(),
             None => last.header.sequence,
         });
@@ -234,31 +239,31 @@ impl Follower {
             // later.
             return;
         }
-        if shown.back().is_none_or(|last| last.complete.is_some()) {
-            if shown.len() >= MAX_BLOCKS_AHEAD {
+        if copies.back().is_none_or(|last| last.complete.is_some()) {
+            if copies.len() >= MAX_BLOCKS_AHEAD {
                 return;
             }
             let (operations, leaves) = (Vec::new(), merkle::Growing::default());
-            shown.push_back(Shown { header, reply, operations, bytes: 0, leaves, complete: None });
+            copies.push_back(BlockCopy { header, reply, operations, bytes: 0, leaves, complete: None });
         }
         let bytes: usize = operations.iter().map(size).sum();
-        if held(shown) + bytes > MAX_SHOWN_BYTES {
+        if held(copies) + bytes > MAX_BUFFERED_BYTES {
             // Drop the incomplete block and keep the complete ones. If there are none, this block
             // alone exceeds the maximum size, so the replica is lying.
-            shown.pop_back();
-            self.followed[from.index()] = false;
-            if shown.is_empty() {
-                self.distrust(from, "a block of the stream without end");
+            copies.pop_back();
+            self.subscribed[from.index()] = false;
+            if copies.is_empty() {
+                self.report_misbehaviour(from, "a block of the stream without end");
             }
             return;
         }
-        let Some(open) = shown.back_mut() else { return };
+        let Some(open) = copies.back_mut() else { return };
         let is_next_page =
             operations.first().is_none_or(|first| first.position as usize == open.operations.len())
                 && open.header.id() == id
-                && open.operations.len() + operations.len() <= MAX_SHOWN_OPERATIONS;
+                && open.operations.len() + operations.len() <= MAX_BLOCK_OPERATIONS;
         if !is_next_page {
-            return self.distrust(from, "pages of a block out of order");
+            return self.report_misbehaviour(from, "pages of a block out of order");
         }
         let is_empty = operations.is_empty();
         open.bytes += bytes;
@@ -266,7 +271,7 @@ impl Follower {
         // An empty page is only valid for a block without operations, and then it completes the
         // block.
         if is_empty && open.complete.is_none() {
-            self.distrust(from, "an empty page of a block that is not whole");
+            self.report_misbehaviour(from, "an empty page of a block that is not whole");
         }
     }
 
@@ -277,31 +282,31 @@ impl Follower {
             has_advanced = true;
             self.parent = Some(block.header.id());
             self.next = block.header.sequence.next();
-            for shown in &mut self.shown {
-                while shown.front().is_some_and(|first| first.header.sequence < self.next) {
-                    shown.pop_front();
+            for copies in &mut self.copies {
+                while copies.front().is_some_and(|first| first.header.sequence < self.next) {
+                    copies.pop_front();
                 }
             }
             self.gone.clear();
-            self.outputs.push(FollowerOutput::Block(Box::new(block)));
+            self.outputs.push(SubscriberOutput::Block(Box::new(block)));
         }
         if has_advanced {
             self.stalled_at = None;
-            if self.shown.iter().all(VecDeque::is_empty) {
-                self.in_vain = 0;
+            if self.copies.iter().all(VecDeque::is_empty) {
+                self.failed_attempts = 0;
             }
         }
         // Some subscribed replicas have sent the next block and others have not, so one of them is
         // lying or lagging. Start the stall timer.
-        if self.has_room() && self.shown.iter().any(|shown| !shown.is_empty()) {
+        if self.has_room() && self.copies.iter().any(|copies| !copies.is_empty()) {
             self.stalled_at.get_or_insert(now);
         }
     }
 
     fn take_next(&mut self) -> Option<CommittedBlock> {
         let weak = self.verifier.keyring().quorum().weak();
-        let heads: Vec<&Shown> = self
-            .shown
+        let heads: Vec<&BlockCopy> = self
+            .copies
             .iter()
             .filter_map(VecDeque::front)
             .filter(|first| first.header.sequence == self.next && first.complete.is_some())
@@ -316,11 +321,11 @@ impl Follower {
 
     /// Acknowledges that the consumer has processed all blocks through `upto`, which lets the
     /// replicas send more.
-    pub fn taken(&mut self, now: Instant, upto: Sequence) {
-        self.taken = self.taken.max(upto);
-        self.follow_some(now);
-        for to in self.verifier.keyring().quorum().members().filter(|id| self.followed[id.index()]) {
-            self.outputs.push(FollowerOutput::Send { to, message: ToReplica::More { upto } });
+    pub fn consumed(&mut self, now: Instant, upto: Sequence) {
+        self.consumed = self.consumed.max(upto);
+        self.subscribe(now);
+        for to in self.verifier.keyring().quorum().members().filter(|id| self.subscribed[id.index()]) {
+            self.outputs.push(SubscriberOutput::Send { to, message: ToReplica::More { upto } });
         }
     }
 
@@ -328,12 +333,12 @@ impl Follower {
     pub fn tick(&mut self, now: Instant) {
         if self.wake_at().is_some_and(|at| now >= at) {
             let weak = self.verifier.keyring().quorum().weak();
-            if self.in_vain == MAX_DOUBLINGS && self.gone.len() >= weak {
+            if self.failed_attempts == MAX_DOUBLINGS && self.gone.len() >= weak {
                 self.give_up();
             }
-            self.follow_some(now);
+            self.subscribe(now);
             self.restart_stuck();
-            self.in_vain = (self.in_vain + 1).min(MAX_DOUBLINGS);
+            self.failed_attempts = (self.failed_attempts + 1).min(MAX_DOUBLINGS);
             // The stall timer restarts when a replica next sends a block.
             self.stalled_at = None;
         }
@@ -344,23 +349,23 @@ impl Follower {
     fn restart_stuck(&mut self) {
         for to in self.verifier.keyring().quorum().members() {
             let index = to.index();
-            if self.followed[index] && self.up[index] {
-                self.shown[index].clear();
+            if self.subscribed[index] && self.up[index] {
+                self.copies[index].clear();
                 self.outputs
-                    .push(FollowerOutput::Send { to, message: ToReplica::Follow { from: self.next } });
+                    .push(SubscriberOutput::Send { to, message: ToReplica::Follow { from: self.next } });
             }
         }
     }
 
-    /// Returns the time at which [`Follower::tick`] should next be called.
+    /// Returns the time at which [`BlockSubscriber::tick`] should next be called.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
-        self.stalled_at.map(|since| after_ms(since, PATIENCE_MS << self.in_vain))
+        self.stalled_at.map(|since| after_ms(since, STALL_TIMEOUT_MS << self.failed_attempts))
     }
 
     /// Takes the queued messages to send and events to report, in order.
     #[must_use]
-    pub fn drain(&mut self) -> Vec<FollowerOutput> {
+    pub fn drain(&mut self) -> Vec<SubscriberOutput> {
         core::mem::take(&mut self.outputs)
     }
 }
@@ -370,11 +375,11 @@ fn size(operation: &StreamedOperation) -> usize {
     OPERATION_BYTES + operation.payload.len() + operation.answer.length()
 }
 
-fn held(shown: &VecDeque<Shown>) -> usize {
-    shown.iter().map(|block| block.bytes).sum()
+fn held(copies: &VecDeque<BlockCopy>) -> usize {
+    copies.iter().map(|block| block.bytes).sum()
 }
 
-impl Shown {
+impl BlockCopy {
     /// Appends a page of operations. The block is complete once its leaves hash to the signed
     /// result root.
     fn add(&mut self, page: Vec<StreamedOperation>) {
