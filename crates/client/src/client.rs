@@ -346,7 +346,7 @@ impl Client {
         };
         match tokio::time::timeout(REPORT_TIMEOUT, asking).await {
             Ok(responder) => responder,
-            Err(_) => Err(ClientError::Unreachable { replica, details: "no answer within 3 s".into() }),
+            Err(_) => Err(ClientError::Unreachable { replica, details: "no response within 3 s".into() }),
         }
     }
 
@@ -373,7 +373,7 @@ fn too_few_reachable(links: &[ConnectionState], reached: usize, needed: usize) -
         .iter()
         .filter(|link| !link.up)
         .map(|link| {
-            format!("replica {}: {}", link.replica, link.last_error.as_deref().unwrap_or("no answer yet"))
+            format!("replica {}: {}", link.replica, link.last_error.as_deref().unwrap_or("no response yet"))
         })
         .collect();
     ClientError::TooFewReachable { reached, needed, details: details.join("; ") }

@@ -147,7 +147,9 @@ async fn search(
                 (file, proven) = (latest.file.clone(), Some(latest.lineage.clone()));
                 let _ = found.send(latest).await;
             }
-            Err(error) => tracing::warn!(%error, "the client stays with its committee"),
+            Err(error) => {
+                tracing::warn!(%error, "could not discover a newer committee; keeping the current one")
+            }
         }
     }
 }
@@ -173,7 +175,7 @@ impl Driver {
             let _ = subscriber.switch_committee(&file.committee, Arc::new(Verifier::default()));
         }
         for (_, (replica, responder)) in std::mem::take(&mut self.reports) {
-            let details = "the members have changed; ask again".into();
+            let details = "the cluster's membership has changed. Try again".into();
             drop(responder.send(Err(crate::ClientError::Unreachable { replica, details })));
         }
         self.links = file.committee.members.iter().map(|_| LinkSlot::default()).collect();

@@ -425,7 +425,7 @@ impl Driver {
             }
             Output::Misbehaviour { replica, why } => {
                 self.discovery.suspect_change(now);
-                tracing::debug!(replica = replica.0, why, "a replica sent what no honest one sends");
+                tracing::debug!(replica = replica.0, why, "a replica sent an invalid message");
             }
         }
     }

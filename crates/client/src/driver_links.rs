@@ -97,7 +97,7 @@ impl Driver {
         self.reports.retain(|_, (_, waiting)| !waiting.is_closed());
         let id = self.pool.fresh_id();
         let Some(message) = message(id) else {
-            let reason = "a name of more than 64 bytes".into();
+            let reason = "the name is longer than 64 bytes".into();
             return respond(responder, Err(ClientError::Refused { replica, reason }));
         };
         let slot = self.links.get(replica.index());
@@ -107,7 +107,7 @@ impl Driver {
             }
             _ => {
                 let known = slot.and_then(|slot| slot.last_error.clone());
-                let details = known.unwrap_or_else(|| "no connection yet".into());
+                let details = known.unwrap_or_else(|| "not connected yet".into());
                 respond(responder, Err(ClientError::Unreachable { replica, details }));
             }
         }
@@ -146,7 +146,7 @@ impl Driver {
                     }
                     SubscriberOutput::Misbehaviour { replica, why } => {
                         self.discovery.suspect_change(now);
-                        tracing::debug!(replica = replica.0, why, "a replica sent what no honest one sends");
+                        tracing::debug!(replica = replica.0, why, "a replica sent an invalid message");
                         Ok(())
                     }
                 };
@@ -182,7 +182,7 @@ impl Driver {
         if !queue.push(encoder.frame(message)) {
             // The session's timers resend every dropped message except `Watch`.
             slot.is_watch_lost |= is_watch;
-            tracing::debug!(replica = to.0, "too much waits for the link; a message was dropped");
+            tracing::debug!(replica = to.0, "the connection's send queue is full; dropped a message");
         }
     }
 }

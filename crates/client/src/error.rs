@@ -9,8 +9,9 @@ use outvote_types::{QuorumError, ReplicaId, Sequence};
 pub enum ClientError {
     /// Too few replicas answered in time.
     #[error(
-        "only {reached} of the {needed} replicas that are needed can be reached. Start the others; if the members were replaced or have \
-         moved, run `outvote committee fetch --from HOST:PORT` with the address of a current member. Details: {details}"
+        "only {reached} of the {needed} required replicas can be reached. Start the offline replicas. If \
+         they were replaced or have moved, run `outvote committee fetch --from HOST:PORT` with the \
+         address of a current replica. Details: {details}"
     )]
     TooFewReachable {
         /// The number of connected replicas.
@@ -22,12 +23,12 @@ pub enum ClientError {
     },
     /// Enough replicas are connected, but they did not report the session's next nonce in time.
     #[error(
-        "the replicas did not say in time where this session stands; they may still be catching up: try again in a moment, and \
-         `outvote doctor` says what is wrong"
+        "the replicas did not report this session's next nonce (request number) in time. They may still \
+         be catching up. Try again in a moment, or run `outvote doctor` to find the cause"
     )]
     NotReady,
     /// A request to one specific replica received no response.
-    #[error("replica {replica} does not answer: {details}")]
+    #[error("replica {replica} does not respond: {details}")]
     Unreachable {
         /// The replica that did not respond.
         replica: ReplicaId,
@@ -42,49 +43,52 @@ pub enum ClientError {
     /// a migration to other replicas. In the latter case, a different request may have been
     /// executed with this nonce.
     #[error(
-        "the request was executed, or another one under its number, and too few replicas agree on what came of it: \
-         look at what is there before you submit it anew. If it is not an old one, the application may not be deterministic: \
-         its tests find out with `Sandbox`"
+        "this request, or another one with the same nonce, was executed, but too few replicas agree on \
+         the result. Check the application's state before you submit it again. If the request is recent, \
+         the application may not be deterministic: test it with `Sandbox`"
     )]
     Contradicted {
         /// Identifies the request, so that you can pass it to `Client::retry`.
         ticket: RequestId,
     },
     /// Too many submissions are queued because this session's nonce window is full.
-    #[error("more than {limit} requests of this session wait already; take some outcomes first")]
+    #[error(
+        "more than {limit} requests of this session are already queued. Wait for some of them to finish \
+         before you submit more"
+    )]
     TooManyWaiting {
         /// The maximum number of queued submissions.
         limit: usize,
     },
     /// The submissions that are queued behind this session's full nonce window use too much memory.
-    #[error("requests of this session with more than {limit} bytes wait already; take some outcomes first")]
+    #[error(
+        "more than {limit} bytes of this session's requests are already queued. Wait for some of them to \
+         finish before you submit more"
+    )]
     TooMuchWaiting {
         /// The maximum size of the queued submissions, in bytes.
         limit: usize,
     },
     /// The query exceeds the size that replicas accept.
-    #[error("the question exceeds 64 KiB; shorten it")]
+    #[error("the query exceeds 64 KiB. Make it shorter")]
     QuestionTooLong,
     /// Too few replicas sent matching responses before the deadline.
     #[error(
-        "no answer that enough replicas agree on came before the deadline; try again, and `outvote doctor` says what is wrong"
+        "too few replicas sent matching responses before the deadline. Try again, or run `outvote doctor` \
+         to find the cause"
     )]
     Deadline,
     /// The replicas no longer store the stream's next block.
-    #[error(
-        "the stream no longer reaches back to the block that was asked for; the oldest one served is {oldest}"
-    )]
+    #[error("the replicas no longer store the requested block. The oldest available block is {oldest}")]
     StreamGone {
         /// The oldest block that is still available.
         oldest: Sequence,
     },
     /// The client already has a block stream, and supports only one at a time.
-    #[error(
-        "this client follows the stream already, and a connection carries one stream; connect another client"
-    )]
+    #[error("this client already has a block stream. Drop that stream first, or connect another client")]
     AlreadyFollowing,
     /// The client was built without a key.
-    #[error("this client was built without an identity; give it one with `identity`")]
+    #[error("this client has no identity (signing key). Set one with `ClientBuilder::identity`")]
     NoIdentity,
     /// The replica refused the request.
     #[error("replica {replica} refused: {reason}")]
@@ -98,14 +102,18 @@ pub enum ClientError {
     #[error(transparent)]
     Committee(#[from] QuorumError),
     /// The client's background task has ended.
-    #[error("the client is shut down: connect again; what it had submitted may still be executed")]
+    #[error(
+        "the client has shut down. Connect again. Requests that it had already submitted may still be \
+         executed"
+    )]
     Closed,
     /// The replicas sent conflicting proofs of membership changes.
     #[error(transparent)]
     Border(#[from] outvote_types::BorderError),
     /// No replica proved that the known committee descends from the cluster's genesis.
     #[error(
-        "no member shows how the cluster came to this committee: name one that runs, with `outvote committee fetch --from HOST:PORT`"
+        "no replica could prove the membership changes that led to this committee. Run `outvote committee \
+         fetch --from HOST:PORT` with the address of a running replica"
     )]
     NoProofs,
 }

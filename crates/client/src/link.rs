@@ -81,7 +81,7 @@ pub(crate) async fn serve(
             }
             Err(error) => error.to_string(),
         };
-        tracing::debug!(replica = replica.0, %address, %reason, "link down");
+        tracing::debug!(replica = replica.0, %address, %reason, "connection to replica is down");
         if events.send(LinkEvent::Down(replica, reason)).await.is_err() {
             return;
         }
@@ -103,7 +103,7 @@ async fn read(replica: ReplicaId, mut reader: FrameReader, events: &mpsc::Sender
         };
         let message = match decode::<ToClient>(&frame) {
             Ok(message) => Box::new(message),
-            Err(error) => return format!("the replica sent bytes that are no message: {error}"),
+            Err(error) => return format!("the replica sent a malformed message: {error}"),
         };
         // B3: each replica has its own byte limit, so a replica that floods the client delays only
         // its own messages.
@@ -114,7 +114,7 @@ async fn read(replica: ReplicaId, mut reader: FrameReader, events: &mpsc::Sender
             Err(_) => false,
         };
         if !is_delivered {
-            return "nobody listens any more".into();
+            return "the client has shut down".into();
         }
     }
 }

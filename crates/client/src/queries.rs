@@ -95,7 +95,8 @@ impl Client {
         };
         SignedStatement::from_json(&json).ok().filter(is_valid).ok_or_else(|| ClientError::Refused {
             replica,
-            reason: "it signs no statement of itself; if it runs an older version, upgrade it".into(),
+            reason: "it returned no valid signed status statement. If it runs an older version, upgrade it"
+                .into(),
         })
     }
 }

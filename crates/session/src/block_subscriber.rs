@@ -225,8 +225,10 @@ impl BlockSubscriber {
         let answers_fit =
             operations.iter().all(|operation| operation.answer.digest() == operation.leaf.answer);
         if !fits || !answers_fit || !self.verifier.is_reply_signed_by(from, &reply) {
-            return self
-                .report_misbehaviour(from, "a block of the stream that its own signed word does not cover");
+            return self.report_misbehaviour(
+                from,
+                "a streamed block that does not match the replica's signed reply",
+            );
         }
         let next = self.next;
         let Some(copies) = self.copies.get_mut(from.index()) else { return };
@@ -253,7 +255,7 @@ impl BlockSubscriber {
             copies.pop_back();
             self.subscribed[from.index()] = false;
             if copies.is_empty() {
-                self.report_misbehaviour(from, "a block of the stream without end");
+                self.report_misbehaviour(from, "a streamed block that exceeds the size limit");
             }
             return;
         }
@@ -263,7 +265,7 @@ impl BlockSubscriber {
                 && open.header.id() == id
                 && open.operations.len() + operations.len() <= MAX_BLOCK_OPERATIONS;
         if !is_next_page {
-            return self.report_misbehaviour(from, "pages of a block out of order");
+            return self.report_misbehaviour(from, "pages of a block in the wrong order");
         }
         let is_empty = operations.is_empty();
         open.bytes += bytes;
@@ -271,7 +273,7 @@ impl BlockSubscriber {
         // An empty page is only valid for a block without operations, and then it completes the
         // block.
         if is_empty && open.complete.is_none() {
-            self.report_misbehaviour(from, "an empty page of a block that is not whole");
+            self.report_misbehaviour(from, "an empty page of an incomplete block");
         }
     }
 

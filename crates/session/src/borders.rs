@@ -32,20 +32,32 @@ pub fn lineage_in(text: &str) -> Result<Lineage, CommitteeFileError> {
 /// later committee claims proves nothing by itself.
 pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, CommitteeFileError> {
     let invalid = |why: &dyn std::fmt::Display| {
-        let advice = "get the file again with `outvote committee fetch`";
+        let advice = "Get the file again with `outvote committee fetch`";
         top.bad(
             KEY,
-            &format!("does not lead from the cluster's first committee to this one ({why}): {advice}"),
+            &format!(
+                "does not prove that this committee descends from the cluster's first committee ({why}). \
+                 {advice}"
+            ),
         )
     };
-    let (first, proofs) = match top.get(KEY) {
-        Some(value) => read(value.get_ref()).ok_or_else(|| invalid(&"an entry cannot be read"))?,
-        None if committee.epoch().0 == 0 => (committee.clone(), Vec::new()),
-        None => return Err(top.bad("epoch", "must be 0: a later committee is believed only with its proofs")),
-    };
+    let (first, proofs) =
+        match top.get(KEY) {
+            Some(value) => read(value.get_ref()).ok_or_else(|| invalid(&"an entry cannot be decoded"))?,
+            None if committee.epoch().0 == 0 => (committee.clone(), Vec::new()),
+            None => return Err(top.bad(
+                "epoch",
+                "must be 0, because the file has no proofs of membership changes (`borders`). Get the file \
+             again with `outvote committee fetch`",
+            )),
+        };
     check_committee(&first).map_err(|error| invalid(&error))?;
     let lineage = Lineage::of(&Verifier::default(), first, proofs).map_err(|error| invalid(&error))?;
-    if lineage.present() == committee { Ok(lineage) } else { Err(invalid(&"it leads to another one")) }
+    if lineage.present() == committee {
+        Ok(lineage)
+    } else {
+        Err(invalid(&"the proofs lead to a different committee"))
+    }
 }
 
 /// Adds the epoch change proofs from `lineage` to `text`, which must be the committee file of the
@@ -57,7 +69,7 @@ pub fn with_lineage(text: &str, lineage: &Lineage) -> String {
     }
     let entries = std::iter::once(encode(lineage.first())).chain(lineage.proofs().iter().map(encode));
     let lines: Vec<String> = entries.map(|bytes| format!("  \"{}\",\n", hex::encode(bytes))).collect();
-    let comment = "# The cluster's first committee, and the proof of each change of its members.";
+    let comment = "# The cluster's first committee, followed by the proof of each membership change.";
     let (top, members) = text.split_once("\n[[member]]").unwrap_or((text, ""));
     format!("{top}{comment}\n{KEY} = [\n{}]\n\n[[member]]{members}", lines.concat())
 }

@@ -48,7 +48,7 @@ impl<'a> Fields<'a> {
         let line = line_at(self.source, value.span().start);
         match value.get_ref() {
             DeValue::String(text) => Ok((line, text.to_string())),
-            _ => Err(self.bad(key, "must be a text in quotes")),
+            _ => Err(self.bad(key, "must be a string in quotes")),
         }
     }
 
@@ -62,14 +62,14 @@ impl<'a> Fields<'a> {
     pub(crate) fn number(&self, key: &'static str) -> Result<u64, CommitteeFileError> {
         match self.required(key)?.get_ref() {
             DeValue::Integer(number) => u64::from_str_radix(number.as_str(), number.radix())
-                .map_err(|_| self.bad(key, "must be a whole number from 0 up")),
-            _ => Err(self.bad(key, "must be a whole number from 0 up")),
+                .map_err(|_| self.bad(key, "must be a whole number, 0 or greater")),
+            _ => Err(self.bad(key, "must be a whole number, 0 or greater")),
         }
     }
 
     pub(crate) fn digest(&self, key: &'static str) -> Result<(usize, Digest), CommitteeFileError> {
         let (line, text) = self.text(key)?;
-        let problem = "must be 64 hexadecimal digits; was the line cut or changed while copying?";
+        let problem = "must be 64 hexadecimal digits. Check that the line was copied completely";
         Digest::from_hex(&text).map(|digest| (line, digest)).ok_or_else(|| self.bad(key, problem))
     }
 }
@@ -87,6 +87,6 @@ fn suggestion(key: &str, known: &[&str]) -> String {
         Some((changes, candidate)) if changes <= candidate.len() / 2 => {
             format!("did you mean `{candidate}`?")
         }
-        _ => format!("known keys here are {}", known.join(", ")),
+        _ => format!("the valid keys here are {}", known.join(", ")),
     }
 }

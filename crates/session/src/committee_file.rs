@@ -37,7 +37,8 @@ const MAX_NAME_BYTES: usize = 64;
 pub enum CommitteeFileError {
     /// The file is not valid TOML.
     #[error(
-        "committee file, line {line}: {message}; it must be TOML as `outvote committee create` writes it"
+        "committee file, line {line}: {message}. The file must be valid TOML, as written by `outvote \
+         committee create`"
     )]
     Syntax {
         /// The line number of the error.
@@ -57,7 +58,8 @@ pub enum CommitteeFileError {
     },
     /// A required key is missing.
     #[error(
-        "committee file, line {line}: `{key}` is missing; get the file again from whoever created the committee"
+        "committee file, line {line}: `{key}` is missing. Get the file again from the person who created \
+         the committee"
     )]
     Missing {
         /// The line number of the table that should contain the key.
@@ -94,8 +96,8 @@ pub enum CommitteeFileError {
     Unsound(String),
     /// The cluster ID in the file does not match the rest of the file.
     #[error(
-        "committee file, line {line}: `cluster` says {written}, but the members and settings give {computed}; \
-         the file was changed: get it again from whoever created the committee"
+        "committee file, line {line}: `cluster` is {written}, but the members and settings hash to \
+         {computed}, so the file was changed. Get it again from the person who created the committee"
     )]
     OtherCluster {
         /// The line number of the `cluster` key.
@@ -107,7 +109,7 @@ pub enum CommitteeFileError {
     },
     /// Returned only by earlier versions, which did not support crash-tolerant mode. This version
     /// never returns it.
-    #[error("committee file: mode \"federated\" is not part of this version")]
+    #[error("committee file: this version does not support mode \"federated\"")]
     FederatedNotAvailable,
 }
 
@@ -187,7 +189,7 @@ impl CommitteeFile {
     pub fn parse_with_lineage(text: &str) -> Result<(Self, Lineage), CommitteeFileError> {
         let is_long = text.len() > MAX_FILE_CHARACTERS;
         if is_long && (text.len() > borders::MAX_CHARACTERS || !borders::has_borders(text)) {
-            let message = "the file is longer than any committee".into();
+            let message = "the file is too long to be a committee file".into();
             return Err(CommitteeFileError::Syntax { line: 1, message });
         }
         let document = DeTable::parse(text).map_err(|error| CommitteeFileError::Syntax {
@@ -216,8 +218,8 @@ impl CommitteeFile {
         if is_first && written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
             let (here, made) = (mode.name(), mode.other().name());
             let problem = format!(
-                "says \"{here}\", and this cluster was made as \"{made}\": put that back. A cluster keeps its mode, and a new one \
-                 can have the other"
+                "is \"{here}\", but this cluster was created as \"{made}\". Restore the original value, \
+                 because editing this file cannot change the mode"
             );
             return Err(top.bad("mode", &problem));
         }
@@ -230,7 +232,8 @@ impl CommitteeFile {
         let rules = committee.initial_rules();
         if top.get("rules").is_some() && top.number("rules")? != u64::from(rules) {
             let problem = format!(
-                "must be {rules}, as this cluster began. Newer rules begin by themselves after an upgrade"
+                "must be {rules}, the rules version that this cluster started with. Newer rules are \
+                 activated automatically after an upgrade"
             );
             return Err(top.bad("rules", &problem));
         }
@@ -261,7 +264,7 @@ impl CommitteeFile {
     pub fn to_toml_with_names(&self, names: &[String]) -> String {
         let committee = &self.committee;
         let mut text = String::from(
-            "# The committee: public, the same for every member and client. `cluster` covers all of it but the addresses.\n",
+            "# The cluster's replicas and settings. This file is public, and the same for every replica and client. Only edit the addresses.\n",
         );
         let mode = committee.mode.name();
         // Writing to a string cannot fail.
@@ -272,8 +275,7 @@ impl CommitteeFile {
         // and would apply different rules than its peers. The explicit key makes such a program
         // reject the file, because it does not know the key.
         if let rules @ 2.. = committee.initial_rules() {
-            let _ =
-                writeln!(text, "# The generation of the application's rules with which the cluster began.");
+            let _ = writeln!(text, "# The version of the application's rules that the cluster started with.");
             let _ = writeln!(text, "rules = {rules}");
         }
         text.push_str(&committee_parameters::to_toml(&committee.parameters));
@@ -361,10 +363,10 @@ fn members(text: &str, top: &Fields<'_>) -> Result<Members, CommitteeFileError> 
         };
         let http = if fields.get("http").is_some() { fields.text("http")?.1 } else { String::new() };
         if !http.is_empty() && !is_address(&http) {
-            return Err(fields.bad("http", "must be host:port, such as 127.0.0.1:4000, or be left out"));
+            return Err(fields.bad("http", "must be host:port, such as 127.0.0.1:4000, or be omitted"));
         }
         if fields.get("name").is_some() && !is_machine_name(&fields.text("name")?.1) {
-            return Err(fields.bad("name", "must be one line of at most 64 bytes, or be left out"));
+            return Err(fields.bad("name", "must be one line of at most 64 bytes, or be omitted"));
         }
         entries.push(MemberEntry { member, address });
         pages.push(http);

@@ -10,22 +10,26 @@ pub const PARAMETERS: &[(&str, u64, &str)] = &[
     (
         "checkpoint_interval",
         1024,
-        "Blocks between two checkpoints: what one covers leaves the log, and whoever is further behind fetches the state.",
+        "The number of blocks between checkpoints. A checkpoint truncates the log, and a replica that \
+         lags behind it downloads the state.",
     ),
     (
         "checkpoint_bytes",
         67_108_864,
-        "Bytes of blocks that bring a checkpoint before the interval ends, so that large blocks do not fill the disks.",
+        "Take a checkpoint early after this many bytes of blocks, so that large blocks do not fill the \
+         disks.",
     ),
     (
         "tenure_blocks",
         0,
-        "Leaders take turns after so many blocks; 0 for never. A turn bounds what a leader can do that is slow and not noticed.",
+        "Rotate the leader after this many blocks (0 means never). Rotation limits the harm from a leader \
+         that is slow without being detected.",
     ),
     (
         "tenure_ms",
         0,
-        "Leaders take turns so long after their first work, milliseconds; 0 for never. An idle cluster does not rotate.",
+        "Rotate the leader this many milliseconds after it first has work (0 means never). An idle \
+         cluster does not rotate.",
     ),
 ];
 

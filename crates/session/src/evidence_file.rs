@@ -7,13 +7,13 @@ use serde_json::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EvidenceFileError {
     /// The text is JSON but has no `proof` field.
-    #[error("it has no field `proof`")]
+    #[error("the JSON has no `proof` field")]
     NoProof,
     /// The evidence is not in hexadecimal.
-    #[error("it is neither JSON nor hexadecimal digits")]
+    #[error("the text is neither JSON nor hexadecimal")]
     NoDigits,
     /// The hexadecimal bytes do not encode evidence.
-    #[error("its bytes are no evidence")]
+    #[error("the bytes are not a valid encoding of evidence")]
     NoEvidence,
 }
 

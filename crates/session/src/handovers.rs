@@ -28,7 +28,7 @@ pub fn with_handovers(text: &str, handovers: &[Handover]) -> String {
     }
     let lines: Vec<String> =
         handovers.iter().map(|handover| format!("  \"{}\",\n", hex::encode(encode(handover)))).collect();
-    let comment = "# The committees before this one, and what their members signed of it (docs/members.md).";
+    let comment = "# The earlier committees, with the migration certificates that their members signed (docs/members.md).";
     let key = format!("{comment}\n{KEY} = [\n{}]\n", lines.concat());
     let (top, members) = text.split_once("\n[[member]]").unwrap_or((text, ""));
     format!("{top}{key}\n[[member]]{members}")
@@ -54,8 +54,8 @@ pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<(), Commi
     if salt == Some(committee.genesis_salt) {
         return Ok(());
     }
-    let problem =
-        "must be what was written when this committee was made: get the file again from whoever made it";
+    let problem = "has been changed since this committee was created. Get the file again from the person who \
+         created it";
     Err(top.bad(KEY, problem))
 }
 

@@ -179,24 +179,26 @@ pub struct Answered {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
     /// The session is not open in this pool.
-    #[error("this pool has no session with that key; open it first")]
+    #[error("no session is open for this key. Open the session first")]
     UnknownSession,
     /// The session's next nonce is not known yet.
-    #[error("the replicas have not said yet where this session stands; wait for Ready")]
+    #[error("the replicas have not reported this session's next nonce yet. Wait until the session is ready")]
     NotReady,
     /// The session has too many requests without an outcome.
-    #[error("the session's window is full; wait for an outcome, or ask again for those that are pending")]
+    #[error("the session has too many requests in flight. Wait for one to finish, or retry the pending ones")]
     WindowFull,
     /// The request has no operations.
-    #[error("a request without operations; give it at least one")]
+    #[error("the request has no operations. Add at least one")]
     Empty,
     /// The request exceeds the replicas' size limits.
-    #[error("the request exceeds 1 MiB or 1024 operations, or one of these 68 KiB; split it")]
+    #[error(
+        "the request exceeds 1 MiB or 1024 operations, or one of its operations exceeds 68 KiB. Split it"
+    )]
     TooLarge,
     /// The nonce already belongs to a different request.
     #[error("this nonce already belongs to another request")]
     NonceTaken,
     /// The pool knows no request with this ID.
-    #[error("no request is known under this ticket; submit the signed request again")]
+    #[error("no request with this ID is known. Submit the signed request again")]
     UnknownTicket,
 }

@@ -14,9 +14,9 @@ const MAX_REASON_CHARACTERS: usize = 300;
 /// The error code for a request whose nonce was used by a different request.
 pub(crate) const NONCE_REUSED_CODE: &str = "nonce-reused";
 /// The explanation and advice that accompany `NONCE_REUSED_CODE`.
-const NONCE_REUSED: &str = "another request was ordered under this session's nonce. A key is for one program \
-                            at a time; if no other has it, that one was still on its way when this program \
-                            was started: submit yours again";
+const NONCE_REUSED: &str = "another request has already used this nonce (request number), so this request was not executed. Make \
+     sure that only one program uses this key at a time. If so, the other request came from an earlier \
+     run, and you can submit yours again";
 
 /// A set of replicas, stored as a bitmask. A committee has at most 128 members.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -312,7 +312,7 @@ fn refusal(result: &OperationOutcome) -> Rejected {
         (ResultKind::NonceReused, _) => nonce_reused(),
         (_, Answer::Refused { code, message }) => Rejected { code: code.clone(), reason: message.clone() },
         (_, Answer::Done(_)) => {
-            Rejected { code: "refused".into(), reason: "refused without a reason".into() }
+            Rejected { code: "refused".into(), reason: "the request was rejected without a reason".into() }
         }
     }
 }

@@ -32,7 +32,7 @@ impl Pool {
                 if cluster == self.keyring().committee().cluster_id() {
                     self.on_hint(now, from, hint);
                 } else {
-                    self.report_misbehaviour(from, "it belongs to another cluster");
+                    self.report_misbehaviour(from, "a greeting from a different cluster");
                 }
             }
             ToClient::Busy { session, nonce, retry_after_ms } => {
@@ -99,12 +99,12 @@ impl Pool {
             return;
         }
         if !self.verifier.is_reply_signed_by(from, &reply) {
-            return self.report_misbehaviour(from, "a REPLY without its own valid signature");
+            return self.report_misbehaviour(from, "a REPLY with an invalid signature");
         }
         // R2: the Merkle proof must lead from the results to the signed root.
         let is_covered = self.verifier.is_proven(&bundle, reply.body.result_root);
         if !is_covered {
-            return self.report_misbehaviour(from, "results that its own signed root does not cover");
+            return self.report_misbehaviour(from, "results that do not match the signed result root");
         }
         let reply = Arc::new(reply);
         for result in bundle.results.into_inner() {
@@ -287,7 +287,7 @@ impl Pool {
         // because each new set would trigger verifying dozens of signatures again.
         let Some(parts) = parts.filter(|_| !receipt_request.has(from)) else { return };
         if !receipt_request.on_parts(from, parts) {
-            self.report_misbehaviour(from, "parts of a receipt that nobody asked for");
+            self.report_misbehaviour(from, "receipt parts that were not requested");
             return;
         }
         if let Some(receipt) =

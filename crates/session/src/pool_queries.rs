@@ -124,7 +124,7 @@ impl Pool {
         let Some(statement) =
             decode(&signed.body.0).ok().filter(|body: &StatusStatement| body.replica == from)
         else {
-            return self.report_misbehaviour(from, "a statement that is not its own");
+            return self.report_misbehaviour(from, "a status statement for a different replica or challenge");
         };
         // B3: each statement costs a scan of all pending queries, so accept no more statements than
         // were requested.
@@ -137,7 +137,7 @@ impl Pool {
             return;
         }
         if signed.verify_with(self.verifier.keyring(), self.verifier.verify()).is_err() {
-            return self.report_misbehaviour(from, "a statement without its own valid signature");
+            return self.report_misbehaviour(from, "a status statement with an invalid signature");
         }
         // D17: ignore the lock of a replica that has lost the record of its votes.
         if statement.may_vote {
@@ -193,7 +193,7 @@ impl Pool {
         if !fits || outcome.body.replica != from || !is_signed(&self.verifier, &outcome) {
             return self.report_misbehaviour(
                 from,
-                "an answer that does not fit the question, or without its signature",
+                "a response that does not match the query or has an invalid signature",
             );
         }
         query.on_answer(lead, outcome, answer);

@@ -137,7 +137,7 @@ impl Pool {
             return;
         }
         if !self.verifier.are_responses_signed_by(from, &outcomes) {
-            return self.report_misbehaviour(from, "answers without its own valid signature");
+            return self.report_misbehaviour(from, "responses with an invalid signature");
         }
         for ((id, body), answer) in outcomes.body.each.into_inner().into_iter().zip(answers) {
             if is_wanted(self, id) {

@@ -55,20 +55,27 @@ pub struct SignedStatement {
 #[non_exhaustive]
 pub enum AnswerError {
     /// The text is not JSON, has the wrong fields, or contains a non-canonical encoding.
-    #[error("this is no signed answer or statement: {0}")]
+    #[error("this is not a valid signed response or status statement: {0}")]
     Malformed(String),
     /// The response has an unsupported format version.
-    #[error("the answer has format {0:?} and this program reads {ANSWER_FORMAT:?}; use a newer program")]
+    #[error(
+        "the response has format {0:?}, but this program only reads {ANSWER_FORMAT:?}. Use a newer \
+         version"
+    )]
     OtherFormat(String),
     /// The committee given for verification is invalid.
-    #[error("the committee cannot be used: {0}")]
+    #[error("the committee is invalid: {0}")]
     Committee(String),
     /// The response is for a different query.
-    #[error("this is the answer to another question: check it with the very bytes that were asked")]
+    #[error(
+        "this is the response to a different query. Verify it with exactly the bytes of the original \
+         query"
+    )]
     OtherQuestion,
     /// The signatures are invalid, out of order, or wrong in number.
     #[error(
-        "it is not proven: that takes valid signatures of exactly {needed} of this committee's members, in ascending order"
+        "the response is not proven: this requires valid signatures from exactly {needed} of this \
+         committee's replicas, in ascending order"
     )]
     NotSigned {
         /// The number of signatures required.

@@ -89,7 +89,7 @@ fn a_member_with_another_committee_file_is_told_which_field_differs_and_is_welco
         // What the cluster of these settings is called, the program says itself.
         let refused = stage.run(&["status", "--home", "net/replica-3"]);
         assert_eq!(refused.code, 2, "{refused:?}");
-        let (_, rest) = refused.err.split_once("the members and settings give ").unwrap();
+        let (_, rest) = refused.err.split_once("the members and settings hash to ").unwrap();
         let name = rest.get(..64).unwrap();
         fs::write(&path, wrong.replace(&value(&stage, "net/committee.toml", "cluster", 0), name)).unwrap();
 
@@ -119,7 +119,7 @@ fn the_member_that_dials_says_which_field_differs_too() {
     let path = stage.path("net/replica-0/config/committee.toml");
     fs::write(&path, &wrong).unwrap();
     let refused = stage.run(&["status", "--home", "net/replica-0"]);
-    let (_, rest) = refused.err.split_once("the members and settings give ").unwrap();
+    let (_, rest) = refused.err.split_once("the members and settings hash to ").unwrap();
     fs::write(
         &path,
         wrong.replace(&value(&stage, "net/committee.toml", "cluster", 0), rest.get(..64).unwrap()),

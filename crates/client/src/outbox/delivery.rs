@@ -202,7 +202,7 @@ impl<'a> Delivery<'a> {
                 Ok(Finished { ticket: request_id, outcome })
                     if version == Version::Substitute && consumed_nonce(&outcome) =>
                 {
-                    let reason = "it waited too long, and was not executed: ask for it again".into();
+                    let reason = "the request expired and was not executed. Send it again".into();
                     let outcome = Outcome::Rejected(Rejected { code: "expired".into(), reason });
                     return Ok(Some(Finished { ticket: request_id, outcome }));
                 }

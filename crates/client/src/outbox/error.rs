@@ -11,7 +11,8 @@ use std::path::PathBuf;
 pub enum OutboxError {
     /// A file operation failed.
     #[error(
-        "cannot {doing} {}: {source}: check that the folder exists, its permissions and the free space",
+        "cannot {doing} {}: {source}. Check that the directory exists, that you have permission to use \
+         it, and that the disk has free space",
         path.display()
     )]
     File {
@@ -24,7 +25,8 @@ pub enum OutboxError {
     },
     /// The file cannot be parsed as an outbox.
     #[error(
-        "{} is damaged: {why}. It holds what was not agreed on yet: put it back from a copy, or remove it and look what is missing",
+        "{} is damaged: {why}. This file holds requests that have not been confirmed yet. Restore it from \
+         a backup, or delete it and check which requests are missing",
         path.display()
     )]
     Damaged {
@@ -35,14 +37,15 @@ pub enum OutboxError {
     },
     /// The file belongs to another key. Sending its requests with this key could execute them a
     /// second time.
-    #[error("{} is the outbox of another key: use that key, or another file", path.display())]
+    #[error("{} is the outbox of another key. Use that key, or choose a different file", path.display())]
     OtherKey {
         /// The path of the file.
         path: PathBuf,
     },
     /// The outbox is full, so the operation was not stored.
     #[error(
-        "{limit} requests wait already, and no more are kept: this was not sent. `outvote doctor` says what is wrong with the cluster"
+        "the outbox is full ({limit} requests are waiting), so this request was not sent. Run `outvote \
+         doctor` to find out why the cluster is not accepting them"
     )]
     Full {
         /// The maximum number of stored requests.
@@ -50,7 +53,8 @@ pub enum OutboxError {
     },
     /// The request has left the outbox and will not be sent again, but its outcome is unknown.
     #[error(
-        "another process has sent this, and too few replicas say what came of it: look before you ask for it again"
+        "another process has sent this request, and too few replicas know its outcome. Check whether it \
+         took effect before you send it again"
     )]
     OutcomeUnknown,
     /// The client failed.

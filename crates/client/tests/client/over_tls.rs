@@ -116,11 +116,11 @@ async fn a_replica_that_sends_bytes_that_are_no_message_is_named_and_changes_not
     let named = loop {
         let link = client.links().await.unwrap().swap_remove(2);
         match link.last_error {
-            Some(error) if error.contains("no message") => break error,
+            Some(error) if error.contains("malformed message") => break error,
             _ => tokio::time::sleep(Duration::from_millis(5)).await,
         }
     };
-    assert!(named.contains("the replica sent bytes"), "{named}");
+    assert!(named.contains("the replica sent a malformed message"), "{named}");
     assert_eq!(answer_of(&client.submit(operation("four")).await.unwrap().outcome), answer("FOUR"));
 }
 
@@ -264,7 +264,7 @@ async fn too_few_replicas_are_named_with_what_is_wrong() {
             break said;
         }
     };
-    assert!(said.starts_with("only 1 of the 2 replicas"), "{said}");
+    assert!(said.starts_with("only 1 of the 2 required replicas"), "{said}");
     assert!(said.contains("replica 0: cannot reach 127.0.0.1:"), "{said}");
 }
 

@@ -54,12 +54,18 @@ impl ProvenOperation {
                 return format!("it was refused ({code}): {message}");
             }
             (Conclusion::NotApplied, ..) => {
-                return "it was not applied and never will be: another request of its session took its number".into();
+                return "it was not applied and never will be: another request of the same session used its \
+                     nonce (request number)"
+                    .into();
             }
             (_, ResultKind::Held, _) => ("it had to wait for an earlier request of its session", "a later"),
-            (_, ResultKind::Duplicate, _) => ("it came after its turn had passed", "an earlier"),
-            (_, ResultKind::TooFar, _) => ("it came too early and was put off", "a later"),
-            _ => ("it was put off, since too many new sessions began at once", "a later"),
+            (_, ResultKind::Duplicate, _) => {
+                ("its nonce (request number) had already been used", "an earlier")
+            }
+            (_, ResultKind::TooFar, _) => {
+                ("it was deferred because too many earlier requests of its session were missing", "a later")
+            }
+            _ => ("it was deferred because too many new sessions started at once", "a later"),
         };
         format!(
             "{why}, and this receipt does not say whether it was applied. If it was, {other} block has a receipt that says so"

@@ -168,7 +168,7 @@ pub struct ResultPart {
 /// The JSON form of [`ResultKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[allow(missing_docs, reason = "the words of ResultKind, which has the documentation")]
+#[allow(missing_docs, reason = "the variants are documented in ResultKind")]
 pub enum KindPart {
     Applied,
     Held,
@@ -201,7 +201,7 @@ impl Receipt {
     /// Fails if `text` is not a receipt in a supported format.
     pub fn from_json(text: &str) -> Result<Self, ReceiptError> {
         if text.len() > MAX_RECEIPT_CHARACTERS {
-            return Err(ReceiptError::NotAReceipt("it is longer than any receipt".into()));
+            return Err(ReceiptError::NotAReceipt("the text is too long".into()));
         }
         let receipt: Self =
             serde_json::from_str(text).map_err(|error| ReceiptError::NotAReceipt(error.to_string()))?;
@@ -214,7 +214,7 @@ impl Receipt {
             Ok(receipt)
         } else {
             Err(ReceiptError::NotAReceipt(
-                "a field is missing, or a list stands in place of an object".into(),
+                "a field is missing, or an array appears where an object is expected".into(),
             ))
         }
     }
@@ -223,7 +223,7 @@ impl Receipt {
         match (self.format.as_str(), &self.lineage) {
             (FORMAT, None) | (LATER_FORMAT, Some(_)) => Ok(()),
             (FORMAT | LATER_FORMAT, _) => Err(ReceiptError::NotAReceipt(
-                "the second format has the field `lineage`, and the first has not".into(),
+                "the `lineage` field is required in format 2 and not allowed in format 1".into(),
             )),
             _ => Err(ReceiptError::OtherFormat(self.format.clone())),
         }

@@ -25,7 +25,7 @@ impl<'de, const N: usize> Deserialize<'de> for Hex<N> {
         let bytes = HexBytes::deserialize(deserializer)?.0;
         let count = bytes.len();
         bytes.try_into().map(Self).map_err(|_| {
-            D::Error::custom(format!("{} hexadecimal digits belong here, not {}", N * 2, count * 2))
+            D::Error::custom(format!("expected {} hexadecimal digits, but found {}", N * 2, count * 2))
         })
     }
 }
@@ -51,7 +51,7 @@ impl<'de> Deserialize<'de> for HexBytes {
         let text = String::deserialize(deserializer)?;
         // Reject upper case, so that each receipt has only one spelling.
         if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
-            return Err(D::Error::custom("hexadecimal digits are lower-case in a receipt"));
+            return Err(D::Error::custom("hexadecimal digits in a receipt must be lowercase"));
         }
         hex::decode(&text).map(Self).map_err(|error| D::Error::custom(format!("not hexadecimal: {error}")))
     }

@@ -31,12 +31,14 @@ impl LineagePart {
         check_committee(&first)?;
         let proofs = self.borders.iter().map(border_proof).collect::<Option<Vec<_>>>();
         let proofs = proofs.filter(|proofs| !proofs.is_empty());
-        let proofs = proofs.ok_or(ReceiptError::Malformed("`borders` is empty or breaks a bound"))?;
+        let proofs = proofs.ok_or(ReceiptError::Malformed("`borders` is empty or exceeds a size limit"))?;
         let lineage = Lineage::of(verify, first, proofs)?;
         // Require exactly `q` signatures per proof, so that the receipt contains no signature that
         // it does not depend on.
         let is_exact = Self::of(&lineage).as_ref() == Some(self);
-        is_exact.then_some(lineage).ok_or(ReceiptError::Malformed("a border has too many COMMITs"))
+        is_exact
+            .then_some(lineage)
+            .ok_or(ReceiptError::Malformed("an epoch change proof has too many COMMIT signatures"))
     }
 }
 

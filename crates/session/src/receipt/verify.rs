@@ -16,20 +16,22 @@ use outvote_types::{
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReceiptError {
     /// The text is not JSON or does not have a receipt's fields.
-    #[error("this is no receipt: {0}")]
+    #[error("this is not a valid receipt: {0}")]
     NotAReceipt(String),
     /// The receipt has an unsupported format version.
     #[error(
-        "the receipt has format {0:?} and this program reads {FORMAT:?} and {LATER_FORMAT:?}; use a newer program"
+        "the receipt has format {0:?}, but this program only reads {FORMAT:?} and {LATER_FORMAT:?}. Use a \
+         newer version"
     )]
     OtherFormat(String),
     /// The committee given for verification is invalid.
-    #[error("the committee cannot be used: {0}")]
+    #[error("the committee is invalid: {0}")]
     Committee(String),
     /// The receipt is from a different cluster.
     #[error(
-        "the receipt is of cluster {receipt}, and this committee is that of {committee}: use the committee.toml whose line `cluster` \
-         names the receipt's. A cluster that was set up anew has another one"
+        "the receipt is from cluster {receipt}, but the committee file belongs to cluster {committee}. \
+         Use the committee.toml whose `cluster` line matches the receipt. A cluster gets a new ID when it \
+         is created again"
     )]
     OtherCluster {
         /// The cluster ID in the receipt.
@@ -39,20 +41,21 @@ pub enum ReceiptError {
     },
     /// The receipt's proofs of membership changes are invalid, or conflict with those that the
     /// verifier knows.
-    #[error("the receipt's committees are not proven: {0}")]
+    #[error("the receipt's membership changes are not proven: {0}")]
     Border(#[from] BorderError),
     /// A field violates a limit or a structural rule of the protocol.
     #[error("{0}")]
     Malformed(&'static str),
     /// The Merkle path does not prove that the operation is in the block.
-    #[error("the operation is not the one in the block: its path does not lead to the header's payload root")]
+    #[error("the operation is not in the block: its Merkle path does not lead to the header's payload root")]
     NotInBlock,
     /// The headers do not form a chain.
-    #[error("the headers do not follow one another")]
+    #[error("the block headers do not form a chain")]
     BrokenChain,
     /// The commit certificate is invalid.
     #[error(
-        "the block is not proven committed: it takes exactly {quorum} valid COMMIT signatures of different members, in ascending order"
+        "the block is not proven to be committed: this requires exactly {quorum} valid COMMIT signatures \
+         from different replicas, in ascending order"
     )]
     NotCommitted {
         /// The number of COMMIT signatures required.
@@ -60,7 +63,8 @@ pub enum ReceiptError {
     },
     /// The reply signatures do not prove the result.
     #[error(
-        "the outcome is not proven: it takes exactly {weak} valid REPLY signatures of different members, in ascending order, for this result"
+        "the outcome is not proven: this requires exactly {weak} valid REPLY signatures for this result \
+         from different replicas, in ascending order"
     )]
     NotAnswered {
         /// The number of REPLY signatures required.
@@ -145,7 +149,8 @@ impl Receipt {
         // history that ends before it.
         if own.committee(keyring.epoch()) != Some(keyring.committee()) {
             return Err(ReceiptError::Malformed(
-                "its changes of the members do not lead to this committee: check an earlier receipt against the whole lineage",
+                "the receipt's membership changes do not lead to this committee. Verify an older receipt \
+                 against the whole chain of committees",
             ));
         }
         self.check(&own, &own, verify)
@@ -204,11 +209,11 @@ impl Receipt {
         let is_early = self.released.is_some() && executed.sequence <= ordered.sequence;
         if is_early {
             return Err(ReceiptError::Malformed(
-                "the releasing block does not come after the ordering block",
+                "the block that executed the held request does not come after the block that ordered it",
             ));
         }
         let answer =
-            self.result.answer.answer().ok_or(ReceiptError::Malformed("the answer exceeds 1 MiB"))?;
+            self.result.answer.answer().ok_or(ReceiptError::Malformed("the result exceeds 1 MiB"))?;
         self.check_replies(&Keyring::new(own.present().clone()), verify, &executed, &answer)?;
         Ok(ProvenOperation {
             sequence: executed.sequence,
@@ -276,16 +281,16 @@ impl BlockProof {
         verify: &V,
     ) -> Result<Header, ReceiptError> {
         if self.headers.is_empty() || self.headers.len() > MAX_PROOF_HEADERS {
-            return Err(ReceiptError::Malformed("a proof has between 1 and 256 headers"));
+            return Err(ReceiptError::Malformed("a block proof must have between 1 and 256 headers"));
         }
         let headers: Option<Vec<Header>> = self.headers.iter().map(HeaderPart::header).collect();
-        let headers = headers.ok_or(ReceiptError::Malformed("a header breaks the bounds of headers"))?;
+        let headers = headers.ok_or(ReceiptError::Malformed("a block header exceeds a size limit"))?;
         // H24: verify each block with the committee whose epoch contains its sequence number. A
         // committee has no authority over blocks after its epoch, whatever its keys sign.
         let committee = longest.committee_of_block(headers[0].sequence);
         let keyring = &Keyring::new(committee.clone());
         if keyring.epoch() > own.epoch() || headers.iter().any(|header| header.epoch != keyring.epoch()) {
-            return Err(ReceiptError::Malformed("it is of another epoch than this committee"));
+            return Err(ReceiptError::Malformed("the receipt is from a different epoch than this committee"));
         }
         let is_chain = headers.windows(2).all(|pair| {
             pair[1].parent == pair[0].id() && Some(pair[1].sequence.0) == pair[0].sequence.0.checked_add(1)
@@ -316,7 +321,7 @@ fn is_ascending(signatures: &[SignaturePart]) -> bool {
 /// Returns the Merkle root that `steps` lead to from `leaf`.
 fn walk(leaf: Digest, steps: &[Step]) -> Result<Digest, ReceiptError> {
     if steps.len() > MAX_DEPTH {
-        return Err(ReceiptError::Malformed("a path has at most 32 steps"));
+        return Err(ReceiptError::Malformed("a Merkle path must have at most 32 steps"));
     }
     let node = |left: &[u8; 32], right: &[u8; 32]| Digest::of_parts(&[&[1], left, right]);
     Ok(steps.iter().fold(leaf, |digest, step| match step {

@@ -76,7 +76,7 @@ fn an_unknown_key_is_refused_with_a_suggestion() {
     let bad = text().replacen("link_key", "linkkey", 1);
     assert!(refusal(&bad).contains("did you mean `link_key`?"));
     let said = refusal(&format!("zzzzzzzzzzzz = 1\n{}", text()));
-    assert!(said.contains("known keys here are cluster"), "{said}");
+    assert!(said.contains("the valid keys here are cluster"), "{said}");
 }
 
 // Faults: F-O03
@@ -137,7 +137,7 @@ fn any_change_of_what_the_cluster_covers_is_noticed() {
 fn wrong_values_name_the_line_and_what_belongs_there() {
     for (from, to, says) in [
         ("demo = true", "demo = \"yes\"", "line 4: `demo` must be true or false"),
-        ("epoch = 0", "epoch = 1", "line 5: `epoch` must be 0: a later committee is believed only"),
+        ("epoch = 0", "epoch = 1", "line 5: `epoch` must be 0, because the file has no proofs"),
         ("epoch = 0", "epoch = -1", "line 5: `epoch` must be a whole number"),
         (
             "mode = \"byzantine\"",
@@ -177,7 +177,7 @@ fn a_federated_file_reads_back_the_same_and_names_another_cluster() {
 fn an_edited_mode_is_named_with_what_it_was() {
     let says = |from: &str, to: &str, text: String| {
         let said = refusal(&text.replace(from, to));
-        let named = format!("line 3: `mode` says \"{to}\", and this cluster was made as \"{from}\"");
+        let named = format!("line 3: `mode` is \"{to}\", but this cluster was created as \"{from}\"");
         assert!(said.contains(&named), "{said}");
     };
     says("byzantine", "federated", text());

@@ -217,7 +217,11 @@ fn a_reused_nonce_is_a_rejection_and_never_another_requests_answer() {
         let ended = outcomes(&session.drain());
         let [(1, Outcome::Rejected(rejected))] = &ended[..] else { panic!("{ended:?}") };
         assert_eq!(rejected.code, "nonce-reused");
-        assert!(rejected.reason.contains("one program at a time"), "it says what to do: {}", rejected.reason);
+        assert!(
+            rejected.reason.contains("only one program uses this key"),
+            "it says what to do: {}",
+            rejected.reason
+        );
     }
 }
 

@@ -293,7 +293,7 @@ fn sizes(terminal: &Terminal) {
 fn the_lobby_is_there_from_the_beginning(demo: &mut Demo) {
     let terminal = tui(demo, Some((20, 120)), &["--as", "ada"]);
     terminal.until_shown("lobby");
-    let trouble = "no answer that enough replicas";
+    let trouble = "too few replicas sent matching";
     assert_eq!(demo.stop(), Some(0));
     terminal.until_shown(trouble);
     demo.start_again();

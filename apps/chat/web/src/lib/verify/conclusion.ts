@@ -48,14 +48,14 @@ export function explanationOf(result: Result): string {
   if (conclusion === 'not-applied') {
     return result.kind === 'refused' && 'refused' in result.answer
       ? `it was refused (${result.answer.refused.code}): ${result.answer.refused.message}`
-      : 'it was not applied and never will be: another request of its session took its number';
+      : 'it was not applied and never will be: another request of the same session used its nonce (request number)';
   }
   const reasons: Partial<Record<ResultKind, string>> = {
     held: 'it had to wait for an earlier request of its session',
-    duplicate: 'it came after its turn had passed',
-    'too-far': 'it came too early and was put off',
+    duplicate: 'its nonce (request number) had already been used',
+    'too-far': 'it was deferred because too many earlier requests of its session were missing',
   };
-  const why = reasons[result.kind] ?? 'it was put off, since too many new sessions began at once';
+  const why = reasons[result.kind] ?? 'it was deferred because too many new sessions started at once';
   const other = result.kind === 'duplicate' ? 'an earlier' : 'a later';
   return `${why}, and this receipt does not say whether it was applied. If it was, ${other} block has a receipt that says so`;
 }
