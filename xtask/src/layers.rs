@@ -37,6 +37,7 @@ const OUTVOTE: &str = "outvote";
 const CHAT: &str = "outvote-chat";
 const TERMINAL: &str = "outvote-chat-terminal";
 const COMMAND: &str = "outvote-command";
+const OPERATOR: &str = "outvote-operator";
 const KV: &str = "outvote-kv";
 const CHAOS: &str = "outvote-chaos";
 const TORTURE: &str = "outvote-torture";
@@ -178,6 +179,13 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM, BENCH, CHAT],
     },
+    // Users build it into their own programs, so it must not depend on our applications.
+    Row {
+        name: OPERATOR,
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, COMMAND, TEXT],
+        may_use: None,
+        must_not_reach: &[SIM, BENCH, CHAT, KV],
+    },
     Row {
         name: TERMINAL,
         may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, COMMAND, CHAT],
@@ -187,7 +195,8 @@ pub(crate) const TABLE: &[Row] = &[
     Row {
         name: "outvote-cli",
         may_name: &[
-            OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, COMMAND, CHAT, TERMINAL, KV, BENCH,
+            OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, COMMAND, OPERATOR, CHAT, TERMINAL,
+            KV, BENCH,
         ],
         may_use: None,
         must_not_reach: &[],
@@ -196,7 +205,8 @@ pub(crate) const TABLE: &[Row] = &[
     Row {
         name: "outvote-laboratory",
         may_name: &[
-            OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, COMMAND, CHAT, TERMINAL, KV, BENCH,
+            OUTVOTE, TYPES, CRYPTO, SESSION, LEDGER, NODE, CLIENT, SIM, COMMAND, OPERATOR, CHAT, TERMINAL,
+            KV, BENCH,
         ],
         may_use: None,
         must_not_reach: &[],

@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::files;
 use clap::ValueEnum;
 use outvote::{Application, Home, NodeError};
+use outvote_operator::snapshot_source::Source;
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -74,6 +75,19 @@ impl App {
             ))),
             (Some(known), _) => Ok(known),
         }
+    }
+
+    /// Fails if the snapshot belongs to an application that this program does not include.
+    pub(crate) fn check_snapshot(source: &Source) -> Result<(), Failure> {
+        let name = source.application();
+        if Self::named(&name).is_some() {
+            return Ok(());
+        }
+        Err(Failure::usage(format!(
+            "{} holds the state of the application `{name}`, which this program does not have: `outvote testnet --from` makes homes for \
+             the program that has it",
+            source.path().display()
+        )))
     }
 
     /// Like [`App::of_home`], but also records the application in the directory, so that later

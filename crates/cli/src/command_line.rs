@@ -1,12 +1,9 @@
-//! Argument handling for all commands: an empty environment variable counts as unset, and `~` in a
-//! path is expanded even if the shell did not do so.
+//! Parses the command line, with the default directory that suits each command.
 
-use crate::home_folder::{default_client_home, expanded, is_set};
-use clap::builder::{PathBufValueParser, Resettable, TypedValueParser as _};
+use crate::home_folder::default_client_home;
 use clap::{Arg, Command, Error, FromArgMatches};
-use std::any::TypeId;
+use outvote_operator::arguments::prepared;
 use std::ffi::OsString;
-use std::path::PathBuf;
 
 /// The commands that also work in the directory that `outvote join` creates. `chat` chooses its own
 /// default.
@@ -41,18 +38,4 @@ fn with_default_home(command: Command, home: &'static str) -> Command {
     command
         .mut_args(|argument| if has_default(&argument) { argument.default_value(home) } else { argument })
         .mut_subcommands(|one| with_default_home(one, home))
-}
-
-fn prepared(command: Command) -> Command {
-    command.mut_args(prepared_argument).mut_subcommands(prepared)
-}
-
-fn prepared_argument(argument: Arg) -> Arg {
-    let is_unset = argument.get_env().is_some_and(|variable| !is_set(variable));
-    let argument = if is_unset { argument.env(Resettable::Reset) } else { argument };
-    if argument.get_value_parser().type_id() == TypeId::of::<PathBuf>() {
-        argument.value_parser(PathBufValueParser::new().map(expanded))
-    } else {
-        argument
-    }
 }

@@ -1,33 +1,23 @@
 //! The `outvote` command.
 //!
-//! Each command has its own file in `commands/`. The chat commands are in `outvote-chat-terminal`.
-//! `outvote-command` has the code that all commands share: output, exit codes and the selection of
-//! the directory. This crate is internal to Outvote.
+//! Each command has its own file in `commands/`. The commands that operate replicas are in
+//! `outvote-operator`, and the chat commands are in `outvote-chat-terminal`. `outvote-command` has
+//! the code that all commands share: output, exit codes and the selection of the directory. This
+//! crate is internal to Outvote.
 
 mod application;
-mod cluster_folder;
 mod command_line;
 mod commands;
 mod desktop;
-mod log_lines;
-mod medium;
-mod members;
-mod memory;
-mod moved;
+mod hooks;
 mod page;
-mod parameters;
-mod proof_file;
-mod snapshot_source;
-mod split;
-mod trust;
-mod votes;
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use output::Output;
 use outvote_command::{
-    address, cluster_report, connection, failure, files, first_process, following, home_folder, identities,
-    output, sending, stopping, text_arguments, time_words,
+    address, cluster_report, connection, failure, files, first_process, home_folder, identities, output,
+    sending, text_arguments,
 };
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -65,41 +55,21 @@ enum Command {
     #[command(after_help = "Example: outvote chat register ada && outvote chat send lobby hello")]
     Chat(outvote_chat_terminal::Chat),
     Join(commands::join::Join),
-    /// Shows which replica leads, and which replicas are behind, offline or lying.
-    Status(commands::status::Status),
+    #[command(flatten)]
+    Operator(outvote_operator::commands::Commands<hooks::AppOption>),
     /// Recommends a mode and a number of replicas, and measures their cost on this machine.
     Advise(commands::advise::Advise),
-    Doctor(commands::doctor::Doctor),
     #[cfg(feature = "demo")]
     Traitor(commands::traitor::Traitor),
-    /// Creates a replica directory with new keys, and prints its public identity.
-    Init(commands::init::Init),
-    /// Creates, shows or changes the committee: the set of replicas that vote.
-    #[command(
-        subcommand,
-        after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
-    )]
-    Committee(commands::committee::Committee),
-    Start(commands::start::Start),
-    /// Checks, shows or explains a replica's configuration.
-    #[command(subcommand, after_help = "Example: outvote config explain batch.count_max")]
-    Config(commands::config::Config),
     /// Fetches or verifies receipts, which prove offline that an operation was committed.
     #[command(
         subcommand,
         after_help = "Example: outvote receipt verify morning.json --committee committee.toml"
     )]
     Receipt(commands::receipt::Receipt),
-    /// Lists, shows or verifies proofs that a replica lied.
-    #[command(subcommand, after_help = "Example: outvote evidence list")]
-    Evidence(commands::evidence::Evidence),
     /// Reads and writes the key-value store of a cluster started with `--app kv`.
     #[command(subcommand, after_help = "Example: outvote kv put colour green && outvote kv get colour")]
     Kv(commands::kv::Kv),
-    /// Saves a stopped cluster's state in a file, from which a new cluster can start.
-    #[command(subcommand, after_help = "Example: outvote snapshot save --home outvote-demo -o chat.snapshot")]
-    Snapshot(commands::snapshot::Snapshot),
-    Testnet(commands::testnet::Testnet),
 
     // The testing and benchmark commands. Clap supports only one list of commands, so these are
     // hidden and `with_laboratory` lists them separately.
@@ -166,7 +136,7 @@ fn parsed() -> Result<Arguments, clap::Error> {
 }
 
 fn main() -> ExitCode {
-    memory::keep_private();
+    outvote_operator::memory::keep_private();
     first_process::handle_signals();
     let arguments = match parsed() {
         Ok(arguments) => arguments,
@@ -182,19 +152,12 @@ fn main() -> ExitCode {
     let command = arguments.command.unwrap_or_else(|| Command::Demo(commands::demo::Demo::default()));
     let done = match command {
         Command::Demo(demo) => demo.run(output),
-        Command::Init(init) => init.run(output),
-        Command::Committee(committee) => committee.run(output),
-        Command::Snapshot(snapshot) => snapshot.run(output),
-        Command::Testnet(testnet) => testnet.run(output),
-        Command::Start(start) => start.run(output),
-        Command::Status(status) => status.run(output),
+        Command::Operator(command) => hooks::run(command, output),
         Command::Advise(advise) => advise.run(output),
-        Command::Doctor(doctor) => doctor.run(output),
         Command::Chat(chat) => chat.run(output),
         Command::Join(join) => join.run(output),
         Command::Kv(kv) => kv.run(output),
         Command::Receipt(receipt) => receipt.run(output),
-        Command::Evidence(evidence) => evidence.run(output),
         #[cfg(feature = "demo")]
         Command::Traitor(traitor) => traitor.run(output),
         Command::Sim(sim) => sim.run(output),
@@ -204,7 +167,6 @@ fn main() -> ExitCode {
         Command::Growth(growth) => growth.run(output),
         #[cfg(feature = "demo")]
         Command::Attack(attack) => attack.run(output),
-        Command::Config(config) => config.run(output),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,

@@ -87,7 +87,7 @@ impl Failure {
     /// Prints the message to stderr.
     pub fn print(&self) {
         // `note` escapes the message, which may quote untrusted text from a file or a replica.
-        note(&format!("outvote: {}", self.message));
+        note(&format!("{}: {}", crate::program_name::get(), self.message));
     }
 }
 

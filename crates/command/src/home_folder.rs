@@ -2,6 +2,7 @@
 //! of a whole cluster.
 
 use crate::failure::Failure;
+use crate::program_name;
 use clap::Args;
 use outvote::{CommitteeFile, Home};
 use outvote_client_dir::ClientDir;
@@ -151,8 +152,10 @@ pub(crate) fn no_committee_hint(dir: &Path) -> String {
     let others = others_nearby(dir);
     if Home::new(dir).config().is_file() {
         "Copy the file that `outvote committee create` made for all members to config/committee.toml".into()
-    } else if others.is_empty() {
+    } else if others.is_empty() && program_name::is_outvote() {
         NO_COMMITTEE_HINT.into()
+    } else if others.is_empty() {
+        "Create a replica directory with `outvote init`, or pass the right directory with --home".into()
     } else {
         format!("Another directory nearby has one. {}", selection_hint(&others))
     }

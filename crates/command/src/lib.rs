@@ -7,6 +7,7 @@
 // Output and exit codes.
 pub mod failure;
 pub mod output;
+pub mod program_name;
 pub mod progress;
 pub mod time_words;
 

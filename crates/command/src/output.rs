@@ -1,6 +1,7 @@
 //! Prints results to stdout as text or JSON, and notes to stderr.
 
 use crate::failure::Failure;
+use crate::program_name::with_program_name;
 use clap::ValueEnum;
 use outvote_text::escape_lines;
 use serde::Serialize;
@@ -52,7 +53,7 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, Failure> {
 
 /// Prints a line to stdout. A broken pipe, as caused by `head`, is not an error.
 pub fn line(text: &str) -> Result<(), Failure> {
-    match try_line(text) {
+    match try_line(&with_program_name(text)) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(Failure::failed(format!("cannot write the result to standard output: {error}")))
         }
@@ -85,7 +86,7 @@ pub fn note(text: &str) {
     if let Some(handler) = &*NOTE_HANDLER.lock().unwrap_or_else(PoisonError::into_inner) {
         return handler(text);
     }
-    let line = format!("{}\n", escape_lines(text, 0));
+    let line = format!("{}\n", escape_lines(&with_program_name(text), 0));
     let (done, printed) = sync_channel(2);
     let print = move || {
         let _ = done.send(());

@@ -1,19 +1,19 @@
 //! `outvote demo`: runs and supervises a local cluster of replica processes until Ctrl-C.
 
 use crate::application::App;
-use crate::cluster_folder::{ClusterFolder, FIRST_PORT, Founding, check_ports};
 use crate::desktop;
 use crate::failure::Failure;
 use crate::first_process::leave_to_command;
 use crate::home_folder::HomeFolder;
 use crate::output::{Output, note};
 use crate::page::{get, livez};
-use crate::snapshot_source::Source;
-use crate::trust::Trust;
 use clap::Args;
 use greeting::greet;
 use outvote_crypto::shell::shell_word;
 use outvote_node::new_folder::NewFolder;
+use outvote_operator::cluster_folder::{ClusterFolder, FIRST_PORT, Founding, check_ports};
+use outvote_operator::snapshot_source::Source;
+use outvote_operator::trust::Trust;
 use outvote_types::Mode;
 use std::path::{Path, PathBuf};
 use std::pin::pin;
@@ -117,7 +117,7 @@ impl Demo {
             (None, Some(held))
         } else {
             let from = self.from.as_deref().map(Source::open).transpose()?;
-            from.as_ref().map_or(Ok(()), Source::check_application)?;
+            from.as_ref().map_or(Ok(()), App::check_snapshot)?;
             (Some(folder.make(self.founding(), from.as_ref())?.1), None)
         };
         let places = folder.listens(self.port)?;
@@ -143,7 +143,12 @@ impl Demo {
         let mode = self.mode.unwrap_or(Trust::Byzantine);
         let replicas = self.replicas.unwrap_or(mode.usual_replicas());
         let port = self.port.unwrap_or(FIRST_PORT);
-        Founding { mode: mode.into(), demo: true, ..Founding::of(replicas, port) }
+        Founding {
+            mode: mode.into(),
+            demo: true,
+            rules: outvote_chat::NEWEST_RULES,
+            ..Founding::of(replicas, port)
+        }
     }
 
     /// Checks that the existing directory contains a cluster that matches the requested size, mode

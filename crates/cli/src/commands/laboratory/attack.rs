@@ -2,16 +2,16 @@
 
 use super::TemporaryFolder;
 use super::bench::failure_of;
-use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
 use crate::files;
 use crate::output::{Output, note};
-use crate::stopping::unless_stopped;
 use clap::Args;
 use outvote_bench::BenchError;
 use outvote_bench::attack::{self, AttackReport, GoalResult, Plan, crowd, page, rows};
 use outvote_bench::cluster::ClusterFiles;
+use outvote_command::stopping::unless_stopped;
+use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};

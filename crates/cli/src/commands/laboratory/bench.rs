@@ -1,18 +1,18 @@
 //! `outvote bench`: measures a cluster of real processes in a temporary folder.
 
 use super::TemporaryFolder;
-use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::connection::{runtime, wide_runtime};
 use crate::failure::{Failure, STOPPED};
 use crate::output::{Output, note};
-use crate::stopping::unless_stopped;
-use crate::trust::Trust;
 use clap::{Args, ValueEnum};
 use outvote::KeyPair;
 use outvote_bench::cluster::{Cluster, ClusterFiles};
 use outvote_bench::load::ReadCall;
 use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, ReadsPlan, Signatures};
 use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
+use outvote_command::stopping::unless_stopped;
+use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
+use outvote_operator::trust::Trust;
 use outvote_types::{BoundedVec, Domain, WallTime};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -234,7 +234,11 @@ impl Bench {
         let begun = Instant::now();
         let folder = ClusterFolder::new(root);
         let replicas = self.replicas.unwrap_or(self.mode.usual_replicas());
-        let founding = Founding { mode: self.mode.into(), ..Founding::of(replicas, self.port) };
+        let founding = Founding {
+            mode: self.mode.into(),
+            rules: outvote_chat::NEWEST_RULES,
+            ..Founding::of(replicas, self.port)
+        };
         let committee = folder.create(founding)?;
         // If the quorum needs every replica, nothing would commit after the leader fails.
         if self.falls().is_some() && committee.committee.quorum().is_ok_and(|quorum| quorum.away() == 0) {

@@ -2,14 +2,14 @@
 
 use super::TemporaryFolder;
 use super::bench::failure_of;
-use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::commands::advise::Figures;
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
 use crate::output::note;
-use crate::stopping::unless_stopped;
 use outvote_bench::cluster::{Cluster, ClusterFiles, free_ports};
 use outvote_bench::{Fall, Options};
+use outvote_command::stopping::unless_stopped;
+use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
 use outvote_types::{Mode, Quorum};
 use std::fs;
 use std::path::Path;

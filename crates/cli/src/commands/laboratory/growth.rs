@@ -3,15 +3,15 @@
 
 use super::TemporaryFolder;
 use super::bench::failure_of;
-use crate::cluster_folder::{ClusterFolder, Founding, check_ports};
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
 use crate::output::{Output, note};
-use crate::stopping::unless_stopped;
 use clap::Args;
 use outvote_bench::BenchError;
 use outvote_bench::cluster::ClusterFiles;
 use outvote_bench::growth::{self, Growth, Plan, Record};
+use outvote_command::stopping::unless_stopped;
+use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -5,10 +5,10 @@ mod report;
 
 use crate::failure::Failure;
 use crate::output::{Output, note};
-use crate::trust::Trust;
 use clap::Args;
 use indicatif::ProgressBar;
 use outvote_command::progress::bar;
+use outvote_operator::trust::Trust;
 use outvote_sim::campaign::cores;
 use outvote_sim::{Mode, Options, Reduction, Report, Run, campaign, shrink};
 use outvote_types::{Quorum, ReplicaId};

@@ -1,7 +1,7 @@
 //! A temporary directory for one run of a command.
 
-use crate::medium::unfit;
 use crate::output::note;
+use outvote_operator::medium::unfit;
 use std::path::{Path, PathBuf};
 
 /// A directory inside the system's temporary directory. It is removed on drop, unless `mem::forget`

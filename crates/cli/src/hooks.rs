@@ -1,0 +1,120 @@
+//! Connects the operator commands to this program's applications: the chat and the key-value store.
+
+use crate::application::App;
+use clap::Args;
+use outvote::{Application, Home, Member, Network, Node, NodeHandle};
+use outvote_chat::terminal::escape_name;
+use outvote_command::address::addresses_for_link;
+use outvote_command::failure::Failure;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::identities::Identities;
+use outvote_command::output::Output;
+use outvote_command::web_address::local_url;
+use outvote_operator::commands::Commands;
+use outvote_operator::hooks::{Hooks, Invitation, InvitationFuture};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Browsers store keys by web address, so they lose access when that address stops answering.
+const BROWSER_KEYS: &str = "Anyone who uses the web app at this machine's address loses their name and rooms when it \
+    stops, unless they first link a device at another machine or save a recovery code";
+
+/// The `--app` option of `start` and `testnet`.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(crate) struct AppOption {
+    /// The application to run. By default, a replica directory keeps the application that ran in it
+    /// before, and `outvote start` runs the chat in a new directory.
+    #[arg(long, value_enum)]
+    app: Option<App>,
+}
+
+/// Runs an operator command with this program's applications.
+pub(crate) fn run(command: Commands<AppOption>, output: Output) -> Result<(), Failure> {
+    let hooks: Arc<dyn Hooks> = Arc::new(command.extra().copied().unwrap_or_default());
+    command.run(&hooks, output)
+}
+
+impl Hooks for AppOption {
+    fn open_node(&self, home: Home) -> Result<Node, Failure> {
+        Ok(match App::of_home(home.root(), self.app)? {
+            App::Chat => Node::open(home, outvote_chat::Chat)?.routes(outvote_chat::routes),
+            App::Kv => Node::open(home, outvote_kv::Kv)?,
+        })
+    }
+
+    fn application(&self, home: &Home, expected: Option<&str>) -> Result<Box<dyn Application>, Failure> {
+        check_application(home)?;
+        Ok(App::of_home(home.root(), expected.and_then(App::named))?.boxed())
+    }
+
+    fn prepare_directory(&self, home: &Path) -> Result<(), Failure> {
+        // Without `--app`, the directory stays free for any program, including the user's own.
+        self.app.map_or(Ok(()), |app| App::claim(home, Some(app)).map(drop))
+    }
+
+    fn newest_rules(&self) -> u16 {
+        outvote_chat::NEWEST_RULES
+    }
+
+    fn owner_invitation<'a>(
+        &'a self,
+        handle: &'a NodeHandle,
+        own: &'a Member,
+        network: &'a Network,
+    ) -> InvitationFuture<'a> {
+        Box::pin(async move {
+            App::of_home(handle.home(), self.app).ok().filter(|app| *app == App::Chat)?;
+            let (invitation, file) = (outvote_chat::owner_link(handle).await?, handle.committee());
+            let replicas = addresses_for_link(file, Some(own.consensus_key));
+            let link = |url: String| invitation.link(&url, "", &replicas);
+            let public = outvote_chat::public_url(network, file.address(handle.me()).unwrap_or_default());
+            let (local, public) = (link(local_url(network.http)), public.map(link));
+            // A browser stores a user's key per address, so the owner should start at the public
+            // one.
+            let message = format!(
+                "To join the chat as this replica's owner, open this link once most replicas are running. It works only \
+                 once, so keep it private:\n  {}",
+                public.as_ref().unwrap_or(&local)
+            );
+            Some(Invitation { local, public, message })
+        })
+    }
+
+    fn removal_warning(&self) -> Option<String> {
+        Some(format!("{BROWSER_KEYS}. Its owner must keep client/ in its directory if that holds chat keys"))
+    }
+
+    fn retirement_advice(&self, home: &Path) -> String {
+        let names = Identities::of(&HomeFolder { home: home.into() }).names();
+        let names: Vec<String> = names.iter().map(|name| escape_name(name).to_string()).collect();
+        let directory = if names.is_empty() {
+            "Its directory holds no chat keys, and can be deleted afterwards".into()
+        } else {
+            format!(
+                "Keep its directory: client/ holds the chat keys of {}, and `outvote chat` still works with it. Without those keys, each \
+             name and its encrypted rooms are lost, unless you first link another device (`outvote chat devices add`) or save a \
+             recovery code (`outvote chat devices code`)",
+                names.join(", ")
+            )
+        };
+        format!(
+            "{BROWSER_KEYS}. Stop it after that, once `outvote status` shows that the current members are running. {directory}"
+        )
+    }
+}
+
+/// Fails if the directory belongs to an application that this program lacks. Saving executes the
+/// last blocks, which requires that application.
+fn check_application(home: &Home) -> Result<(), Failure> {
+    // Read errors are ignored here and reported by the code that needs the file.
+    let owner = match home.application() {
+        Ok(Some(name)) if App::named(&name).is_none() => format!("the application `{name}`"),
+        Ok(None) if home.root().join("data/state.redb").exists() => "an application without a name".into(),
+        _ => return Ok(()),
+    };
+    Err(Failure::usage(format!(
+        "{} holds the state of {owner}, which this program does not have: the program that has it saves it, with one call of \
+         `outvote::Snapshot::save` (docs/members.md)",
+        home.root().display()
+    )))
+}

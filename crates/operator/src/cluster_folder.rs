@@ -1,0 +1,376 @@
+//! A cluster directory, as created by `demo` and `testnet`, which contains the directories of all
+//! replicas.
+
+use crate::snapshot_source::Source;
+use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
+use outvote_client::MemberEntry;
+use outvote_command::failure::Failure;
+use outvote_command::files::{self, CONFIG_BYTES_MAX};
+use outvote_command::home_folder::{committee_text, lineage_at};
+use outvote_node::StartOver;
+use outvote_node::atomic_file::DRAFT_ENDING;
+use outvote_node::new_folder::{self, NewFolder};
+use outvote_session::borders::with_lineage;
+use outvote_session::committee_file::machine_names;
+use outvote_session::handovers::{handovers_in, with_handovers};
+use outvote_types::{Handovers, Mode, Parameters, Quorum, marked_salt};
+use std::fs::{self, File, TryLockError};
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// The offset from a replica's HTTP port to its peer port.
+const LINK_PORT_OFFSET: u16 = 100;
+/// The default machine names of a demo, used unless its committee file has names.
+const DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
+/// The file that records the path of the latest snapshot.
+const SAVED_FILE: &str = "saved-in";
+/// The maximum number of replicas in a cluster directory. With more, HTTP and peer ports would
+/// overlap.
+const REPLICAS_MAX: usize = 100;
+/// The default HTTP port of the first replica.
+pub const FIRST_PORT: u16 = 4000;
+/// How long to wait for the replicas of a killed demo to release their ports. `LOOK_EVERY` is the
+/// polling interval.
+const PORTS_PATIENCE: Duration = Duration::from_secs(3);
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+
+/// The addresses on which a replica listens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Listens {
+    /// The address for other replicas and clients.
+    pub links: SocketAddr,
+    /// The address of the web server.
+    pub http: SocketAddr,
+}
+
+/// The settings of a new cluster.
+#[derive(Clone, Copy, Debug)]
+pub struct Founding {
+    pub mode: Mode,
+    pub replicas: usize,
+    /// The first replica's HTTP port. The others use the following ports.
+    pub first_port: u16,
+    /// True if `outvote traitor` may make the replicas lie.
+    pub demo: bool,
+    pub parameters: Parameters,
+    /// The version of the application's rules with which the cluster starts.
+    pub rules: u16,
+}
+
+impl Founding {
+    /// Returns the settings of a Byzantine-mode cluster with default parameters and the first
+    /// rules version.
+    pub fn of(replicas: usize, first_port: u16) -> Self {
+        let (mode, parameters) = (Mode::Byzantine, Parameters::default());
+        Self { mode, replicas, first_port, demo: false, parameters, rules: 1 }
+    }
+}
+
+/// A directory that contains a committee file and one subdirectory per replica.
+#[derive(Clone, Debug)]
+pub struct ClusterFolder {
+    root: PathBuf,
+}
+
+impl ClusterFolder {
+    pub fn new(root: impl Into<PathBuf>) -> Self {
+        Self { root: root.into() }
+    }
+
+    pub fn committee_path(&self) -> PathBuf {
+        self.root.join("committee.toml")
+    }
+
+    /// Returns the existing replica directories in order.
+    pub fn homes(&self) -> Vec<PathBuf> {
+        self.numbered_homes().into_iter().map(|(_, home)| home).collect()
+    }
+
+    /// Like `homes`, but with each directory's number, so that a missing directory does not shift
+    /// the others.
+    pub fn numbered_homes(&self) -> Vec<(usize, PathBuf)> {
+        (0..REPLICAS_MAX).map(|id| (id, self.home(id))).filter(|(_, home)| home.is_dir()).collect()
+    }
+
+    /// Returns the directories of this committee's members, with their replica IDs. After a
+    /// membership change, an ID can differ from the number in the directory's name.
+    pub fn homes_of(&self, file: &CommitteeFile) -> Vec<(usize, PathBuf)> {
+        if file.committee.epoch.0 == 0 {
+            return self.numbered_homes();
+        }
+        let placed = |home: PathBuf| {
+            let key = Home::new(&home).keys().ok()?.consensus.public_key();
+            Some((file.committee.members.iter().position(|member| member.consensus_key == key)?, home))
+        };
+        let mut homes: Vec<_> = self.homes().into_iter().filter_map(placed).collect();
+        homes.sort();
+        homes
+    }
+
+    fn home(&self, id: usize) -> PathBuf {
+        self.root.join(format!("replica-{id}"))
+    }
+
+    /// Creates all replica directories, or none if anything fails.
+    pub fn create(&self, founding: Founding) -> Result<CommitteeFile, Failure> {
+        let (file, folder) = self.make(founding, None)?;
+        folder.keep();
+        Ok(file)
+    }
+
+    /// Like `create`, but the directories are removed again unless the caller keeps the returned
+    /// `NewFolder`. If a snapshot is given, the replicas start from its state.
+    pub fn make(
+        &self,
+        founding: Founding,
+        from: Option<&Source>,
+    ) -> Result<(CommitteeFile, NewFolder), Failure> {
+        let count = founding.replicas;
+        // Reject too many replicas for any cluster, or too few for this mode.
+        Quorum::of(founding.mode, count).map_err(Failure::usage)?;
+        if count > REPLICAS_MAX {
+            return Err(Failure::usage(format!(
+                "{count} replicas are too many for one machine: at most {REPLICAS_MAX}"
+            )));
+        }
+        // Check the last replica's ports, which are the highest, before creating anything.
+        addresses(founding.first_port, count - 1)?;
+        let refused = |what| Failure::usage(format!("{} {what}: choose another folder", self.root.display()));
+        if self.committee_path().is_file() {
+            return Err(refused("holds a cluster already"));
+        }
+        let mut folder = NewFolder::begin(&self.root, is_part).map_err(|error| match error {
+            NodeError::HomeExists { .. } => refused("is not empty and holds no cluster"),
+            other => other.into(),
+        })?;
+        from.map_or(Ok(()), |from| from.check_room(&self.root, count))?;
+        let file = self.fill(founding, from)?;
+        folder.finish()?;
+        Ok((file, folder))
+    }
+
+    fn fill(&self, founding: Founding, from: Option<&Source>) -> Result<CommitteeFile, Failure> {
+        let Founding { mode, replicas, first_port, demo, parameters, rules } = founding;
+        let (mut members, mut pages) = (Vec::new(), Vec::new());
+        for id in 0..replicas {
+            let Listens { links, http } = addresses(first_port, id)?;
+            let (_, keys) = Home::init(self.home(id), links, http)?;
+            members.push(entry(&keys, links));
+            pages.push(http.to_string());
+        }
+        let (file, handovers) = match from {
+            Some(from) => from.successor(mode, members, demo, parameters)?,
+            None => {
+                let file = CommitteeFile::create_in(mode, members, salt(rules)?, demo, parameters);
+                (file.map_err(Failure::usage)?, Handovers::default())
+            }
+        };
+        let file = file.with_http(pages);
+        // Copy the state before writing the committee file, which marks the cluster as complete.
+        if let Some(from) = from {
+            from.fill(&self.homes(), &file.committee, &handovers)?;
+        }
+        self.install(&with_handovers(&file.to_toml_with_names(&[]), &handovers))?;
+        Ok(file)
+    }
+
+    /// Writes the committee file into every replica directory, and into the cluster directory for
+    /// clients.
+    fn install(&self, text: &str) -> Result<(), Failure> {
+        let own = self.homes().into_iter().map(|home| Home::new(home).committee());
+        // The top-level file marks the cluster as complete, so it is written last.
+        for path in own.chain([self.committee_path()]) {
+            // Skip unchanged files, so that a normal start needs no fsync.
+            if committee_text(&path).is_ok_and(|there| there == text) {
+                continue;
+            }
+            files::replace_public(&path, text.as_bytes())?;
+        }
+        files::create_private_folder(&self.root.join("client/identities"))
+    }
+
+    /// Returns true if a request to restart the demo from scratch is due, and consumes that
+    /// request.
+    pub fn take_wish_to_start_over(&self) -> bool {
+        StartOver::read(&self.root).is_some_and(|wish| wish.wait.is_zero()) && self.drop_wish_to_start_over()
+    }
+
+    /// Removes any request to start over, even one that is not due yet. Returns true if there was
+    /// one.
+    pub fn drop_wish_to_start_over(&self) -> bool {
+        StartOver::remove(&self.root).unwrap_or(false)
+    }
+
+    /// Records the path of the snapshot in which this cluster was saved.
+    pub fn note_saved(&self, file: &Path) {
+        let file = std::path::absolute(file).unwrap_or_else(|_| file.into());
+        // Errors are ignored: the record is only a hint, and the snapshot is complete without it.
+        let _ = fs::write(self.root.join(SAVED_FILE), file.to_string_lossy().as_bytes());
+    }
+
+    /// Returns the path of the latest snapshot, if one was saved.
+    pub fn saved(&self) -> Option<String> {
+        files::read(&self.root.join(SAVED_FILE), CONFIG_BYTES_MAX).ok()
+    }
+
+    /// Marks the directory as a complete cluster, clearing any marker left by a process that was
+    /// killed while creating or abandoning it.
+    pub fn confirm(&self) {
+        new_folder::confirm(&self.root);
+    }
+
+    /// Marks the cluster for replacement by the next one created here. Fails, leaving the cluster
+    /// intact, if no new cluster could be created in this directory.
+    pub fn abandon(&self) -> Result<(), Failure> {
+        // Take the lock, because another demo may have started here.
+        let _held = self.hold()?;
+        if let Some(stranger) = new_folder::stranger_in(&self.root, is_part)? {
+            let stranger = stranger.display();
+            return Err(Failure::failed(format!(
+                "{stranger} is not the demonstration's: move it elsewhere, and start over then"
+            )));
+        }
+        new_folder::abandon(&self.root)?;
+        let path = self.committee_path();
+        fs::remove_file(&path).map_err(|error| files::cannot("remove", &path, &error))
+    }
+
+    /// Locks the directory until the returned file is dropped or the process exits.
+    pub fn hold(&self) -> Result<File, Failure> {
+        let folder = File::open(&self.root).map_err(|error| files::cannot("open", &self.root, &error))?;
+        match folder.try_lock() {
+            Err(TryLockError::WouldBlock) => Err(Failure::failed(format!(
+                "a demo runs in {} already: stop it, or choose another --home and another --port",
+                self.root.display()
+            ))),
+            // If the file system cannot lock the directory, each replica's own lock still prevents
+            // duplicate processes.
+            Err(TryLockError::Error(_)) | Ok(()) => Ok(folder),
+        }
+    }
+
+    /// Returns the replicas' listen addresses, derived from `first_port` if given and otherwise
+    /// from their configurations.
+    pub fn listens(&self, first_port: Option<u16>) -> Result<Vec<Listens>, Failure> {
+        let one = |(id, home): (usize, PathBuf)| match first_port {
+            Some(port) => addresses(port, id),
+            None => configured(&home),
+        };
+        self.numbered_homes().into_iter().map(one).collect()
+    }
+
+    /// Writes these addresses into the replicas' configurations and the committee files. Addresses
+    /// are not part of the committee's identity, so they can change freely.
+    pub fn move_to(&self, places: &[Listens]) -> Result<(), Failure> {
+        let path = self.committee_path();
+        let mut file = outvote::load_committee(&path)?;
+        let (text, lineage, members) = (committee_text(&path)?, lineage_at(&path)?, self.homes_of(&file));
+        let (mut names, handovers) = (machine_names(&text), handovers_in(&text));
+        if names.iter().all(String::is_empty) {
+            names = DEMO_NAMES.map(String::from).into();
+        }
+        for (home, place) in self.homes().into_iter().zip(places) {
+            if configured(&home)? != *place {
+                let path = Home::new(&home).config();
+                let text = files::read(&path, CONFIG_BYTES_MAX)?;
+                // Replace the file atomically, because a truncated configuration would silently
+                // have different settings.
+                files::replace_public(&path, readdressed(&text, *place).as_bytes())?;
+            }
+            let Some(&(id, _)) = members.iter().find(|(_, member)| *member == home) else { continue };
+            if let (Some(address), Some(page)) = (file.addresses.get_mut(id), file.http.get_mut(id)) {
+                *address = dialled(place.links);
+                *page = dialled(place.http);
+            }
+        }
+        self.install(&with_lineage(&with_handovers(&file.to_toml_with_names(&names), &handovers), &lineage))
+    }
+}
+
+/// Checks that all ports are free before starting, because a replica would report the failure only
+/// in its log.
+pub fn check_ports(places: &[Listens]) -> Result<(), Failure> {
+    let began = Instant::now();
+    let first = places.first().map_or(FIRST_PORT, |place| place.http.port());
+    // Suggest a port that is far enough away for a hundred replicas' HTTP and peer ports.
+    let other = if first < 60_000 { first + 1000 } else { FIRST_PORT };
+    for address in places.iter().flat_map(|place| [place.http, place.links]) {
+        while let Err(error) = TcpListener::bind(address) {
+            if error.kind() != ErrorKind::AddrInUse {
+                return Err(Failure::failed(format!(
+                    "cannot listen on {address}: {error}: choose other ports, such as --port {other}"
+                )));
+            }
+            if began.elapsed() > PORTS_PATIENCE {
+                return Err(Failure::failed(format!(
+                    "port {} is taken, perhaps by another outvote: choose others, such as --port {other}",
+                    address.port()
+                )));
+            }
+            std::thread::sleep(LOOK_EVERY);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the listen addresses in a replica's configuration file, ignoring environment variables.
+fn configured(home: &Path) -> Result<Listens, Failure> {
+    let network = NodeConfig::load_with(&Home::new(home).config(), [])?.network;
+    Ok(Listens { links: network.listen, http: network.http })
+}
+
+/// Returns the address with which this machine can connect to a local listen address.
+fn dialled(address: SocketAddr) -> String {
+    if address.ip().is_unspecified() {
+        SocketAddr::from((Ipv4Addr::LOCALHOST, address.port())).to_string()
+    } else {
+        address.to_string()
+    }
+}
+
+/// Replaces the listen addresses in a configuration, preserving all other lines, including the
+/// user's edits.
+fn readdressed(text: &str, Listens { links, http }: Listens) -> String {
+    let lines = text.lines().map(|line| match line.split('=').next().map(str::trim) {
+        Some("listen") => format!("listen = \"{links}\""),
+        Some("http") => format!("http = \"{http}\""),
+        _ => line.to_string(),
+    });
+    lines.collect::<Vec<_>>().join("\n") + "\n"
+}
+
+/// Returns true if a file with this name belongs in a cluster directory.
+fn is_part(name: &str) -> bool {
+    let is_home = name.strip_prefix("replica-").is_some_and(|id| id.parse::<usize>().is_ok());
+    let is_draft = name.strip_prefix("committee.toml").is_some_and(|rest| rest.starts_with(DRAFT_ENDING));
+    is_home || is_draft || ["committee.toml", "committee.toml.new", "client", SAVED_FILE].contains(&name)
+}
+
+fn addresses(first_port: u16, id: usize) -> Result<Listens, Failure> {
+    if first_port == 0 {
+        return Err(Failure::usage("a page on port 0 cannot be found: choose a port, such as 4000"));
+    }
+    let too_high = || {
+        Failure::usage(format!("port {first_port} leaves no room for all replicas: choose a lower --port"))
+    };
+    let id = u16::try_from(id).map_err(|_| too_high())?;
+    let http = first_port.checked_add(id).ok_or_else(too_high)?;
+    let links = http.checked_add(LINK_PORT_OFFSET).ok_or_else(too_high)?;
+    let [links, http] = [links, http].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    Ok(Listens { links, http })
+}
+
+fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
+    let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
+    MemberEntry { member, address: address.to_string() }
+}
+
+/// Generates the random salt that makes this cluster's ID unique, marked with the application's
+/// initial rules version.
+pub(crate) fn salt(rules: u16) -> Result<[u8; 32], Failure> {
+    let mut salt = [0; 32];
+    getrandom::fill(&mut salt).map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+    Ok(marked_salt(salt, rules))
+}

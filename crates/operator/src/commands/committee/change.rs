@@ -1,0 +1,358 @@
+//! The commands with which an operator signs a membership change, an approval or a new address.
+
+use super::create::{check_distinct, entry, name_of};
+use super::picture::Picture;
+use crate::cluster_folder::ClusterFolder;
+use crate::commands::init::PublicPart;
+use crate::hooks::Hooks;
+use crate::members::{list, short};
+use crate::trust::Trust;
+use clap::Args;
+use outvote::{ChangeRefusal, Home, Member, Newcomer, OpenChange, Operator, ReplicaId, Wish};
+use outvote_command::address::{Reached, page_for_others};
+use outvote_command::cluster_report::{gather, name_machines};
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::following;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::{Output, confirm, note};
+use outvote_command::time_words::day;
+use outvote_crypto::shell::shell_word;
+use outvote_types::Control;
+use serde_json::{Value, json};
+use tokio::runtime::Runtime;
+
+const NEEDS_SNAPSHOT: &str = "this cluster began from a snapshot and has no checkpoint yet, so a new machine cannot copy the state \
+    from the members. Run `outvote snapshot restore FILE` on it with that snapshot, before its first start";
+
+/// The options that select the signing replica and skip the confirmation prompt.
+#[derive(Debug, Args)]
+pub struct Signing {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// Signs without asking for confirmation. Required in scripts.
+    #[arg(long)]
+    yes: bool,
+}
+
+/// A membership change as given on the command line.
+pub(super) struct Wanted {
+    pub(super) mode: Option<Trust>,
+    pub(super) leave: Vec<u16>,
+    pub(super) come: Vec<String>,
+}
+
+/// An operator's connection to the cluster, with the open membership changes that it reported.
+struct Desk {
+    runtime: Runtime,
+    operator: Operator,
+    me: u16,
+    open: Vec<OpenChange>,
+}
+
+impl Desk {
+    fn open(folder: &HomeFolder) -> Result<Self, Failure> {
+        let (runtime, operator) = (runtime()?, operator_of(folder)?);
+        runtime.block_on(following::may_follow(folder))?;
+        let open = runtime.block_on(operator.changes()).map_err(refused)?;
+        let (key, file) = (Home::new(folder.path()).keys()?.consensus.public_key(), operator.committee());
+        let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
+        let me = own.ok_or_else(|| refused(ChangeRefusal::NoMember))?.0;
+        Ok(Self { runtime, operator, me, open })
+    }
+
+    /// Gathers the status report of all replicas, labelled with their machine names.
+    fn report(&self) -> Result<Value, Failure> {
+        let file = self.operator.committee();
+        let name =
+            |member: &Member| self.operator.place_of(member).map(|place| place.name).unwrap_or_default();
+        let names: Vec<String> = file.committee.members.iter().map(name).collect();
+        let mut report = self.runtime.block_on(gather(file))?;
+        name_machines(&mut report, &names);
+        Ok(report)
+    }
+
+    /// Explains why no open change begins with these digits.
+    fn why_not_open(&self, digits: &str) -> String {
+        let lineage = self.operator.lineage();
+        let borders: Vec<_> = lineage.proofs().iter().filter_map(|proof| proof.border()).collect();
+        let mut changes =
+            borders.iter().filter_map(|border| Some((Control::of(border)?.change.id(), border.time)));
+        if let Some((_, time)) = changes.find(|(id, _)| id.to_hex().starts_with(digits)) {
+            return format!(
+                "change {digits} has already taken effect, on {} (UTC), so there is nothing to sign",
+                day(time.0)
+            );
+        }
+        let cancelled = borders.last().map(|last| {
+            format!(
+                " If it was open on {} (UTC), another change may have taken effect first, which cancels all open changes.",
+                day(last.time.0)
+            )
+        });
+        format!(
+            "no open change begins with `{digits}`, and none has taken effect.{} It may be mistyped, withdrawn or expired. `outvote \
+             committee show` lists the open changes; propose it again if it is still needed",
+            cancelled.unwrap_or_default()
+        )
+    }
+
+    /// Refuses a new machine that has the address of a member that stays. Returns a warning for
+    /// each new machine that does not answer at its address.
+    fn check_addresses(&self, come: &[Newcomer], leave: &[u16]) -> Result<Vec<String>, Failure> {
+        let (file, mut warnings) = (self.operator.committee(), Vec::new());
+        for new in come {
+            let (address, answered) =
+                (&new.address, self.runtime.block_on(Operator::link_key_at(&new.address)));
+            if answered == Some(new.member.link_key) {
+                continue;
+            }
+            let members = (0..).zip(file.committee.members.iter().zip(&file.addresses));
+            let mut staying = members.filter(|(id, _)| !leave.contains(id));
+            let owner = staying.find(|(_, (member, own))| {
+                answered == Some(member.link_key) || own.eq_ignore_ascii_case(address)
+            });
+            if let Some((id, _)) = owner {
+                return Err(Failure::usage(format!(
+                    "{address} is the address of replica {id}, which stays: run `outvote init --again --address HOST:PORT` on the new \
+                     machine, and propose the identity that it prints"
+                )));
+            }
+            warnings.push(format!(
+                "the new machine does not answer at {address} now. The change waits until the members have reached it"
+            ));
+        }
+        Ok(warnings)
+    }
+
+    /// Returns the open change whose ID begins with these digits, and its summary.
+    fn find(&self, hooks: &dyn Hooks, digits: &str) -> Result<(&OpenChange, Picture), Failure> {
+        let is_meant = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
+        let open = match self.open.iter().filter(is_meant).collect::<Vec<_>>()[..] {
+            [open] => open,
+            [] => return Err(Failure::usage(self.why_not_open(digits))),
+            _ => {
+                return Err(Failure::usage(format!(
+                    "more than one open change begins with `{digits}`: give more digits, from `outvote committee show --output json`"
+                )));
+            }
+        };
+        let place = |member: &Member| {
+            let (address, http, name) = Default::default();
+            self.operator.place_of(member).unwrap_or(Newcomer { member: *member, address, http, name })
+        };
+        let come: Vec<Newcomer> = open.change.come.iter().map(place).collect();
+        let mut picture =
+            Picture::of(hooks, &open.change, &come, &self.operator.committee(), &self.report()?)?;
+        let stands = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
+        picture.approved_by =
+            open.approvals.iter().map(|(id, _)| *id).filter(stands).map(|id| id.0).collect();
+        Ok((open, picture))
+    }
+}
+
+impl Signing {
+    pub(super) fn propose(&self, hooks: &dyn Hooks, wanted: &Wanted, output: Output) -> Result<(), Failure> {
+        let come = newcomers(&wanted.come)?;
+        let desk = Desk::open(&self.folder)?;
+        let file = desk.operator.committee();
+        let n = file.addresses.len();
+        if let Some(id) = wanted.leave.iter().find(|id| usize::from(**id) >= n) {
+            return Err(Failure::usage(format!(
+                "there is no replica {id}: they are numbered 0 to {}",
+                n - 1
+            )));
+        }
+        let unreached = desk.check_addresses(&come, &wanted.leave)?;
+        let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
+        let wish = Wish { mode: wanted.mode.map(Into::into), leave, come: come.clone() };
+        let proposal = desk.operator.draft(wish).map_err(refused)?;
+        // Reject a duplicate proposal. It would have a different expiry time, so approvals of the
+        // two would not add up.
+        let new = &proposal.change;
+        let mut others = desk.open.iter().map(|open| &open.change);
+        if let Some(same) =
+            others.find(|old| (old.mode, &old.leave, &old.come) == (new.mode, &new.leave, &new.come))
+        {
+            return Err(Failure::usage(format!(
+                "this is proposed already: say yes to it with `outvote committee approve {}`",
+                short(&same.id().to_hex())
+            )));
+        }
+        let report = desk.report()?;
+        let mut picture = Picture::of(hooks, new, &come, &file, &report)?;
+        picture.warnings.extend(unreached);
+        let has_checkpoint =
+            list(&report, "replicas").any(|replica| replica["stable_checkpoint"].as_u64() > Some(0));
+        if !come.is_empty() && !has_checkpoint && !self.folder.handovers().is_empty() {
+            picture.warnings.push(NEEDS_SNAPSHOT.into());
+        }
+        self.ask(&picture, "Propose this, and say yes to it?")?;
+        desk.runtime.block_on(desk.operator.propose(&proposal)).map_err(refused)?;
+        said_yes(picture, desk.me, output)
+    }
+
+    pub(super) fn approve(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
+        let desk = Desk::open(&self.folder)?;
+        let (open, picture) = desk.find(hooks, digits)?;
+        self.ask(&picture, "Say yes to this?")?;
+        desk.runtime.block_on(desk.operator.approve(open.change.id())).map_err(refused)?;
+        said_yes(picture, desk.me, output)
+    }
+
+    pub(super) fn withdraw(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
+        let desk = Desk::open(&self.folder)?;
+        let (open, mut picture) = desk.find(hooks, digits)?;
+        if !picture.approved_by.contains(&desk.me) {
+            return Err(refused(ChangeRefusal::NotApproved));
+        }
+        picture.warnings.clear();
+        self.ask(&picture, "Take your yes back? It cannot be given to this change again.")?;
+        desk.runtime.block_on(desk.operator.withdraw(open.change.id())).map_err(refused)?;
+        picture.approved_by.retain(|id| *id != desk.me);
+        output.print(&picture, |picture| {
+            format!(
+                "your yes to change {} counts no more. Its signature is out, though: in a liar's hands it holds until the change lapses",
+                short(&picture.id)
+            )
+        })
+    }
+
+    /// Prints the summary and asks for confirmation. The summary is printed even with `--yes`, so
+    /// that a script's log shows what was signed.
+    fn ask(&self, picture: &Picture, question: &str) -> Result<(), Failure> {
+        note(&picture.in_words());
+        match if self.yes { Some(true) } else { confirm(question) } {
+            Some(true) => Ok(()),
+            Some(false) => Err(Failure::failed("nothing was signed")),
+            None => Err(Failure::usage("nothing was signed: run this at a terminal, or add --yes")),
+        }
+    }
+}
+
+fn said_yes(mut picture: Picture, me: u16, output: Output) -> Result<(), Failure> {
+    picture.approved_by.push(me);
+    picture.approved_by.sort_unstable();
+    picture.approved_by.dedup();
+    output.print(&picture, |picture| {
+        let (id, given, needed) = (short(&picture.id), picture.approved_by.len(), picture.needed);
+        if given < needed {
+            format!("The change has {given} of the {needed} approvals that it needs. The other operators run this on their own machines: outvote committee approve {id}")
+        } else {
+            format!("change {id} is agreed, and takes effect by itself: `outvote status` says if it waits for anything")
+        }
+    })
+}
+
+fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
+    let parts = given.iter().map(|text| PublicPart::read(text)).collect::<Result<Vec<_>, _>>()?;
+    check_distinct(given, &parts)?;
+    let newcomer = |(given, part): (&String, &PublicPart)| {
+        let (entry, http) = (entry(part)?, page_for_others(&part.http, &part.address).unwrap_or_default());
+        Ok(Newcomer {
+            member: entry.member,
+            address: entry.address,
+            http: http.into(),
+            name: name_of(given, part),
+        })
+    };
+    given.iter().zip(&parts).map(newcomer).collect()
+}
+
+fn operator_of(folder: &HomeFolder) -> Result<Operator, Failure> {
+    folder.committee_path()?;
+    let home = Home::new(folder.path());
+    if !home.config().exists() {
+        let homes = ClusterFolder::new(folder.path()).homes();
+        let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
+        return Err(Failure::usage(format!(
+            "this takes a member's key, and {} is no replica's home: name one{}",
+            folder.path().display(),
+            such.unwrap_or_default()
+        )));
+    }
+    Ok(Operator::of(&home)?)
+}
+
+fn refused(refusal: ChangeRefusal) -> Failure {
+    match refusal {
+        ChangeRefusal::Unheard(_) | ChangeRefusal::TooSoon => Failure::failed(refusal),
+        _ => Failure::usage(refusal),
+    }
+}
+
+/// Parses a prefix of a change ID.
+pub(super) fn digits(text: &str) -> Result<String, String> {
+    if (4..=64).contains(&text.len()) && text.chars().all(|sign| sign.is_ascii_hexdigit()) {
+        return Ok(text.to_ascii_lowercase());
+    }
+    Err("a change is named by at least four of its first digits, as `outvote committee show` lists them"
+        .into())
+}
+
+/// Announces this replica's new address, or corrects the address of a proposed new replica.
+///
+/// For another port, also change `network.listen` in config/config.toml, and restart.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote committee address ada.example.net:4100")]
+pub struct Announce {
+    /// The address at which other replicas and clients can reach this replica.
+    #[arg(value_name = "HOST:PORT", value_parser = Reached::parse)]
+    address: Reached,
+    /// The address at which others can reach this replica's HTTP server. Defaults to the current
+    /// address.
+    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
+    http: Option<Reached>,
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Announce {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (runtime, operator, address) = (runtime()?, operator_of(&self.folder)?, self.address.as_str());
+        runtime.block_on(following::may_follow(&self.folder))?;
+        let announcing = operator.announce(address, self.http.as_ref().map(Reached::as_str));
+        let told = runtime.block_on(announcing).map_err(refused)?;
+        let keys = Home::new(self.folder.path()).keys()?;
+        let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
+        self.update_noted_address(&operator, &own);
+        self.warn_of_shared_web_address(&operator, &own);
+        if runtime.block_on(Operator::link_key_at(address)) != Some(own.link_key) {
+            note(&format!(
+                "warning: this replica does not answer at {address} from here. If the address is wrong, run this command again. For a new \
+                 port, also change `network.listen` in config/config.toml and restart the replica"
+            ));
+        }
+        output.print(&json!({"address": address, "told": told}), |_| {
+            format!("this member is at {address} from now on: {told} of the members know, and pass it on")
+        })
+    }
+
+    /// This is not refused, because replicas behind one reverse proxy can share a web address.
+    fn warn_of_shared_web_address(&self, operator: &Operator, own: &Member) {
+        let (Some(http), file) = (self.http.as_ref().map(Reached::as_str), operator.committee()) else {
+            return;
+        };
+        let mut members = file.committee.members.iter().zip(&file.http);
+        if let Some(id) =
+            members.position(|(member, other)| member != own && other.eq_ignore_ascii_case(http))
+        {
+            note(&format!(
+                "warning: {http} is also the web address of replica {id}. If that is a mistake, run this command again with the \
+                 right --http"
+            ));
+        }
+    }
+
+    /// A new machine signs the address in its `config/address` whenever it is proposed again, so
+    /// that file must not keep the old address. The announcement is valid even if this fails.
+    fn update_noted_address(&self, operator: &Operator, own: &Member) {
+        let home = Home::new(self.folder.path());
+        let is_newcomer = !operator.committee().committee.members.contains(own);
+        if let Some(place) = operator.place_of(own).filter(|_| is_newcomer)
+            && let Err(error) = home.note_address(&place.address, &place.http, &place.name)
+        {
+            note(&format!("warning: the old address stays in config/address: {error}"));
+        }
+    }
+}

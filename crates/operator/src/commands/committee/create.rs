@@ -1,0 +1,211 @@
+//! `outvote committee create`: builds a committee file from public identities, so that operators
+//! never share a secret key.
+
+use crate::cluster_folder::salt;
+use crate::commands::init::{PublicPart, shown};
+use crate::hooks::Hooks;
+use crate::parameters::Agreed;
+use crate::snapshot_source::Source;
+use crate::trust::Trust;
+use clap::Args;
+use outvote::{CommitteeFile, Member, PublicKey};
+use outvote_client::MemberEntry;
+use outvote_command::address::{Reached, is_here, page_for_others};
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::output::{Output, note};
+use outvote_session::committee_file::is_machine_name;
+use outvote_session::handovers::with_handovers;
+use outvote_types::Handovers;
+use serde_json::json;
+use std::io::{IsTerminal as _, stderr, stdin};
+use std::num::NonZeroU16;
+use std::path::{Path, PathBuf};
+
+/// Creates a committee file, which every operator checks and installs as `config/committee.toml`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
+)]
+pub struct Create {
+    /// Each replica's public identity: the output of its `outvote init`, or a file that contains
+    /// it. Replicas take turns as leader in this order.
+    #[arg(required = true)]
+    public_parts: Vec<String>,
+    /// The committee file to write. An existing file is never overwritten.
+    #[arg(short = 'o', long = "file")]
+    file: PathBuf,
+    /// The fault tolerance mode of the cluster.
+    #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
+    mode: Trust,
+    /// The rules version with which the chat starts. Defaults to the newest version that all
+    /// replicas support. With 1, older programs can read the file.
+    #[arg(long, value_name = "N")]
+    rules: Option<NonZeroU16>,
+    /// Starts the cluster from this snapshot, keeping all of its data.
+    #[arg(long, value_name = "FILE", conflicts_with = "rules")]
+    from: Option<PathBuf>,
+    #[command(flatten)]
+    agreed: Agreed,
+}
+
+impl Create {
+    pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        let mut create = self;
+        if create.file.is_dir() {
+            create.file.push("committee.toml");
+        }
+        let parts =
+            create.public_parts.iter().map(|text| PublicPart::read(text)).collect::<Result<Vec<_>, _>>()?;
+        let members = parts.iter().map(entry).collect::<Result<Vec<_>, _>>()?;
+        check_distinct(&create.public_parts, &parts)?;
+        let pages = parts.iter().map(|part| page_for_others(&part.http, &part.address).unwrap_or_default());
+        let names: Vec<String> =
+            create.public_parts.iter().zip(&parts).map(|(given, part)| name_of(given, part)).collect();
+        let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
+        let (rules, (file, handovers)) = match &create.from {
+            // The snapshot's state determines the rules version.
+            Some(from) => (None, Source::open(from)?.successor(mode, members, false, agreed)?),
+            None => {
+                let rules = initial_rules(create.rules, &parts)?;
+                let file = CommitteeFile::create_in(mode, members, salt(rules)?, false, agreed);
+                (Some(rules), (file.map_err(Failure::usage)?, Handovers::default()))
+            }
+        };
+        let file = file.with_http(pages.map(String::from));
+        if create.file.exists() {
+            let path = create.file.display();
+            return Err(Failure::usage(format!(
+                "{path} exists, and a committee file is never overwritten: name another one with -o, or remove it if no member has it"
+            )));
+        }
+        files::replace_public(
+            &create.file,
+            with_handovers(&file.to_toml_with_names(&names), &handovers).as_bytes(),
+        )?;
+        warn_of_own_addresses(&file.addresses);
+        if create.rules.is_none() && create.from.is_none() {
+            warn_of_older_programs(&parts, hooks.newest_rules());
+        }
+        let cluster = file.committee.cluster_id().to_hex();
+        let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": parts.len(), "names": names, "rules": rules});
+        output.print(&result, |_| {
+            let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
+            let named: Vec<String> = named.map(|(id, name)| format!("{id} {name}")).collect();
+            let names = if named.is_empty() { String::new() } else { format!("machines: {}\n", named.join(", ")) };
+            let restore = create.from.as_ref().map(|from| format!("`outvote snapshot restore {}`, then ", from.display()));
+            format!(
+                "cluster {cluster}\n{names}wrote {}: each member compares the cluster's name, installs the file as config/committee.toml, and runs {}`outvote start`",
+                create.file.display(),
+                restore.unwrap_or_default()
+            )
+        })
+    }
+}
+
+/// G1: returns the requested rules version, or else the newest one that all replicas support.
+fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16, Failure> {
+    let known = parts.iter().map(PublicPart::newest_rules).min().unwrap_or(1);
+    match wanted.map(NonZeroU16::get) {
+        Some(wanted) if wanted > known => Err(Failure::usage(format!(
+            "--rules {wanted}: not every member's program can begin with them. Give at most {known}, or ask for public parts from newer \
+             programs"
+        ))),
+        wanted => Ok(wanted.unwrap_or(known)),
+    }
+}
+
+/// Warns about replicas with an older program. One such replica keeps the whole chat on older rules
+/// until all replicas have approved newer ones.
+fn warn_of_older_programs(parts: &[PublicPart], own_rules: u16) {
+    let newest = parts.iter().map(PublicPart::newest_rules).fold(own_rules, u16::max);
+    for (id, part) in parts.iter().enumerate().filter(|(_, part)| part.newest_rules() < newest) {
+        note(&format!(
+            "member {id} ({}) has an older program, so the chat begins with older rules. Newer ones begin once all members run and know \
+             them. To begin with those, upgrade there, and make the file anew with what `outvote init --again --address {0}` prints",
+            part.address
+        ));
+    }
+}
+
+/// Returns a replica's machine name: the name in its public identity, or else the stem of the
+/// identity's file name. If the identity was passed inline, asks the user at a terminal.
+pub(super) fn name_of(given: &str, part: &PublicPart) -> String {
+    if !part.name.is_empty() {
+        return part.name.clone();
+    }
+    let path = Path::new(given);
+    let stem = path.file_stem().filter(|_| path.is_file()).and_then(|stem| stem.to_str());
+    let name = stem.map(String::from).unwrap_or_else(|| ask(&part.address));
+    // A file name without letters, such as `1.json`, does not identify an operator.
+    let is_word = name.chars().any(char::is_alphabetic);
+    if is_word && is_machine_name(&name) { name } else { String::new() }
+}
+
+fn ask(address: &str) -> String {
+    let mut name = String::new();
+    if stdin().is_terminal() && stderr().is_terminal() {
+        note(&format!("whose machine is {address}? (a name, or nothing)"));
+        // If reading fails, the machine stays unnamed.
+        let _ = stdin().read_line(&mut name);
+    }
+    name.trim().into()
+}
+
+/// Rejects identities that share a key or an address, which happens when a file is sent twice or a
+/// command is copied. The error quotes the arguments, because the user does not know the replicas
+/// by number yet.
+pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(), Failure> {
+    for (later, part) in parts.iter().enumerate() {
+        for (earlier, other) in parts[..later].iter().enumerate() {
+            let what = if part.consensus_key == other.consensus_key || part.link_key == other.link_key {
+                "a key in common: each member runs `outvote init` on its own machine, and its public part is given once".to_string()
+            } else if part.address.eq_ignore_ascii_case(&other.address) {
+                format!(
+                    "the address {} in common: ask whose it is, and correct `address` in the other one's public part",
+                    part.address
+                )
+            } else {
+                continue;
+            };
+            let (earlier_part, later_part) = (shown(&given[earlier]), shown(&given[later]));
+            return Err(Failure::usage(format!(
+                "member {earlier} (`{earlier_part}`) and member {later} (`{later_part}`) have {what}"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Warns about loopback addresses such as `localhost`, which work only if the whole cluster runs on
+/// one machine.
+fn warn_of_own_addresses(addresses: &[String]) {
+    if addresses.iter().all(|address| is_here(address)) {
+        return;
+    }
+    for (id, address) in addresses.iter().enumerate() {
+        if is_here(address) {
+            note(&format!(
+                "member {id} is not reached by the others: {address} leads each machine to itself. Correct its `address` in the file \
+                 before anybody installs it"
+            ));
+        }
+    }
+}
+
+pub(super) fn entry(part: &PublicPart) -> Result<MemberEntry, Failure> {
+    let key = |text: &str, which: &str| {
+        PublicKey::from_hex(text).ok_or_else(|| {
+            Failure::usage(format!(
+                "the {which} key `{text}` is not 64 hexadecimal characters: copy the whole line again"
+            ))
+        })
+    };
+    let member = Member {
+        consensus_key: key(&part.consensus_key, "consensus")?,
+        link_key: key(&part.link_key, "link")?,
+    };
+    let address = Reached::parse(&part.address)
+        .map_err(|error| Failure::usage(format!("the address `{}` cannot be used: {error}", part.address)))?;
+    Ok(MemberEntry { member, address: address.as_str().into() })
+}

@@ -1,0 +1,197 @@
+//! The summary of a membership change that its proposer and each approver see before signing.
+
+use crate::hooks::Hooks;
+use crate::members::{Obstacle, called, is_away, list, short};
+use outvote::{Change, CommitteeFile, Member, Newcomer, newcomer_code};
+use outvote_command::address::is_here;
+use outvote_command::failure::Failure;
+use outvote_command::time_words::day;
+use outvote_text::escape_name;
+use outvote_types::{Mode, Quorum};
+use serde::Serialize;
+use serde_json::Value;
+
+/// A summary of everything that a change does. Approvers sign all of it except the names and
+/// addresses.
+#[derive(Debug, Serialize)]
+pub(super) struct Picture {
+    pub(super) id: String,
+    leave: Vec<u16>,
+    come: Vec<Coming>,
+    before: Size,
+    after: Size,
+    expires_us: u64,
+    pub(super) approved_by: Vec<u16>,
+    pub(super) needed: usize,
+    pub(super) warnings: Vec<String>,
+    /// The text lines about replicas that leave, join or are renumbered.
+    #[serde(skip)]
+    lines: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct Coming {
+    id: Option<usize>,
+    name: String,
+    address: String,
+    code: String,
+}
+
+#[derive(Debug, Serialize)]
+struct Size {
+    mode: &'static str,
+    n: usize,
+    f: usize,
+    quorum: usize,
+    #[serde(skip)]
+    words: String,
+}
+
+impl Size {
+    fn of(mode: Mode, quorum: Quorum) -> Self {
+        let (mode, n, f) = (mode.name(), quorum.n(), quorum.f());
+        Self { mode, n, f, quorum: quorum.quorum(), words: format!("{mode}: {quorum}") }
+    }
+}
+
+impl Picture {
+    /// Summarises a change to the committee in `file`, using its members' status `report` for
+    /// warnings.
+    pub(super) fn of(
+        hooks: &dyn Hooks,
+        change: &Change,
+        come: &[Newcomer],
+        file: &CommitteeFile,
+        report: &Value,
+    ) -> Result<Self, Failure> {
+        let before = file.committee.quorum().map_err(Failure::usage)?;
+        let after = change.quorum_after(before).map_err(Failure::usage)?;
+        let next = change.members_after(&file.committee).map_err(Failure::usage)?;
+        let place = |member: &Member| next.iter().position(|other| other == member);
+        let mut lines = Vec::new();
+        for (id, (member, address)) in file.committee.members.iter().zip(&file.addresses).enumerate() {
+            let who = called(&report["replicas"][id]);
+            match place(member) {
+                None => lines.push(format!("leaves:  {who} at {address}")),
+                Some(new) if new != id => lines.push(format!("stays:   {who}, and becomes replica {new}")),
+                Some(_) => {}
+            }
+        }
+        let coming = |new: &Newcomer| Coming {
+            id: place(&new.member),
+            name: new.name.clone(),
+            address: new.address.clone(),
+            code: newcomer_code(&new.member),
+        };
+        let come: Vec<Coming> = come.iter().map(coming).collect();
+        for Coming { id, name, address, code } in &come {
+            let whose = if name.is_empty() { "a new".into() } else { format!("{}'s", escape_name(name)) };
+            lines.push(format!(
+                "comes:   {whose} machine at {address}, as replica {}",
+                id.unwrap_or_default()
+            ));
+            lines.push(format!("         its code is {code}: say yes only if its owner reads out the same"));
+        }
+        let mut picture = Self {
+            id: change.id().to_hex(),
+            leave: change.leave.iter().map(|id| id.0).collect(),
+            come,
+            before: Size::of(file.committee.mode, before),
+            after: Size::of(change.mode, after),
+            expires_us: change.expires.0,
+            approved_by: Vec::new(),
+            needed: before.quorum(),
+            warnings: Vec::new(),
+            lines,
+        };
+        picture.warn_of_size(before, after);
+        picture.warn_of_machines(hooks, file, report);
+        picture.warn_of_changes(report);
+        Ok(picture)
+    }
+
+    fn warn_of_size(&mut self, before: Quorum, after: Quorum) {
+        if after.f() < before.f() {
+            self.warnings.push(match after.f() {
+                0 => "afterwards no liar is outvoted: one machine that lies is believed".into(),
+                f => format!("afterwards fewer liars are outvoted: {f}, and now {}", before.f()),
+            });
+        }
+        if after.away() < before.away() {
+            self.warnings.push(format!(
+                "afterwards fewer may be away: {}, and now {}",
+                after.away(),
+                before.away()
+            ));
+        }
+    }
+
+    fn warn_of_machines(&mut self, hooks: &dyn Hooks, file: &CommitteeFile, report: &Value) {
+        for (id, replica) in (0..).zip(list(report, "replicas")) {
+            let (who, is_missing) = (called(replica), is_away(replica) || replica["observer"] == true);
+            if self.leave.contains(&id) {
+                self.warnings
+                    .extend(hooks.removal_warning().map(|warning| format!("{who} leaves. {warning}")));
+            }
+            self.warnings.push(match (self.leave.contains(&id), is_missing) {
+                (true, true) => {
+                    format!("{who} may not hear of this: after saving its client/, destroy its disk and all copies of its keys/, which can still sign for this committee")
+                }
+                (false, true) if self.after.n > self.before.n => {
+                    format!("{who} does not vote now, and adding a machine does not make up for that. If it is gone, replace it first")
+                }
+                (false, true) => format!("{who} does not vote now, and stays a member"),
+                (false, false) if replica["reachable"] == true && replica["standing"].is_null() => {
+                    format!("{who} runs an older program, which stops at this change: upgrade it first")
+                }
+                _ => continue,
+            });
+        }
+        if !file.addresses.iter().all(|address| is_here(address)) {
+            let unreached = self.come.iter().filter(|new| is_here(&new.address));
+            self.warnings.extend(
+                unreached.map(|new| {
+                    format!("{} leads each machine to itself, and not to the new one", new.address)
+                }),
+            );
+        }
+    }
+
+    /// Warns about a new machine that needs help, and about the changes that this one would cancel.
+    fn warn_of_changes(&mut self, report: &Value) {
+        for change in list(report, "changes") {
+            let id = change["id"].as_str().unwrap_or_default();
+            if id != self.id {
+                self.warnings.push(format!(
+                    "change {} is also open. The first of the two to take effect cancels the other, which must then be proposed again",
+                    short(id)
+                ));
+            } else if let Some(Obstacle { reason, remedy }) =
+                Obstacle::of(change).filter(|found| !found.remedy.is_empty())
+            {
+                self.warnings.push(format!("this change cannot take effect yet: {reason}. {remedy}"));
+            }
+        }
+    }
+
+    pub(super) fn in_words(&self) -> String {
+        let mut text =
+            format!("change {} of the members, open until {} (UTC)\n", short(&self.id), day(self.expires_us));
+        let sizes = [format!("now:     {}", self.before.words), format!("then:    {}", self.after.words)];
+        for line in self.lines.iter().chain(&sizes) {
+            text.push_str(&format!("  {line}\n"));
+        }
+        if !self.approved_by.is_empty() {
+            let ids: Vec<String> = self.approved_by.iter().map(u16::to_string).collect();
+            text.push_str(&format!(
+                "  yes:     from replica {}; it takes {}\n",
+                ids.join(" and "),
+                self.needed
+            ));
+        }
+        for warning in &self.warnings {
+            text.push_str(&format!("warning: {warning}\n"));
+        }
+        text.trim_end().into()
+    }
+}

@@ -1,0 +1,152 @@
+//! `outvote committee show` and `fetch`: prints the current committee, or saves it as a file.
+
+use crate::commands::status::survives;
+use crate::members::{self, called, list};
+use clap::Args;
+use outvote::{LatestCommittee, newcomer_code};
+use outvote_command::address::Reached;
+use outvote_command::cluster_report::gather;
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::home_folder::{HomeFolder, lineage_at};
+use outvote_command::output::Output;
+use outvote_command::seen;
+use outvote_command::{files, following};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+
+/// How many digits of a committee's digest the user must give. An attacker with old keys could
+/// search many committees for one with a matching short prefix.
+const NAME_DIGITS_MIN: usize = 32;
+
+/// Shows the current replicas, the committee's digest and any pending membership changes.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote committee show --home ./ada")]
+pub struct Show {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Show {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (latest, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
+        let file = &latest.file;
+        let members = file.committee.members.iter().zip(&file.addresses).enumerate();
+        let members = members.map(|(id, (member, address))| {
+            json!({"id": id, "name": latest.names.get(id), "address": address, "code": newcomer_code(member)})
+        });
+        let mut shown = json!({"members": members.collect::<Vec<_>>(), "answered": has_answered(&report)});
+        for field in ["cluster", "committee", "epoch", "mode", "n", "f", "quorum", "changes"] {
+            shown[field] = report[field].clone();
+        }
+        output.print(&shown, |shown| in_words(shown, &report))
+    }
+}
+
+fn has_answered(report: &Value) -> bool {
+    !members::is_out_of_reach(report)
+}
+
+fn in_words(shown: &Value, report: &Value) -> String {
+    let word = |of: &Value, name: &str| of[name].as_str().unwrap_or_default().to_owned();
+    let mut lines = vec![
+        format!("cluster    {}", word(shown, "cluster")),
+        format!("committee  {} (epoch {})", word(shown, "committee"), shown["epoch"]),
+        format!("{}: {}\n", word(shown, "mode"), survives(report)),
+    ];
+    let member =
+        |one: &Value| format!("{} at {}, code {}", called(one), word(one, "address"), word(one, "code"));
+    lines.extend(list(shown, "members").map(member));
+    lines.push(String::new());
+    lines.extend(list(report, "changes").map(|change| members::change_with_remedy(change, report)));
+    if !has_answered(report) {
+        lines
+            .push(format!("no member answers, so this list may be out of date. {}", following::FETCH_ADVICE));
+    } else if list(report, "changes").next().is_none() {
+        lines.push("no change is open".into());
+    }
+    lines.join("\n")
+}
+
+/// Downloads the current committee, verifies every membership change since your copy, and saves it.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote committee fetch --from eve.example.org:4100 -o committee.toml")]
+pub struct Fetch {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// The file to write. By default, the committee is saved inside the --home directory.
+    #[arg(short = 'o', long)]
+    file: Option<PathBuf>,
+    /// A replica to ask besides those in your committee file. It does not have to be trusted.
+    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
+    from: Vec<Reached>,
+    /// Accepts only the committee with this digest. Ask an operator for the `committee` line of
+    /// `outvote committee show`. Required if this directory has had no contact with the cluster for
+    /// 180 days.
+    #[arg(long, value_name = "NAME", value_parser = name)]
+    committee: Option<String>,
+}
+
+impl Fetch {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (runtime, known) = (runtime()?, self.folder.committee()?);
+        let also: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
+        let latest = runtime.block_on(following::find(&self.folder, &also))?;
+        let (committee, is_later) = (&latest.file.committee, latest.file.committee != known.committee);
+        if !is_later && !has_answered(&runtime.block_on(gather(latest.file.clone()))?) {
+            return Err(Failure::failed(
+                "no member that is known here answers: name a present one with --from HOST:PORT",
+            ));
+        }
+        let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.folder));
+        // H23: after a long time without contact, a later committee is accepted only if the user
+        // supplies its digest.
+        match &self.committee {
+            Some(wanted) if !name.starts_with(wanted) => {
+                return Err(Failure::failed(
+                    "the machines that answered lead to a committee of another name, and nothing was kept: compare the name again, and \
+                     name a present member with --from HOST:PORT",
+                ));
+            }
+            None if is_later && !is_recent => return Err(Failure::usage(following::UNHEARD)),
+            _ => {}
+        }
+        let path = match &self.file {
+            Some(path) => self.write(path, &latest)?,
+            // H23: the user supplied no digest, so write nothing. Writing would make the directory
+            // look recently updated.
+            None if !is_recent && self.committee.is_none() => self.folder.committee_path()?,
+            None => following::keep(&self.folder, &latest).map(|()| self.folder.kept_path())?,
+        };
+        let (epoch, n) = (committee.epoch.0, committee.members.len());
+        let result = json!({"committee": name, "epoch": epoch, "members": n, "file": path.to_string_lossy()});
+        output.print(&result, |_| format!("committee {name} (epoch {epoch}) is in {}", path.display()))
+    }
+
+    /// Writes the committee to `path`. Only an earlier committee file of the same cluster may be
+    /// overwritten.
+    fn write(&self, path: &Path, latest: &LatestCommittee) -> Result<PathBuf, Failure> {
+        let path = if path.is_dir() { path.join("committee.toml") } else { path.into() };
+        let is_earlier = || {
+            lineage_at(&path).is_ok_and(|old| latest.lineage.committee(old.epoch()) == Some(old.present()))
+        };
+        if path.exists() && !is_earlier() {
+            return Err(Failure::usage(format!(
+                "{} exists, and is no earlier committee file of this cluster: name another one with -o",
+                path.display()
+            )));
+        }
+        files::replace_public(&path, following::text_of(&self.folder, latest).as_bytes())?;
+        Ok(path)
+    }
+}
+
+fn name(text: &str) -> Result<String, String> {
+    let name = text.split_whitespace().collect::<String>().to_ascii_lowercase();
+    if (NAME_DIGITS_MIN..=64).contains(&name.len()) && name.chars().all(|sign| sign.is_ascii_hexdigit()) {
+        return Ok(name);
+    }
+    Err(format!(
+        "give at least the first {NAME_DIGITS_MIN} digits of the line `committee` that a member's `outvote committee show` prints"
+    ))
+}

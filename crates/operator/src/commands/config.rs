@@ -1,0 +1,161 @@
+//! `outvote config`: checks, shows and explains a replica's local configuration.
+
+use clap::{Args, Subcommand};
+use outvote::{Home, NodeConfig};
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::Output;
+use outvote_crypto::shell::shell_word;
+use outvote_session::PARAMETERS;
+use serde_json::{Value, json};
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+/// The subcommands of `outvote config`.
+#[derive(Debug, Subcommand)]
+pub enum Config {
+    /// Checks the configuration file, and reports any invalid line and how to fix it.
+    #[command(after_help = "Example: outvote config check --home ./ada")]
+    Check(Check),
+    /// Shows the value of every setting, after combining environment variables, the file and the
+    /// defaults.
+    #[command(after_help = "Example: outvote config show --home ./ada --output json")]
+    Show(Show),
+    /// Explains what each setting means, and the reason for its default.
+    #[command(after_help = "Example: outvote config explain batch.count_max")]
+    Explain(Explain),
+}
+
+/// The arguments of `config check`.
+#[derive(Debug, Args)]
+pub struct Check {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+/// The arguments of `config show`.
+#[derive(Debug, Args)]
+pub struct Show {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+/// The arguments of `config explain`.
+#[derive(Debug, Args)]
+pub struct Explain {
+    /// The setting to explain, such as `batch.count_max`. Defaults to all settings.
+    key: Option<String>,
+}
+
+impl Config {
+    pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
+        match self {
+            Self::Check(check) => {
+                let paths = config_files(&check.folder)?;
+                for path in &paths {
+                    NodeConfig::load(path)?;
+                }
+                let files: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
+                output.print(&json!({"valid": true, "files": files}), |_| {
+                    paths
+                        .iter()
+                        .map(|path| format!("{} is fine", path.display()))
+                        .collect::<Vec<_>>()
+                        .join("\n")
+                })
+            }
+            Self::Show(show) => show.run(output),
+            Self::Explain(explain) => explain.run(output),
+        }
+    }
+}
+
+/// Returns the configuration file of a replica directory, or those of all replicas in a cluster
+/// directory.
+fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
+    let own = Home::new(folder.path()).config();
+    if files::is_there(&own)? {
+        return Ok(vec![own]);
+    }
+    let homes = crate::cluster_folder::ClusterFolder::new(folder.path()).homes();
+    if homes.is_empty() {
+        let home = folder.path().display();
+        return Err(Failure::usage(format!(
+            "no config/config.toml in {home}: name a replica's home with --home"
+        )));
+    }
+    Ok(homes.into_iter().map(|home| Home::new(home).config()).collect())
+}
+
+impl Show {
+    fn run(self, output: Output) -> Result<(), Failure> {
+        let paths = config_files(&self.folder)?;
+        let [path] = paths.as_slice() else {
+            return Err(Failure::usage(format!(
+                "{} holds several replicas: name one's home, such as --home {}",
+                self.folder.path().display(),
+                shell_word(self.folder.path().join("replica-0"))
+            )));
+        };
+        output.print(&NodeConfig::load(path)?, |config| toml::to_string(config).unwrap_or_default())
+    }
+}
+
+impl Explain {
+    fn run(self, output: Output) -> Result<(), Failure> {
+        let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
+        let text = NodeConfig::commented(address(4100), address(4000));
+        let settings: Vec<Value> = explained(&text).into_iter().chain(agreed()).collect();
+        let wanted: Vec<&Value> = settings
+            .iter()
+            .filter(|setting| {
+                let full = setting["key"].as_str().unwrap_or_default();
+                let is_wanted =
+                    |key: &str| full == key || full.rsplit_once('.').is_some_and(|(_, last)| last == key);
+                self.key.as_deref().is_none_or(is_wanted)
+            })
+            .collect();
+        if wanted.is_empty() {
+            let names: Vec<&str> = settings.iter().filter_map(|setting| setting["key"].as_str()).collect();
+            return Err(Failure::usage(format!(
+                "there is no setting `{}`; there are {}",
+                self.key.unwrap_or_default(),
+                names.join(", ")
+            )));
+        }
+        output.print(&json!({"settings": wanted}), |_| {
+            let lines = wanted.iter().map(|setting| {
+                let field = |name: &str| setting[name].as_str().unwrap_or_default().to_string();
+                format!("{} = {}\n  {}", field("key"), field("default"), field("about"))
+            });
+            lines.collect::<Vec<_>>().join("\n")
+        })
+    }
+}
+
+/// Describes the cluster-wide parameters, which are set in the committee file instead of the
+/// configuration.
+fn agreed() -> impl Iterator<Item = Value> {
+    PARAMETERS.iter().map(|(key, default, about)| {
+        let about = format!(
+            "{about} All members agree on it: it stands in committee.toml and is chosen when that is made."
+        );
+        json!({"key": format!("committee.{key}"), "default": default.to_string(), "about": about})
+    })
+}
+
+/// Parses the commented default configuration. The comment above each setting is its explanation.
+fn explained(text: &str) -> Vec<Value> {
+    let (mut section, mut about, mut found) = (String::new(), String::new(), Vec::new());
+    for line in text.lines() {
+        if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            section = name.to_string();
+        } else if let Some(comment) = line.strip_prefix("# ") {
+            about = comment.to_string();
+        } else if let Some((key, default)) = line.split_once(" = ") {
+            found.push(json!({"key": format!("{section}.{key}"), "default": default, "about": about}));
+        }
+    }
+    found
+}

@@ -1,0 +1,238 @@
+//! Checks one replica directory: its keys, configuration, committee membership and disk.
+
+use super::Finding;
+use crate::hooks::Hooks;
+use crate::medium::{data_of, unfit};
+use crate::members::{list, retirement_advice};
+use outvote::{Home, LatestCommittee, Member, NodeConfig, NodeError, newcomer_code};
+use outvote_crypto::shell::shell_word;
+use outvote_crypto::{KeyFile, KeyFileError, KeyRole, Lineage};
+use rustix::fs::statvfs;
+use rustix::process::geteuid;
+use serde_json::Value;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::sync::mpsc::sync_channel;
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// Less free disk space than this, in bytes, is reported as a problem.
+const FREE_MIN: u64 = 512 << 20;
+/// How many fsyncs are timed.
+const FLUSHES: u32 = 5;
+/// The longest acceptable fsync. A slower one delays every vote noticeably.
+const FLUSH_MAX: Duration = Duration::from_millis(50);
+/// The timeout for all timed fsyncs together, because a hung disk reports no error.
+const FLUSHES_PATIENCE: Duration = Duration::from_secs(10);
+
+/// The latest committee that the members have proven, and their report.
+type Survey = (LatestCommittee, Value);
+
+/// Examines a replica directory. The survey is only used to tell whether it belongs to a member.
+pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, findings: &mut Vec<Finding>) {
+    let name = path
+        .file_name()
+        .map_or_else(|| path.display().to_string(), |name| name.to_string_lossy().into_owned());
+    let home = Home::new(path);
+    let (consensus, link) = (home.consensus_key(), home.link_key());
+    let keys = [(&consensus, KeyRole::Consensus), (&link, KeyRole::Link)];
+    let mut public = Vec::new();
+    // When run as root, check the keys as their owner, because that user runs the replica.
+    let user = if geteuid().is_root() { owner_of(path) } else { geteuid().as_raw() };
+    if has_left(&home, user, survey) {
+        let key = if consensus.exists() { "; its consensus key is still in keys/consensus.key" } else { "" };
+        let found = format!("it is no member any more{key}");
+        let cure = format!(
+            "{}. To become a member again, run `outvote init` with a new directory",
+            retirement_advice(hooks, path)
+        );
+        return findings.push(Finding::note(format!("{name}: committee"), found, cure));
+    }
+    for (file, role) in keys {
+        match KeyFile::load_as(file, role, user) {
+            Ok(pair) => public.push(pair.public_key()),
+            Err(KeyFileError::Io { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
+                findings.push(Finding::note(
+                    format!("{name}: {} key", role.word()),
+                    "not looked at: it is closed to this user, as it should be to all but its owner",
+                    as_owner(path),
+                ));
+            }
+            Err(error) => findings.push(Finding::ill(
+                format!("{name}: {} key", role.word()),
+                error.to_string(),
+                "see the message; a replica whose keys cannot be trusted must not run",
+            )),
+        }
+    }
+    if let [consensus, link] = public[..] {
+        findings.push(Finding::well(
+            format!("{name}: keys"),
+            "both are there, and only their owner can read them",
+        ));
+        findings.push(membership(&name, &home, Member { consensus_key: consensus, link_key: link }, survey));
+    }
+    match NodeConfig::load(&home.config()) {
+        Ok(_) => findings
+            .push(Finding::well(format!("{name}: configuration"), "every key is known and in its range")),
+        Err(error) => findings.push(Finding::ill(
+            format!("{name}: configuration"),
+            error.to_string(),
+            "mend that line; `outvote config explain` says what each key means",
+        )),
+    }
+    lock(&name, path, findings);
+    disk(&name, path, findings);
+}
+
+/// Returns the committees that this directory knows, extended by the changes that it has missed.
+fn latest_lineage(home: &Home, survey: Option<&Survey>) -> Result<Lineage, NodeError> {
+    let own = home.lineage()?;
+    let latest = survey.map(|(latest, _)| &latest.lineage);
+    Ok(latest.filter(|latest| latest.committee(own.epoch()) == Some(own.present())).unwrap_or(&own).clone())
+}
+
+/// Returns true if this replica has left the committee. It checks the link key, because a former
+/// member deletes its consensus key (H21).
+fn has_left(home: &Home, user: u32, survey: Option<&Survey>) -> bool {
+    let link = KeyFile::load_as(&home.link_key(), KeyRole::Link, user).map(|pair| pair.public_key());
+    let (Ok(link), Ok(lineage)) = (link, latest_lineage(home, survey)) else { return false };
+    lineage.base().former_keys.contains(&link) && lineage.present().keys().all(|key| key != link)
+}
+
+/// Returns the ID of the user who owns this replica directory.
+fn owner_of(home: &Path) -> u32 {
+    let key = fs::metadata(Home::new(home).consensus_key()).or_else(|_| fs::metadata(home));
+    key.map_or_else(|_| geteuid().as_raw(), |found| found.uid())
+}
+
+/// Advises a user without sufficient permissions to run the check as the directory's owner.
+fn as_owner(home: &Path) -> String {
+    let (owner, home) = (owner_of(home), shell_word(home));
+    format!("run the doctor as the owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
+}
+
+fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> Finding {
+    let about = format!("{name}: committee");
+    let lineage = match latest_lineage(home, survey) {
+        Ok(lineage) => lineage,
+        Err(error) => {
+            let cure = "install the committee file that all members agreed on as config/committee.toml";
+            return Finding::ill(about, error.to_string(), cure);
+        }
+    };
+    let (members, code) = (&lineage.present().members, newcomer_code(&own));
+    let mut newcomers =
+        survey.iter().flat_map(|(_, report)| list(report, "changes")).flat_map(|change| list(change, "come"));
+    match members.iter().position(|member| *member == own) {
+        Some(id) => Finding::well(about, format!("its keys are those of member {id} of {}", members.len())),
+        // The finding about the change says why it waits.
+        None if newcomers.any(|new| new["code"] == code.as_str()) => {
+            Finding::well(about, format!("it is no member yet, but an open change adds it (code {code})"))
+        }
+        None => Finding::ill(
+            about,
+            format!("its keys are not in its committee file: it is no member yet, and its code is {code}"),
+            "if this is a new machine, start it and have a member propose it (`outvote committee add` or `replace`). A proposal is \
+             cancelled when it expires or another change takes effect first. Otherwise install the committee file that names these \
+             keys, or restore the keys that belong here",
+        ),
+    }
+}
+
+/// Reports whether a process is running in this directory. This is informational, and never a
+/// failure.
+fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
+    let file = path.join("data/LOCK");
+    let Ok(lock) = File::open(&file) else { return };
+    // Use a shared lock, because NFS allows no other kind on a file that is open only for reading.
+    let is_used = matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
+    let holder = outvote_node::text_file::read_small(&file).unwrap_or_default();
+    findings.push(Finding::well(
+        format!("{name}: process"),
+        if is_used {
+            format!("process {} runs it", holder.trim())
+        } else {
+            "it does not run at the moment".into()
+        },
+    ));
+}
+
+fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
+    let (about, data) = (format!("{name}: disk"), data_of(home));
+    let path = data.as_path();
+    match statvfs(path) {
+        Ok(stat) => {
+            let free = stat.f_bavail.saturating_mul(stat.f_frsize);
+            let words = format!("{} MiB are free", free >> 20);
+            findings.push(if free >= FREE_MIN {
+                Finding::well(about.clone(), words)
+            } else {
+                Finding::ill(about.clone(), words, "free some space: a replica stops when its disk is full")
+            });
+        }
+        Err(error) => {
+            findings.push(Finding::ill(about.clone(), error.to_string(), "check that the folder exists"))
+        }
+    }
+    if let Some(medium) = unfit(path) {
+        findings.push(Finding::note(
+            about.clone(),
+            format!("it lies on {medium}"),
+            "move the home to a disk of this machine: a replica that loses what it promised never votes again with its key",
+        ));
+    }
+    match flush_time(path) {
+        Ok(time) if time <= FLUSH_MAX => {
+            findings.push(Finding::well(about, format!("a flush takes {:.1} ms", time.as_secs_f64() * 1000.0)));
+        }
+        Ok(time) => findings.push(Finding::ill(
+            about,
+            format!("a flush takes {:.0} ms, and every vote waits for one", time.as_secs_f64() * 1000.0),
+            "use a faster disk, or raise timeouts.view_ms so that a slow disk does not look like a dead leader",
+        )),
+        Err(error) if error.kind() == ErrorKind::TimedOut => findings.push(Finding::ill(
+            about,
+            "it hangs: some small writes did not come to their end",
+            "check the disk or the volume under its data/, and the system's log; its replica votes for nothing new meanwhile",
+        )),
+        // This is expected: only the owner should have write access.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied && owner_of(home) != geteuid().as_raw() => {
+            findings.push(Finding::note(about, "its speed was not measured: this user may not write there", as_owner(home)));
+        }
+        Err(error) if error.kind() == ErrorKind::PermissionDenied || error.kind() == ErrorKind::ReadOnlyFilesystem => {
+            findings.push(Finding::ill(about, format!("cannot write: {error}"), "give its owner write access"));
+        }
+        Err(error) => findings.push(Finding::ill(about, format!("cannot write: {error}"), "check the disk")),
+    }
+}
+
+/// Returns the median time of a few small synced writes. They run on a detached thread, so that the
+/// command can still report a hung disk.
+fn flush_time(path: &Path) -> std::io::Result<Duration> {
+    let probe = path.join(".doctor-probe");
+    let (told, heard) = sync_channel(1);
+    thread::Builder::new().name("flushes".into()).spawn(move || {
+        let time = time_flushes(&probe);
+        let _ = fs::remove_file(&probe);
+        // After a timeout, the receiver is gone.
+        let _ = told.send(time);
+    })?;
+    heard.recv_timeout(FLUSHES_PATIENCE).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
+}
+
+#[allow(clippy::disallowed_methods, reason = "measures the full flush that replica data needs")]
+fn time_flushes(probe: &Path) -> std::io::Result<Duration> {
+    let mut file = File::create(probe)?;
+    let mut times = Vec::new();
+    for _ in 0..FLUSHES {
+        let began = Instant::now();
+        file.write_all(&[0; 512])?;
+        file.sync_data()?;
+        times.push(began.elapsed());
+    }
+    times.sort();
+    Ok(times[times.len() / 2])
+}

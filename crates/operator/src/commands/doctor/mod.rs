@@ -1,0 +1,125 @@
+//! `outvote doctor`: diagnoses a replica or cluster and suggests fixes.
+
+mod cluster;
+mod home;
+
+use crate::cluster_folder::ClusterFolder;
+use crate::hooks::Hooks;
+use clap::Args;
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::following;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::Output;
+use outvote_text::escape_name;
+use serde::Serialize;
+use serde_json::json;
+
+/// Checks keys, configuration, disk, peers and clocks, and suggests a fix for each problem.
+///
+/// The command only reports problems and does not change anything.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Example: outvote doctor --home ./ada\nExit code 0 if all is well, 1 if something is not."
+)]
+pub struct Doctor {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+/// The result of one check.
+#[derive(Debug, Serialize)]
+pub(crate) struct Finding {
+    /// The subject of the check.
+    about: String,
+    /// True if the check passed.
+    ok: bool,
+    /// A description of the result.
+    found: String,
+    /// The suggested fix. Empty if no action is needed.
+    cure: String,
+}
+
+impl Finding {
+    fn well(about: impl Into<String>, found: impl Into<String>) -> Self {
+        Self { about: about.into(), ok: true, found: found.into(), cure: String::new() }
+    }
+
+    /// Creates a finding that passes but still recommends an action.
+    fn note(about: impl Into<String>, found: impl Into<String>, cure: impl Into<String>) -> Self {
+        Self { about: about.into(), ok: true, found: found.into(), cure: cure.into() }
+    }
+
+    fn ill(about: impl Into<String>, found: impl Into<String>, cure: impl Into<String>) -> Self {
+        Self { about: about.into(), ok: false, found: found.into(), cure: cure.into() }
+    }
+
+    /// Returns true if this finding reports an unusable committee file in a replica directory.
+    fn is_about_committee(&self) -> bool {
+        !self.ok && self.about.ends_with(": committee")
+    }
+}
+
+impl Doctor {
+    pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        let mut findings = Vec::new();
+        let folder = ClusterFolder::new(self.folder.path());
+        let homes = folder.homes();
+        let survey = runtime()?.block_on(following::survey(&self.folder));
+        if homes.is_empty() && self.folder.path().join("config").is_dir() {
+            home::examine(hooks, self.folder.path(), survey.as_ref().ok(), &mut findings);
+        }
+        for path in &homes {
+            home::examine(hooks, path, survey.as_ref().ok(), &mut findings);
+        }
+        let mut names = Vec::new();
+        match survey {
+            Ok((latest, report)) => {
+                cluster::examine(&latest.file, &report, self.folder.path(), &mut findings);
+                names = latest.names;
+            }
+            // The check of the replica directory has already reported this error.
+            Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
+            Err(failure) => findings.push(Finding::ill("committee", failure.to_string(), "see the message")),
+        }
+        let ills = findings.iter().filter(|finding| !finding.ok).count();
+        output
+            .print(&json!({"ok": ills == 0, "findings": findings}), |_| in_words(&findings, ills, &names))?;
+        if ills == 0 {
+            Ok(())
+        } else {
+            Err(Failure::failed(format!("{ills} of {} checks found something wrong", findings.len())))
+        }
+    }
+}
+
+/// Formats the machine name of the replica that a finding is about, if the name is known.
+fn machine(finding: &Finding, names: &[String]) -> String {
+    let rest = finding.about.strip_prefix("replica ").unwrap_or_default();
+    let id: Option<usize> =
+        rest.split(|next: char| !next.is_ascii_digit()).next().and_then(|id| id.parse().ok());
+    match id.and_then(|id| names.get(id)).filter(|name| !name.is_empty()) {
+        Some(name) => format!(" ({}'s machine)", escape_name(name)),
+        None => String::new(),
+    }
+}
+
+fn in_words(findings: &[Finding], ills: usize, names: &[String]) -> String {
+    let mut text = String::new();
+    for finding in findings {
+        let mark = match (finding.ok, finding.cure.is_empty()) {
+            (true, true) => "ok   ",
+            (true, false) => "note ",
+            (false, _) => "WRONG",
+        };
+        let machine = machine(finding, names);
+        text.push_str(&format!("{mark} {}{machine}: {}\n", finding.about, finding.found));
+        if !finding.cure.is_empty() {
+            text.push_str(&format!("      what to do: {}\n", finding.cure));
+        }
+    }
+    if ills == 0 {
+        text.push_str("all is well");
+    }
+    text
+}

@@ -1,0 +1,194 @@
+//! `outvote evidence`: lists, shows and verifies proofs that a replica lied.
+
+use crate::members::{is_out_of_reach, list};
+use crate::proof_file;
+use clap::{Args, Subcommand};
+use outvote_command::connection::runtime;
+use outvote_command::evidence_report::EvidenceChecker;
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::following;
+use outvote_command::home_folder::{HomeFolder, lineage_at};
+use outvote_command::output::Output;
+use outvote_session::evidence_file::read_evidence;
+use outvote_types::Evidence as Proof;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// The maximum size of an evidence file. It fits two NEWVIEW messages with all their certificates
+/// in hexadecimal, with a margin.
+const FILE_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// The label that precedes the proof in text output.
+const SIGNED_BYTES: &str = "signed bytes: ";
+
+/// The subcommands of `outvote evidence`.
+#[derive(Debug, Subcommand)]
+pub enum Evidence {
+    /// Lists the proofs that the replicas hold, including those from before a membership change.
+    #[command(after_help = "Example: outvote evidence list")]
+    List(List),
+    /// Shows one proof, including its signed bytes. Save the output to check it with `evidence
+    /// verify`.
+    #[command(after_help = "Example: outvote evidence show 3fa9 --output json > proof.json")]
+    Show(Show),
+    /// Verifies a proof offline. Exits with code 0 if it proves a lie, and 1 otherwise.
+    #[command(after_help = "Example: outvote evidence verify proof.json --committee committee.toml")]
+    Verify(Verify),
+}
+
+/// The arguments of `evidence list`.
+#[derive(Debug, Args)]
+pub struct List {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+/// The arguments of `evidence show`.
+#[derive(Debug, Args)]
+pub struct Show {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// The proof's ID, or its first digits, as listed by `outvote evidence list`.
+    id: String,
+}
+
+/// The arguments of `evidence verify`.
+#[derive(Debug, Args)]
+pub struct Verify {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// A file with the output of `evidence show`, or with the proof's bytes in hexadecimal.
+    file: PathBuf,
+    /// The committee file to verify against. Defaults to the one in the --home directory.
+    #[arg(long)]
+    committee: Option<PathBuf>,
+}
+
+impl Evidence {
+    pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
+        match self {
+            Self::List(arguments) => {
+                let report = survey(&arguments.folder)?;
+                let lists =
+                    json!({"evidence": report["evidence"], "former_evidence": report["former_evidence"]});
+                let lines: Vec<String> =
+                    proofs(&report).map(|proof| in_words(proof, &report["epoch"])).collect();
+                output.print(&lists, |_| {
+                    if lines.is_empty() { "no replica was caught lying".into() } else { lines.join("\n") }
+                })
+            }
+            Self::Show(show) => show.run(output),
+            Self::Verify(verify) => verify.run(output),
+        }
+    }
+}
+
+/// Gathers the cluster's status report. Fails if no replica responds.
+fn survey(folder: &HomeFolder) -> Result<Value, Failure> {
+    let (_, report) = runtime()?.block_on(following::survey(folder))?;
+    if is_out_of_reach(&report) {
+        return Err(Failure::failed(
+            "no replica can be reached: is the cluster running? `outvote doctor` says more",
+        ));
+    }
+    Ok(report)
+}
+
+/// The proofs against current members, followed by those against former members.
+fn proofs(report: &Value) -> impl Iterator<Item = &Value> {
+    list(report, "evidence").chain(list(report, "former_evidence"))
+}
+
+/// Formats the view and slot of the lie. The epoch is included only if it is not the current one.
+pub(crate) fn position(evidence: &Value, current_epoch: &Value) -> String {
+    let epoch = &evidence["epoch"];
+    let earlier = if epoch == current_epoch { String::new() } else { format!("epoch {epoch}, ") };
+    format!("{earlier}view {}, slot {}", evidence["view"], evidence["sequence"])
+}
+
+fn in_words(evidence: &Value, current_epoch: &Value) -> String {
+    let text = |field: &str| evidence[field].as_str().unwrap_or_default();
+    let liar = match evidence["accused"].as_u64() {
+        Some(id) => format!("replica {id}"),
+        // Its number may now belong to an honest replica.
+        None => format!("a former member (code {})", text("accused_code")),
+    };
+    format!("{:.16}  {liar}: {} ({})", text("id"), text("rule"), position(evidence, current_epoch))
+}
+
+impl Show {
+    fn run(self, output: Output) -> Result<(), Failure> {
+        let report = survey(&self.folder)?;
+        let wanted = self.id.to_ascii_lowercase();
+        let mut found =
+            proofs(&report).filter(|entry| entry["id"].as_str().is_some_and(|id| id.starts_with(&wanted)));
+        match (found.next(), found.next()) {
+            (Some(entry), None) => output.print(entry, |entry| {
+                format!(
+                    "{}\n{SIGNED_BYTES}{}",
+                    in_words(entry, &report["epoch"]),
+                    entry["proof"].as_str().unwrap_or_default()
+                )
+            }),
+            (None, _) => Err(Failure::usage(format!(
+                "no replica holds a proof whose id begins with `{}`: `outvote evidence list` shows all",
+                self.id
+            ))),
+            (Some(_), Some(_)) => Err(Failure::usage(format!(
+                "more than one proof begins with `{}`: give more digits",
+                self.id
+            ))),
+        }
+    }
+}
+
+impl Verify {
+    fn run(self, output: Output) -> Result<(), Failure> {
+        let lineage = match &self.committee {
+            Some(path) => lineage_at(path)?,
+            None => lineage_at(&self.folder.committee_path()?)?,
+        };
+        let (proof, committees) =
+            (self.read()?, lineage.committees().into_iter().map(|(_, committee)| committee));
+        let Some(mut entry) = EvidenceChecker::new(committees.collect())?.describe(&proof) else {
+            if output == Output::Json {
+                output.print(&json!({"valid": false, "id": proof.id().to_hex()}), |_| String::new())?;
+            }
+            return Err(Failure::failed(format!(
+                "{} proves nothing against a member of this committee: a signature does not hold, or no rule is broken. If it is evidence \
+                 from another cluster, pass that cluster's file with --committee. If the members have changed since this committee \
+                 file was written, run `outvote committee fetch` first",
+                self.file.display()
+            )));
+        };
+        entry["valid"] = true.into();
+        // This command has always reported the number that the proof itself contains.
+        entry["accused_now"] = entry["accused"].take();
+        entry["accused"] = entry["accused_then"].clone();
+        let current_epoch = Value::from(lineage.epoch().0);
+        let today = match entry["accused_now"].as_u64() {
+            _ if entry["epoch"] == current_epoch => String::new(),
+            Some(id) => format!(
+                ", as the members were numbered then. That machine is still a member, as replica {id}"
+            ),
+            None => ", as the members were numbered then. That machine is no longer a member".into(),
+        };
+        output.print(&entry, |entry| format!("the proof holds: {}{today}", in_words(entry, &current_epoch)))
+    }
+
+    fn read(&self) -> Result<Proof, Failure> {
+        let text = files::read_proof(&self.file, FILE_BYTES_MAX)?;
+        let text = proof_file::unwrapped(&text);
+        // Also accept the text output of `evidence show`.
+        let proof = text.split_once(SIGNED_BYTES).map_or(&*text, |(_, bytes)| bytes);
+        read_evidence(proof).map_err(|why| {
+            let file = self.file.display();
+            Failure::failed(match proof_file::mistaken_for(&text) {
+                Some(what) if what != proof_file::IS_EVIDENCE => {
+                    format!("{file} is no evidence: {what}")
+                }
+                _ => format!("{file} is no evidence: {why}; keep what `outvote evidence show ID` prints"),
+            })
+        })
+    }
+}

@@ -1,0 +1,201 @@
+//! `outvote init`: creates a replica directory with new keys.
+
+mod pasted;
+
+use crate::hooks::Hooks;
+use clap::Args;
+use outvote::{Home, NodeConfig, NodeError};
+use outvote_command::address::Reached;
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::Output;
+use outvote_node::new_folder::{self, NewFolder};
+use outvote_session::committee_file::is_machine_name;
+use outvote_text::escape;
+use serde::{Deserialize, Serialize};
+use std::net::SocketAddr;
+use std::num::NonZeroU16;
+use std::path::Path;
+
+/// The largest public identity file that is read, with room for a message around the identity.
+const PART_BYTES_MAX: u64 = 64 << 10;
+/// How many characters of an invalid public identity an error message quotes.
+const SHOWN_CHARACTERS: usize = 80;
+
+/// The prefix of the last field in the one-line form of a public identity.
+const RULES_FIELD: &str = "@rules=";
+
+/// Creates a replica directory with new keys, and prints its public identity for `committee
+/// create`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Example: outvote init --home ./ada --address ada.example.org:4100 --output json > ada.json"
+)]
+pub struct Init {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// The host name or IP address, and the port, at which other replicas and clients can reach
+    /// this replica.
+    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
+    address: Reached,
+    /// The local address to listen on. Defaults to all network interfaces, with the port of
+    /// --address.
+    #[arg(long, value_name = "IP:PORT")]
+    listen: Option<SocketAddr>,
+    /// The local address of this replica's HTTP server, which serves metrics and any web app.
+    #[arg(long, default_value = "127.0.0.1:4000")]
+    http: SocketAddr,
+    /// A one-word name for this machine that others will see, usually its operator's name.
+    #[arg(long, value_parser = owner)]
+    name: Option<String>,
+    /// Prints this replica's public identity again without generating new keys.
+    #[arg(long, conflicts_with_all = ["listen", "http"])]
+    again: bool,
+}
+
+/// A replica's public identity, which its operator sends to the others. It contains no secrets.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PublicPart {
+    /// The machine's name, or empty if none was given.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) name: String,
+    /// The consensus key, hexadecimal.
+    pub(crate) consensus_key: String,
+    /// The link key, hexadecimal.
+    pub(crate) link_key: String,
+    /// The address at which other replicas and clients connect.
+    pub(crate) address: String,
+    /// The address of the HTTP server, which may be a loopback address.
+    pub(crate) http: String,
+    /// The newest rules version that the replica's program supports. Older programs omit this
+    /// field and always start with version 1.
+    pub(crate) rules: Option<NonZeroU16>,
+}
+
+impl Init {
+    pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        let rules = hooks.newest_rules();
+        let name = self.name.unwrap_or_default();
+        let note = |home: &Home, http: SocketAddr| {
+            home.note_address(self.address.as_str(), &http.to_string(), &name)
+        };
+        let (keys, http, made) = if self.again {
+            let home = Home::new(self.folder.path());
+            let keys = home.keys()?;
+            // Once the keys are printed they may be in use, so a later `init` must not treat the
+            // directory as unfinished.
+            new_folder::confirm(home.root());
+            let http = NodeConfig::load_with(&home.config(), [])?.network.http;
+            if home.has_address() {
+                note(&home, http)?;
+            }
+            (keys, http, None)
+        } else {
+            let listen = self.listen.unwrap_or_else(|| self.address.listen());
+            let (_, keys, made) =
+                Home::make_with(self.folder.path(), listen, self.http, |home, _| note(home, self.http))
+                    .map_err(refused)?;
+            (keys, self.http, Some(made))
+        };
+        let public = PublicPart {
+            name,
+            consensus_key: keys.consensus.public_key().to_hex(),
+            link_key: keys.link.public_key().to_hex(),
+            address: self.address.as_str().into(),
+            http: http.to_string(),
+            rules: NonZeroU16::new(rules),
+        };
+        output.print(&public, |public| {
+            // `committee create` also accepts this text form.
+            let PublicPart { name, consensus_key, link_key, address, http, .. } = public;
+            let name = if name.is_empty() { String::new() } else { format!("@{name}") };
+            format!("{consensus_key}@{link_key}@{address}@{http}{name}{RULES_FIELD}{rules}")
+        })?;
+        // Keep the directory only now. Keys that were never printed are useless and would make a
+        // retry of this command fail.
+        made.map(NewFolder::keep);
+        Ok(())
+    }
+}
+
+/// Validates a machine name, which must fit into one field of the one-line public identity.
+fn owner(name: &str) -> Result<String, String> {
+    if is_machine_name(name) && !name.contains(['@', ' ']) {
+        return Ok(name.into());
+    }
+    Err("a machine is called by one word of at most 64 bytes, without @: mostly whose it is, such as ada"
+        .into())
+}
+
+/// Converts an error, adding a hint about `--again` if the replica directory already exists.
+fn refused(error: NodeError) -> Failure {
+    match error {
+        NodeError::HomeExists { path } if Home::new(&path).consensus_key().exists() => {
+            Failure::usage(format!(
+                "{} is not empty but a home already, and keys are never overwritten: choose another folder, or add --again to see its public part",
+                path.display()
+            ))
+        }
+        other => other.into(),
+    }
+}
+
+impl PublicPart {
+    /// Returns the newest rules version with which this replica can start a cluster.
+    pub(crate) fn newest_rules(&self) -> u16 {
+        self.rules.map_or(1, NonZeroU16::get)
+    }
+
+    /// Reads the one-line form `KEY@KEY@ADDRESS@HTTP[@NAME][@rules=N]` or the JSON form, from the
+    /// argument itself or from the file that it names. Both may have been pasted from a message.
+    pub(crate) fn read(text: &str) -> Result<Self, Failure> {
+        let path = Path::new(text);
+        let is_file = path.is_file();
+        let content = if is_file { files::read(path, PART_BYTES_MAX)? } else { text.to_string() };
+        let bad = |why: &str| {
+            let what = if is_file {
+                "does not contain a public identity"
+            } else {
+                "is neither a file nor a public identity"
+            };
+            Failure::usage(format!(
+                "`{}` {what}{why}. Pass the output of `outvote init`, or a file that contains it",
+                shown(text)
+            ))
+        };
+        let content = pasted::identity_in(&content).map_err(|why| bad(&format!(" ({why})")))?;
+        if content.starts_with('{') {
+            return serde_json::from_str(&content).map_err(|error| bad(&format!(" ({error})")));
+        }
+        let (line, rules) = match content.rsplit_once(RULES_FIELD) {
+            Some((line, rules)) => {
+                (line, Some(rules.parse().map_err(|_| bad(" (`rules` is not a number)"))?))
+            }
+            None => (content.as_str(), None),
+        };
+        let parts: Vec<&str> = line.split('@').collect();
+        match parts[..] {
+            [consensus_key, link_key, address, http, ref name @ ..]
+                if name.len() < 2 && name.first() != Some(&"") =>
+            {
+                Ok(Self {
+                    name: name.concat(),
+                    consensus_key: consensus_key.into(),
+                    link_key: link_key.into(),
+                    address: address.into(),
+                    http: http.into(),
+                    rules,
+                })
+            }
+            _ => Err(bad("")),
+        }
+    }
+}
+
+/// Truncates and escapes an argument for an error message, since it may be long or contain
+/// anything.
+pub(crate) fn shown(given: &str) -> String {
+    escape(&given.chars().take(SHOWN_CHARACTERS).collect::<String>()).into_owned()
+}

@@ -1,0 +1,79 @@
+//! The commands that operate replicas, one file each.
+
+mod committee;
+mod config;
+mod doctor;
+mod evidence;
+mod init;
+mod snapshot;
+mod start;
+mod status;
+mod testnet;
+
+use crate::hooks::Hooks;
+use clap::{Args, Subcommand};
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use std::sync::Arc;
+
+// The operator commands. `E` holds the options that a program adds to `start` and `testnet`. This
+// is not a doc comment, because clap would use one as the description of the whole program.
+#[derive(Debug, Subcommand)]
+pub enum Commands<E: Args> {
+    /// Shows which replica leads, and which replicas are behind, offline or lying.
+    Status(status::Status),
+    Doctor(doctor::Doctor),
+    /// Creates a replica directory with new keys, and prints its public identity.
+    Init(init::Init),
+    /// Creates, shows or changes the committee: the set of replicas that vote.
+    #[command(
+        subcommand,
+        after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
+    )]
+    Committee(committee::Committee),
+    Start {
+        #[command(flatten)]
+        extra: E,
+        #[command(flatten)]
+        start: start::Start,
+    },
+    /// Checks, shows or explains a replica's configuration.
+    #[command(subcommand, after_help = "Example: outvote config explain batch.count_max")]
+    Config(config::Config),
+    /// Lists, shows or verifies proofs that a replica lied.
+    #[command(subcommand, after_help = "Example: outvote evidence list")]
+    Evidence(evidence::Evidence),
+    /// Saves a stopped cluster's state in a file, from which a new cluster can start.
+    #[command(subcommand, after_help = "Example: outvote snapshot save --home ./net -o state.snapshot")]
+    Snapshot(snapshot::Snapshot),
+    Testnet {
+        #[command(flatten)]
+        extra: E,
+        #[command(flatten)]
+        testnet: testnet::Testnet,
+    },
+}
+
+impl<E: Args> Commands<E> {
+    /// Returns the program's extra options, if this command has them.
+    pub fn extra(&self) -> Option<&E> {
+        match self {
+            Self::Start { extra, .. } | Self::Testnet { extra, .. } => Some(extra),
+            _ => None,
+        }
+    }
+
+    pub fn run(self, hooks: &Arc<dyn Hooks>, output: Output) -> Result<(), Failure> {
+        match self {
+            Self::Status(status) => status.run(output),
+            Self::Doctor(doctor) => doctor.run(&**hooks, output),
+            Self::Init(init) => init.run(&**hooks, output),
+            Self::Committee(committee) => committee.run(&**hooks, output),
+            Self::Start { start, .. } => start.run(&**hooks, output),
+            Self::Config(config) => config.run(output),
+            Self::Evidence(evidence) => evidence.run(output),
+            Self::Snapshot(snapshot) => snapshot.run(hooks, output),
+            Self::Testnet { testnet, .. } => testnet.run(&**hooks, output),
+        }
+    }
+}

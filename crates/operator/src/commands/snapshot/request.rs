@@ -1,0 +1,34 @@
+//! `outvote snapshot request`: the first step of a snapshot that each operator signs on their own
+//! machine.
+
+use clap::Args;
+use outvote::Consent;
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use serde_json::json;
+use std::path::PathBuf;
+
+/// Starts a snapshot that each operator signs on their own machine, and prints the request to send
+/// them.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote snapshot request -o state.snapshot")]
+pub struct Request {
+    /// The snapshot file that you will save later. Its key is written now, to FILE.key.
+    #[arg(short = 'o', long)]
+    file: PathBuf,
+}
+
+impl Request {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let (request, file) = (Consent::request(&self.file)?.to_hex(), self.file.display());
+        output.print(&json!({"request": request, "file": self.file.to_string_lossy()}), |_| {
+            format!(
+                "1. All members stop their replicas, the leader last (`outvote status` names it).\n\
+                 2. Each of the others runs this, and sends you the file:\n\
+                 \x20  outvote snapshot sign {request} > NAME.signed\n\
+                 3. You save the state:\n\
+                 \x20  outvote snapshot save -o {file} --signed NAME.signed..."
+            )
+        })
+    }
+}

@@ -1,0 +1,33 @@
+//! `outvote snapshot restore`: installs a cluster's initial state in a replica directory.
+
+use crate::snapshot_source::Source;
+use clap::Args;
+use outvote::Home;
+use outvote_command::failure::Failure;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::Output;
+use serde_json::json;
+use std::path::PathBuf;
+
+/// Loads a cluster's initial state into the directory of a new replica, or of one that lost its
+/// data. Once the other replicas have a checkpoint, the replica can download the state instead.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote snapshot restore state.snapshot --home new/replica-2")]
+pub struct Restore {
+    /// The snapshot file from which the cluster was created.
+    file: PathBuf,
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Restore {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let home = Home::new(self.folder.path());
+        let (source, shown) = (Source::open(&self.file)?, home.root().display());
+        source.check_room(home.root(), 1)?;
+        source.restore(&home)?;
+        output.print(&json!({"home": home.root().to_string_lossy()}), |_| {
+            format!("{shown} has the state with which its cluster began: start it, and it catches up")
+        })
+    }
+}

@@ -1,0 +1,146 @@
+//! `outvote snapshot save`: writes a stopped cluster's state to a file, signed by its replicas.
+
+use super::sign::read_signed;
+use super::verify::{in_json, in_words};
+use crate::cluster_folder::ClusterFolder;
+use crate::hooks::Hooks;
+use crate::moved::Moved;
+use crate::snapshot_source::with_bar;
+use clap::Args;
+use outvote::{Home, Saving, Snapshot};
+use outvote_command::connection::wide_runtime;
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
+use outvote_command::output::{Output, note};
+use outvote_command::stopping::unless_stopped;
+use outvote_node::StoppedReplica;
+use serde_json::json;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// Saves a stopped cluster's application state and client sessions, for the `--from` option of the
+/// commands that create a cluster. The file contains no secret keys.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "Example: outvote snapshot save --home ./net -o state.snapshot\n\
+    \x20        outvote testnet -o ./new --from state.snapshot --mode federated")]
+pub struct Save {
+    /// The directory of a demo or test network, or a replica directory. Repeat the option for each
+    /// further replica.
+    #[arg(long = "home", env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
+    homes: Vec<PathBuf>,
+    /// The snapshot file to create. FILE.key is written next to it. Anybody who has both files can
+    /// create the successor cluster, so keep them secret.
+    #[arg(short = 'o', long)]
+    file: PathBuf,
+    /// Files with the output of the other operators' `outvote snapshot sign`. With this option,
+    /// pass only your own replica directory as --home.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    signed: Vec<PathBuf>,
+}
+
+impl Save {
+    pub(super) fn run(self, hooks: &Arc<dyn Hooks>, output: Output) -> Result<(), Failure> {
+        let saving = if self.signed.is_empty() {
+            Saving::begin(&self.file)
+        } else {
+            Saving::begin_requested(&self.file)
+        };
+        let saving = Arc::new(saving?);
+        let (task, own, hooks) = (self.clone(), Arc::clone(&saving), Arc::clone(hooks));
+        let runtime = wide_runtime()?;
+        let work = runtime.spawn_blocking(move || task.write(&*hooks, &own));
+        let done = runtime.block_on(unless_stopped(async { work.await.map_err(Failure::failed)? }));
+        // After an interrupt, exit without waiting for the blocking disk task.
+        runtime.shutdown_background();
+        let snapshot = done.inspect_err(|_| saving.discard())?;
+        for folder in self.homes.iter().map(ClusterFolder::new).filter(|folder| !folder.homes().is_empty()) {
+            folder.note_saved(&self.file);
+        }
+        let key = snapshot.key_file();
+        let mut shown = in_json(&snapshot);
+        shown["file"] = json!(self.file.to_string_lossy());
+        shown["key"] = json!(key.to_string_lossy());
+        output.print(&shown, |shown| {
+            let (file, key, words) = (self.file.display(), key.display(), in_words(shown));
+            format!("{file} is saved: {words}\n{key} goes with it, and names the cluster that goes on")
+        })
+    }
+
+    fn write(&self, hooks: &dyn Hooks, saving: &Saving) -> Result<Snapshot, Failure> {
+        let consents = self.signed.iter().map(|path| read_signed(path)).collect::<Result<Vec<_>, _>>()?;
+        // Hold the locks until the end, so that no demo starts in these directories meanwhile.
+        let (homes, _held) = self.homes()?;
+        if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
+            let replica = open_replica(hooks, home, None)?;
+            let (snapshot, faults) =
+                with_bar("saving the state", |tell| saving.run_with(replica, &consents, tell))?;
+            faults.iter().for_each(|fault| note(&format!("not counted: {fault}")));
+            Moved::Signed.mark(home)?;
+            return Ok(snapshot);
+        }
+        if !consents.is_empty() {
+            return Err(Failure::usage("with --signed, name one replica's home with --home: your own"));
+        }
+        let (mut replicas, mut application) = (Vec::new(), None);
+        for home in &homes {
+            let replica = open_replica(hooks, home, application.as_deref())?;
+            application = replica.application()?;
+            replicas.push(replica);
+        }
+        let (snapshot, rotten) = with_bar("saving the state", |tell| saving.run(replicas, tell))?;
+        for (id, why) in rotten {
+            note(&format!("the state of replica {id} is not what all signed: {why}"));
+        }
+        // Errors are ignored: the marker only warns operators, and the snapshot is complete without
+        // it.
+        homes.iter().for_each(|home| drop(Moved::Saved.mark(home)));
+        Ok(snapshot)
+    }
+
+    /// Returns the replica directories, and the lock files that prevent a demo from starting in
+    /// them.
+    fn homes(&self) -> Result<(Vec<PathBuf>, Vec<File>), Failure> {
+        let (mut homes, mut held) = (Vec::new(), Vec::new());
+        for place in &self.homes {
+            let folder = ClusterFolder::new(place);
+            let own = folder.homes();
+            if own.is_empty() {
+                homes.push(place.clone());
+            } else {
+                held.push(folder.hold().map_err(|_| still_runs(place))?);
+                // Skip replicas that have left the committee, because they cannot sign.
+                match (HomeFolder { home: place.clone() }).committee() {
+                    Ok(file) => homes.extend(folder.homes_of(&file).into_iter().map(|(_, home)| home)),
+                    Err(_) => homes.extend(own),
+                }
+            }
+        }
+        // Count a directory only once, even if it was given twice.
+        homes.sort_by_cached_key(|home| home.canonicalize().ok());
+        homes.dedup_by_key(|home| home.canonicalize().unwrap_or_else(|_| home.clone()));
+        Ok((homes, held))
+    }
+}
+
+/// Opens a stopped replica. If `expected` is given, the replica must run the application of that
+/// name.
+pub(super) fn open_replica(
+    hooks: &dyn Hooks,
+    path: &Path,
+    expected: Option<&str>,
+) -> Result<StoppedReplica, Failure> {
+    let home = Home::new(path);
+    if !files::is_there(&home.config())? {
+        return Err(Failure::usage(format!(
+            "{} is neither the folder of a demo nor a replica's home: name one with --home",
+            path.display()
+        )));
+    }
+    Ok(StoppedReplica::open(&home, hooks.application(&home, expected)?)?)
+}
+
+fn still_runs(place: &Path) -> Failure {
+    Failure::failed(format!("a demo runs in {}: stop it with Ctrl-C, and save then", place.display()))
+}

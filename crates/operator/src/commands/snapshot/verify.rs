@@ -1,0 +1,72 @@
+//! `outvote snapshot verify`: verifies a snapshot and describes its contents.
+
+use clap::Args;
+use outvote::Snapshot;
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use outvote_command::time_words::day;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+
+/// Verifies every key-value pair in a snapshot, and the signatures of the committee that it names.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote snapshot verify state.snapshot")]
+pub struct Verify {
+    /// The snapshot file.
+    file: PathBuf,
+}
+
+impl Verify {
+    pub(super) fn run(self, output: Output) -> Result<(), Failure> {
+        let whole = Snapshot::open(&self.file).and_then(|snapshot| snapshot.verify().map(|()| snapshot));
+        match whole.map_err(Failure::from) {
+            Ok(snapshot) => output.print(&in_json(&snapshot), in_words),
+            Err(failure) => {
+                if output == Output::Json {
+                    let reason = failure.to_string();
+                    output.print(&json!({"valid": false, "reason": reason}), |_| String::new())?;
+                }
+                Err(failure)
+            }
+        }
+    }
+}
+
+/// Describes a snapshot as JSON.
+pub(super) fn in_json(snapshot: &Snapshot) -> Value {
+    let (record, committee) = (&snapshot.head().record, snapshot.committee());
+    let signers: Vec<u16> = record.checkpoint.votes.iter().map(|(id, _)| id.0).collect();
+    json!({
+        "valid": true, "application": snapshot.application(),
+        "cluster": committee.cluster_id().to_hex(), "mode": committee.mode.name(),
+        "epoch": committee.epoch.0, "committee": committee.config_digest().to_hex(),
+        "replicas": committee.members.len(), "signed_by": signers,
+        "block": record.origin.sequence.0, "time_us": record.origin.time.0,
+        "state_digest": record.checkpoint.state_root.to_hex(),
+    })
+}
+
+/// Formats the result of `in_json` as text.
+pub(super) fn in_words(shown: &Value) -> String {
+    let word = |name: &str| shown[name].as_str().unwrap_or_default().to_owned();
+    let signers = shown["signed_by"].as_array().map_or(0, Vec::len);
+    let day = day(shown["time_us"].as_u64().unwrap_or_default());
+    // H12: a snapshot from a later epoch does not prove its cluster ID, so the user must compare
+    // the committee's digest.
+    let later = if shown["epoch"] == 0 {
+        String::new()
+    } else {
+        format!(
+            "\nits members had changed, so compare their committee with `outvote committee show`: {}",
+            word("committee")
+        )
+    };
+    format!(
+        "it holds the state of the application `{}` after block {} ({day})\n{signers} of {} replicas of the {} cluster {} signed it{later}",
+        word("application"),
+        shown["block"],
+        shown["replicas"],
+        word("mode"),
+        word("cluster"),
+    )
+}

@@ -1,0 +1,223 @@
+//! `outvote start`: one replica in the foreground.
+
+use crate::hooks::{Hooks, Invitation};
+use crate::log_lines::{Flushed, LogLines};
+use crate::medium::{data_of, unfit};
+use crate::moved::Moved;
+use clap::Args;
+use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
+use outvote_command::address::open_demo;
+use outvote_command::failure::Failure;
+use outvote_command::first_process::leave_to_command;
+use outvote_command::home_folder::{HomeFolder, is_set};
+use outvote_command::output::{Output, line, note};
+use outvote_node::{LogFormat, RunningNode};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use serde_json::json;
+use std::io::{IsTerminal as _, Read as _};
+use std::net::SocketAddr;
+use tokio::signal::unix::{SignalKind, signal};
+use tracing_subscriber::EnvFilter;
+
+/// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
+/// handshakes, log and database.
+const OPEN_FILES_BESIDES: u64 = 3072;
+
+/// Runs one replica in the foreground.
+///
+/// Stop the replica with Ctrl-C (SIGINT) or SIGTERM.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote start --home ./ada")]
+pub struct Start {
+    #[command(flatten)]
+    folder: HomeFolder,
+    /// Starts even though this replica's state was saved in a snapshot, from which another cluster
+    /// may be running.
+    #[arg(long)]
+    anyway: bool,
+    /// Stops when standard input is closed, so that the replica exits with its supervisor.
+    #[arg(long, hide = true)]
+    with_parent: bool,
+}
+
+impl Start {
+    pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        Moved::check(self.folder.path(), self.anyway)?;
+        let node = hooks.open_node(Home::new(self.folder.path()))?;
+        let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
+        if let Some(medium) = unfit(&data_of(self.folder.path())) {
+            tracing::warn!(
+                "this replica's data lies on {medium}: what it promises may be lost when the power fails, and then its key \
+                 never votes again; move it to a disk of this machine"
+            );
+        }
+        raise_open_files(OPEN_FILES_BESIDES + node.config().limits.client_connections as u64);
+        // Use few network threads. On a small machine, more would only compete with the replica's
+        // own threads.
+        let runtime = tokio::runtime::Builder::new_multi_thread()
+            .worker_threads(network_threads())
+            .enable_all()
+            .build()
+            .map_err(Failure::failed)?;
+        runtime.block_on(self.serve(hooks, node, output))
+    }
+
+    async fn serve(self, hooks: &dyn Hooks, node: Node, output: Output) -> Result<(), Failure> {
+        let network = node.config().network.clone();
+        let http = network.http;
+        // Read the keys before starting, because a removed replica deletes its key. Any error is
+        // deferred, because the node reports it more clearly.
+        let own = self.own();
+        let mut running = node.start().await?;
+        // Install the signal handlers before announcing the start, so that a signal sent in
+        // response is handled.
+        let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
+        let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
+        leave_to_command();
+        let (handle, own) = (running.handle().clone(), own?);
+        match handle.place() {
+            Some(me) => tracing::info!("replica {me} serves http://{http}"),
+            None => note(&standing(hooks, &handle, &own)),
+        }
+        if let Some(found) = open_demo(running.handle().committee()) {
+            tracing::warn!("this cluster is for trials alone; {found}");
+        }
+        let links = hooks.owner_invitation(&handle, &own, &network).await;
+        if output == Output::Json {
+            self.greet(&running, &own, http, links.as_ref())?;
+        } else if let Some(links) = links {
+            note(&links.message);
+        }
+        let parent = parent_gone(self.with_parent);
+        tokio::select! {
+            error = running.failure() => {
+                running.stop().await;
+                return Err(error.into());
+            }
+            _ = interrupt.recv() => note("stopping"),
+            _ = terminate.recv() => note("stopping"),
+            () = parent => {}
+            () = tell_changes(hooks, &handle, &own) => {}
+        }
+        running.stop().await;
+        Ok(())
+    }
+
+    /// Reads this replica's public keys.
+    fn own(&self) -> Result<Member, Failure> {
+        let keys = Home::new(self.folder.path()).keys()?;
+        Ok(Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() })
+    }
+
+    /// Prints a JSON line that tells a parent program that the replica is serving.
+    fn greet(
+        &self,
+        running: &RunningNode,
+        own: &Member,
+        http: SocketAddr,
+        links: Option<&Invitation>,
+    ) -> Result<(), Failure> {
+        let (handle, committee) = (running.handle(), running.handle().committee());
+        let greeting = json!({
+            "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
+            "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
+            "http": format!("http://{http}"), "code": newcomer_code(own),
+            "link": links.map(|links| &links.local), "public_link": links.and_then(|links| links.public.as_ref()),
+        });
+        line(&greeting.to_string())
+    }
+}
+
+/// Describes whether this replica is a current, former or future member of the committee.
+fn standing(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> String {
+    match handle.place() {
+        Some(me) => format!("The members have changed: this machine is member {me}."),
+        None if handle.lineage().base().former_keys.contains(&own.consensus_key) => {
+            format!(
+                "This machine is no member any more, and only directs clients to the current members.\n{}.",
+                crate::members::retirement_advice(hooks, handle.home())
+            )
+        }
+        None => format!(
+            "This machine is no member yet: it waits to be proposed (`outvote committee add` or `replace`, on a member's machine, with \
+             what `outvote init` printed here).\nRead its code out to each who approves: {}",
+            newcomer_code(own)
+        ),
+    }
+}
+
+/// Prints this replica's membership status after each membership change. Never returns.
+async fn tell_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
+    loop {
+        handle.until_after(handle.lineage().epoch()).await;
+        if handle.place().is_none() && !handle.lineage().base().former_keys.contains(&own.consensus_key) {
+            note(
+                "The members have changed without this machine. Any earlier proposal of it is cancelled, and must be made again.",
+            );
+        }
+        note(&standing(hooks, handle, own));
+    }
+}
+
+/// Completes when standard input is closed. Never completes if `is_asked` is false.
+async fn parent_gone(is_asked: bool) {
+    if !is_asked {
+        return std::future::pending().await;
+    }
+    let (gone, waiting) = tokio::sync::oneshot::channel();
+    // Use a detached thread, because on shutdown the runtime would wait for a blocking read that
+    // may never return.
+    std::thread::spawn(move || {
+        let mut buffer = [0; 64];
+        while std::io::stdin().read(&mut buffer).is_ok_and(|count| count > 0) {}
+        // The receiver is gone if the replica has already stopped.
+        let _ = gone.send(());
+    });
+    // A dropped sender also counts as a lost parent.
+    let _ = waiting.await;
+}
+
+/// Raises the limit on open files as far as allowed, so that many connections cannot prevent the
+/// log from opening its next file.
+fn raise_open_files(wanted: u64) {
+    let limit = getrlimit(Resource::Nofile);
+    // Some systems have no hard limit but reject an unlimited soft limit, so fall back to `wanted`.
+    for current in [limit.maximum, Some(wanted)] {
+        // If both attempts fail, the current limit stays.
+        if setrlimit(Resource::Nofile, Rlimit { current, maximum: limit.maximum }).is_ok() {
+            break;
+        }
+    }
+    let now = getrlimit(Resource::Nofile).current;
+    if now.is_some_and(|now| now < wanted) {
+        tracing::warn!(
+            limit = now,
+            "many connections at once may use up this process's open files; raise the limit (ulimit -Hn) to {wanted}"
+        );
+    }
+}
+
+fn network_threads() -> usize {
+    std::thread::available_parallelism().map_or(1, |cores| (cores.get() / 4).clamp(1, 4))
+}
+
+/// Installs a `tracing` subscriber, unless the program has already installed its own.
+fn start_logging(level: &str, format: LogFormat) -> Result<Option<Flushed>, Failure> {
+    if tracing::dispatcher::has_been_set() {
+        return Ok(None);
+    }
+    let filter = EnvFilter::try_new(level)
+        .map_err(|error| Failure::usage(format!("log.level = \"{level}\" is no filter: {error}")))?;
+    let is_terminal = std::io::stderr().is_terminal() && !is_set("NO_COLOR");
+    let (lines, flushed) = LogLines::start().map_err(Failure::failed)?;
+    let builder = tracing_subscriber::fmt()
+        .with_env_filter(filter)
+        .with_writer(move || lines.clone())
+        .with_ansi(is_terminal);
+    let installed = match format {
+        LogFormat::Text => builder.try_init(),
+        LogFormat::Json => builder.json().try_init(),
+    };
+    installed.map_err(|error| Failure::failed(format!("cannot start logging: {error}")))?;
+    Ok(Some(flushed))
+}

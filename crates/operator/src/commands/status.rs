@@ -1,0 +1,125 @@
+//! `outvote status`: queries each replica for its own status and prints a table.
+
+use crate::members;
+use crate::split::Split;
+use crate::votes::{VoteSupply, Votes};
+use clap::Args;
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::following;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::Output;
+use outvote_command::time_words::{clocks_apart, wrong_clock, wrong_date};
+use outvote_text::escape_name;
+use outvote_types::{Mode, Quorum};
+use serde_json::Value;
+
+/// The arguments of `outvote status`.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote status --home ./ada --output json")]
+pub struct Status {
+    #[command(flatten)]
+    folder: HomeFolder,
+}
+
+impl Status {
+    pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
+        let (_, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
+        output.print(&report, in_words)
+    }
+}
+
+/// Describes the faults that the reported cluster tolerates in its mode.
+pub(crate) fn survives(report: &Value) -> String {
+    let mode = report["mode"].as_str().and_then(Mode::from_name);
+    let n = report["n"].as_u64().and_then(|n| usize::try_from(n).ok());
+    let quorum = mode.zip(n).and_then(|(mode, n)| Quorum::of(mode, n).ok());
+    quorum.map(|quorum| quorum.to_string()).unwrap_or_default()
+}
+
+fn in_words(report: &Value) -> String {
+    let cluster = report["cluster"].as_str().unwrap_or_default();
+    let mut text = format!("cluster {}: {}\n\n", cluster.get(..16).unwrap_or_default(), survives(report));
+    text.push_str("id  role      pid       view  committed  executed  behaviour        address                machine\n");
+    for replica in report["replicas"].as_array().into_iter().flatten() {
+        let role = match (replica["reachable"].as_bool(), replica["leader"].as_bool()) {
+            (Some(true), Some(true)) => "leader",
+            (Some(true), _) if replica["standing"] == "behind" => "copies",
+            (Some(true), _) if replica["observer"] == true => "observes",
+            (Some(true), _) if replica["repairing"] == true => "repairs",
+            (Some(true), _) if replica["disk_stuck"] == true => "disk hung",
+            (Some(true), _) if replica["sitting_out"] == true => "waits",
+            (Some(true), _) => "follows",
+            // Other replicas can reach this replica, but this client cannot.
+            _ if replica["reached_by"].as_array().is_some_and(|by| !by.is_empty()) => "no link",
+            _ => "away",
+        };
+        // The process ID is unknown if the replica did not respond.
+        let pid =
+            replica["pid"].as_u64().filter(|pid| *pid > 0).map_or("-".to_string(), |pid| pid.to_string());
+        let row = format!(
+            "{:<3} {role:<9} {pid:<9} {:<5} {:<10} {:<9} {:<16} {:<22} {}",
+            replica["id"].to_string(),
+            replica["view"].to_string(),
+            replica["committed"].to_string(),
+            replica["executed"].to_string(),
+            replica["behaviour"].as_str().unwrap_or_default(),
+            replica["address"].as_str().unwrap_or_default(),
+            escape_name(replica["name"].as_str().unwrap_or_default()),
+        );
+        text.push_str(row.trim_end());
+        text.push('\n');
+    }
+    for remark in remarks(report) {
+        text.push_str(&format!("\n{remark}"));
+    }
+    text
+}
+
+/// Returns warnings to print below the table, about problems that it hides or does not show.
+fn remarks(report: &Value) -> Vec<String> {
+    let list = |name: &str| report[name].as_array().into_iter().flatten();
+    let mut remarks = Vec::new();
+    let votes = Votes::count(report);
+    let shortage = || {
+        votes.shortage().map(|shortage| match votes.supply() {
+            VoteSupply::TooFew => format!("{shortage}: nothing is agreed on; see `outvote doctor`"),
+            _ => format!("{shortage}; see `outvote doctor`"),
+        })
+    };
+    let split = Split::found(report).map(|split| format!("{}; see `outvote doctor`", split.in_words()));
+    remarks.extend(split.or_else(shortage));
+    remarks.extend(members::remarks(report));
+    remarks.extend(
+        list("replicas")
+            .filter(|replica| replica["clock_wrong"] == true)
+            .map(|replica| format!("replica {}: its clock is {}", replica["id"], wrong_clock(replica))),
+    );
+    if report["clocks_agree"] == false {
+        remarks.push(format!(
+            "the replicas' clocks differ, and no majority agrees on the time ({}); see `outvote doctor`",
+            clocks_apart(report)
+        ));
+    }
+    remarks.extend(wrong_date(report));
+    remarks.extend(list("replicas").filter_map(|replica| {
+        let other = replica["other_cluster"].as_str().filter(|name| !name.is_empty())?;
+        Some(format!(
+            "replica {} belongs to another cluster ({other}): its committee file and the one here differ; see `outvote doctor`",
+            replica["id"]
+        ))
+    }));
+    let has_twin = |replica: &&Value| replica["twin_met_by"].as_array().is_some_and(|by| !by.is_empty());
+    remarks.extend(list("replicas").filter(has_twin).map(|replica| {
+        format!("replica {}: a second process with its keys was met; see `outvote doctor`", replica["id"])
+    }));
+    remarks.extend(list("evidence").map(|evidence| {
+        format!(
+            "replica {} was caught: {} ({})",
+            evidence["accused"],
+            evidence["rule"].as_str().unwrap_or_default(),
+            super::evidence::position(evidence, &report["epoch"])
+        )
+    }));
+    remarks
+}

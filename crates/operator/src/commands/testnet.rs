@@ -1,0 +1,71 @@
+//! `outvote testnet`: creates the replica directories of a whole cluster on one machine.
+
+use crate::cluster_folder::{ClusterFolder, Founding};
+use crate::hooks::Hooks;
+use crate::parameters::Agreed;
+use crate::snapshot_source::Source;
+use crate::trust::Trust;
+use clap::Args;
+use outvote_command::failure::Failure;
+use outvote_command::output::Output;
+use outvote_crypto::shell::shell_word;
+use serde_json::json;
+use std::path::PathBuf;
+
+/// Creates the replica directories of a test network on this machine, without starting them.
+///
+/// Use this only for testing, because one person holds all the keys.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote testnet -n 4 -o ./net --starting-port 5000")]
+pub struct Testnet {
+    /// The number of replicas. Defaults to 4, or 3 with `--mode federated`.
+    #[arg(short = 'n', long)]
+    replicas: Option<usize>,
+    /// The fault tolerance mode of the cluster.
+    #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
+    mode: Trust,
+    /// The directory to create.
+    #[arg(short = 'o', long = "folder")]
+    folder: PathBuf,
+    /// Replica i serves HTTP on this port + i, and listens for replicas and clients on this
+    /// port + 100 + i.
+    #[arg(long, default_value_t = 4000)]
+    starting_port: u16,
+    /// Allows `outvote traitor` to make the replicas lie.
+    #[arg(long)]
+    demo: bool,
+    /// Starts the network from this snapshot file, which `outvote snapshot save` creates.
+    #[arg(long, value_name = "SNAPSHOT")]
+    from: Option<PathBuf>,
+    #[command(flatten)]
+    agreed: Agreed,
+}
+
+impl Testnet {
+    pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        let folder = ClusterFolder::new(&self.folder);
+        let from = self.from.as_deref().map(Source::open).transpose()?;
+        let founding = Founding {
+            mode: self.mode.into(),
+            replicas: self.replicas.unwrap_or(self.mode.usual_replicas()),
+            first_port: self.starting_port,
+            demo: self.demo,
+            parameters: self.agreed.parameters(),
+            rules: hooks.newest_rules(),
+        };
+        let (file, made) = folder.make(founding, from.as_ref())?;
+        let cluster = file.committee.cluster_id().to_hex();
+        let homes = folder.homes();
+        homes.iter().try_for_each(|home| hooks.prepare_directory(home))?;
+        let names: Vec<_> = homes.iter().map(|home| home.to_string_lossy()).collect();
+        let committee = folder.committee_path();
+        let result = json!({"cluster": cluster, "homes": names, "committee": committee.to_string_lossy()});
+        output.print(&result, |_| {
+            let start = |home: &PathBuf| format!("  outvote start --home {}", shell_word(home));
+            let starts: Vec<String> = homes.iter().map(start).collect();
+            format!("cluster {cluster}\nstart each replica:\n{}", starts.join("\n"))
+        })?;
+        made.keep();
+        Ok(())
+    }
+}

@@ -1,0 +1,60 @@
+//! The parts of the operator commands that depend on the application.
+
+use outvote::{Application, Home, Member, Network, Node, NodeHandle};
+use outvote_command::failure::Failure;
+use std::path::Path;
+use std::pin::Pin;
+
+/// A one-time link with which a replica's operator signs in to the application.
+pub struct Invitation {
+    /// The link at the replica's local HTTP address.
+    pub local: String,
+    /// The link at the replica's public HTTP address, if it has one.
+    pub public: Option<String>,
+    /// The text that `start` prints.
+    pub message: String,
+}
+
+/// The result of [`Hooks::owner_invitation`].
+pub type InvitationFuture<'a> = Pin<Box<dyn Future<Output = Option<Invitation>> + 'a>>;
+
+/// Connects the operator commands to a program's applications. The default methods suit a program
+/// with a single application that keeps no keys of its own in the replica directory.
+pub trait Hooks: Send + Sync {
+    /// Creates the replica that `start` runs in this directory.
+    fn open_node(&self, home: Home) -> Result<Node, Failure>;
+
+    /// Creates the application with which `snapshot` opens a stopped replica. `expected` is the
+    /// name of the application of the other replicas in the same snapshot.
+    fn application(&self, home: &Home, expected: Option<&str>) -> Result<Box<dyn Application>, Failure>;
+
+    /// Called by `testnet` for each replica directory that it has created.
+    fn prepare_directory(&self, _home: &Path) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Returns the newest rules version with which this program can start a cluster.
+    fn newest_rules(&self) -> u16 {
+        1
+    }
+
+    /// Returns the invitation that `start` prints, if there is one. `own` is the running replica.
+    fn owner_invitation<'a>(
+        &'a self,
+        _handle: &'a NodeHandle,
+        _own: &'a Member,
+        _network: &'a Network,
+    ) -> InvitationFuture<'a> {
+        Box::pin(std::future::ready(None))
+    }
+
+    /// Returns a warning about the consequences for users when a replica is removed.
+    fn removal_warning(&self) -> Option<String> {
+        None
+    }
+
+    /// Says when a removed replica may be stopped and its directory deleted.
+    fn retirement_advice(&self, _home: &Path) -> String {
+        "You can stop this replica and delete its directory once `outvote status` shows that the current members are running".into()
+    }
+}

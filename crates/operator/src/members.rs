@@ -1,0 +1,182 @@
+//! Describes a status report's membership information in plain words: offline replicas, the effect
+//! of another failure, and pending membership changes.
+
+use crate::hooks::Hooks;
+use crate::votes::{VoteSupply, Votes};
+use outvote_command::following::FETCH_ADVICE;
+use outvote_command::time_words::{DAY_US, day, now_us, span};
+use outvote_text::{escape, escape_name};
+use serde_json::Value;
+use std::path::Path;
+
+/// How many digits of a change ID are displayed for users to type.
+const SHORT_DIGITS: usize = 8;
+
+/// Iterates over the array field `name` of a report. A missing field counts as empty.
+pub(crate) fn list<'a>(report: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    report[name].as_array().into_iter().flatten()
+}
+
+/// Shortens a change ID for display.
+pub(crate) fn short(id: &str) -> String {
+    id.chars().filter(char::is_ascii_hexdigit).take(SHORT_DIGITS).collect()
+}
+
+/// Formats a replica's name, such as `replica 3 (dee's machine)`.
+pub(crate) fn called(replica: &Value) -> String {
+    match replica["name"].as_str().filter(|name| !name.is_empty()) {
+        Some(name) => format!("replica {} ({}'s machine)", replica["id"], escape_name(name)),
+        None => format!("replica {}", replica["id"]),
+    }
+}
+
+/// Returns true if neither this machine nor any other replica can reach the replica.
+pub(crate) fn is_away(replica: &Value) -> bool {
+    replica["reachable"] != true && list(replica, "reached_by").next().is_none()
+}
+
+/// Describes how long a replica has been offline, if its peers report that. An example is `has been
+/// away for 3 days, since 2027-01-04`.
+pub(crate) fn absence(replica: &Value) -> Option<String> {
+    let since = replica["away_since_us"].as_u64()?;
+    let long = now_us().saturating_sub(since);
+    let date = if long > DAY_US { format!(", since {}", day(since)) } else { String::new() };
+    Some(format!("has been away for {}{date}", span(long)))
+}
+
+/// Returns advice on how to replace the replica with this ID.
+pub(crate) fn replacing(id: &Value) -> String {
+    format!("`outvote committee replace {id} NEW.json` gives its place to a new home (docs/members.md)")
+}
+
+/// Describes the effect of another failure, if a vote is missing but a quorum remains.
+pub(crate) fn next_failure(report: &Value) -> Option<String> {
+    let votes = Votes::count(report);
+    let voting = votes.there + votes.hidden;
+    let spare = voting.checked_sub(votes.needed).filter(|_| voting < votes.n)?;
+    Some(match spare {
+        0 => {
+            "if one more machine fails, nothing is agreed on and no member can be replaced until one is back"
+                .into()
+        }
+        _ => format!("the others go on, also if {spare} more of them should fail"),
+    })
+}
+
+/// Returns advice for the operator of a former member, to follow before shutting it down or
+/// deleting its directory.
+pub(crate) fn retirement_advice(hooks: &dyn Hooks, home: &Path) -> String {
+    format!(
+        "{}. Destroy every backup of keys/consensus.key, because that key can still sign for its old committee",
+        hooks.retirement_advice(home)
+    )
+}
+
+/// Returns true if no replica responds at the addresses in the local committee file.
+pub(crate) fn is_out_of_reach(report: &Value) -> bool {
+    list(report, "replicas").all(|replica| replica["reachable"] != true)
+}
+
+fn text(of: &Value, name: &str) -> String {
+    escape(of[name].as_str().unwrap_or_default()).into_owned()
+}
+
+/// The reason why a change, or one of its new machines, waits.
+pub(crate) struct Obstacle {
+    pub(crate) reason: String,
+    /// Empty if the obstacle goes away without help.
+    pub(crate) remedy: String,
+}
+
+impl Obstacle {
+    /// Before a change is agreed, only the obstacles of its new machines are known.
+    pub(crate) fn of(change: &Value) -> Option<Self> {
+        let read = |entry: &Value| Self { reason: text(entry, "waits_for"), remedy: text(entry, "remedy") };
+        let newcomers = list(change, "come").map(read).filter(|obstacle| !obstacle.reason.is_empty());
+        let own = Some(read(change)).filter(|_| is_agreed(change));
+        own.or_else(|| newcomers.min_by_key(|obstacle| obstacle.remedy.is_empty()))
+    }
+}
+
+/// Returns true if a quorum has approved this change.
+pub(crate) fn is_agreed(change: &Value) -> bool {
+    !text(change, "waits_for").is_empty()
+}
+
+/// Describes an open change: what it does, who has approved it, and why it waits.
+pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
+    let among = |name: &'static str| {
+        list(report, "replicas").filter(move |one| list(change, name).any(|id| *id == one["id"])).map(called)
+    };
+    let mut parts: Vec<String> = among("leave").map(|replica| format!("{replica} leaves")).collect();
+    parts.extend(list(change, "come").map(|new| {
+        let name = escape_name(new["name"].as_str().unwrap_or_default());
+        let owner = if name.is_empty() { String::new() } else { format!("{name}'s machine at ") };
+        format!("{owner}{} comes (code {})", text(new, "address"), text(new, "code"))
+    }));
+    if change["mode"] != report["mode"] {
+        parts.push(format!("the mode becomes {}", text(change, "mode")));
+    }
+    let (id, approvers) = (short(&text(change, "id")), among("approved_by").collect::<Vec<_>>());
+    let reason = Obstacle::of(change).map(|obstacle| match change["copied_percent"].as_u64() {
+        Some(percent @ 1..100) if obstacle.reason.ends_with("copying the state") => {
+            format!("{} ({percent} %)", obstacle.reason)
+        }
+        _ => obstacle.reason,
+    });
+    let state = match reason {
+        Some(reason) if is_agreed(change) => format!("It is agreed, and waits: {reason}"),
+        reason => format!(
+            "It has {} of the {} approvals that it needs: `outvote committee approve {id}`{}",
+            approvers.len(),
+            report["quorum"],
+            reason.map(|reason| format!(". Meanwhile, {reason}")).unwrap_or_default()
+        ),
+    };
+    let approved =
+        if approvers.is_empty() { String::new() } else { format!(" Approved by {}.", approvers.join(", ")) };
+    format!("change {id}: {}.{approved} {state}", parts.join(", "))
+}
+
+/// Like `change_in_words`, followed by the remedy if an operator has to act.
+pub(crate) fn change_with_remedy(change: &Value, report: &Value) -> String {
+    let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
+    let remedy = remedy.map(|remedy| format!("\n  what to do: {remedy}")).unwrap_or_default();
+    format!("{}{remedy}", change_in_words(change, report))
+}
+
+/// H20: describes a fork in which one epoch has two different final blocks.
+pub(crate) fn fork_in_words(fork: &Value) -> String {
+    let signers: Vec<String> = list(fork, "signed_both").map(Value::to_string).collect();
+    format!(
+        "two different changes are proven for epoch {}: more of its keys lie than can be outvoted. Its members {} signed both",
+        fork["epoch"],
+        signers.join(" and ")
+    )
+}
+
+/// Returns all membership remarks for `outvote status`.
+pub(crate) fn remarks(report: &Value) -> Vec<String> {
+    let mut remarks = Vec::new();
+    let can_change = Votes::count(report).supply() == VoteSupply::Enough;
+    for replica in list(report, "replicas") {
+        let (found, when) = match absence(replica) {
+            Some(absence) if is_away(replica) => (absence, "If it is gone for good"),
+            None if is_away(replica) && can_change => ("is away".into(), "If it is gone for good"),
+            _ if replica["observer"] == true => {
+                ("has lost its vote".into(), "Unless its own latest disk comes back")
+            }
+            _ => continue,
+        };
+        let cure =
+            if can_change { format!(". {when}, {}", replacing(&replica["id"])) } else { String::new() };
+        remarks.push(format!("{} {found}{cure}", called(replica)));
+    }
+    remarks.extend(next_failure(report));
+    if is_out_of_reach(report) && report["demo"] != true {
+        remarks.push(format!("no replica answers. {FETCH_ADVICE}"));
+    }
+    remarks.extend(list(report, "changes").map(|change| change_with_remedy(change, report)));
+    remarks.extend(list(report, "forks").map(fork_in_words));
+    remarks
+}

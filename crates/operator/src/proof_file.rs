@@ -1,0 +1,90 @@
+//! Handles files given as receipts or evidence: repairs line wrapping by mail programs, and
+//! recognises files of the wrong kind.
+
+use serde_json::Value;
+use std::borrow::Cow;
+
+/// The hint for a receipt that was passed to the wrong command.
+pub const IS_RECEIPT: &str = "it is a receipt: check it with `outvote receipt verify`";
+/// The hint for evidence that was passed to the wrong command.
+pub const IS_EVIDENCE: &str = "it is evidence that a replica lied: check it with `outvote evidence verify`";
+
+/// Removes line breaks inside JSON strings. Valid JSON has none, so they come from a program that
+/// wrapped long lines. The signatures later show whether the repaired text is authentic.
+pub fn unwrapped(text: &str) -> Cow<'_, str> {
+    let mut whole = String::new();
+    let (mut rest, mut is_changed) = (text, false);
+    while let Some((before, string)) = rest.split_once('"') {
+        let end = end_of_string(string);
+        let (inside, after) = string.split_at(end);
+        whole.push_str(before);
+        whole.push('"');
+        if inside.contains(['\n', '\r']) {
+            is_changed = true;
+            join(inside, &mut whole);
+        } else {
+            whole.push_str(inside);
+        }
+        let Some(after) = after.strip_prefix('"') else {
+            // Leave an unterminated string for the JSON parser to report.
+            return Cow::Borrowed(text);
+        };
+        whole.push('"');
+        rest = after;
+    }
+    whole.push_str(rest);
+    if is_changed { Cow::Owned(whole) } else { Cow::Borrowed(text) }
+}
+
+/// Splits off the field `secret`, which the web app adds to the proof of an encrypted message.
+/// Returns the receipt without that field, and the field's value.
+pub fn without_secret(text: &str) -> (Cow<'_, str>, Option<String>) {
+    let Ok(Value::Object(mut fields)) = serde_json::from_str(text) else { return (text.into(), None) };
+    match fields.remove("secret") {
+        Some(secret) => {
+            (Value::Object(fields).to_string().into(), Some(secret.as_str().unwrap_or_default().into()))
+        }
+        None => (text.into(), None),
+    }
+}
+
+/// Returns the offset of a string's closing quotation mark, or the text's length if there is none.
+fn end_of_string(text: &str) -> usize {
+    let mut is_escaped = false;
+    let end = text.bytes().position(|byte| {
+        let ends = byte == b'"' && !is_escaped;
+        is_escaped = byte == b'\\' && !is_escaped;
+        ends
+    });
+    end.unwrap_or(text.len())
+}
+
+/// Rejoins the lines of a wrapped string: hexadecimal digits directly, and words with a space.
+fn join(inside: &str, whole: &mut String) {
+    let lines = inside.lines().map(str::trim).filter(|line| !line.is_empty());
+    let is_digits =
+        inside.chars().all(|character| character.is_ascii_hexdigit() || character.is_whitespace());
+    let between = if is_digits { "" } else { " " };
+    whole.push_str(&lines.collect::<Vec<_>>().join(between));
+}
+
+/// Identifies which kind of Outvote file `text` is, and returns a hint on how to use it.
+pub fn mistaken_for(text: &str) -> Option<&'static str> {
+    let Ok(value) = serde_json::from_str::<Value>(text) else {
+        return text.contains("[[member]]").then_some("it is a committee file: name it after `--committee`");
+    };
+    let has = |field: &str| value.get(field).is_some();
+    if has("format") {
+        Some(IS_RECEIPT)
+    } else if has("proof") {
+        Some(IS_EVIDENCE)
+    } else if has("evidence") {
+        Some("it lists evidence: keep a single one, as `outvote evidence show ID` prints it")
+    } else if has("valid") {
+        Some("it is what was said of a proof, and not the proof: ask for the file that was checked")
+    } else if has("receipt") {
+        Some("the receipt is only a part of it: keep what stands in the field `receipt`, and nothing else")
+    } else {
+        None
+    }
+}

@@ -1,0 +1,103 @@
+//! The snapshot that `--from` names, and the creation of a successor cluster from it.
+
+use indicatif::ProgressBar;
+use outvote::{Committee, CommitteeFile, Home, MemberEntry, Mode, Parameters, Snapshot};
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use outvote_session::handovers_in;
+use outvote_types::{Handover, Handovers};
+use std::path::{Path, PathBuf};
+
+/// The approximate size of a replica's database per byte of snapshot.
+const DATABASE_SHARE: u64 = 3;
+/// The disk space for the rest of a replica directory, including its log.
+const HOME_BYTES: u64 = 32 << 20;
+
+/// A snapshot, with verified signatures, from which a new cluster starts.
+pub struct Source {
+    path: PathBuf,
+    snapshot: Snapshot,
+}
+
+impl Source {
+    pub fn open(path: &Path) -> Result<Self, Failure> {
+        Ok(Self { path: path.into(), snapshot: Snapshot::open(path)? })
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Returns the name of the application whose state the snapshot contains.
+    pub fn application(&self) -> String {
+        self.snapshot.application()
+    }
+
+    /// Returns true if a cluster with these handovers started from exactly this snapshot.
+    pub fn led_to(&self, handovers: &[Handover]) -> bool {
+        self.snapshot.led_to(handovers)
+    }
+
+    /// Creates the successor cluster's committee file, and returns it with the chain of handovers
+    /// that leads to it.
+    pub fn successor(
+        &self,
+        mode: Mode,
+        members: Vec<MemberEntry>,
+        demo: bool,
+        parameters: Parameters,
+    ) -> Result<(CommitteeFile, Handovers), Failure> {
+        let key = self.snapshot.key_file();
+        if !key.exists() {
+            let key = key.display();
+            note(&format!("{key} is not there: browsers that know the old cluster will warn of the new one"));
+        }
+        let text = self.snapshot.successor(mode, members, demo, parameters)?;
+        Ok((CommitteeFile::parse(&text).map_err(Failure::usage)?, handovers_in(&text)))
+    }
+
+    /// Checks in advance that the disk has space for `homes` replica directories.
+    pub fn check_room(&self, folder: &Path, homes: usize) -> Result<(), Failure> {
+        let bytes = std::fs::metadata(&self.path).map(|file| file.len()).unwrap_or_default();
+        let needed = bytes.saturating_mul(DATABASE_SHARE).saturating_add(HOME_BYTES);
+        let needed = needed.saturating_mul(homes as u64);
+        // If the free space is unknown, continue. A full disk will cause an error later.
+        let Ok(disk) = rustix::fs::statvfs(folder) else { return Ok(()) };
+        let free = disk.f_bavail.saturating_mul(disk.f_frsize);
+        if free >= needed {
+            return Ok(());
+        }
+        let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
+        Err(Failure::failed(format!(
+            "{homes} homes for the state in {} need about {needed} MiB, and {} has {free} MiB left: choose a folder on another disk",
+            self.path.display(),
+            folder.display()
+        )))
+    }
+
+    /// Copies the state into new replica directories, and records its application in them.
+    pub fn fill(
+        &self,
+        homes: &[PathBuf],
+        committee: &Committee,
+        handovers: &[Handover],
+    ) -> Result<(), Failure> {
+        let homes: Vec<Home> = homes.iter().map(Home::new).collect();
+        let copied =
+            with_bar("copying the state", |tell| self.snapshot.fill(&homes, committee, handovers, tell));
+        Ok(copied?)
+    }
+
+    /// Restores a cluster's initial state into one replica directory.
+    pub fn restore(&self, home: &Home) -> Result<(), Failure> {
+        Ok(with_bar("copying the state", |tell| self.snapshot.restore_telling(home, tell))?)
+    }
+}
+
+/// Runs `work` with a spinner that shows how many bytes it has processed.
+pub fn with_bar<T>(what: &'static str, work: impl FnOnce(&dyn Fn(u64)) -> T) -> T {
+    let bar = ProgressBar::new_spinner().with_message(what);
+    let done = work(&|bytes| bar.set_message(format!("{what}: {} MiB", bytes >> 20)));
+    bar.finish_and_clear();
+    done
+}

@@ -1,0 +1,118 @@
+//! Determines from a status report whether enough replicas can vote.
+
+use outvote_command::address::is_here;
+use outvote_node::clocks::costs_the_vote;
+use serde_json::Value;
+
+/// The number of replicas in each voting condition.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Votes {
+    /// The total number of replicas.
+    pub(crate) n: u64,
+    /// The quorum size.
+    pub(crate) needed: u64,
+    /// Replicas that respond and can vote.
+    pub(crate) there: u64,
+    /// Replicas that respond but have permanently lost their vote.
+    pub(crate) lost: u64,
+    /// Replicas that respond but cannot vote because their clock is wrong.
+    pub(crate) mistimed: u64,
+    /// Replicas that are certainly unavailable: they run on this machine and do not respond, or
+    /// they belong to another cluster.
+    pub(crate) away: u64,
+    /// Replicas that this machine cannot reach, but other replicas can.
+    pub(crate) hidden: u64,
+    /// Replicas that neither this machine nor any responding replica can reach. They may still
+    /// reach each other.
+    pub(crate) unseen: u64,
+}
+
+/// Whether the cluster has enough votes to commit blocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum VoteSupply {
+    /// A quorum of replicas can vote.
+    Enough,
+    /// Fewer than a quorum can vote.
+    TooFew,
+    /// The replicas that this machine cannot reach might form a quorum among themselves.
+    Unknown,
+}
+
+impl Votes {
+    pub(crate) fn count(report: &Value) -> Self {
+        let number = |name: &str| report[name].as_u64().unwrap_or(0);
+        let mut votes = Self { n: number("n"), needed: number("quorum"), ..Self::default() };
+        for replica in report["replicas"].as_array().into_iter().flatten() {
+            *votes.place(replica) += 1;
+        }
+        votes
+    }
+
+    fn place(&mut self, replica: &Value) -> &mut u64 {
+        let text = |name: &str| replica[name].as_str().unwrap_or_default();
+        if replica["reachable"] == true {
+            let is_mistimed = replica["clock_wrong"] == true
+                && replica["clock_ahead_us"].as_i64().is_some_and(costs_the_vote);
+            return match (replica["observer"] == true, is_mistimed) {
+                (true, _) => &mut self.lost,
+                (_, true) => &mut self.mistimed,
+                _ => &mut self.there,
+            };
+        }
+        let is_reached = replica["reached_by"].as_array().is_some_and(|by| !by.is_empty());
+        match (is_here(text("address")) || !text("other_cluster").is_empty(), is_reached) {
+            (true, _) => &mut self.away,
+            (_, true) => &mut self.hidden,
+            _ => &mut self.unseen,
+        }
+    }
+
+    pub(crate) fn supply(&self) -> VoteSupply {
+        if self.there + self.hidden >= self.needed {
+            VoteSupply::Enough
+        } else if self.unseen + self.hidden >= self.needed {
+            VoteSupply::Unknown
+        } else {
+            VoteSupply::TooFew
+        }
+    }
+
+    /// Returns the number of replicas that do not respond to this machine, for any reason.
+    pub(crate) fn silent(&self) -> u64 {
+        self.away + self.hidden + self.unseen
+    }
+
+    /// Returns how many replicas may be missing without losing the quorum.
+    pub(crate) fn spare(&self) -> u64 {
+        self.n.saturating_sub(self.needed)
+    }
+
+    /// Describes the conditions that the replicas counted in `there` meet.
+    pub(crate) fn condition(&self) -> &'static str {
+        match (self.lost > 0, self.mistimed > 0) {
+            (false, false) => "answer",
+            (true, false) => "answer and may vote",
+            (false, true) => "answer and have the right time",
+            (true, true) => "answer, may vote and have the right time",
+        }
+    }
+
+    /// Explains why there is no quorum, or why this machine cannot tell. Returns `None` if there is
+    /// one.
+    pub(crate) fn shortage(&self) -> Option<String> {
+        let Self { n, needed, there, .. } = *self;
+        match self.supply() {
+            VoteSupply::Enough => None,
+            VoteSupply::TooFew if self.lost + self.mistimed == 0 => {
+                Some(format!("{} replicas are away, and at most {} may be", self.silent(), self.spare()))
+            }
+            VoteSupply::TooFew => {
+                Some(format!("only {there} of {n} replicas {}, and {needed} are needed", self.condition()))
+            }
+            VoteSupply::Unknown => Some(format!(
+                "this machine reaches {} of {n} replicas, so it cannot tell whether the others agree without it",
+                n.saturating_sub(self.silent())
+            )),
+        }
+    }
+}
