@@ -1,4 +1,50 @@
-//! The commands that operate replicas, for any application.
+//! The operator commands of Outvote for your own application: `init`, `committee`, `start`,
+//! `status`, `doctor`, `config`, `evidence`, `snapshot` and `testnet`.
+//!
+//! With these commands, your program runs as a replica and manages its own cluster. Pass your
+//! program's name and a function that creates your [`Application`](outvote::Application) to
+//! [`main`]:
+//!
+//! ```no_run
+//! # use outvote::{Answer, Application, Context, StateReader, StateWriter};
+//! # struct Chat;
+//! # impl Application for Chat {
+//! #     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer { todo!() }
+//! #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { todo!() }
+//! # }
+//! fn main() -> std::process::ExitCode {
+//!     outvote_operator::main("my-chat", || Chat)
+//! }
+//! ```
+//!
+//! To add commands of your own, such as `send`, flatten [`Command`] into your `clap` command line.
+//! To serve your own HTTP routes, use [`Program::routes`].
+//!
+//! # Run it on four machines
+//!
+//! ```sh
+//! # On each machine: create keys, and send the public identity file to one operator.
+//! my-chat init --address ada.example.org:4100 --output json > ada.json
+//!
+//! # That operator creates the committee file, which lists the replicas, and sends it to everyone.
+//! my-chat committee create ada.json ben.json cy.json dee.json -o committee.toml
+//!
+//! # On each machine: install the committee file and start the replica.
+//! cp committee.toml my-chat-data/config/
+//! my-chat start
+//!
+//! # In another terminal:
+//! my-chat status
+//! ```
+//!
+//! A replica keeps its keys, settings and data in its replica directory. That is `./my-chat-data`
+//! for a program named `my-chat`, unless `--home` or the environment variable `OUTVOTE_HOME`
+//! selects another directory. Clients need only `committee.toml`.
+//!
+//! The exit code is 0 on success, 1 if the command failed, and 2 for wrong arguments or settings.
+
+mod command;
+mod program;
 
 mod log_lines;
 mod members;
@@ -27,3 +73,5 @@ pub mod snapshot_source;
 #[doc(hidden)]
 pub mod trust;
 
+pub use command::Command;
+pub use program::{Program, main};

@@ -1,0 +1,127 @@
+//! The operator commands as a `clap` subcommand of a user's program.
+
+use crate::arguments::prepared;
+use crate::commands::Commands;
+use clap::builder::{Resettable, StyledStr};
+use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
+use outvote_command::home_folder::DEFAULT_HOME;
+use outvote_command::output::Output;
+use outvote_command::program_name::{default_home_of, renamed};
+
+/// The ID of the `--output` option. It is unusual so that it cannot clash with the program's IDs.
+const OUTPUT: &str = "outvote_output";
+
+/// A parsed operator command. Run it with [`Program::run`](crate::Program::run).
+///
+/// Flatten it into your own subcommands to give your program both sets of commands:
+///
+/// ```no_run
+/// # use outvote::{Answer, Application, Context, StateReader, StateWriter};
+/// # struct Chat;
+/// # impl Application for Chat {
+/// #     fn apply(&self, _: &Context, _: &[u8], _: &mut StateWriter<'_>) -> Answer { todo!() }
+/// #     fn query(&self, _: &[u8], _: &StateReader<'_>) -> Answer { todo!() }
+/// # }
+/// # fn send(_: &str) -> ExitCode { todo!() }
+/// use clap::Parser;
+/// use outvote_operator::Program;
+/// use std::process::ExitCode;
+///
+/// #[derive(Parser)]
+/// #[command(name = "my-chat")]
+/// enum Arguments {
+///     /// Sends a message.
+///     Send { text: String },
+///     #[command(flatten)]
+///     Operator(outvote_operator::Command),
+/// }
+///
+/// fn main() -> ExitCode {
+///     match Arguments::parse() {
+///         Arguments::Send { text } => send(&text),
+///         Arguments::Operator(command) => Program::new("my-chat", || Chat).run(command),
+///     }
+/// }
+/// ```
+///
+/// The help texts and the default replica directory, `./NAME-data`, use the name of your `clap`
+/// command, which defaults to your package's name. The operator commands have their own `--home`
+/// and `--output` options, so do not declare global options with those names.
+#[derive(Debug)]
+pub struct Command {
+    pub(crate) commands: Commands<NoOptions>,
+    pub(crate) output: Output,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NoOptions {}
+
+impl FromArgMatches for Command {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let output = matches.subcommand().and_then(|(_, matches)| matches.try_get_one(OUTPUT).ok()?);
+        Ok(Self {
+            commands: Commands::from_arg_matches(matches)?,
+            output: output.copied().unwrap_or_default(),
+        })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl Subcommand for Command {
+    fn augment_subcommands(parent: clap::Command) -> clap::Command {
+        let name = parent.get_name().to_owned();
+        // Without its `string` feature, clap accepts only static default values.
+        let home: &'static str = default_home_of(&name).leak();
+        let output = Arg::new(OUTPUT)
+            .long("output")
+            .value_name("FORMAT")
+            .help("The output format")
+            .help_heading(None)
+            .value_parser(value_parser!(Output))
+            .default_value("text")
+            .global(true);
+        let commands = Commands::<NoOptions>::augment_subcommands(clap::Command::new("outvote"));
+        let adapt = |command: &clap::Command| {
+            adapted(prepared(command.clone()), &name, home).arg(&output).display_order(None)
+        };
+        parent.subcommands(commands.get_subcommands().map(adapt))
+    }
+
+    fn augment_subcommands_for_update(parent: clap::Command) -> clap::Command {
+        Self::augment_subcommands(parent)
+    }
+
+    fn has_subcommand(name: &str) -> bool {
+        Commands::<NoOptions>::has_subcommand(name)
+    }
+}
+
+/// Rewrites the help of a command and its subcommands for the program `name`, and makes `home` the
+/// default replica directory.
+fn adapted(command: clap::Command, name: &str, home: &'static str) -> clap::Command {
+    let rename = |text: Option<&StyledStr>| -> Resettable<StyledStr> {
+        text.map(|text| renamed(&text.to_string(), name).into()).into()
+    };
+    let [about, long_about, after_help] =
+        [command.get_about(), command.get_long_about(), command.get_after_help()].map(rename);
+    let adapt_argument = |argument: Arg| {
+        let [help, long_help] = [argument.get_help(), argument.get_long_help()].map(rename);
+        let argument = argument.help(help).long_help(long_help);
+        match argument.get_long() {
+            // Only the `outvote` program has rules versions and a command that makes replicas lie.
+            Some("rules" | "demo") => argument.hide(true),
+            _ if argument.get_default_values() == [DEFAULT_HOME] => argument.default_value(home),
+            _ => argument,
+        }
+    };
+    command
+        .about(about)
+        .long_about(long_about)
+        .after_help(after_help)
+        .mut_args(adapt_argument)
+        .mut_subcommands(|subcommand| adapted(subcommand, name, home))
+}

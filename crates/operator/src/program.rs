@@ -1,0 +1,124 @@
+//! Runs the operator commands for a user's application.
+
+use crate::command::Command;
+use crate::hooks::Hooks;
+use crate::memory;
+use clap::{FromArgMatches as _, Subcommand as _};
+use outvote::{AppRoutes, Application, Home, Node, NodeConfig, NodeHandle};
+use outvote_command::failure::Failure;
+use outvote_command::{first_process, program_name};
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::{fmt, panic, thread};
+
+type MakeApplication = Box<dyn Fn() -> Box<dyn Application> + Send + Sync>;
+type MakeRoutes = Arc<dyn Fn(&NodeHandle) -> AppRoutes + Send + Sync>;
+
+/// The stack size of the thread that runs a command, which matches a main thread on Linux.
+const STACK_BYTES: usize = 8 << 20;
+
+/// Parses the process's arguments as an operator command, runs it, and returns its exit code.
+///
+/// This is short for `Program::new(name, application).main()`. See [`Program::new`] for the
+/// arguments.
+#[must_use = "return the exit code from your `main`"]
+pub fn main<A: Application>(
+    name: &'static str,
+    application: impl Fn() -> A + Send + Sync + 'static,
+) -> ExitCode {
+    Program::new(name, application).main()
+}
+
+/// Your program, as the operator commands see it: its name, its application and its HTTP routes.
+pub struct Program {
+    name: &'static str,
+    hooks: ProgramHooks,
+}
+
+impl Program {
+    /// Describes a program with one application.
+    ///
+    /// `name` is the command that users type. Messages use it, as in "run `my-chat doctor`".
+    /// `application` creates the application for each replica that a command opens.
+    #[must_use]
+    pub fn new<A: Application>(
+        name: &'static str,
+        application: impl Fn() -> A + Send + Sync + 'static,
+    ) -> Self {
+        let application: MakeApplication = Box::new(move || Box::new(application()));
+        Self { name, hooks: ProgramHooks { application, routes: Arc::new(|_| AppRoutes::new()) } }
+    }
+
+    /// Adds your own routes to the HTTP server of the replica that `start` runs, as
+    /// [`Node::routes`] does.
+    #[must_use]
+    pub fn routes(mut self, routes: impl Fn(&NodeHandle) -> AppRoutes + Send + Sync + 'static) -> Self {
+        self.hooks.routes = Arc::new(routes);
+        self
+    }
+
+    /// Parses the process's arguments as an operator command, and [runs](Self::run) it. For
+    /// `--help` or invalid arguments, it prints the help or the error and exits the process.
+    #[must_use = "return the exit code from your `main`"]
+    pub fn main(self) -> ExitCode {
+        let parser = clap::Command::new(self.name).subcommand_required(true).arg_required_else_help(true);
+        let matches = Command::augment_subcommands(parser).get_matches();
+        self.run(Command::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()))
+    }
+
+    /// Runs an operator command, prints its result or its error, and returns its exit code.
+    ///
+    /// This blocks until the command has finished. `start` finishes on Ctrl-C or SIGTERM, or when
+    /// the replica fails. The command has its own thread and Tokio runtime, so your `main` may be
+    /// synchronous or use `#[tokio::main]`.
+    ///
+    /// Call this once, and then exit, because it changes the whole process:
+    ///
+    /// - It disables core dumps and, on Linux, stops debuggers of the same user from attaching,
+    ///   because the process holds secret keys.
+    /// - `start` handles SIGINT and SIGTERM and raises the limit on open files. It also logs to
+    ///   standard error, unless you have installed your own `tracing` subscriber.
+    #[must_use = "return the exit code from your `main`"]
+    pub fn run(self, command: Command) -> ExitCode {
+        program_name::set(self.name);
+        memory::keep_private();
+        first_process::handle_signals();
+        let hooks: Arc<dyn Hooks> = Arc::new(self.hooks);
+        // Tokio panics if a runtime is started on a thread that already drives one.
+        let thread = thread::Builder::new().name("operator".into()).stack_size(STACK_BYTES);
+        let result = match thread.spawn(move || command.commands.run(&hooks, command.output)) {
+            Ok(thread) => thread.join().unwrap_or_else(|payload| panic::resume_unwind(payload)),
+            Err(error) => Err(Failure::failed(format!("cannot start a thread: {error}"))),
+        };
+        match result {
+            Ok(()) => ExitCode::SUCCESS,
+            Err(failure) => {
+                failure.print();
+                ExitCode::from(failure.code())
+            }
+        }
+    }
+}
+
+impl fmt::Debug for Program {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Program").field("name", &self.name).finish_non_exhaustive()
+    }
+}
+
+struct ProgramHooks {
+    application: MakeApplication,
+    routes: MakeRoutes,
+}
+
+impl Hooks for ProgramHooks {
+    fn open_node(&self, home: Home) -> Result<Node, Failure> {
+        let (config, routes) = (NodeConfig::load(&home.config())?, Arc::clone(&self.routes));
+        Ok(Node::with_boxed(home, config, (self.application)()).routes(move |handle| routes(handle)))
+    }
+
+    fn application(&self, _: &Home, _: Option<&str>) -> Result<Box<dyn Application>, Failure> {
+        // The replica itself rejects a directory that belongs to another application.
+        Ok((self.application)())
+    }
+}

@@ -1,0 +1,114 @@
+//! Runs the `guestbook` example through the operator commands, each in a process of its own.
+#![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
+
+#[allow(dead_code, reason = "the example's `main` would parse the test harness's arguments")]
+#[path = "../examples/guestbook.rs"]
+mod guestbook;
+
+use clap::{CommandFactory as _, Parser as _};
+use guestbook::Arguments;
+use serde_json::Value;
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::{Command, ExitCode, Stdio};
+use std::time::{Duration, Instant};
+
+/// If this variable is set, the test process acts as the example with these arguments.
+const ARGUMENTS: &str = "GUESTBOOK_ARGUMENTS";
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+fn guestbook(directory: &Path, arguments: &str) -> Command {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args(["--exact", "a_custom_application_is_set_up_and_started", "--nocapture", "--quiet"]);
+    command.env(ARGUMENTS, arguments).env_remove("OUTVOTE_HOME").current_dir(directory);
+    command
+}
+
+fn act_as_example(arguments: &str) -> ! {
+    let arguments = Arguments::parse_from(["guestbook"].into_iter().chain(arguments.split(' ')));
+    let code = tokio::runtime::Runtime::new().unwrap().block_on(guestbook::run(arguments));
+    std::process::exit((0..=u8::MAX).find(|number| ExitCode::from(*number) == code).unwrap().into())
+}
+
+/// Runs a command, checks its exit code, and returns its standard output and standard error.
+fn run(directory: &Path, arguments: &str, code: i32) -> (String, String) {
+    let output = guestbook(directory, arguments).stdin(Stdio::null()).output().unwrap();
+    assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    let [out, err] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    (out.split_once("running 1 test\n").unwrap().1.into(), err)
+}
+
+fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !condition() {
+        assert!(Instant::now() < deadline, "timed out waiting until {what}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+/// Returns two free ports below the ephemeral range, where no outgoing connection can take them.
+fn free_ports() -> [u16; 2] {
+    let first = 2000 + u16::try_from(std::process::id() % 1500).unwrap();
+    let mut free = (first..4000).filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
+    [free.next().unwrap(), free.next().unwrap()]
+}
+
+fn http_get(port: u16, path: &str) -> std::io::Result<String> {
+    let (mut stream, mut response) = (TcpStream::connect(("127.0.0.1", port))?, String::new());
+    write!(stream, "GET {path} HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n")?;
+    stream.read_to_string(&mut response)?;
+    Ok(response)
+}
+
+#[test]
+fn a_custom_application_is_set_up_and_started() {
+    if let Ok(arguments) = std::env::var(ARGUMENTS) {
+        act_as_example(&arguments);
+    }
+    let (directory, [port, http]) = (tempfile::tempdir().unwrap(), free_ports());
+    let directory = directory.path();
+
+    let (_, error) = run(directory, "status", 2);
+    assert!(error.starts_with("guestbook: ") && !error.contains("outvote"), "{error}");
+
+    let init = format!("init --address 127.0.0.1:{port} --http 127.0.0.1:{http} --output json");
+    std::fs::write(directory.join("ada.json"), run(directory, &init, 0).0).unwrap();
+    let (created, _) = run(directory, "committee create ada.json --mode federated -o committee.toml", 0);
+    assert!(created.contains("`guestbook start`"), "{created}");
+    std::fs::copy(directory.join("committee.toml"), directory.join("guestbook-data/config/committee.toml"))
+        .unwrap();
+
+    // The replica stops when its standard input closes, so it cannot outlive a failed test.
+    let mut start = guestbook(directory, "start --with-parent");
+    let mut replica = start.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
+    wait_until("the replica serves HTTP", || http_get(http, "/livez").is_ok());
+    assert!(run(directory, "sign Hello", 0).0.contains("is in block"));
+    wait_until("the route shows the entry", || http_get(http, "/latest").unwrap().ends_with("Hello"));
+    let status: Value = serde_json::from_str(&run(directory, "status --output json", 0).0).unwrap();
+    assert_eq!(status["replicas"][0]["reachable"], true, "{status}");
+    assert_eq!(status["replicas"][0]["name"], "ada", "{status}");
+    drop(replica.stdin.take());
+    assert!(replica.wait().unwrap().success());
+
+    run(directory, "snapshot save -o state.snapshot", 0);
+    let (verified, _) = run(directory, "snapshot verify state.snapshot", 0);
+    assert!(verified.contains("`guestbook`"), "{verified}");
+    let (report, _) = run(directory, "doctor --output json", 1);
+    assert!(report.contains("`guestbook committee ") && !report.contains("`outvote "), "{report}");
+}
+
+#[test]
+fn the_help_names_the_users_program() {
+    fn check(command: &mut clap::Command) {
+        let help = command.render_long_help().to_string();
+        assert!(!help.contains("outvote") && !help.contains("chat"), "{help}");
+        command.get_subcommands_mut().for_each(check);
+    }
+    let mut command = Arguments::command();
+    command.build();
+    check(&mut command);
+    assert!(command.render_help().to_string().starts_with("A replicated guestbook"));
+    let help = command.find_subcommand_mut("init").unwrap().render_help().to_string();
+    assert!(help.contains("Example: guestbook init") && help.contains("guestbook-data"), "{help}");
+}
