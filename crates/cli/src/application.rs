@@ -49,8 +49,8 @@ impl App {
             // state comes from another program.
             Ok(None) if wanted.is_none() && home.root().join("data/state.redb").exists() => {
                 return Err(Failure::usage(format!(
-                    "{shown} holds the state of an application that another program ran: start that one. If it was the chat or the \
-                     key-value store after all, say so with --app"
+                    "{shown} contains the state of another program's application, so start it with \
+                     that program. If it does contain the chat or the key-value store, pass --app"
                 )));
             }
             Ok(None) => return Ok(wanted.unwrap_or(Self::Chat)),
@@ -64,12 +64,13 @@ impl App {
         let known = Self::named(&owner);
         match (known, wanted) {
             (None, _) => Err(Failure::usage(format!(
-                "{shown} belongs to the application `{owner}`, which this program does not have: start the program that has it, or use \
-                 another home. If one of this program's ran here after all, write chat or kv into {}",
+                "{shown} belongs to the application `{owner}`, which this program does not include. \
+                 Start it with that application's program, or choose another --home. If it does \
+                 contain the chat or the key-value store, write chat or kv into {}",
                 path.display()
             ))),
             (Some(known), Some(wanted)) if known != wanted => Err(Failure::usage(format!(
-                "{shown} runs the application {}, not {}: leave --app out, or use another home",
+                "{shown} runs the application {}, not {}. Omit --app, or choose another --home",
                 known.word(),
                 wanted.word()
             ))),
@@ -84,8 +85,8 @@ impl App {
             return Ok(());
         }
         Err(Failure::usage(format!(
-            "{} holds the state of the application `{name}`, which this program does not have: `outvote testnet --from` makes homes for \
-             the program that has it",
+            "{} contains the state of the application `{name}`, which this program does not include. \
+             Use `outvote testnet --from` to create replica directories for that application's program",
             source.path().display()
         )))
     }

@@ -113,8 +113,9 @@ fn check_application(home: &Home) -> Result<(), Failure> {
         _ => return Ok(()),
     };
     Err(Failure::usage(format!(
-        "{} holds the state of {owner}, which this program does not have: the program that has it saves it, with one call of \
-         `outvote::Snapshot::save` (docs/members.md)",
+        "{} contains the state of {owner}, which this program does not include. Save it with that \
+         application's program, using its `snapshot save` command or `outvote::Snapshot::save` (see \
+         docs/members.md)",
         home.root().display()
     )))
 }

@@ -35,7 +35,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
     version,
     long_about = None,
     max_term_width = 110,
-    after_help = "Example: outvote            (four replicas and the chat on http://127.0.0.1:4000)\n         outvote status     (in another terminal: who leads, who lags, who lied)"
+    after_help = "Example: outvote            (runs four replicas and the chat on http://127.0.0.1:4000)\n\
+         \x20        outvote status     (in another terminal: shows the state of each replica)"
 )]
 struct Arguments {
     /// The output format.
@@ -110,7 +111,7 @@ fn with_laboratory() -> clap::Command {
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{}{{subcommands}}\n\n{}{laboratory}\n{}{{options}}{{after-help}}",
         heading("Commands"),
-        heading("Laboratory, for those who change Outvote or measure it"),
+        heading("Testing and benchmark commands"),
         heading("Options"),
     );
     command.help_template(template)

@@ -132,17 +132,18 @@ impl ClusterFolder {
         Quorum::of(founding.mode, count).map_err(Failure::usage)?;
         if count > REPLICAS_MAX {
             return Err(Failure::usage(format!(
-                "{count} replicas are too many for one machine: at most {REPLICAS_MAX}"
+                "cannot run {count} replicas on one machine. The maximum is {REPLICAS_MAX}"
             )));
         }
         // Check the last replica's ports, which are the highest, before creating anything.
         addresses(founding.first_port, count - 1)?;
-        let refused = |what| Failure::usage(format!("{} {what}: choose another folder", self.root.display()));
+        let refused =
+            |what| Failure::usage(format!("{} {what}. Choose another directory", self.root.display()));
         if self.committee_path().is_file() {
-            return Err(refused("holds a cluster already"));
+            return Err(refused("already contains a cluster"));
         }
         let mut folder = NewFolder::begin(&self.root, is_part).map_err(|error| match error {
-            NodeError::HomeExists { .. } => refused("is not empty and holds no cluster"),
+            NodeError::HomeExists { .. } => refused("is not empty and does not contain a cluster"),
             other => other.into(),
         })?;
         from.map_or(Ok(()), |from| from.check_room(&self.root, count))?;
@@ -229,7 +230,8 @@ impl ClusterFolder {
         if let Some(stranger) = new_folder::stranger_in(&self.root, is_part)? {
             let stranger = stranger.display();
             return Err(Failure::failed(format!(
-                "{stranger} is not the demonstration's: move it elsewhere, and start over then"
+                "cannot reset the demo, because {stranger} does not belong to it. Move that file \
+                 elsewhere and try again"
             )));
         }
         new_folder::abandon(&self.root)?;
@@ -242,7 +244,7 @@ impl ClusterFolder {
         let folder = File::open(&self.root).map_err(|error| files::cannot("open", &self.root, &error))?;
         match folder.try_lock() {
             Err(TryLockError::WouldBlock) => Err(Failure::failed(format!(
-                "a demo runs in {} already: stop it, or choose another --home and another --port",
+                "a demo is already running in {}. Stop it, or choose another --home and another --port",
                 self.root.display()
             ))),
             // If the file system cannot lock the directory, each replica's own lock still prevents
@@ -300,12 +302,13 @@ pub fn check_ports(places: &[Listens]) -> Result<(), Failure> {
         while let Err(error) = TcpListener::bind(address) {
             if error.kind() != ErrorKind::AddrInUse {
                 return Err(Failure::failed(format!(
-                    "cannot listen on {address}: {error}: choose other ports, such as --port {other}"
+                    "cannot listen on {address}: {error}. Choose other ports, such as --port {other}"
                 )));
             }
             if began.elapsed() > PORTS_PATIENCE {
                 return Err(Failure::failed(format!(
-                    "port {} is taken, perhaps by another outvote: choose others, such as --port {other}",
+                    "port {} is already in use, perhaps by another Outvote cluster. Choose other \
+                     ports, such as --port {other}",
                     address.port()
                 )));
             }
@@ -350,10 +353,14 @@ fn is_part(name: &str) -> bool {
 
 fn addresses(first_port: u16, id: usize) -> Result<Listens, Failure> {
     if first_port == 0 {
-        return Err(Failure::usage("a page on port 0 cannot be found: choose a port, such as 4000"));
+        return Err(Failure::usage(
+            "port 0 is not supported, because each replica needs a fixed port. Choose a port such as 4000",
+        ));
     }
     let too_high = || {
-        Failure::usage(format!("port {first_port} leaves no room for all replicas: choose a lower --port"))
+        Failure::usage(format!(
+            "port {first_port} is too high: the last replica's port would exceed 65535. Choose a lower port"
+        ))
     };
     let id = u16::try_from(id).map_err(|_| too_high())?;
     let http = first_port.checked_add(id).ok_or_else(too_high)?;
@@ -371,6 +378,8 @@ fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
 /// initial rules version.
 pub(crate) fn salt(rules: u16) -> Result<[u8; 32], Failure> {
     let mut salt = [0; 32];
-    getrandom::fill(&mut salt).map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+    getrandom::fill(&mut salt).map_err(|error| {
+        Failure::failed(format!("cannot get random bytes from the operating system: {error}"))
+    })?;
     Ok(marked_salt(salt, rules))
 }

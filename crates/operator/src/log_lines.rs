@@ -60,7 +60,7 @@ fn write_all(waiting: &Receiver<Job>, lost: &AtomicU64, is_writing: &AtomicBool)
                 if count > 0 {
                     let _ = writeln!(
                         out,
-                        "{count} lines of the log were lost: they came faster than they were read"
+                        "{count} log lines were dropped, because standard error was not read fast enough"
                     );
                 }
                 is_writing.store(false, Ordering::Relaxed);

@@ -41,12 +41,12 @@ pub(crate) fn absence(replica: &Value) -> Option<String> {
     let since = replica["away_since_us"].as_u64()?;
     let long = now_us().saturating_sub(since);
     let date = if long > DAY_US { format!(", since {}", day(since)) } else { String::new() };
-    Some(format!("has been away for {}{date}", span(long)))
+    Some(format!("has been offline for {}{date}", span(long)))
 }
 
 /// Returns advice on how to replace the replica with this ID.
 pub(crate) fn replacing(id: &Value) -> String {
-    format!("`outvote committee replace {id} NEW.json` gives its place to a new home (docs/members.md)")
+    format!("replace it with `outvote committee replace {id} NEW.json` (see docs/members.md)")
 }
 
 /// Describes the effect of another failure, if a vote is missing but a quorum remains.
@@ -55,11 +55,10 @@ pub(crate) fn next_failure(report: &Value) -> Option<String> {
     let voting = votes.there + votes.hidden;
     let spare = voting.checked_sub(votes.needed).filter(|_| voting < votes.n)?;
     Some(match spare {
-        0 => {
-            "if one more machine fails, nothing is agreed on and no member can be replaced until one is back"
-                .into()
-        }
-        _ => format!("the others go on, also if {spare} more of them should fail"),
+        0 => "if one more replica fails, the cluster cannot commit writes or replace a member until a \
+             replica comes back"
+            .into(),
+        _ => format!("the cluster keeps working, and can tolerate {spare} more offline"),
     })
 }
 
@@ -112,7 +111,7 @@ pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
     parts.extend(list(change, "come").map(|new| {
         let name = escape_name(new["name"].as_str().unwrap_or_default());
         let owner = if name.is_empty() { String::new() } else { format!("{name}'s machine at ") };
-        format!("{owner}{} comes (code {})", text(new, "address"), text(new, "code"))
+        format!("{owner}{} joins (code {})", text(new, "address"), text(new, "code"))
     }));
     if change["mode"] != report["mode"] {
         parts.push(format!("the mode becomes {}", text(change, "mode")));
@@ -125,7 +124,9 @@ pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
         _ => obstacle.reason,
     });
     let state = match reason {
-        Some(reason) if is_agreed(change) => format!("It is agreed, and waits: {reason}"),
+        Some(reason) if is_agreed(change) => {
+            format!("It is approved, but has not taken effect yet: {reason}")
+        }
         reason => format!(
             "It has {} of the {} approvals that it needs: `outvote committee approve {id}`{}",
             approvers.len(),
@@ -149,7 +150,8 @@ pub(crate) fn change_with_remedy(change: &Value, report: &Value) -> String {
 pub(crate) fn fork_in_words(fork: &Value) -> String {
     let signers: Vec<String> = list(fork, "signed_both").map(Value::to_string).collect();
     format!(
-        "two different changes are proven for epoch {}: more of its keys lie than can be outvoted. Its members {} signed both",
+        "two conflicting membership changes were committed in epoch {}, so more replicas lied than the \
+         cluster tolerates. Replicas {} signed both",
         fork["epoch"],
         signers.join(" and ")
     )
@@ -161,10 +163,10 @@ pub(crate) fn remarks(report: &Value) -> Vec<String> {
     let can_change = Votes::count(report).supply() == VoteSupply::Enough;
     for replica in list(report, "replicas") {
         let (found, when) = match absence(replica) {
-            Some(absence) if is_away(replica) => (absence, "If it is gone for good"),
-            None if is_away(replica) && can_change => ("is away".into(), "If it is gone for good"),
+            Some(absence) if is_away(replica) => (absence, "If it will not come back"),
+            None if is_away(replica) && can_change => ("is offline".into(), "If it will not come back"),
             _ if replica["observer"] == true => {
-                ("has lost its vote".into(), "Unless its own latest disk comes back")
+                ("can no longer vote".into(), "Unless you can restore its latest data")
             }
             _ => continue,
         };
@@ -174,7 +176,7 @@ pub(crate) fn remarks(report: &Value) -> Vec<String> {
     }
     remarks.extend(next_failure(report));
     if is_out_of_reach(report) && report["demo"] != true {
-        remarks.push(format!("no replica answers. {FETCH_ADVICE}"));
+        remarks.push(format!("no replica responds. {FETCH_ADVICE}"));
     }
     remarks.extend(list(report, "changes").map(|change| change_with_remedy(change, report)));
     remarks.extend(list(report, "forks").map(fork_in_words));

@@ -35,17 +35,19 @@ impl Moved {
             return Ok(());
         };
         note(
-            "this replica's state went into a snapshot. If the chat went on elsewhere from there, starting \
-             this cluster again grows a second history",
+            "warning: this replica's state was saved in a snapshot. If a new cluster has started from \
+             that snapshot, restarting this cluster creates a second, conflicting history",
         );
         if mark == Self::Signed {
             note(
-                "what you signed stays valid, and a snapshot made with it lacks all that is written from now \
-                 on: tell the member who asked to throw it away",
+                "your signature on the snapshot stays valid, but the snapshot will not include \
+                 anything that is written from now on. Ask the operator who requested it to delete it",
             );
         }
-        if !is_forced && !confirm("Start it all the same?").unwrap_or(mark == Self::Saved) {
-            return Err(Failure::usage("not started: start the new cluster's home, or add --anyway"));
+        if !is_forced && !confirm("Start this replica anyway?").unwrap_or(mark == Self::Saved) {
+            return Err(Failure::usage(
+                "the replica was not started. Start the new cluster's replica instead, or add --anyway",
+            ));
         }
         // If a marker cannot be removed, the next start just asks again.
         marks.iter().for_each(|mark| drop(std::fs::remove_file(home.join(mark.file()))));

@@ -6,7 +6,7 @@ use outvote_types::Parameters;
 
 /// The parameters in the committee file. `outvote config explain` describes each one.
 #[derive(Clone, Copy, Debug, Args)]
-#[command(next_help_heading = "Agreed by all members")]
+#[command(next_help_heading = "Cluster-wide parameters")]
 pub(crate) struct Agreed {
     /// The number of blocks between checkpoints, at which replicas sign a hash of their state.
     #[arg(long, value_name = "BLOCKS", default_value_t = Parameters::default().checkpoint_interval)]

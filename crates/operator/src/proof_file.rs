@@ -5,9 +5,9 @@ use serde_json::Value;
 use std::borrow::Cow;
 
 /// The hint for a receipt that was passed to the wrong command.
-pub const IS_RECEIPT: &str = "it is a receipt: check it with `outvote receipt verify`";
+pub const IS_RECEIPT: &str = "it is a receipt. Check it with `outvote receipt verify`";
 /// The hint for evidence that was passed to the wrong command.
-pub const IS_EVIDENCE: &str = "it is evidence that a replica lied: check it with `outvote evidence verify`";
+pub const IS_EVIDENCE: &str = "it is evidence that a replica lied. Check it with `outvote evidence verify`";
 
 /// Removes line breaks inside JSON strings. Valid JSON has none, so they come from a program that
 /// wrapped long lines. The signatures later show whether the repaired text is authentic.
@@ -71,7 +71,7 @@ fn join(inside: &str, whole: &mut String) {
 /// Identifies which kind of Outvote file `text` is, and returns a hint on how to use it.
 pub fn mistaken_for(text: &str) -> Option<&'static str> {
     let Ok(value) = serde_json::from_str::<Value>(text) else {
-        return text.contains("[[member]]").then_some("it is a committee file: name it after `--committee`");
+        return text.contains("[[member]]").then_some("it is a committee file. Pass it with `--committee`");
     };
     let has = |field: &str| value.get(field).is_some();
     if has("format") {
@@ -79,11 +79,14 @@ pub fn mistaken_for(text: &str) -> Option<&'static str> {
     } else if has("proof") {
         Some(IS_EVIDENCE)
     } else if has("evidence") {
-        Some("it lists evidence: keep a single one, as `outvote evidence show ID` prints it")
+        Some("it is a list of evidence. Save a single proof with `outvote evidence show ID`")
     } else if has("valid") {
-        Some("it is what was said of a proof, and not the proof: ask for the file that was checked")
+        Some(
+            "it is the result of verifying a proof, not the proof itself. Ask for the file that was \
+             verified",
+        )
     } else if has("receipt") {
-        Some("the receipt is only a part of it: keep what stands in the field `receipt`, and nothing else")
+        Some("it contains a receipt among other data. Save only the value of its `receipt` field")
     } else {
         None
     }

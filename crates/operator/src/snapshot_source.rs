@@ -50,7 +50,10 @@ impl Source {
         let key = self.snapshot.key_file();
         if !key.exists() {
             let key = key.display();
-            note(&format!("{key} is not there: browsers that know the old cluster will warn of the new one"));
+            note(&format!(
+                "warning: {key} is missing, so clients cannot verify that the new cluster succeeds the \
+                 old one, and browsers will show a warning"
+            ));
         }
         let text = self.snapshot.successor(mode, members, demo, parameters)?;
         Ok((CommitteeFile::parse(&text).map_err(Failure::usage)?, handovers_in(&text)))
@@ -69,7 +72,8 @@ impl Source {
         }
         let [needed, free] = [needed, free].map(|bytes| bytes >> 20);
         Err(Failure::failed(format!(
-            "{homes} homes for the state in {} need about {needed} MiB, and {} has {free} MiB left: choose a folder on another disk",
+            "not enough disk space: {homes} replica directories with the state in {} need about \
+             {needed} MiB, but {} has only {free} MiB free. Choose a directory on another disk",
             self.path.display(),
             folder.display()
         )))

@@ -37,7 +37,7 @@ impl Sides {
     /// Lists the replicas on each side.
     pub(crate) fn in_words(&self) -> String {
         let sides: Vec<String> = self.sides.iter().map(|side| format!("replica {}", joined(side))).collect();
-        sides.join(" against ")
+        sides.join(" versus ")
     }
 }
 
@@ -77,7 +77,8 @@ impl Split {
     pub(crate) fn in_words(&self) -> String {
         let sides = self.sides.as_ref().map_or(String::new(), |sides| format!(", {}", sides.in_words()));
         format!(
-            "from block {} on there are two histories{sides}. Replica {} signed both, and was believed. Nothing more is agreed on",
+            "the log has forked into two histories since block {}{sides}. Replica {} signed both, and \
+             the others trusted it. The cluster has stopped committing",
             self.from,
             joined(&self.liars)
         )
@@ -87,12 +88,14 @@ impl Split {
     pub(crate) fn cure(is_demo: bool, home: &Path) -> String {
         if is_demo {
             return format!(
-                "to start over with four replicas, which outvote a liar, stop the demo, delete its folder {}, and run `outvote demo`. This deletes all of its messages, names and keys",
+                "to start over with four replicas, which tolerate one liar, stop the demo, delete its \
+                 directory {}, and run `outvote demo`. This deletes all of its messages, names and keys",
                 demo_folder(home).display()
             );
         }
-        "save what there is to read on both sides, find out who controls the liar, and start over with four members, who outvote one: \
-         `outvote committee create`. Keep the old replica directories, whose client/ holds the keys to read encrypted rooms"
+        "export the data from both histories, and find out who controls the liar. Then create a new \
+         cluster of four replicas, which tolerates one liar, with `outvote committee create`. Keep the \
+         old replica directories, because client/ may contain users' keys"
             .into()
     }
 }

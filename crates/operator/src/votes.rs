@@ -90,10 +90,10 @@ impl Votes {
     /// Describes the conditions that the replicas counted in `there` meet.
     pub(crate) fn condition(&self) -> &'static str {
         match (self.lost > 0, self.mistimed > 0) {
-            (false, false) => "answer",
-            (true, false) => "answer and may vote",
-            (false, true) => "answer and have the right time",
-            (true, true) => "answer, may vote and have the right time",
+            (false, false) => "respond",
+            (true, false) => "respond and can vote",
+            (false, true) => "respond and have a correct clock",
+            (true, true) => "respond, can vote and have a correct clock",
         }
     }
 
@@ -103,14 +103,17 @@ impl Votes {
         let Self { n, needed, there, .. } = *self;
         match self.supply() {
             VoteSupply::Enough => None,
-            VoteSupply::TooFew if self.lost + self.mistimed == 0 => {
-                Some(format!("{} replicas are away, and at most {} may be", self.silent(), self.spare()))
-            }
+            VoteSupply::TooFew if self.lost + self.mistimed == 0 => Some(format!(
+                "{} replicas are offline, but the cluster tolerates only {}",
+                self.silent(),
+                self.spare()
+            )),
             VoteSupply::TooFew => {
-                Some(format!("only {there} of {n} replicas {}, and {needed} are needed", self.condition()))
+                Some(format!("only {there} of {n} replicas {}, but {needed} are needed", self.condition()))
             }
             VoteSupply::Unknown => Some(format!(
-                "this machine reaches {} of {n} replicas, so it cannot tell whether the others agree without it",
+                "this machine can reach only {} of {n} replicas, so it cannot tell whether the others \
+                 have a quorum",
                 n.saturating_sub(self.silent())
             )),
         }

@@ -35,7 +35,7 @@ fn measured(stage: &Stage, port: &str) -> Value {
     ]);
     // Goals are not for a busy machine: a missed one ends with 1, and the report is there all the
     // same.
-    assert!(done.code == 0 || done.err.contains("missed a goal"), "{done:?}");
+    assert!(done.code == 0 || done.err.contains("missed its goal"), "{done:?}");
     serde_json::from_str(&done.out).unwrap()
 }
 

@@ -152,7 +152,7 @@ fn what_cannot_be_measured_is_wrong_usage() {
     ] {
         let done = stage.run(&["bench", option, value]);
         assert!(done.code == 2 && !done.err.is_empty() && done.out.is_empty(), "{option}: {done:?}");
-        assert!(!done.err.contains("is kept in"), "no replica has said anything: {done:?}");
+        assert!(!done.err.contains("are kept in"), "no replica has said anything: {done:?}");
     }
     // Two replicas are enough, but not for one to be lost.
     let done = stage.run(&["bench", "--mode", "federated", "--replicas", "2", "--kill-leader", "1"]);
@@ -165,7 +165,7 @@ fn a_taken_port_is_named_and_no_replica_waited_for() {
     let (stage, port) = (Stage::new(), free_ports());
     let _held = TcpListener::bind((Ipv4Addr::LOCALHOST, port + 2)).unwrap();
     let done = stage.run(&["bench", "--seconds", "1", "--port", &port.to_string()]);
-    assert!(done.code == 1 && done.err.contains(&format!("port {} is taken", port + 2)), "{done:?}");
+    assert!(done.code == 1 && done.err.contains(&format!("port {} is already in use", port + 2)), "{done:?}");
 }
 
 #[test]

@@ -108,16 +108,17 @@ impl Advise {
             Some(number) => Ok(number),
             None => questions.number(question, range, usual),
         };
-        let machines = number(self.replicas.map(u32::from), "How many machines are there?", 1..=128, usual)?;
+        let machines =
+            number(self.replicas.map(u32::from), "How many machines do you have?", 1..=128, usual)?;
         let apart =
-            "How far apart are they, in milliseconds there and back (0 in one room, 30 in one country)?";
+            "What is the round-trip time between them in milliseconds (0 in one room, 30 in one country)?";
         Ok(Situation {
             trusted,
             machines: usize::try_from(machines).unwrap_or(usize::MAX),
             apart_ms: number(self.apart_ms, apart, 0..=APART_MS_MAX, 0)?,
             ops_per_s: number(
                 self.ops_per_s,
-                "How many changes a second at the busiest time?",
+                "How many writes per second do you expect at peak?",
                 1..=u32::MAX,
                 10,
             )?,

@@ -36,9 +36,8 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 /// Runs a cluster on this machine, with one process per replica and the web app on port 4000.
 #[derive(Debug, Default, Args)]
-#[command(
-    after_help = "Example: outvote demo --home ./try --port 5000\nThe first run makes keys and folders; later runs resume the data."
-)]
+#[command(after_help = "Example: outvote demo --home ./try --port 5000\n\
+         The first run creates the keys and directories. Later runs continue with the same data.")]
 pub(crate) struct Demo {
     #[command(flatten)]
     folder: HomeFolder,
@@ -84,12 +83,12 @@ impl Demo {
                 first.and_then(|((id, _), place)| place.http.port().checked_sub(u16::try_from(*id).ok()?));
             let app = homes.first().map(|(_, home)| App::claim(home, self.app)).transpose()?;
             if let Err(why) = folder.abandon() {
-                note(&format!("{why}. The demonstration goes on as it was"));
+                note(&format!("{why}. The demo continues with its existing data"));
                 continue;
             }
             (self.replicas, self.mode) = (Some(committee.members.len()), Some(committee.mode.into()));
             (self.port, self.app, self.from) = (port, app, None);
-            note("the demonstration begins again, with an empty chat and fresh keys");
+            note("restarting the demo with an empty chat and new keys");
         }
         Ok(())
     }
@@ -111,7 +110,8 @@ impl Demo {
             folder.confirm();
             if let Some(file) = folder.saved() {
                 note(&format!(
-                    "this cluster's state was saved in {file}: if another one went on from there, it hears nothing of what is written here"
+                    "warning: this cluster's state was saved in {file}. If a new cluster has started \
+                     from that snapshot, it will not receive anything that is written here"
                 ));
             }
             (None, Some(held))
@@ -158,28 +158,31 @@ impl Demo {
         let members = committee.members.len();
         if folder.homes().is_empty() {
             return Err(Failure::usage(format!(
-                "{home} holds a committee file and no replica: choose another --home for a demo"
+                "{home} contains a committee file but no replica directories. Choose another --home \
+                 for the demo"
             )));
         }
         if let Some(asked) = self.mode.map(Mode::from).filter(|asked| *asked != committee.mode) {
             let (here, asked) = (committee.mode.name(), asked.name());
             return Err(Failure::usage(format!(
-                "{home} holds a {here} cluster, which keeps its mode: leave --mode out, or choose another --home for a {asked} one. To take \
-                 everything along, stop this one, save it with `outvote snapshot save --home {} -o chat.snapshot`, and give the new \
-                 one --from chat.snapshot",
+                "{home} contains a {here} cluster, and --mode applies only to a new demo. Omit --mode, \
+                 or choose another --home for a {asked} cluster. To keep your data, stop this demo, \
+                 run `outvote snapshot save --home {} -o chat.snapshot`, and start the new demo with \
+                 --from chat.snapshot",
                 shell_word(self.folder.path())
             )));
         }
         if self.replicas.is_some_and(|asked| asked != members) {
             return Err(Failure::usage(format!(
-                "{home} holds a cluster of {members} replicas: leave --replicas out, or choose another --home"
+                "{home} contains a cluster of {members} replicas. Omit --replicas, or choose another --home"
             )));
         }
         if let Some(from) = &self.from
             && !Source::open(from)?.led_to(&self.folder.handovers())
         {
             return Err(Failure::usage(format!(
-                "{home} holds a cluster that did not go on from {}: choose another --home for one that does",
+                "{home} contains a cluster that was not started from {}. Choose another --home to \
+                 start a new cluster from that snapshot",
                 from.display()
             )));
         }
@@ -198,9 +201,9 @@ impl Demo {
         leave_to_command();
         let file = self.folder.committee()?;
         let homes = folder.homes_of(&file);
-        note(&format!("starting {} replicas; their logs are {}", homes.len(), self.logs()));
+        note(&format!("starting {} replicas, with logs in {}", homes.len(), self.logs()));
         for id in (0..file.http.len()).filter(|id| homes.iter().all(|(there, _)| there != id)) {
-            note(&format!("the home of replica {id} is gone: the others run without it"));
+            note(&format!("the directory of replica {id} is missing, so the others run without it"));
         }
         let mut replicas = Vec::new();
         for (id, home) in homes {
@@ -233,7 +236,7 @@ impl Demo {
                 }
             }
         };
-        note("stopping all replicas (Ctrl-C once more kills them)");
+        note("stopping all replicas (press Ctrl-C again to kill them)");
         tokio::select! {
             () = stop(&mut replicas) => {}
             // Dropping the handles kills the replicas, which is safe because they recover from
@@ -254,7 +257,7 @@ impl Demo {
         let mut said = Instant::now();
         while livez(first).await.is_none() {
             if said.elapsed() >= SILENCE_MAX {
-                note(&format!("still waiting for http://{first}: {} may say why", self.logs()));
+                note(&format!("still waiting for http://{first}. Check {} for errors", self.logs()));
                 said = Instant::now();
             }
             tokio::time::sleep(LOOK_EVERY).await;

@@ -15,11 +15,11 @@ use std::process::{Command, Stdio};
 /// The executable that includes all commands.
 const PROGRAM: &str = "outvote-laboratory";
 /// Instructions for installing a build that includes these commands.
-const INSTALL: &str = "run `cargo install --locked --profile dist --path crates/cli --features laboratory` \
-    in a checkout of Outvote";
+const INSTALL: &str = "run `cargo install --locked --profile dist --path crates/cli --features laboratory` in a clone of \
+     the Outvote repository";
 
 /// The build time, which is shown before the first use.
-const BUILD_TIME: &str = "Building it takes 3 to 7 minutes on two cores, once";
+const BUILD_TIME: &str = "The first build takes 3 to 7 minutes on two cores";
 
 /// The unparsed arguments of a delegated command.
 #[derive(Debug, Args)]
@@ -50,7 +50,7 @@ impl Elsewhere {
         };
         let error = program.args(std::env::args_os().skip(1)).exec();
         Err(Failure::failed(format!(
-            "cannot start {PROGRAM}: {error}. To have it in this program, {INSTALL}"
+            "cannot start {PROGRAM}: {error}. To include its commands in this program, {INSTALL}"
         )))
     }
 }
@@ -61,8 +61,8 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, St
     let beside = beside().map_err(|failure| failure.to_string())?;
     if !beside.is_file() {
         return Err(format!(
-            "the laboratory, which measures, is not beside this program: in a checkout of Outvote, \
-             `cargo run --release -p {PROGRAM} -- advise` builds it and measures"
+            "the benchmark tools are not built. To build them and measure, run `cargo run --release -p \
+             {PROGRAM} -- advise` in a clone of the Outvote repository"
         ));
     }
     let trust = if quorum.f() == 0 { "friends" } else { "nobody" };
@@ -70,8 +70,8 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, St
     command.args(["advise", "--output", "json", "--trust", trust]);
     command.args(["--replicas", &quorum.n().to_string(), "--ops-per-s", &ops_per_s.to_string()]);
     let done = command.stderr(Stdio::inherit()).output().map_err(|error| error.to_string())?;
-    let said: Value =
-        serde_json::from_slice(&done.stdout).map_err(|_| format!("{PROGRAM} gave no answer"))?;
+    let said: Value = serde_json::from_slice(&done.stdout)
+        .map_err(|_| format!("{PROGRAM} did not print a valid result"))?;
     match said["not_measured"].as_str() {
         Some(why) => Err(why.into()),
         None => serde_json::from_value(said["measured"].clone()).map_err(|error| error.to_string()),
@@ -86,9 +86,10 @@ fn short_help() -> String {
     let name = asked.map_or("sim", clap::Command::get_name);
     let about = asked.and_then(clap::Command::get_about).map(ToString::to_string).unwrap_or_default();
     format!(
-        "{about}\n\nThis command is in the laboratory, which is not built yet. {BUILD_TIME}.\n\
-         In a checkout, `outvote {name}` offers to build it; then this help lists all options.\n\
-         To install it, {INSTALL}.\n\nExample: outvote {name}"
+        "{about}\n\nThis command is part of {PROGRAM}, which is not built yet. {BUILD_TIME}.\n\
+         In a clone of the repository, `outvote {name}` offers to build it. This help then lists all \
+         options.\nTo install it, {INSTALL}.\n\n\
+         Example: outvote {name}"
     )
 }
 
@@ -106,7 +107,7 @@ fn program(beside: PathBuf) -> Result<Command, Failure> {
     }
     if !sources.is_dir() {
         return Err(Failure::failed(format!(
-            "this program was built without its laboratory, which has this command: {INSTALL}"
+            "this program was built without the testing and benchmark commands. To install them, {INSTALL}"
         )));
     }
     let mut command = Command::new(cargo.unwrap_or_else(|| "cargo".into()));
@@ -117,9 +118,9 @@ fn program(beside: PathBuf) -> Result<Command, Failure> {
     if beside.is_file() {
         command.arg("--quiet");
     } else {
-        note(&format!("this command is in the laboratory, which is not built yet. {BUILD_TIME}"));
+        note(&format!("this command is part of {PROGRAM}, which is not built yet. {BUILD_TIME}"));
         if confirm("Build it now?") == Some(false) {
-            return Err(Failure::failed("nothing was built"));
+            return Err(Failure::failed("cancelled: nothing was built"));
         }
     }
     command.arg("--");

@@ -28,9 +28,8 @@ pub(crate) enum Kv {
     Get(Get),
     /// Compare-and-set: stores a value only if the key has the expected value. Otherwise exits with
     /// code 3.
-    #[command(
-        after_help = "Example: outvote kv cas colour --expect green blue\nWithout --expect nothing must be there; without a value the key is removed."
-    )]
+    #[command(after_help = "Example: outvote kv cas colour --expect green blue\n\
+             Without --expect, the key must not exist. Without a value, the key is removed.")]
     Cas(Cas),
 }
 
@@ -100,7 +99,7 @@ impl Get {
         match &value {
             // In text mode, a script must be able to tell a missing key from an empty value.
             None if output == Output::Text => {
-                Err(Failure::failed(format!("there is nothing under `{}`", self.key)))
+                Err(Failure::failed(format!("the key `{}` does not exist", self.key)))
             }
             _ => output.print(&result, |_| text_of(value.as_deref().unwrap_or_default())),
         }
@@ -136,7 +135,7 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
                 output.print(&result, |_| String::new())?;
             }
             let there = found.map_or("nothing".into(), |value| format!("`{}`", text_of(&value)));
-            Err(refused("mismatch", &format!("something else is there: {there}")))
+            Err(refused("mismatch", &format!("the key does not have the expected value: found {there}")))
         }
         _ => Err(misfit()),
     }
@@ -150,20 +149,22 @@ fn what_had_waited(operation: &[u8], outcome: Option<&Outcome>) -> String {
     };
     let fate = match outcome {
         Some(Outcome::Committed(committed)) => match committed.answer().map(KvAnswer::parse) {
-            Some(Ok(KvAnswer::Mismatch { .. })) => "changed nothing: something else was there",
-            _ => "is agreed now",
+            Some(Ok(KvAnswer::Mismatch { .. })) => {
+                "changed nothing, because the key did not have the expected value"
+            }
+            _ => "is now committed",
         },
         Some(Outcome::Rejected(_)) => "was rejected",
-        _ => "was dealt with earlier",
+        _ => "had already been processed",
     };
-    format!("a change of `{key}` had waited and {fate}")
+    format!("an earlier pending write to `{key}` {fate}")
 }
 
 fn parse(answer: &Answer) -> Result<KvAnswer, Failure> {
     KvAnswer::parse(answer).map_err(|error| match error {
         KvError::Refused { code, .. } if code == NOT_OURS => misfit(),
         KvError::Refused { code, message } => refused(&code, &message),
-        foreign @ KvError::Foreign(_) => Failure::failed(format!("{foreign}: start a cluster with --app kv")),
+        foreign @ KvError::Foreign(_) => Failure::failed(format!("{foreign}. Start a cluster with --app kv")),
     })
 }
 
@@ -181,5 +182,5 @@ fn text_of(value: &[u8]) -> String {
 }
 
 fn misfit() -> Failure {
-    Failure::failed("the cluster does not run the key-value application: start one with --app kv")
+    Failure::failed("this cluster does not run the key-value store. Start one with --app kv")
 }

@@ -31,8 +31,7 @@ pub(crate) struct Traitor {
 /// description.
 fn behaviours() -> impl TypedValueParser<Value = Behaviour> {
     let values = Behaviour::ALL.map(|one| PossibleValue::new(one.name()).help(one.in_words()));
-    PossibleValuesParser::new(values)
-        .try_map(|name| Behaviour::from_name(&name).ok_or("it is none of the behaviours"))
+    PossibleValuesParser::new(values).try_map(|name| Behaviour::from_name(&name).ok_or("unknown behaviour"))
 }
 
 impl Traitor {
@@ -41,22 +40,23 @@ impl Traitor {
         let n = file.committee.members.len();
         if usize::from(self.id) >= n {
             return Err(Failure::usage(format!(
-                "there is no replica {}: they are numbered 0 to {}",
+                "there is no replica {}. The replicas are numbered 0 to {}",
                 self.id,
                 n - 1
             )));
         }
         if !file.committee.demo {
             return Err(Failure::usage(
-                "the replicas of this cluster cannot be told to lie: try it on one that `outvote demo` made",
+                "only the replicas of a demo can be made to lie. Start one with `outvote demo`",
             ));
         }
         let (liar, name) = (ReplicaId(self.id), self.behaviour.name());
         let is_believed = file.committee.mode == Mode::Federated;
         if is_believed && self.behaviour != Behaviour::Honest {
             note(&format!(
-                "the replicas of this cluster trust each other: nobody outvotes replica {liar}. If it leads, one lie may give the others \
-                 two histories, and then nothing more is agreed on"
+                "warning: this cluster is in crash-tolerant (federated) mode, so it cannot outvote \
+                 replica {liar}. If that replica is the leader, one lie can fork the log and stop the \
+                 cluster permanently"
             ));
         }
         runtime()?.block_on(async {
@@ -76,16 +76,17 @@ impl Traitor {
         })?;
         output.print(&json!({"id": self.id, "behaviour": name}), |_| match self.behaviour {
             Behaviour::Honest => format!(
-                "replica {liar} keeps to the rules from now on. If it has signed two things that exclude each other, it has lost its vote \
-                 for good, and only follows"
+                "Replica {liar} is now honest. If it has signed conflicting messages, it can never \
+                 vote again and only follows the log."
             ),
             _ if is_believed => format!(
-                "replica {liar} lies from now on ({name}), and is believed: watch `outvote status`, and the pages of the others; `outvote \
-                 traitor {liar} honest` ends the lie; histories that have parted stay apart"
+                "Replica {liar} is now lying ({name}), and the others trust it. Watch `outvote status` \
+                 and the other replicas' web apps. Run `outvote traitor {liar} honest` to stop it, but \
+                 a forked log stays forked."
             ),
             _ => format!(
-                "replica {liar} lies from now on ({name}): watch `outvote status` and `outvote evidence list`; `outvote traitor {liar} \
-                 honest` ends the lie"
+                "Replica {liar} is now lying ({name}). Watch `outvote status` and `outvote evidence \
+                 list`. Run `outvote traitor {liar} honest` to stop it."
             ),
         })
     }

@@ -49,8 +49,8 @@ fn a_clock_that_is_a_minute_slow_is_named_and_counted_as_a_vote_less() {
     let mut others: Vec<Running> = [0, 1, 3].map(|id| start(&stage, id)).into();
     let _slow = start_off(&stage, 2, &library, "-60s");
     let named = "60 s behind the other replicas' clocks";
-    let wrong = format!("WRONG replica 2: clock: it is {named}");
-    says(&stage, "doctor", &["clocks: those of replica 0 and 1 and 3 agree", &wrong]);
+    let wrong = format!("FAIL  replica 2: clock: the clock is {named}");
+    says(&stage, "doctor", &["clocks: the clocks of replica 0 and 1 and 3 agree", &wrong]);
     says(&stage, "status", &[&format!("replica 2: its clock is {named}")]);
     // Each machine's own page says the same, and so does that of the slow one.
     for id in [0, 2] {
@@ -72,8 +72,8 @@ fn a_clock_that_is_a_minute_slow_is_named_and_counted_as_a_vote_less() {
     }
     // It cannot stand in for one that is away.
     drop(others.pop());
-    let few = "only 2 of 4 replicas answer and have the right time, and 3 are needed";
-    says(&stage, "status", &[&format!("{few}: nothing is agreed on")]);
+    let few = "only 2 of 4 replicas respond and have a correct clock, but 3 are needed";
+    says(&stage, "status", &[&format!("{few}, so no writes can be committed")]);
     says(&stage, "doctor", &[few]);
 }
 
@@ -92,7 +92,7 @@ fn dates_that_run_ahead_are_explained() {
     drop(ahead);
     let running: Vec<Running> = (0..4).map(|id| start(&stage, id)).collect();
     says(&stage, "status", &["new messages are dated 20"]);
-    let agree = "clocks: those of replica 0 and 1 and 2 and 3 agree";
+    let agree = "clocks: the clocks of replica 0 and 1 and 2 and 3 agree";
     says(&stage, "doctor", &["note  dates: new messages are dated 20", agree]);
     running[0].says(&["WARN", "a date that lies ahead of the clocks"]);
     let history = stage.done_at_last(&["chat", "history", "lobby", "--home", "net"]).err;

@@ -19,7 +19,7 @@ fn is_coloured(stage: &Stage, arguments: &[&str], environment: &[(&str, &str)]) 
     // What comes late: by then there was colour, if there is any.
     let word = match arguments[0] {
         "start" => "serves http",
-        "--help" => "who lied)",
+        "--help" => "state of each replica)",
         _ => "Usage",
     };
     until("it says something", PATIENCE, || terminal.shown().contains(word).then_some(()));

@@ -98,7 +98,7 @@ fn a_second_one_leaves_it_alone(demo: &Demo) {
     let file = || fs::read(demo.stage.path("demo/committee.toml")).unwrap();
     let before = file();
     let second = demo.run(&["demo", "--port", "5000"]);
-    assert!(second.code == 1 && second.err.contains("a demo runs in demo already"), "{second:?}");
+    assert!(second.code == 1 && second.err.contains("a demo is already running in demo"), "{second:?}");
     assert_eq!(file(), before);
 }
 
@@ -112,7 +112,7 @@ fn a_demo_whose_port_is_taken_says_so_and_which_else_to_take() {
         let _held = TcpListener::bind((Ipv4Addr::LOCALHOST, taken)).unwrap();
         let done = stage.run(&["demo", "--home", "net"]);
         assert!(done.code == 1 && done.out.is_empty(), "{done:?}");
-        let words = format!("port {taken} is taken");
+        let words = format!("port {taken} is already in use");
         assert!(done.err.contains(&words) && done.err.contains("--port "), "{done:?}");
     }
     assert_eq!(fs::read(stage.path("net/committee.toml")).unwrap(), before);
@@ -146,9 +146,9 @@ fn a_liar_is_convicted_and_follows_from_then_on(demo: &mut Demo) {
     };
     let repentant = until("it may follow only, and keeps to the rules", PATIENCE, observer);
     // On a busy machine it may answer one of these commands later than that waits.
-    let is_shown = || demo.done(&["status"]).out.contains("observes").then_some(());
+    let is_shown = || demo.done(&["status"]).out.contains("observer").then_some(());
     until("people see it, too", PATIENCE, is_shown);
-    let words = "'s machine): it follows, and may never vote with its key again";
+    let words = "'s machine): the replica follows the log, but can never vote with this key again";
     let doctor = || {
         Some(demo.run(&["doctor"])).filter(|doctor| {
             doctor.out.lines().any(|line| line.contains(&format!("replica {liar} (")) && line.contains(words))
@@ -228,7 +228,7 @@ fn a_demonstration_with_a_strangers_file_goes_on(demo: &Demo) {
     fs::write(&diary, "mine").unwrap();
     fs::write(demo.stage.path("demo/.start-over"), "").unwrap();
     let said = || fs::read_to_string(demo.stage.path("demo.log")).unwrap();
-    until("it says why", PATIENCE, || said().contains("goes on as it was").then_some(()));
+    until("it says why", PATIENCE, || said().contains("continues with its existing data").then_some(()));
     demo.all_are_there();
     until_is(&["gone soon"], || history(demo, "lobby"));
     assert_eq!(fs::read(&diary).unwrap(), b"mine");

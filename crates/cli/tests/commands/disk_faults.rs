@@ -137,5 +137,5 @@ fn the_doctor_says_that_a_disk_hangs_and_does_not_hang_with_it() {
     traced.args(["-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", inject]);
     traced.arg(env!("CARGO_BIN_EXE_outvote")).args(["doctor", "--home", "net/replica-3"]);
     let done = ended(traced.current_dir(stage.folder.path()).env_remove("OUTVOTE_HOME").output().unwrap());
-    assert!(done.out.contains("WRONG replica-3: disk: it hangs"), "{done:?}");
+    assert!(done.out.contains("FAIL  replica-3: disk: the disk is hung"), "{done:?}");
 }

@@ -39,8 +39,8 @@ fn three_replicas_go_on_without_one_and_part_by_one_lie() {
 fn one_lie_parts_them(demo: &Demo) -> bool {
     let liar = demo.some_leader()["id"].to_string();
     let told = demo.done_at_last(&["traitor", &liar, "equivocate"]);
-    assert!(told.err.contains(&format!("nobody outvotes replica {liar}")), "{told:?}");
-    let split = format!("Replica {liar} signed both, and was believed");
+    assert!(told.err.contains(&format!("cannot outvote replica {liar}")), "{told:?}");
+    let split = format!("Replica {liar} signed both, and the others trusted it");
     // Whether it is agreed on does not matter: it gives the liar something to lie about.
     let talk = || {
         let mut send = demo.command(&["chat", "send", "lobby", "who is right?"]);
@@ -94,7 +94,7 @@ fn one_replica_is_a_chat_with_receipts() {
     demo.done_at_last(&["chat", "send", "lobby", "alone", "--receipt", "alone.json"]);
     let verify = ["receipt", "verify", "alone.json", "--committee", "demo/committee.toml"];
     let verdict = demo.stage.run(&verify);
-    assert!(verdict.code == 0 && verdict.out.contains("those who trust every one of these"), "{verdict:?}");
+    assert!(verdict.code == 0 && verdict.out.contains("only if you trust every replica"), "{verdict:?}");
     assert!(demo.done(&["status"]).out.contains("1 replica decides alone, and is believed"));
     kill(&demo.some_leader());
     demo.all_are_there();

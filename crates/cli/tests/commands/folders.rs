@@ -129,7 +129,7 @@ fn an_empty_variable_is_an_unset_one_and_a_tilde_is_the_users_folder() {
         ended(command.env("HOME", stage.folder.path()).envs(variables.iter().copied()).output().unwrap())
     };
     let several = check(&[("OUTVOTE_HOME", "")], &[]);
-    assert!(several.err.contains("outvote-demo holds several replicas"), "{several:?}");
+    assert!(several.err.contains("outvote-demo contains several replicas"), "{several:?}");
     let home = "~/outvote-demo/replica-0";
     let shown = check(&[("OUTVOTE_HOME", home), ("OUTVOTE_TIMEOUTS__VIEW_MS", "")], &[]);
     assert!(shown.code == 0 && shown.out.contains("view_ms = 500"), "{shown:?}");
@@ -187,7 +187,7 @@ fn the_doctor_judges_a_replica_as_its_owner_also_when_root_asks() {
     }
     let doctor = |home: &str| stage.run(&["doctor", "--home", home]).out;
     let mixed = doctor("net/replica-0");
-    assert!(mixed.contains("WRONG replica-0: link key") && mixed.contains("sudo -u '#65534'"), "{mixed}");
+    assert!(mixed.contains("FAIL  replica-0: link key") && mixed.contains("sudo -u '#65534'"), "{mixed}");
     let _ = given_away(&stage, "net");
     let found = doctor("net/replica-0");
     assert!(found.contains("ok    replica-0: keys") && !found.contains("chown"), "{found}");
@@ -207,7 +207,7 @@ fn who_measures_in_memory_is_told_that_it_is_no_disk() {
         // With too few replicas for any cluster, nothing is measured.
         let mut command = stage.command(&[command, "--replicas", "3"]);
         let said = ended(command.env("TMPDIR", memory).output().unwrap()).err;
-        assert!(said.contains("/dev/shm lies in memory (tmpfs)") && said.contains("TMPDIR="), "{said}");
+        assert!(said.contains("/dev/shm is in memory (tmpfs)") && said.contains("TMPDIR="), "{said}");
     }
 }
 

@@ -59,7 +59,8 @@ fn every_command_shows_an_example_of_itself() {
     }
     let all = &found.last().unwrap().1;
     // What users need comes first.
-    let (first, laboratory) = all.split_once("\nLaboratory").expect("a heading of its own");
+    let (first, laboratory) =
+        all.split_once("\nTesting and benchmark commands").expect("a heading of its own");
     assert!(
         ["demo", "chat", "status", "doctor"].iter().all(|name| first.contains(&format!("\n  {name} "))),
         "{all}"

@@ -102,9 +102,9 @@ fn a_replica_of_another_cluster_says_that_it_is_no_member() {
     stage.testnet("other");
     fs::copy(stage.path("other/committee.toml"), stage.path("one/replica-0/config/committee.toml")).unwrap();
     // It is what a new machine looks like.
-    crate::common::running::Running::start(&stage, "one/replica-0").says(&["no member yet"]);
+    crate::common::running::Running::start(&stage, "one/replica-0").says(&["not a member yet"]);
     let doctor = stage.run(&["doctor", "--home", "one/replica-0"]);
-    assert!(doctor.code == 1 && doctor.out.contains("keys are not in its committee file"), "{doctor:?}");
+    assert!(doctor.code == 1 && doctor.out.contains("keys are not in the committee file"), "{doctor:?}");
 }
 
 // Faults: F-O01
@@ -175,7 +175,11 @@ fn a_home_that_is_closed_to_this_user_is_not_called_empty() {
     }
     for command in [&["status"][..], &["start"], &["chat", "rooms"], &["config", "check"]] {
         let done = run(&[command, &["--home", "net/replica-0"]].concat());
-        assert_says(&done, 2, &["net/replica-0, which belongs to user", "permission denied: user", "the owner"]);
+        assert_says(
+            &done,
+            2,
+            &["net/replica-0, which belongs to user", "permission denied: user", "the owner"],
+        );
     }
     let found = run(&["doctor", "--home", "net/replica-0"]).out;
     assert!(found.contains("permission denied: user") && !found.contains("outvote demo"), "{found}");
@@ -192,7 +196,7 @@ fn of_several_that_make_one_folder_at_once_one_does_and_its_homes_belong_togethe
     let made = making.into_iter().map(|mut one| one.wait().unwrap().success());
     assert_eq!(made.filter(|is_made| *is_made).count(), 1);
     let found = stage.run(&["doctor", "--home", "net"]).out;
-    assert_eq!(found.matches("its keys are those of member").count(), 4, "{found}");
+    assert_eq!(found.matches("the keys belong to replica").count(), 4, "{found}");
 }
 
 #[test]
@@ -203,7 +207,7 @@ fn a_folder_is_made_once_whatever_earlier_tries_left_beside_it() {
     fs::create_dir_all(stage.path("net.new/replica-1/keys")).unwrap();
     stage.testnet("net");
     let again = stage.run(&["testnet", "-o", "net"]);
-    assert_says(&again, 2, &["holds a cluster already", "another folder"]);
+    assert_says(&again, 2, &["already contains a cluster", "another directory"]);
 }
 
 // Faults: F-O04

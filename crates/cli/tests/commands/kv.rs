@@ -23,7 +23,7 @@ fn stands(demo: &Demo, key: &str, value: &Value) {
 fn values_are_stored_compared_and_removed_and_a_mismatch_ends_with_3() {
     let mut demo = Demo::start(&["--app", "kv"]);
     let nothing = demo.run(&["kv", "get", "colour"]);
-    assert!(nothing.code == 1 && nothing.err.contains("nothing under `colour`"), "{nothing:?}");
+    assert!(nothing.code == 1 && nothing.err.contains("the key `colour` does not exist"), "{nothing:?}");
     assert_eq!(nothing.out, "", "no value does not look like an empty one");
     assert_eq!(demo.json(&["kv", "get", "colour"])["value"], Value::Null);
 

@@ -107,10 +107,10 @@ fn status_shows_who_repairs_its_state_whose_keys_run_twice_and_that_too_few_answ
     let replicas = json!([{"reachable": true, "repairing": true}, {"twins_met": 1}, {}, {}]);
     let _one = liar(&stage, &json!({"me": 0, "replicas": replicas}).to_string());
     let table = until("its report is there", PATIENCE, || {
-        Some(stage.run(&["status", "--home", "net"]).out).filter(|table| table.contains(" repairs "))
+        Some(stage.run(&["status", "--home", "net"]).out).filter(|table| table.contains(" repairing "))
     });
-    assert!(table.contains("replica 1: a second process with its keys was met"), "{table}");
-    assert!(table.contains("3 replicas are away, and at most 1 may be"), "{table}");
+    assert!(table.contains("replica 1: a second process with its keys was detected"), "{table}");
+    assert!(table.contains("3 replicas are offline, but the cluster tolerates only 1"), "{table}");
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn no_time_that_a_replica_tells_ends_the_doctor() {
         liar(&stage, &json!({"now_us": u64::MAX, "dated_us": u64::MAX, "replicas": replicas}).to_string());
     let said = until("its report is there", PATIENCE, || {
         Some(stage.run(&["doctor", "--home", "net"]))
-            .filter(|done| done.out.contains("that of replica 0 was compared"))
+            .filter(|done| done.out.contains("the clock of replica 0 could not be compared"))
     });
     assert!(said.code == 1 && !said.out.contains("new messages are dated"), "one replica's word: {said:?}");
 }
@@ -138,8 +138,7 @@ fn replicas_that_this_machine_alone_does_not_reach_may_agree_all_the_same() {
         file = file.replace(&format!("127.0.0.1:{}", port + 100 + id), &elsewhere);
     }
     std::fs::write(&path, file).unwrap();
-    for (is_reached, words) in
-        [(true, " no link "), (false, "cannot tell whether the others agree without it")]
+    for (is_reached, words) in [(true, " no route "), (false, "cannot tell whether the others have a quorum")]
     {
         let other = json!({"reachable": is_reached});
         let replicas = json!([{"reachable": true}, other, other, other]);
@@ -147,7 +146,7 @@ fn replicas_that_this_machine_alone_does_not_reach_may_agree_all_the_same() {
         let table = until(words, PATIENCE, || {
             Some(stage.run(&["status", "--home", "net"]).out).filter(|table| table.contains(words))
         });
-        assert!(!table.contains("nothing is agreed on"), "{table}");
+        assert!(!table.contains("no writes can be committed"), "{table}");
     }
 }
 

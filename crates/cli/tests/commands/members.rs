@@ -132,21 +132,26 @@ fn a_yes_is_taken_back(stage: &Stage) {
     says(stage, "committee remove 3 --home demo", 2, &["--home demo/replica-0"]);
     says(stage, "committee remove 4 --home demo/replica-0", 2, &["numbered 0 to 3"]);
     says(stage, "committee remove 3 --home demo/replica-0", 2, &["at least 4"]);
-    let unasked = ["replica 3", "becomes replica 1", "no liar is outvoted", "--yes"];
+    let unasked = ["replica 3", "renumbered to replica 1", "tolerates no liars", "--yes"];
     says(stage, "committee remove 1 --mode federated --home demo/replica-0", 2, &unasked);
-    comes_to_say(stage, "committee show --home demo", &[0], &["no change is open"]);
+    comes_to_say(stage, "committee show --home demo", &[0], &["No membership change is open"]);
     let change = json(stage, "committee mode federated --yes --home demo/replica-0");
     assert_eq!([&change["before"]["f"], &change["after"]["f"]], [1, 0]);
     let id = change["id"].as_str().unwrap();
-    says(stage, "committee mode federated --yes --home demo/replica-1", 2, &["proposed already", &id[..8]]);
+    says(
+        stage,
+        "committee mode federated --yes --home demo/replica-1",
+        2,
+        &["already been proposed", &id[..8]],
+    );
     says(stage, &format!("committee withdraw {id} --yes --home demo/replica-1"), 2, &["has not approved"]);
-    says(stage, &format!("committee withdraw {id} --yes --home demo/replica-0"), 0, &["counts no more"]);
+    says(stage, &format!("committee withdraw {id} --yes --home demo/replica-0"), 0, &["is withdrawn"]);
     until_status(stage, "nothing is open", |status| status["changes"] == json!([]));
 }
 
 fn the_loss_is_told(stage: &Stage) {
     until_status(stage, "it is missed", |status| status["replicas"][2]["away_since_us"].is_u64());
-    let words = ["has been away for", "if one more machine fails", "outvote committee replace 2 "];
+    let words = ["has been offline for", "if one more replica fails", "outvote committee replace 2 "];
     for (line, code) in [("status --home demo", 0), ("doctor --home demo", 1)] {
         comes_to_say(stage, line, &[code], &words);
     }
@@ -160,8 +165,8 @@ fn replace(stage: &Stage) -> Running {
     fs::write(stage.path("eve.json"), says(stage, &init, 0, &[]).out).unwrap();
     fs::copy(stage.path("demo/committee.toml"), stage.path(NEW).join("config/committee.toml")).unwrap();
     let new = Running::start(stage, NEW);
-    new.says(&["no member yet"]);
-    let code = new.says(&["Read its code"]).rsplit(' ').next().unwrap().to_string();
+    new.says(&["not a member yet"]);
+    let code = new.says(&["Tell each approving operator this code"]).rsplit(' ').next().unwrap().to_string();
     new.stop();
     says(stage, "committee add eve.json --home demo/replica-0", 2, &["replace it first"]);
     let picture = ["leaves:  replica 2", "eve's machine", &code, "3 decide", "destroy its disk"];
@@ -169,7 +174,7 @@ fn replace(stage: &Stage) -> Running {
     let id = proposed.trim().rsplit(' ').next().unwrap();
     says(stage, &format!("committee approve {id} --yes --home {NEW}"), 2, &["no member"]);
     comes_to_say(stage, "committee show --home demo", &[0], &[id, &code, "1 of the 3"]);
-    for (member, result) in [(1, "2 of the 3"), (3, "is agreed")] {
+    for (member, result) in [(1, "2 of the 3"), (3, "is approved")] {
         let line = format!("committee approve {id} --yes --home demo/replica-{member}");
         assert!(says(stage, &line, 0, &picture).out.contains(result));
     }
@@ -180,7 +185,7 @@ fn replace(stage: &Stage) -> Running {
         &["Approved by replica 0", "does not answer at", &code, "what to do"],
     );
     let new = Running::start(stage, NEW);
-    new.says(&["this machine is member 2"]);
+    new.says(&["This machine is now replica 2"]);
     assert!(!["certificate", "NTP"].iter().any(|word| new.said().contains(word)), "{}", new.said());
     until_status(stage, "all have entered", |status| {
         status["epoch"] == 1 && status["entered"] == json!([0, 1, 2, 3])
@@ -192,7 +197,7 @@ fn others_find_the_way(stage: &Stage) {
     comes_to_say(stage, "status --home summer", &[0], &["eve", "Mira"]);
     assert!(stage.path("summer/client/committee.toml").is_file());
     // Disks and clocks of a busy machine may be findings.
-    let words = ["those of member 2 of 4", "4 of 4 replicas"];
+    let words = ["replica 2 in a committee of 4", "4 of 4 replicas"];
     comes_to_say(stage, &format!("doctor --home {NEW}"), &[0, 1], &words);
     // H23
     for line in ["status", "chat rooms", "committee fetch"] {
@@ -200,7 +205,12 @@ fn others_find_the_way(stage: &Stage) {
     }
     let shown = json(stage, "committee show --home demo/replica-1");
     let [name, cluster] = ["committee", "cluster"].map(|field| shown[field].as_str().unwrap());
-    says(stage, &format!("committee fetch --home attic --committee {cluster}"), 1, &["another name"]);
+    says(
+        stage,
+        &format!("committee fetch --home attic --committee {cluster}"),
+        1,
+        &["does not match --committee"],
+    );
     comes_to_say(stage, &format!("committee fetch --home attic --committee {name}"), &[0], &["epoch 1"]);
     says(stage, "chat rooms --home attic", 0, &["lobby"]);
     comes_to_say(stage, "committee fetch --home attic -o eve.json", &[2], &["exists"]);
@@ -272,7 +282,7 @@ fn the_advice_around_a_replacement_is_true_and_can_be_followed() {
         stage,
         &format!("committee add fay.json --yes --output json {ada}"),
         0,
-        &["does not answer"],
+        &["does not respond"],
     ));
     comes_to_say(stage, "status --home net", &[0], &[&dropped[..8]]);
     let warnings = ["cancels the other", "uses the web app", "client/"];
@@ -283,7 +293,7 @@ fn the_advice_around_a_replacement_is_true_and_can_be_followed() {
     fs::remove_file(stage.path("eve/data/state.redb")).unwrap();
     says(stage, "snapshot restore first.snapshot --home eve", 0, &[]);
     let new = Running::start(stage, "eve");
-    new.says(&["this machine is member 0"]);
+    new.says(&["This machine is now replica 0"]);
     says(stage, &format!("committee approve {taken} --yes --home eve"), 2, &["has already taken effect"]);
     says(
         stage,

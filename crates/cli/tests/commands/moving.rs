@@ -78,8 +78,8 @@ fn three_friends_sign_at_home_and_the_chat_goes_on_with_its_names() {
     // The old cluster does not come back by itself, as under a supervisor.
     for name in ["ada", "ben", "cy"] {
         let refused = stage.start_and_fail(name);
-        assert!(refused.code == 2 && refused.err.contains("second history"), "{refused:?}");
-        assert!(refused.err.contains("what you signed stays valid"), "{refused:?}");
+        assert!(refused.code == 2 && refused.err.contains("conflicting history"), "{refused:?}");
+        assert!(refused.err.contains("your signature on the snapshot stays valid"), "{refused:?}");
     }
 
     let new = Stage::new();
@@ -133,7 +133,7 @@ fn signatures_that_do_not_count_are_named_and_a_quorum_does_without_them() {
         ("old.signed", 1, "replica 1 stopped at block"),
         ("other.signed", 1, "replica 3 signed for another request"),
         ("forged.signed", 1, "replica 3 signed another state"),
-        ("cut.signed", 2, "cut.signed holds no member's signatures"),
+        ("cut.signed", 2, "cut.signed does not contain a replica's signatures"),
     ] {
         let refused = stage.run(&save(&["cy.signed", file]));
         assert!(refused.code == code && refused.err.contains(words), "{file}: {refused:?}");
@@ -152,7 +152,7 @@ fn a_copy_that_a_script_saved_warns_once_and_stops_no_start() {
     for is_warned in [true, false] {
         let replica = Running::start(&stage, "ada");
         replica.says(&["serves"]);
-        assert_eq!(replica.said().contains("second history"), is_warned);
+        assert_eq!(replica.said().contains("conflicting history"), is_warned);
         replica.stop();
     }
 }

@@ -102,7 +102,7 @@ fn a_home_in_memory_is_remarked_upon_by_the_doctor_and_in_the_log() {
     let findings = report["findings"].as_array().unwrap();
     let found = findings.iter().find(|finding| finding["found"].as_str().unwrap().contains("memory (tmpfs)"));
     let found = found.unwrap_or_else(|| panic!("{}", done.out));
-    assert!(found["cure"].as_str().unwrap().contains("disk of this machine"), "{found}");
+    assert!(found["cure"].as_str().unwrap().contains("local disk"), "{found}");
     assert_eq!(found["ok"], true, "a remark, no failure");
     let words = stage.run(&["doctor", "--home", home]).out;
     assert!(words.lines().any(|line| line.starts_with("note ") && line.contains("memory")), "{words}");
@@ -112,7 +112,7 @@ fn a_home_in_memory_is_remarked_upon_by_the_doctor_and_in_the_log() {
     assert!(Command::new("mv").arg(&data).arg(&elsewhere).status().unwrap().success());
     std::os::unix::fs::symlink(&elsewhere, &data).unwrap();
     let words = stage.run(&["doctor", "--home", "net/replica-1"]).out;
-    assert!(words.contains("note  replica-1: disk: it lies on memory"), "{words}");
+    assert!(words.contains("note  replica-1: disk: the data is stored on memory"), "{words}");
 }
 
 // Faults: F-O09
@@ -137,9 +137,9 @@ fn the_doctor_names_a_pair_of_replicas_that_a_firewall_keeps_apart_in_one_direct
             .filter(|finding| finding["about"].as_str().is_some_and(|about| about.ends_with(": links")))
             .map(|finding| finding["found"].to_string())
             .collect();
-        let pair = ["replica 2 has no link to replica 3,", "replica 3 has no link to replica 2,"];
+        let pair = ["replica 2 cannot connect to replica 3,", "replica 3 cannot connect to replica 2,"];
         let is_pair = links.len() == 2 && links.iter().zip(pair).all(|(found, words)| found.contains(words));
-        (is_pair && done.out.contains("4 of 4 replicas answer")).then_some(())
+        (is_pair && done.out.contains("4 of 4 replicas respond")).then_some(())
     });
     chat_goes_on(&stage, "net", "ada");
 }

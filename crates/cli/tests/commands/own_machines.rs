@@ -57,7 +57,7 @@ pub(crate) fn texts(stage: &Stage, room: &str, home: &str) -> Vec<String> {
 fn the_table_names_each_process(stage: &Stage, running: &[Running]) {
     // On a busy machine one of them may answer later than `status` waits.
     let table = until("nobody is away", PATIENCE, || {
-        Some(done(stage, &["status", "--home", "ada"])).filter(|table| !table.contains(" away "))
+        Some(done(stage, &["status", "--home", "ada"])).filter(|table| !table.contains(" offline "))
     });
     assert!(table.contains("pid"), "{table}");
     for (id, replica) in running.iter().enumerate() {
@@ -69,7 +69,7 @@ fn the_table_names_each_process(stage: &Stage, running: &[Running]) {
 
 /// Nobody's page has to be reached for that.
 fn the_doctor_compares_all_clocks(stage: &Stage) {
-    let all = ["4 of 4 replicas answer", "clocks: those of replica 0 and 1 and 2 and 3 agree"];
+    let all = ["4 of 4 replicas respond", "clocks: the clocks of replica 0 and 1 and 2 and 3 agree"];
     until("all four answer the doctor, and in time", PATIENCE, || {
         let said = stage.run(&["doctor", "--home", "dee"]).out;
         all.iter().all(|words| said.contains(words)).then_some(())
@@ -181,7 +181,7 @@ fn a_committee_begins_with_the_newest_rules_that_every_part_names() {
     {
         parts[2] = part;
         let (rules, ended) = create(file, &parts, &[]);
-        assert!(ended.code == 0 && rules == begun && ended.err.contains("member 2 ("), "{ended:?}");
+        assert!(ended.code == 0 && rules == begun && ended.err.contains("replica 2 ("), "{ended:?}");
     }
     let (_, ended) = create("too-new.toml", &parts, &["--rules", "2"]);
     assert!(ended.code == 2 && ended.err.contains("at most 1"), "{ended:?}");
@@ -203,13 +203,13 @@ fn a_member_with_another_committee_file_is_called_that_and_not_behind_a_firewall
     fs::copy(stage.path("other.toml"), stage.path("dee/config/committee.toml")).unwrap();
     let _running: Vec<Running> = PEOPLE.iter().map(|name| Running::start(&stage, name)).collect();
     for (command, words) in [
-        ("doctor", "replica 3 (dee's machine): it belongs to another cluster"),
+        ("doctor", "replica 3 (dee's machine): the replica belongs to another cluster"),
         ("status", "replica 3 belongs to another cluster"),
     ] {
         let said = until(words, PATIENCE, || {
             Some(stage.run(&[command, "--home", "ada"]).out).filter(|said| said.contains(words))
         });
-        assert!(!said.contains("no link to replica 3"), "{said}");
+        assert!(!said.contains("cannot connect to replica 3"), "{said}");
     }
 }
 
@@ -263,7 +263,7 @@ fn a_member_with_a_new_port_is_not_just_blamed_on_a_firewall() {
     };
     let _dee = restart("dee", dee);
     ada.says(&["no link", "peer=3", "is this still its address"]);
-    doctor_says(&[&format!("it does not answer at {old}"), "if its address has changed"]);
+    doctor_says(&[&format!("does not respond at {old}"), "If its address has changed"]);
     let _ben = restart("ben", ben);
     // The doctor suspects no firewall on its own machine. So Ada's file spells the old address in a
     // way that it takes for another machine's.
@@ -271,7 +271,10 @@ fn a_member_with_a_new_port_is_not_just_blamed_on_a_firewall() {
         (stage.path("ada/config/committee.toml"), old.replace("127.0.0.1", "[::ffff:127.0.0.1]"));
     let file = fs::read_to_string(&path).unwrap();
     fs::write(&path, file.replace(&old, &far)).unwrap();
-    doctor_says(&[&format!("no link to {far}, though replica 1 has"), "or its address has changed"]);
+    doctor_says(&[
+        &format!("cannot connect to {far}, although replica 1 can"),
+        "If the replica's address has changed",
+    ]);
     fs::write(&path, file).unwrap();
     let _others = [restart("cy", cy), restart("ada", ada)];
     all_reach_each_other(&stage, "ada");
@@ -288,8 +291,10 @@ fn two_of_four_that_only_follow_are_one_too_many_and_operators_are_told() {
     }
     let _running: Vec<Running> =
         (0..4).map(|id| Running::start(&stage, &format!("net/replica-{id}"))).collect();
-    let few = "only 2 of 4 replicas answer and may vote, and 3 are needed";
-    for (command, words) in [("status", few), ("doctor", few), ("doctor", "lost votes do not come back")] {
+    let few = "only 2 of 4 replicas respond and can vote, but 3 are needed";
+    for (command, words) in
+        [("status", few), ("doctor", few), ("doctor", "can never vote again, so this demo")]
+    {
         until(words, PATIENCE, || stage.run(&[command, "--home", "net"]).out.contains(words).then_some(()));
     }
 }

@@ -65,7 +65,7 @@ fn a_receipt_of_a_message_that_had_to_wait_leaves_open_whether_it_was_said() {
         "{words}"
     );
     let early = demo.run_once(&["receipt", "get", "--of", "held.json"]);
-    assert!(early.code == 4 && early.err.contains("nothing has come of it so far"), "{early:?}");
+    assert!(early.code == 4 && early.err.contains("the request has no outcome yet"), "{early:?}");
 
     runtime.block_on(async {
         client.start_signed(first).finished().await.unwrap();
@@ -86,10 +86,10 @@ fn a_receipt_of_a_message_that_had_to_wait_leaves_open_whether_it_was_said() {
 fn nothing_stands_there(demo: &Demo, block: u64) {
     let get = |block: u64, position: &str| demo.run(&["receipt", "get", &block.to_string(), position]);
     let beyond = get(block, "7000");
-    let said = format!("nothing stands at place 7000 of block {block}");
+    let said = format!("block {block} has no operation at position 7000");
     assert!(beyond.code == 1 && beyond.err.contains(&said), "{beyond:?}");
     let later = get(1 << 40, "0");
-    assert!(later.code == 1 && later.err.contains("has been agreed on yet"), "{later:?}");
+    assert!(later.code == 1 && later.err.contains("has not been committed yet"), "{later:?}");
     for done in [&beyond, &later] {
         assert!(done.err.contains("outvote chat history"), "it says where places stand: {done:?}");
     }

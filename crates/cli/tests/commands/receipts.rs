@@ -344,7 +344,7 @@ fn a_receipt_that_came_by_mail_or_through_an_editor_is_read() {
     for (file, said) in [
         (document("receipt-example-committee.toml"), "it is a committee file"),
         (r#"{"proof":"00"}"#.into(), "outvote evidence verify"),
-        (format!("{{\"outcome\":\"committed\",\"receipt\":{text}}}"), "in the field `receipt`"),
+        (format!("{{\"outcome\":\"committed\",\"receipt\":{text}}}"), "its `receipt` field"),
     ] {
         let done = verify(file.into());
         assert!(done.code == 1 && done.err.contains(said), "{done:?}");

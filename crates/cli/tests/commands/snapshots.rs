@@ -71,7 +71,7 @@ fn a_message_has_one_number_and_no_advice_that_fails(demo: &Demo, messages: &Val
     let verify = ["receipt", "verify", "new.json", "--committee", "demo/committee.toml"];
     let (number, told) = (&messages[3]["sequence"], demo.stage.run(&verify).out);
     assert_eq!(&demo.stage.json(&verify)["number"], number);
-    assert!(told.contains(&format!("holds: block {number} (block ")), "{told}");
+    assert!(told.contains(&format!("valid: block {number} (block ")), "{told}");
     let old = demo.done(&["chat", "show", "lobby", &messages[0]["index"].to_string()]).out;
     assert!(old.contains("before the chat moved") && !old.contains('`'), "{old}");
     demo.done(&["chat", "show", "lobby", &messages[3]["index"].to_string(), "--receipt", "shown.json"]);
@@ -116,7 +116,7 @@ fn the_chat_moves_from_four_to_three_to_one_and_back() {
     assert!(fetched.code == 0 && fetched.out.contains("outvote-receipt"), "{fetched:?}");
     let old = [after[0]["sequence"].to_string(), after[0]["position"].to_string()];
     let gone = demo.run(&["receipt", "get", &old[0], &old[1]]);
-    assert!(gone.code == 1 && gone.err.contains("a committee before this one"), "{gone:?}");
+    assert!(gone.code == 1 && gone.err.contains("belongs to an earlier cluster"), "{gone:?}");
     a_message_has_one_number_and_no_advice_that_fails(&demo, &after);
     assert_eq!(earlier[0].stage.json(&verify)["valid"], true);
     a_rotten_disk_costs_one_signature(&earlier[0]);

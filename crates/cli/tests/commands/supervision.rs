@@ -42,7 +42,7 @@ fn a_replica_that_dies_while_the_program_is_built_anew_comes_back_with_it_and_th
     }
     // As the page asks for it. The log of this test is in the way, so the same replicas begin.
     fs::write(stage.path("net/.start-over"), "").unwrap();
-    demo.says(&["The demonstration goes on as it was"]);
+    demo.says(&["The demo continues with its existing data"]);
     all_reach_each_other(&stage, "net");
 }
 

@@ -21,7 +21,7 @@ fn every_behaviour_is_taken_up_and_given_up_again() {
         until(behaviour, PATIENCE, || {
             demo.replicas().filter(|all| all.len() == 4).filter(|all| is_seen(all.clone()))
         });
-        assert!(demo.done_at_last(&["traitor", "3", "honest"]).out.contains("keeps to the rules"));
+        assert!(demo.done_at_last(&["traitor", "3", "honest"]).out.contains("is now honest"));
     }
     demo.all_are_there();
 }

@@ -20,7 +20,7 @@ fn bad_usage_ends_with_2_and_help_with_0() {
     assert_usage(&stage, &["no-such-command"], &["no-such-command"]);
     assert_usage(&stage, &["status", "--output", "yaml"], &["json"]);
     // Without a command the demo runs, and takes its options.
-    assert_usage(&stage, &["--home", "net", "--port", "0"], &["on port 0"]);
+    assert_usage(&stage, &["--home", "net", "--port", "0"], &["port 0 is not supported"]);
     assert_usage(&stage, &["--port", "many"], &["'many'"]);
     assert_usage(&stage, &["--home", "net", "status"], &["--home", "status --home"]);
     for command in
@@ -100,7 +100,7 @@ fn a_committee_takes_four_members_with_good_keys_of_their_own() {
         "twice.toml",
     );
     assert_eq!(twice.code, 2, "{twice:?}");
-    assert!(twice.err.contains("member 3"), "{twice:?}");
+    assert!(twice.err.contains("replica 3"), "{twice:?}");
 
     let mut short = parts.clone();
     short[1].remove(0);
@@ -133,8 +133,8 @@ fn a_committee_names_what_two_members_have_in_common_and_whom_nobody_reaches() {
         stage.run(&["committee", "create", "ada.json", "ben.json", "cy.json", last, "-o", "committee.toml"])
     };
     for (last, words) in [
-        ("cy.json", ["member 2 (`cy.json`) and member 3 (`cy.json`)", "outvote init"]),
-        ("copycat.json", ["member 0 (`ada.json`) and member 3 (`copycat.json`)", "192.0.2.7:4100"]),
+        ("cy.json", ["replica 2 (`cy.json`) and replica 3 (`cy.json`)", "outvote init"]),
+        ("copycat.json", ["replica 0 (`ada.json`) and replica 3 (`copycat.json`)", "192.0.2.7:4100"]),
     ] {
         let done = create(last);
         assert_eq!(done.code, 2, "{done:?}");
@@ -142,7 +142,7 @@ fn a_committee_names_what_two_members_have_in_common_and_whom_nobody_reaches() {
         assert!(!stage.path("committee.toml").exists());
     }
     let done = create("homebody.json");
-    assert!(done.code == 0 && done.err.contains("member 3 is not reached by the others"), "{done:?}");
+    assert!(done.code == 0 && done.err.contains("other machines cannot reach replica 3"), "{done:?}");
 }
 
 // Faults: F-M14
@@ -254,7 +254,11 @@ fn a_cluster_has_the_size_and_keeps_the_mode_that_fit_each_other() {
     assert!(!stage.path("three").exists());
     assert_eq!(stage.run(&[&federated[..], &["3"]].concat()).code, 0);
     let other = ["demo", "--mode", "byzantine", "--home", "three"];
-    assert_usage(&stage, &other, &["three holds a federated cluster", "keeps its mode", "another --home"]);
+    assert_usage(
+        &stage,
+        &other,
+        &["three contains a federated cluster", "applies only to a new demo", "another --home"],
+    );
 }
 
 #[test]

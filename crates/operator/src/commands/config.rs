@@ -60,7 +60,7 @@ impl Config {
                 output.print(&json!({"valid": true, "files": files}), |_| {
                     paths
                         .iter()
-                        .map(|path| format!("{} is fine", path.display()))
+                        .map(|path| format!("{} is valid", path.display()))
                         .collect::<Vec<_>>()
                         .join("\n")
                 })
@@ -82,7 +82,7 @@ fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
     if homes.is_empty() {
         let home = folder.path().display();
         return Err(Failure::usage(format!(
-            "no config/config.toml in {home}: name a replica's home with --home"
+            "{home} has no config/config.toml. Pass a replica directory with --home"
         )));
     }
     Ok(homes.into_iter().map(|home| Home::new(home).config()).collect())
@@ -93,7 +93,7 @@ impl Show {
         let paths = config_files(&self.folder)?;
         let [path] = paths.as_slice() else {
             return Err(Failure::usage(format!(
-                "{} holds several replicas: name one's home, such as --home {}",
+                "{} contains several replicas. Choose one of their directories, such as --home {}",
                 self.folder.path().display(),
                 shell_word(self.folder.path().join("replica-0"))
             )));
@@ -119,7 +119,7 @@ impl Explain {
         if wanted.is_empty() {
             let names: Vec<&str> = settings.iter().filter_map(|setting| setting["key"].as_str()).collect();
             return Err(Failure::usage(format!(
-                "there is no setting `{}`; there are {}",
+                "there is no setting `{}`. The settings are {}",
                 self.key.unwrap_or_default(),
                 names.join(", ")
             )));
@@ -139,7 +139,8 @@ impl Explain {
 fn agreed() -> impl Iterator<Item = Value> {
     PARAMETERS.iter().map(|(key, default, about)| {
         let about = format!(
-            "{about} All members agree on it: it stands in committee.toml and is chosen when that is made."
+            "{about} This setting is the same for all replicas. It is stored in committee.toml, and is \
+             chosen when that file is created."
         );
         json!({"key": format!("committee.{key}"), "default": default.to_string(), "about": about})
     })

@@ -74,7 +74,11 @@ impl Evidence {
                 let lines: Vec<String> =
                     proofs(&report).map(|proof| in_words(proof, &report["epoch"])).collect();
                 output.print(&lists, |_| {
-                    if lines.is_empty() { "no replica was caught lying".into() } else { lines.join("\n") }
+                    if lines.is_empty() {
+                        "No replica has been caught lying.".into()
+                    } else {
+                        lines.join("\n")
+                    }
                 })
             }
             Self::Show(show) => show.run(output),
@@ -88,7 +92,8 @@ fn survey(folder: &HomeFolder) -> Result<Value, Failure> {
     let (_, report) = runtime()?.block_on(following::survey(folder))?;
     if is_out_of_reach(&report) {
         return Err(Failure::failed(
-            "no replica can be reached: is the cluster running? `outvote doctor` says more",
+            "no replica can be reached. Check that the cluster is running, or run `outvote doctor` for \
+             details",
         ));
     }
     Ok(report)
@@ -131,11 +136,12 @@ impl Show {
                 )
             }),
             (None, _) => Err(Failure::usage(format!(
-                "no replica holds a proof whose id begins with `{}`: `outvote evidence list` shows all",
+                "no replica has a proof whose ID begins with `{}`. Run `outvote evidence list` to see \
+                 all proofs",
                 self.id
             ))),
             (Some(_), Some(_)) => Err(Failure::usage(format!(
-                "more than one proof begins with `{}`: give more digits",
+                "more than one proof begins with `{}`. Give more digits of the ID",
                 self.id
             ))),
         }
@@ -155,9 +161,10 @@ impl Verify {
                 output.print(&json!({"valid": false, "id": proof.id().to_hex()}), |_| String::new())?;
             }
             return Err(Failure::failed(format!(
-                "{} proves nothing against a member of this committee: a signature does not hold, or no rule is broken. If it is evidence \
-                 from another cluster, pass that cluster's file with --committee. If the members have changed since this committee \
-                 file was written, run `outvote committee fetch` first",
+                "{} does not prove that a member of this committee lied: a signature is invalid, or no \
+                 rule was broken. If it is evidence from another cluster, pass that cluster's file \
+                 with --committee. If the members have changed since this committee file was written, \
+                 run `outvote committee fetch` first",
                 self.file.display()
             )));
         };
@@ -173,7 +180,8 @@ impl Verify {
             ),
             None => ", as the members were numbered then. That machine is no longer a member".into(),
         };
-        output.print(&entry, |entry| format!("the proof holds: {}{today}", in_words(entry, &current_epoch)))
+        output
+            .print(&entry, |entry| format!("the proof is valid: {}{today}", in_words(entry, &current_epoch)))
     }
 
     fn read(&self) -> Result<Proof, Failure> {
@@ -185,9 +193,12 @@ impl Verify {
             let file = self.file.display();
             Failure::failed(match proof_file::mistaken_for(&text) {
                 Some(what) if what != proof_file::IS_EVIDENCE => {
-                    format!("{file} is no evidence: {what}")
+                    format!("{file} is not evidence: {what}")
                 }
-                _ => format!("{file} is no evidence: {why}; keep what `outvote evidence show ID` prints"),
+                _ => format!(
+                    "{file} is not evidence: {why}. Pass a file with the output of `outvote evidence \
+                     show ID`"
+                ),
             })
         })
     }

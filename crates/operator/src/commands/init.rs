@@ -125,7 +125,8 @@ fn owner(name: &str) -> Result<String, String> {
     if is_machine_name(name) && !name.contains(['@', ' ']) {
         return Ok(name.into());
     }
-    Err("a machine is called by one word of at most 64 bytes, without @: mostly whose it is, such as ada"
+    Err("a machine name must be one word of at most 64 bytes, without @. Usually it is the operator's \
+         name, such as ada"
         .into())
 }
 
@@ -134,7 +135,8 @@ fn refused(error: NodeError) -> Failure {
     match error {
         NodeError::HomeExists { path } if Home::new(&path).consensus_key().exists() => {
             Failure::usage(format!(
-                "{} is not empty but a home already, and keys are never overwritten: choose another folder, or add --again to see its public part",
+                "{} is already a replica directory, and keys are never overwritten. Choose another \
+                 directory with --home, or add --again to print its public identity",
                 path.display()
             ))
         }

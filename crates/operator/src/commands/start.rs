@@ -47,8 +47,9 @@ impl Start {
         let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
         if let Some(medium) = unfit(&data_of(self.folder.path())) {
             tracing::warn!(
-                "this replica's data lies on {medium}: what it promises may be lost when the power fails, and then its key \
-                 never votes again; move it to a disk of this machine"
+                "this replica's data is stored on {medium}. A power failure could erase its persisted \
+                 voting state, and it could then never vote with its key again. Move the replica \
+                 directory to a local disk"
             );
         }
         raise_open_files(OPEN_FILES_BESIDES + node.config().limits.client_connections as u64);
@@ -80,7 +81,7 @@ impl Start {
             None => note(&standing(hooks, &handle, &own)),
         }
         if let Some(found) = open_demo(running.handle().committee()) {
-            tracing::warn!("this cluster is for trials alone; {found}");
+            tracing::warn!("use this cluster only for testing: {found}");
         }
         let links = hooks.owner_invitation(&handle, &own, &network).await;
         if output == Output::Json {
@@ -131,16 +132,17 @@ impl Start {
 /// Describes whether this replica is a current, former or future member of the committee.
 fn standing(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> String {
     match handle.place() {
-        Some(me) => format!("The members have changed: this machine is member {me}."),
+        Some(me) => format!("The membership has changed. This machine is now replica {me}."),
         None if handle.lineage().base().former_keys.contains(&own.consensus_key) => {
             format!(
-                "This machine is no member any more, and only directs clients to the current members.\n{}.",
+                "This replica is no longer a member, and only directs clients to the current members.\n{}.",
                 crate::members::retirement_advice(hooks, handle.home())
             )
         }
         None => format!(
-            "This machine is no member yet: it waits to be proposed (`outvote committee add` or `replace`, on a member's machine, with \
-             what `outvote init` printed here).\nRead its code out to each who approves: {}",
+            "This replica is not a member yet. To add it, a member runs `outvote committee add` or \
+             `outvote committee replace` with the output of this replica's `outvote init`.\n\
+             Tell each approving operator this code, for example by phone: {}",
             newcomer_code(own)
         ),
     }
@@ -152,7 +154,8 @@ async fn tell_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
         handle.until_after(handle.lineage().epoch()).await;
         if handle.place().is_none() && !handle.lineage().base().former_keys.contains(&own.consensus_key) {
             note(
-                "The members have changed without this machine. Any earlier proposal of it is cancelled, and must be made again.",
+                "The membership has changed without this replica. Any earlier proposal to add it is \
+                 cancelled, and must be made again.",
             );
         }
         note(&standing(hooks, handle, own));
@@ -192,7 +195,8 @@ fn raise_open_files(wanted: u64) {
     if now.is_some_and(|now| now < wanted) {
         tracing::warn!(
             limit = now,
-            "many connections at once may use up this process's open files; raise the limit (ulimit -Hn) to {wanted}"
+            "the limit on open files is too low for many simultaneous connections. Raise the hard \
+             limit (ulimit -Hn) to {wanted}"
         );
     }
 }
@@ -206,8 +210,11 @@ fn start_logging(level: &str, format: LogFormat) -> Result<Option<Flushed>, Fail
     if tracing::dispatcher::has_been_set() {
         return Ok(None);
     }
-    let filter = EnvFilter::try_new(level)
-        .map_err(|error| Failure::usage(format!("log.level = \"{level}\" is no filter: {error}")))?;
+    let filter = EnvFilter::try_new(level).map_err(|error| {
+        Failure::usage(format!(
+            "log.level = \"{level}\" is not a valid log filter: {error}. Use a level such as \"info\""
+        ))
+    })?;
     let is_terminal = std::io::stderr().is_terminal() && !is_set("NO_COLOR");
     let (lines, flushed) = LogLines::start().map_err(Failure::failed)?;
     let builder = tracing_subscriber::fmt()

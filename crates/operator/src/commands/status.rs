@@ -44,15 +44,15 @@ fn in_words(report: &Value) -> String {
     for replica in report["replicas"].as_array().into_iter().flatten() {
         let role = match (replica["reachable"].as_bool(), replica["leader"].as_bool()) {
             (Some(true), Some(true)) => "leader",
-            (Some(true), _) if replica["standing"] == "behind" => "copies",
-            (Some(true), _) if replica["observer"] == true => "observes",
-            (Some(true), _) if replica["repairing"] == true => "repairs",
+            (Some(true), _) if replica["standing"] == "behind" => "syncing",
+            (Some(true), _) if replica["observer"] == true => "observer",
+            (Some(true), _) if replica["repairing"] == true => "repairing",
             (Some(true), _) if replica["disk_stuck"] == true => "disk hung",
-            (Some(true), _) if replica["sitting_out"] == true => "waits",
-            (Some(true), _) => "follows",
+            (Some(true), _) if replica["sitting_out"] == true => "abstains",
+            (Some(true), _) => "follower",
             // Other replicas can reach this replica, but this client cannot.
-            _ if replica["reached_by"].as_array().is_some_and(|by| !by.is_empty()) => "no link",
-            _ => "away",
+            _ if replica["reached_by"].as_array().is_some_and(|by| !by.is_empty()) => "no route",
+            _ => "offline",
         };
         // The process ID is unknown if the replica did not respond.
         let pid =
@@ -83,11 +83,14 @@ fn remarks(report: &Value) -> Vec<String> {
     let votes = Votes::count(report);
     let shortage = || {
         votes.shortage().map(|shortage| match votes.supply() {
-            VoteSupply::TooFew => format!("{shortage}: nothing is agreed on; see `outvote doctor`"),
-            _ => format!("{shortage}; see `outvote doctor`"),
+            VoteSupply::TooFew => {
+                format!("{shortage}, so no writes can be committed. Run `outvote doctor` for details")
+            }
+            _ => format!("{shortage}. Run `outvote doctor` for details"),
         })
     };
-    let split = Split::found(report).map(|split| format!("{}; see `outvote doctor`", split.in_words()));
+    let split =
+        Split::found(report).map(|split| format!("{}. Run `outvote doctor` for details", split.in_words()));
     remarks.extend(split.or_else(shortage));
     remarks.extend(members::remarks(report));
     remarks.extend(
@@ -97,7 +100,8 @@ fn remarks(report: &Value) -> Vec<String> {
     );
     if report["clocks_agree"] == false {
         remarks.push(format!(
-            "the replicas' clocks differ, and no majority agrees on the time ({}); see `outvote doctor`",
+            "the replicas' clocks differ, and no majority agrees on the time ({}). Run `outvote \
+             doctor` for details",
             clocks_apart(report)
         ));
     }
@@ -105,17 +109,21 @@ fn remarks(report: &Value) -> Vec<String> {
     remarks.extend(list("replicas").filter_map(|replica| {
         let other = replica["other_cluster"].as_str().filter(|name| !name.is_empty())?;
         Some(format!(
-            "replica {} belongs to another cluster ({other}): its committee file and the one here differ; see `outvote doctor`",
+            "replica {} belongs to another cluster ({other}), because its committee file differs from \
+             this one. Run `outvote doctor` for details",
             replica["id"]
         ))
     }));
     let has_twin = |replica: &&Value| replica["twin_met_by"].as_array().is_some_and(|by| !by.is_empty());
     remarks.extend(list("replicas").filter(has_twin).map(|replica| {
-        format!("replica {}: a second process with its keys was met; see `outvote doctor`", replica["id"])
+        format!(
+            "replica {}: a second process with its keys was detected. Run `outvote doctor` for details",
+            replica["id"]
+        )
     }));
     remarks.extend(list("evidence").map(|evidence| {
         format!(
-            "replica {} was caught: {} ({})",
+            "replica {} was caught lying: {} ({})",
             evidence["accused"],
             evidence["rule"].as_str().unwrap_or_default(),
             super::evidence::position(evidence, &report["epoch"])

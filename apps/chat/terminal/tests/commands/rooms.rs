@@ -78,7 +78,7 @@ fn receipts_that_come_later(demo: &Demo) {
         })
     });
     assert!(shown.contains("it was refused (muted)"), "{shown}");
-    assert!(shown.ends_with("it was meant for lobby: lost\n"), "{shown}");
+    assert!(shown.ends_with("the message was meant for lobby: lost\n"), "{shown}");
 }
 
 /// Names of those whom `chat members` lists.

@@ -18,7 +18,7 @@ impl Advice {
     pub(super) fn of(situation: Situation) -> Result<Self, Failure> {
         let mode = if situation.trusted == Trusted::Nobody { Mode::Byzantine } else { Mode::Federated };
         let quorum = suitable(mode, situation.machines).map_err(Failure::usage)?;
-        Ok(Self { situation, quorum, mode, measured: Err("nobody asked for them".into()) })
+        Ok(Self { situation, quorum, mode, measured: Err("skipped because of --no-measure".into()) })
     }
 
     /// Returns true if an ordinary replicated store without proofs, such as etcd, would also do.
@@ -56,14 +56,15 @@ impl Advice {
         }
         if self.is_plain_enough() {
             text.push_str(
-                "\nA plain store serves as well where nobody needs proofs: etcd, or a database with a replica. Take this one for the chat, \
-                 for receipts that others can check, or if you may trust the machines less one day.\n",
+                "\nIf you do not need proofs, an ordinary replicated store such as etcd or a \
+                 replicated database would also do. Choose Outvote for its chat, for receipts that \
+                 others can verify, or if you may need to tolerate lying replicas later.\n",
             );
         }
-        text.push_str(&format!("\nTo try it here:        {}\n", self.start()));
-        text.push_str("On machines of your own: \"On four machines\" in the README\n");
+        text.push_str(&format!("\nTo try it on this machine:   {}\n", self.start()));
+        text.push_str("To run it on your machines:  see docs/deploy.md\n");
         if self.mode == Mode::Federated && n > 1 {
-            text.push_str("                         (with `committee create --mode federated`)\n");
+            text.push_str("                             (with `committee create --mode federated`)\n");
         }
         text
     }
@@ -72,17 +73,18 @@ impl Advice {
         match &self.measured {
             Ok(all) => {
                 let figures: String = all.iter().map(|one| self.figures_in_words(one)).collect();
-                format!("\nOn this machine, all replicas together:\n{figures}")
+                format!("\nMeasured with all replicas sharing this machine:\n{figures}")
             }
-            Err(why) => format!("\nNo figures: {why}.\n"),
+            Err(why) => format!("\nNo measurements: {why}.\n"),
         }
     }
 
     fn reason(&self) -> &'static str {
         match self.situation.trusted {
-            Trusted::Nobody => "Any of them may lie or be taken over, and the others outvote it.\n",
+            Trusted::Nobody => "If a replica lies or is compromised, the others outvote it.\n",
             Trusted::Friends | Trusted::Mine => {
-                "That is enough while none of them lies. One that is taken over is believed, so keep them well.\n"
+                "This mode is safe only while no replica lies. A compromised replica can corrupt the \
+                 data, so keep every machine secure.\n"
             }
         }
     }
@@ -95,35 +97,44 @@ impl Advice {
             let more = n - there;
             return Some(match self.mode {
                 Mode::Byzantine => format!(
-                    "You have {there}, and fewer than {n} cannot outvote a liar: find {more} more, or decide to trust them all \
-                     (--trust friends).\n"
+                    "You have {there}, but tolerating a liar takes at least {n} machines. Find {more} \
+                     more, or decide to trust all of them (--trust friends).\n"
                 ),
                 Mode::Federated => {
-                    format!("You have {there}, and neither could be away: find {more} more.\n")
+                    format!(
+                        "You have {there} machines, and every write would need both of them. Find \
+                         {more} more to tolerate a failure.\n"
+                    )
                 }
             });
         }
-        (there > n).then(|| format!("You have {there}: more than {n} would cost more and survive no more.\n"))
+        (there > n).then(|| {
+            format!(
+                "You have {there} machines, but more than {n} replicas would cost more without tolerating \
+             more failures.\n"
+            )
+        })
     }
 
     fn figures_in_words(&self, figures: &Figures) -> String {
         let distance = match self.distance_ms(&figures.mode) {
             0.0 => String::new(),
-            ms => format!(", plus {ms:.0} ms for the distance"),
+            ms => format!(", plus {ms:.0} ms of network delay"),
         };
         let load = match figures.at_ops_per_s {
-            Some(rate) => format!("at {rate} a second"),
+            Some(rate) => format!("at {rate} writes per second"),
             None => {
-                format!("under full load, since {} a second are more than it bears", self.situation.ops_per_s)
+                format!("under full load (it cannot sustain {} writes per second)", self.situation.ops_per_s)
             }
         };
         let failover = match figures.failover_ms {
-            Some(ms) => format!("{ms:.0} ms without a change when the leader is killed"),
-            None => "no replica may be away".into(),
+            Some(ms) => format!("writes pause for {ms:.0} ms when the leader is killed"),
+            None => "every replica must be online".into(),
         };
         format!(
-            "  {}, {}: {:.0} changes a second; {load} half of them take {:.1} ms and 99 of 100 at most {:.1} ms{distance};\n\
-             \x20   each costs {:.0} us of a processor and {:.1} KiB written; {failover}\n",
+            "  {}, {}: up to {:.0} writes per second\n\
+             \x20   latency {load}: median {:.1} ms, 99th percentile {:.1} ms{distance}\n\
+             \x20   each write costs {:.0} us of CPU time and {:.1} KiB of disk writes; {failover}\n",
             counted(figures.replicas),
             figures.mode,
             figures.ops_per_s,

@@ -18,7 +18,7 @@ impl Questions {
 
     /// Asks whether a machine may lie, and if not, whether one party owns them all.
     pub(super) fn trusted(&mut self) -> Result<Trusted, Failure> {
-        if self.is_yes("May one of the machines lie, or be taken over by somebody?")? {
+        if self.is_yes("Could one of the machines lie or be compromised by an attacker?")? {
             return Ok(Trusted::Nobody);
         }
         let is_one = self.is_yes("Do all of them belong to you, or to one company?")?;
@@ -36,7 +36,7 @@ impl Questions {
             "" => Some(usual),
             digits => digits.parse().ok().filter(|number| range.contains(number)),
         };
-        let cure = format!("a whole number from {} on, please", range.start());
+        let cure = format!("Enter a whole number from {} to {}.", range.start(), range.end());
         self.ask(&format!("{question} [{usual}]"), usual, &cure, read)
     }
 
@@ -46,7 +46,7 @@ impl Questions {
             "n" | "no" => Some(false),
             _ => None,
         };
-        self.ask(&format!("{question} [Y/n]"), true, "y or n, please", read)
+        self.ask(&format!("{question} [Y/n]"), true, "Enter y or n.", read)
     }
 
     /// Repeats a question until the answer is valid.

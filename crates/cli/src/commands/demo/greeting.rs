@@ -35,12 +35,12 @@ pub(super) fn greet(
         format!(
             "The chat is open: {page}\n\
              {}.\n\n\
-             In another terminal, {}:\n\
-             \x20 outvote status                  who leads, who lags, who lied\n\
+             Try these commands in another terminal, {}:\n\
+             \x20 outvote status                  shows the state of each replica\n\
              {}\
-             \x20 outvote chat register ada       takes a name; then `outvote chat tui` is the chat\n\
-             (In a checkout, say `cargo run --release --` for `outvote`.)\n\n\
-             Ctrl-C stops everything. The data stays in {}.",
+             \x20 outvote chat register ada       registers a name; then `outvote chat tui` opens the chat\n\
+             (In a clone of the repository, run `cargo run --release --` instead of `outvote`.)\n\n\
+             Press Ctrl-C to stop all replicas. The data stays in {}.",
             keepers(replicas.len(), quorum),
             where_to(folder),
             lie_to_try(file.committee.mode, quorum),
@@ -52,10 +52,11 @@ pub(super) fn greet(
 /// Describes how many replicas are running and which faults they tolerate.
 fn keepers(running: usize, quorum: Quorum) -> String {
     if running == 1 {
-        return format!("One replica on this machine keeps it.\n{quorum}");
+        return format!("One replica is running on this machine.\n{quorum}");
     }
     format!(
-        "{running} replicas on this machine keep it, each with a page of its own on the next ports.\n{quorum}"
+        "{running} replicas are running on this machine. Each serves the web app, on consecutive \
+         ports.\n{quorum}"
     )
 }
 
@@ -63,7 +64,7 @@ fn keepers(running: usize, quorum: Quorum) -> String {
 fn where_to(folder: &HomeFolder) -> String {
     if folder.path() == Path::new(DEFAULT_HOME) {
         // The other commands use this directory by default.
-        return "in the same folder".into();
+        return "in the same directory".into();
     }
     let path = std::path::absolute(folder.path()).unwrap_or_else(|_| folder.path().into());
     format!("after `export OUTVOTE_HOME={}`", shell_word(path))
@@ -76,7 +77,7 @@ fn lie_to_try(mode: Mode, quorum: Quorum) -> String {
         _ if quorum.n() == 1 => return String::new(),
         Mode::Byzantine => (2, "the others outvote it"),
         // Replica 0 is the first leader, and federated replicas believe their leader's lies.
-        Mode::Federated => (0, "nobody outvotes it"),
+        Mode::Federated => (0, "this mode cannot outvote it"),
     };
     format!("  outvote traitor {liar} equivocate    makes replica {liar} lie; {what}\n")
 }

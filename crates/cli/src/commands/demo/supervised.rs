@@ -50,7 +50,10 @@ impl Supervised {
             self.child = None;
             let is_loop = self.started.elapsed() < CRASH_LOOP;
             self.pause = if is_loop { longer(self.pause) } else { Duration::ZERO };
-            note(&format!("{} ended ({status}); see its log.txt; it is started again", self.home.display()));
+            note(&format!(
+                "the replica in {} exited ({status}) and will be restarted. See its log.txt",
+                self.home.display()
+            ));
             self.started = Instant::now();
         }
         if self.started.elapsed() < self.pause {

@@ -21,8 +21,9 @@ use std::time::Duration;
 /// processes.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote attack --list\n\
-    \x20        outvote attack --quick --only mute,flood,F-L03\n\
-    \x20        outvote attack --write docs --record target/nightly/attack.json   (the whole table and its page)")]
+     \x20        outvote attack --quick --only mute,flood,F-L03\n\
+     \x20        outvote attack --write docs --record target/nightly/attack.json   (runs all attacks and \
+     writes the report)")]
 pub(crate) struct Attack {
     /// Lists the attacks and the share of throughput that must survive each, without running them.
     #[arg(long)]
@@ -92,14 +93,19 @@ impl Attack {
         }
         let missed = report.rows.iter().filter(|row| row.verdict == GoalResult::Failed).count();
         if missed > 0 {
-            return Err(Failure::failed(format!("{missed} of {} attacks missed a goal", report.rows.len())));
+            return Err(Failure::failed(format!(
+                "the cluster missed its goal in {missed} of {} attacks",
+                report.rows.len()
+            )));
         }
         Ok(())
     }
 
     fn plan(&self) -> Result<Plan, Failure> {
         let rows = rows::chosen(&self.only).map_err(|name| {
-            Failure::usage(format!("there is no attack `{name}`: `outvote attack --list` names them all"))
+            Failure::usage(format!(
+                "there is no attack `{name}`. Run `outvote attack --list` to see all attacks"
+            ))
         })?;
         let (baseline, attack, long_attack, after) = if self.quick { (2, 3, 10, 2) } else { (5, 6, 60, 5) };
         let seconds = |given: Option<u64>, usual| Duration::from_secs(given.unwrap_or(usual));
@@ -129,7 +135,7 @@ impl Attack {
             let made = cluster.create(Founding { demo: true, ..Founding::of(self.replicas, self.port) });
             let made = made.and_then(|file| check_ports(&cluster.listens(None)?).map(|()| file));
             let committee =
-                made.map_err(|failure| BenchError::Cluster(format!("cannot be made: {failure}")))?;
+                made.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
             Ok(ClusterFiles { folder: folder.cluster(number), committee })
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;

@@ -40,10 +40,10 @@ const SECONDS_MAX: u64 = 86_400;
 /// reply.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote bench --clients 256 --payload 256 --seconds 10 --output json\n\
-    \x20        outvote bench --kill-leader 5       (SIGKILL of the leader to the next commit)\n\
-    \x20        outvote bench --readers 64          (reads; with --clients while others write)\n\
-    \x20        outvote bench --idle 30             (what an idle cluster costs)\n\
-    \x20        outvote bench --pages 500           (from send to seen, on pages that look at the chat)")]
+     \x20        outvote bench --kill-leader 5       (time from killing the leader to the next commit)\n\
+     \x20        outvote bench --readers 64          (reads; add --clients for concurrent writes)\n\
+     \x20        outvote bench --idle 30             (resource usage of an idle cluster)\n\
+     \x20        outvote bench --pages 500           (time until 500 browsers see a chat message)")]
 pub(crate) struct Bench {
     /// The size of each operation in bytes.
     #[arg(long, default_value_t = 256)]
@@ -184,7 +184,7 @@ impl Bench {
         // explain the failure.
         let has_words = folder.path().join("replica-0.log").exists();
         if has_words && done.as_ref().is_err_and(|failure| failure.code() != STOPPED) {
-            note(&format!("what the replicas said is kept in {}", folder.path().display()));
+            note(&format!("the replicas' logs are kept in {}", folder.path().display()));
             std::mem::forget(folder);
         }
         done
@@ -243,7 +243,7 @@ impl Bench {
         // If the quorum needs every replica, nothing would commit after the leader fails.
         if self.falls().is_some() && committee.committee.quorum().is_ok_and(|quorum| quorum.away() == 0) {
             return Err(Failure::usage(format!(
-                "none of {replicas} replicas may be away: a leader is lost with `--replicas 3` or more"
+                "a cluster of {replicas} cannot survive the loss of its leader. Use `--replicas 3` or more"
             )));
         }
         check_ports(&folder.listens(None)?)?;

@@ -37,16 +37,18 @@ const REPLICAS_MAX: usize = 7;
 pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, String> {
     if quorum.n() > REPLICAS_MAX {
         return Err(format!(
-            "more than {REPLICAS_MAX} replicas on one machine are not what as many machines are"
+            "more than {REPLICAS_MAX} replicas on one machine would not predict the performance of \
+             separate machines"
         ));
     }
     if let Some(busy) = busy_share().filter(|busy| *busy > BUSY_MAX) {
         let percent = busy * 100.0;
         return Err(format!(
-            "this machine is too busy to measure, other programs use {percent:.0} % of it. Ask again when it is quiet"
+            "this machine is too busy to measure, because other programs are using {percent:.0} % of \
+             its CPU. Try again when it is idle"
         ));
     }
-    note("running both kinds of cluster here for the figures; Ctrl-C, or --no-measure, leaves them out");
+    note("measuring both modes on this machine. To skip this, press Ctrl-C or pass --no-measure");
     let run = || -> Result<Vec<Figures>, Failure> {
         let folder = TemporaryFolder::of("advise");
         wide_runtime()?.block_on(unless_stopped(async {

@@ -72,7 +72,7 @@ impl GrowthCommand {
             let made = cluster.create(Founding::of(replicas, self.port));
             let made = made.and_then(|file| check_ports(&cluster.listens(None)?).map(|()| file));
             let committee =
-                made.map_err(|failure| BenchError::Cluster(format!("cannot be made: {failure}")))?;
+                made.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
             Ok(ClusterFiles { folder: folder.cluster(number), committee })
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
@@ -89,7 +89,7 @@ impl GrowthCommand {
         let named = |name: &String| {
             let known: Vec<&str> = Growth::ALL.iter().map(|series| series.name()).collect();
             Growth::named(name).ok_or_else(|| {
-                Failure::usage(format!("there is no series `{name}`: there are {}", known.join(", ")))
+                Failure::usage(format!("there is no series `{name}`. The series are {}", known.join(", ")))
             })
         };
         let (dropped, only): (Vec<_>, Vec<_>) = self.only.iter().partition(|name| *name == DROPPED_SERIES);

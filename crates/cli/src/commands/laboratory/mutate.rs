@@ -18,9 +18,9 @@ pub(super) const MINUTES_MAX: u64 = 366 * 24 * 60;
 
 /// Simulates liars that occasionally alter a field in their messages.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example: outvote mutate --count 10000\n         outvote mutate --minutes 30 --first-seed 500000\n         outvote mutate --seed 42   (plays one and writes what happens)"
-)]
+#[command(after_help = "Example: outvote mutate --count 10000\n\
+         \x20        outvote mutate --minutes 30 --first-seed 500000\n\
+         \x20        outvote mutate --seed 42   (replays one seed and writes its trace)")]
 pub(crate) struct Mutate {
     /// The number of replicas. By default, each seed chooses between 4 and 7.
     #[arg(long, value_parser = clap::value_parser!(u16).range(4..=16))]
@@ -68,7 +68,7 @@ impl Mutate {
         let report = campaign(&options, |report| {
             bar.set_position(report.runs);
             let bad = report.violations + report.stalls;
-            bar.set_message(format!("{:.0} a second, {bad} failed", report.runs_per_s));
+            bar.set_message(format!("{:.0} per second, {bad} failed", report.runs_per_s));
             for (game, name, words) in report.failures.iter().skip(told) {
                 bar.suspend(|| note(&failing(game, name, words)));
             }
@@ -84,7 +84,7 @@ impl Mutate {
         let never = report.never_made();
         if report.runs >= RUNS_FOR_ALL && !never.is_empty() {
             let names: Vec<String> = never.iter().map(name).collect();
-            return Err(Failure::failed(format!("never tried: {}", names.join(", "))));
+            return Err(Failure::failed(format!("these mutations were never tried: {}", names.join(", "))));
         }
         Ok(())
     }
@@ -108,7 +108,9 @@ impl Mutate {
         });
         output.print(&result, |_| {
             format!(
-                "seed {seed}, {} replicas, {liars:?} lie: {} blocks committed, {} frames; what happened is in {}\n{}",
+                "seed {seed}, {} replicas, liars {liars:?}: {} blocks committed, {} frames; the trace \
+                 is in {}\n\
+                 {}",
                 game.replicas,
                 verdict.blocks,
                 verdict.end.frames,
@@ -151,7 +153,10 @@ fn in_json(report: &Report) -> Value {
 
 fn in_words(report: &Report) -> String {
     format!(
-        "{} runs from seed {}: {} violations, {} stalls\n{} mutations of {} kinds, {} kinds never; {} runs with a proof of a lie\n{} blocks committed, {} frames, {:.1} s in the game to recover at most; {:.1} s ({:.0} runs a second)",
+        "{} runs from seed {}: {} violations, {} stalls\n\
+         {} mutations of {} kinds, {} kinds never tried; {} runs with a proof of a lie\n\
+         {} blocks committed, {} frames, slowest recovery {:.1} simulated seconds; took {:.1} s ({:.0} \
+         runs per second)",
         report.runs,
         report.first_seed,
         report.violations,

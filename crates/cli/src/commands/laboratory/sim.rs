@@ -112,7 +112,7 @@ fn places(text: &str) -> Result<FaultNumbers, String> {
         return Ok(FaultNumbers(Vec::new()));
     }
     let numbers: Result<Vec<u16>, _> = text.split(',').map(|word| word.trim().parse::<u16>()).collect();
-    numbers.map(FaultNumbers).map_err(|_| String::from("numbers with commas between them, or `none`"))
+    numbers.map(FaultNumbers).map_err(|_| String::from("expected numbers separated by commas, or `none`"))
 }
 
 impl Rest {
@@ -154,7 +154,7 @@ impl Sim {
 
     fn time(&self) -> Result<Option<Duration>, Failure> {
         let seconds = self.minutes.map(|minutes| Duration::try_from_secs_f64(minutes * 60.0)).transpose();
-        seconds.map_err(|_| Failure::usage("--minutes takes a number of minutes above 0"))
+        seconds.map_err(|_| Failure::usage("--minutes must be a positive number"))
     }
 
     fn campaign(&self, replicas: Option<usize>, output: Output) -> Result<(), Failure> {
@@ -165,7 +165,7 @@ impl Sim {
         let bar = progress(&options);
         let report = campaign(&options, |report, outcome| {
             let bad = report.violations + report.stalls;
-            bar.set_message(format!("{:.0} a second, {bad} failed", report.seeds_per_s));
+            bar.set_message(format!("{:.0} per second, {bad} failed", report.seeds_per_s));
             bar.set_position(time.map_or(report.seeds, |_| report.wall_seconds as u64));
             if !outcome.is_good() {
                 bar.suspend(|| note(&failing(outcome)));
@@ -189,7 +189,11 @@ impl Sim {
         }
         let never = report.coverage.pairs().never;
         if self.require_coverage && !never.is_empty() {
-            return Err(Failure::failed(format!("{} pairs never met: {}", never.len(), never.join(", "))));
+            return Err(Failure::failed(format!(
+                "incomplete coverage: {} pairs were never seen together: {}",
+                never.len(),
+                never.join(", ")
+            )));
         }
         Ok(())
     }
@@ -236,10 +240,14 @@ fn judge_forks(report: &Report) -> Result<(), Failure> {
         return Err(Failure::failed(failing(outcome)));
     }
     if forks == 0 {
-        return Err(Failure::failed("nothing forked, so nothing was tried: run more seeds"));
+        return Err(Failure::failed(
+            "no seed produced a fork, so the evidence was not tested. Run more seeds",
+        ));
     }
     if named * 1_000 < forks * NAMED_PER_MILLE {
-        return Err(Failure::failed(format!("only {named} of {forks} forks name enough of the liars")));
+        return Err(Failure::failed(format!(
+            "the evidence identified enough liars in only {named} of {forks} forks"
+        )));
     }
     Ok(())
 }

@@ -15,8 +15,9 @@ impl TemporaryFolder {
         let place = std::env::temp_dir();
         if let Some(medium) = unfit(&place).filter(|medium| medium.starts_with("memory")) {
             note(&format!(
-                "{} lies in {medium}, where a sync does nothing: on a disk each vote waits for one, and the figures are worse. To measure a \
-                 disk, name a folder on it: `TMPDIR=/var/tmp outvote {command}`",
+                "warning: {} is in {medium}, where fsync does nothing. On a disk, each vote waits for \
+                 an fsync, so real results are slower. To measure a disk, choose a directory on it: \
+                 `TMPDIR=/var/tmp outvote {command}`",
                 place.display()
             ));
         }

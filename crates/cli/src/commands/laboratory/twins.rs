@@ -19,9 +19,11 @@ const ROUNDS: u32 = 4;
 
 /// Simulates two replicas that share one key, in all short scenarios or in random longer ones.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example: outvote twins --rounds 3\n         outvote twins --from 1000000 --count 500000   (a part of the list of four rounds)\n         outvote twins --sample --minutes 10\n         outvote twins --scenario 4:0:0.00110-1.01100c   (plays one and writes what happens)"
-)]
+#[command(after_help = "Example: outvote twins --rounds 3\n\
+         \x20        outvote twins --from 1000000 --count 500000   (some of the four-round scenarios)\n\
+         \x20        outvote twins --sample --minutes 10\n\
+         \x20        outvote twins --scenario 4:0:0.00110-1.01100c   (replays one scenario and writes its \
+         trace)")]
 pub(crate) struct Twins {
     /// The number of replicas. Defaults to 4. With --sample, each seed chooses by default.
     #[arg(long, value_parser = clap::value_parser!(u16).range(4..=10))]
@@ -93,7 +95,8 @@ impl Twins {
             if let (0, Some(total), Some(words)) = (report.scenarios, report.total, report.unreduced) {
                 bar.suspend(|| {
                     note(&format!(
-                        "{total} scenarios, one for each class of {words} that differ only in names"
+                        "{total} scenarios, reduced from {words} by skipping those that only rename \
+                         the replicas"
                     ))
                 });
             }
@@ -101,7 +104,7 @@ impl Twins {
             bar.set_length(self.count.unwrap_or(u64::MAX).min(left));
             bar.set_position(report.scenarios);
             let bad = report.violations + report.stalls;
-            bar.set_message(format!("{:.0} a second, {bad} failed", report.scenarios_per_s));
+            bar.set_message(format!("{:.0} per second, {bad} failed", report.scenarios_per_s));
             for (scenario, name, words) in report.failures.iter().skip(told) {
                 bar.suspend(|| note(&failing(scenario, name, words)));
             }
@@ -133,7 +136,8 @@ impl Twins {
         });
         output.print(&result, |_| {
             format!(
-                "{scenario}: {} blocks committed before the end, {} accusations, {} frames; what happened is in {}",
+                "{scenario}: {} blocks committed before the end, {} accusations, {} frames; the trace \
+                 is in {}",
                 verdict.committed,
                 verdict.end.accusations,
                 verdict.end.frames,
@@ -167,11 +171,14 @@ fn in_json(report: &Report) -> Value {
 
 fn in_words(report: &Report) -> String {
     let list = match (report.total, report.unreduced) {
-        (Some(total), Some(words)) => format!(" of {total}, which stand for {words}"),
-        _ => String::from(", drawn"),
+        (Some(total), Some(words)) => format!(" of {total} (reduced from {words})"),
+        _ => String::from(" (random sample)"),
     };
     format!(
-        "{} scenarios from {}{list}: {} violations, {} stalls\n{} with commits and {} with a proof of a lie before the end, {} frames, {:.1} s in the game to recover at most\n{:.1} s ({:.0} scenarios a second); go on with --from {}",
+        "{} scenarios from {}{list}: {} violations, {} stalls\n\
+         {} with commits and {} with a proof of a lie before the end, {} frames, slowest recovery \
+         {:.1} simulated seconds\n\
+         took {:.1} s ({:.0} scenarios per second); continue with --from {}",
         report.scenarios,
         report.from,
         report.violations,

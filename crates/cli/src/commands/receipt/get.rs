@@ -24,7 +24,7 @@ const OUTCOME_PATIENCE: Duration = Duration::from_secs(3);
 const REPORT_AGE_MAX: Duration = Duration::from_millis(500);
 /// A hint on where to find a message's block number and position.
 const WHERE_PLACES_ARE: &str =
-    "`outvote chat history ROOM --output json` shows `sequence` and `position` of each message";
+    "To find a message's `sequence` (block) and `position`, run `outvote chat history ROOM --output json`";
 
 /// The arguments of `receipt get`.
 #[derive(Debug, Args)]
@@ -56,13 +56,15 @@ impl Get {
             (None, Some((sequence, position))) => self.at(Sequence(sequence), position).await?,
             // Unreachable in practice: clap requires either a position or `--of`.
             (None, None) => {
-                return Err(Failure::usage("name a block and a place in it, or a receipt with --of"));
+                return Err(Failure::usage(
+                    "pass a block number and a position, or an earlier receipt with --of",
+                ));
             }
         };
         let Some(file) = &self.file else { return line(&receipt.to_json()) };
         files::replace(file, receipt.to_json().as_bytes())?;
         output.print(&json!({"file": file.to_string_lossy()}), |_| {
-            format!("the receipt is in {}", file.display())
+            format!("The receipt is saved in {}", file.display())
         })
     }
 
@@ -70,8 +72,9 @@ impl Get {
         let origin = self.folder.origin();
         let Some(block) = origin.block(sequence) else {
             return Err(Failure::failed(format!(
-                "block {sequence} was agreed on by a committee before this one, which ended with block {}: a receipt that was saved then \
-                 holds, with the committee file of that time",
+                "block {sequence} belongs to an earlier cluster, which ended with block {}, so this \
+                 cluster cannot issue its receipt. Receipts that were saved earlier are still valid \
+                 with the earlier cluster's committee file",
                 origin.sequence
             )));
         };
@@ -88,8 +91,8 @@ impl Get {
     /// Fetches the receipt for the final outcome of the request in an earlier receipt.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
         let checked = verify::check(earlier, &lineage_at(&self.folder.committee_path()?)?)?;
-        let (known, ..) =
-            checked.map_err(|why| Failure::failed(format!("{} proves nothing: {why}", earlier.display())))?;
+        let (known, ..) = checked
+            .map_err(|why| Failure::failed(format!("{} is not a valid receipt: {why}", earlier.display())))?;
         let operation = &known.operation;
         let ticket = Ticket { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };
         let client = connect(&self.folder, None).await?;
@@ -99,11 +102,12 @@ impl Get {
         match tokio::time::timeout(OUTCOME_PATIENCE, asking).await {
             Ok(Ok(receipt)) if receipt.operation.request == operation.request => Ok(receipt),
             Ok(Ok(_)) => Err(Failure::failed(
-                "it was not applied and never will be: another request of its session took its number",
+                "the request was not applied and never will be, because another request of its session \
+                 used the same request number",
             )),
             Err(_) | Ok(Err(ClientError::Deadline)) => Err(Failure::pending(
-                "nothing has come of it so far: an earlier request of its session may still be missing, or replicas no longer keep \
-                 the block. Ask again later",
+                "the request has no outcome yet. An earlier request of its session may still be \
+                 missing, or the replicas may have deleted the block. Try again later",
             )),
             Ok(Err(error)) => Err(error.into()),
         }
@@ -126,7 +130,7 @@ async fn not_agreed_yet(client: &Client, block: Sequence, origin: Origin) -> Fai
     }
     let [sequence, latest] = [block, Sequence(latest)].map(|block| origin.number_of(block));
     Failure::failed(format!(
-        "no block {sequence} has been agreed on yet: the latest is {latest}. {WHERE_PLACES_ARE}"
+        "block {sequence} has not been committed yet. The latest block is {latest}. {WHERE_PLACES_ARE}"
     ))
 }
 
@@ -147,9 +151,10 @@ async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: O
     };
     match next {
         Some(Ok(block)) => match block.operations.len() {
-            0 => Failure::failed(format!("nothing stands in block {sequence}. {WHERE_PLACES_ARE}")),
+            0 => Failure::failed(format!("block {sequence} is empty. {WHERE_PLACES_ARE}")),
             count if count <= position as usize => Failure::failed(format!(
-                "nothing stands at place {position} of block {sequence}, whose last place is {}. {WHERE_PLACES_ARE}",
+                "block {sequence} has no operation at position {position}. Its last position is {}. \
+                 {WHERE_PLACES_ARE}",
                 count - 1
             )),
             _ if block.operations.get(position as usize).is_some_and(|there| there.payload.is_empty()) => {
@@ -157,15 +162,16 @@ async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: O
                 // arrives during this pause.
                 tokio::time::sleep(OUTCOME_PATIENCE).await;
                 Failure::failed(
-                    "the replicas keep what this says from strangers, as in closed rooms and outside demonstrations. Who may read a \
-                     message gets its receipt with `outvote chat show ROOM NUMBER --receipt FILE`",
+                    "the replicas hide this operation from anonymous clients, as they do for private \
+                     rooms and for every chat that is not a demo. If you can read the message, get its \
+                     receipt with `outvote chat show ROOM NUMBER --receipt FILE`",
                 )
             }
             _ => std::future::pending().await,
         },
         Some(Err(ClientError::StreamGone { oldest })) => Failure::failed(format!(
-            "the replicas no longer keep block {sequence}: their oldest is {}, as `limits.retain_blocks` says. A receipt that \
-             somebody has saved still holds",
+            "the replicas have deleted block {sequence}. Their oldest block is {}, which depends on \
+             the setting `limits.retain_blocks`. Receipts that were saved earlier are still valid",
             origin.number_of(oldest)
         )),
         _ => std::future::pending().await,

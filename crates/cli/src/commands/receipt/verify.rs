@@ -35,7 +35,7 @@ pub(crate) struct Verify {
 
 fn secret(digits: &str) -> Result<Secret, String> {
     let mut bytes = [0; 32];
-    hex::decode_to_slice(digits, &mut bytes).map_err(|_| "a secret is 64 hexadecimal digits")?;
+    hex::decode_to_slice(digits, &mut bytes).map_err(|_| "the secret must be 64 hexadecimal digits")?;
     Ok(Secret(bytes))
 }
 
@@ -58,7 +58,7 @@ impl Verify {
                 if output == Output::Json {
                     output.print(&json!({"valid": false, "reason": reason}), |_| String::new())?;
                 }
-                Err(Failure::failed(format!("{} proves nothing: {reason}", self.file.display())))
+                Err(Failure::failed(format!("{} is not a valid receipt: {reason}", self.file.display())))
             }
         }
     }
@@ -67,10 +67,12 @@ impl Verify {
 /// Explains the trust assumption on which a receipt rests in this mode.
 const fn worth(mode: Mode) -> &'static str {
     match mode {
-        Mode::Byzantine => "it holds for everybody, as long as no more of the replicas lie than are outvoted",
+        Mode::Byzantine => {
+            "anybody can rely on this receipt, as long as no more replicas lie than the cluster tolerates"
+        }
         Mode::Federated => {
-            "it holds for those who trust every one of these replicas: one that lies can write in anybody's name, and show another \
-             order or answer"
+            "rely on this receipt only if you trust every replica: in this mode, one lying replica can \
+             forge an operation's author, order or result"
         }
     }
 }
@@ -95,7 +97,10 @@ pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, Stri
     Ok(checked.map_err(|error| match error {
         ReceiptError::NotAReceipt(_) => match proof_file::mistaken_for(&text) {
             Some(what) if what != proof_file::IS_RECEIPT => what.into(),
-            _ => format!("{error}. Ask for the file again, as an attachment: mail and editors change texts"),
+            _ => format!(
+                "{error}. Ask for the file again as an attachment, because mail programs and editors \
+                 can alter text"
+            ),
         },
         error => error.to_string(),
     }))
@@ -154,11 +159,13 @@ fn in_words(
     file: &Path,
 ) -> String {
     let conclusion = verdict.conclusion();
-    let did = if conclusion == Conclusion::Applied { "executed" } else { "has" };
+    let did = if conclusion == Conclusion::Applied { "executed" } else { "contains" };
     let own = format!("block {} of this committee", verdict.sequence.0);
     let block = if number == verdict.sequence { own } else { format!("block {} ({own})", number.0) };
     let mut text = format!(
-        "the receipt holds: {block} {did} operation {} of request {} of session {}\nauthor {}\n{}\n{worth}\n",
+        "the receipt is valid: {block} {did} operation {} of request {} of session {}\n\
+         author {}\n\
+         {}\n{worth}\n",
         verdict.index,
         verdict.nonce.0,
         verdict.session.to_hex(),
@@ -166,13 +173,18 @@ fn in_words(
         escape(&verdict.explanation()),
     );
     match conclusion {
-        Conclusion::Applied if verdict.query => text.push_str("it was a question, and changed nothing\n"),
+        Conclusion::Applied if verdict.query => {
+            text.push_str("the operation was a query, and changed nothing\n")
+        }
         Conclusion::Applied => {}
         Conclusion::NotApplied => {
-            text.push_str("the author may have sent the same again: each request has a receipt of its own\n");
+            text.push_str(
+                "the author may have sent the operation again in another request, which would have its \
+                 own receipt\n",
+            );
         }
         Conclusion::Open => text.push_str(&format!(
-            "`outvote receipt get --of {}` asks the cluster what came of it\n",
+            "to get the request's final outcome, run `outvote receipt get --of {}`\n",
             shell_word(file)
         )),
     }
@@ -182,7 +194,7 @@ fn in_words(
         // A rejected message has no index in the room.
         let place = match message["index"].as_u64() {
             Some(index) => format!("message {index} of"),
-            None => "it was meant for".into(),
+            None => "the message was meant for".into(),
         };
         text.push_str(&format!("{place} {}: {}", escape_name(room), escape_lines(said, 2)));
     }

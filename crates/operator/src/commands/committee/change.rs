@@ -22,8 +22,9 @@ use outvote_types::Control;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-const NEEDS_SNAPSHOT: &str = "this cluster began from a snapshot and has no checkpoint yet, so a new machine cannot copy the state \
-    from the members. Run `outvote snapshot restore FILE` on it with that snapshot, before its first start";
+const NEEDS_SNAPSHOT: &str = "this cluster started from a snapshot and has no checkpoint yet, so a new replica cannot download \
+     the state from the others. Before you first start the new replica, run `outvote snapshot restore \
+     FILE` on it with that snapshot";
 
 /// The options that select the signing replica and skip the confirmation prompt.
 #[derive(Debug, Args)]
@@ -114,12 +115,14 @@ impl Desk {
             });
             if let Some((id, _)) = owner {
                 return Err(Failure::usage(format!(
-                    "{address} is the address of replica {id}, which stays: run `outvote init --again --address HOST:PORT` on the new \
-                     machine, and propose the identity that it prints"
+                    "{address} is the address of replica {id}, which stays in the committee. Run \
+                     `outvote init --again --address HOST:PORT` on the new machine, and propose the \
+                     identity that it prints"
                 )));
             }
             warnings.push(format!(
-                "the new machine does not answer at {address} now. The change waits until the members have reached it"
+                "the new replica does not respond at {address}. The change cannot take effect until \
+                 the members can reach it"
             ));
         }
         Ok(warnings)
@@ -133,7 +136,8 @@ impl Desk {
             [] => return Err(Failure::usage(self.why_not_open(digits))),
             _ => {
                 return Err(Failure::usage(format!(
-                    "more than one open change begins with `{digits}`: give more digits, from `outvote committee show --output json`"
+                    "more than one open change begins with `{digits}`. Give more digits of its ID, \
+                     which `outvote committee show --output json` prints in full"
                 )));
             }
         };
@@ -159,7 +163,7 @@ impl Signing {
         let n = file.addresses.len();
         if let Some(id) = wanted.leave.iter().find(|id| usize::from(**id) >= n) {
             return Err(Failure::usage(format!(
-                "there is no replica {id}: they are numbered 0 to {}",
+                "there is no replica {id}. The replicas are numbered 0 to {}",
                 n - 1
             )));
         }
@@ -175,7 +179,7 @@ impl Signing {
             others.find(|old| (old.mode, &old.leave, &old.come) == (new.mode, &new.leave, &new.come))
         {
             return Err(Failure::usage(format!(
-                "this is proposed already: say yes to it with `outvote committee approve {}`",
+                "this change has already been proposed. Approve it with `outvote committee approve {}`",
                 short(&same.id().to_hex())
             )));
         }
@@ -187,7 +191,7 @@ impl Signing {
         if !come.is_empty() && !has_checkpoint && !self.folder.handovers().is_empty() {
             picture.warnings.push(NEEDS_SNAPSHOT.into());
         }
-        self.ask(&picture, "Propose this, and say yes to it?")?;
+        self.ask(&picture, "Propose and approve this change?")?;
         desk.runtime.block_on(desk.operator.propose(&proposal)).map_err(refused)?;
         said_yes(picture, desk.me, output)
     }
@@ -195,7 +199,7 @@ impl Signing {
     pub(super) fn approve(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
         let desk = Desk::open(&self.folder)?;
         let (open, picture) = desk.find(hooks, digits)?;
-        self.ask(&picture, "Say yes to this?")?;
+        self.ask(&picture, "Approve this change?")?;
         desk.runtime.block_on(desk.operator.approve(open.change.id())).map_err(refused)?;
         said_yes(picture, desk.me, output)
     }
@@ -207,12 +211,13 @@ impl Signing {
             return Err(refused(ChangeRefusal::NotApproved));
         }
         picture.warnings.clear();
-        self.ask(&picture, "Take your yes back? It cannot be given to this change again.")?;
+        self.ask(&picture, "Withdraw your approval? You cannot approve this change again afterwards.")?;
         desk.runtime.block_on(desk.operator.withdraw(open.change.id())).map_err(refused)?;
         picture.approved_by.retain(|id| *id != desk.me);
         output.print(&picture, |picture| {
             format!(
-                "your yes to change {} counts no more. Its signature is out, though: in a liar's hands it holds until the change lapses",
+                "Your approval of change {} is withdrawn. Honest replicas no longer count it, but a \
+                 lying replica could still use your signature until the change expires.",
                 short(&picture.id)
             )
         })
@@ -224,8 +229,11 @@ impl Signing {
         note(&picture.in_words());
         match if self.yes { Some(true) } else { confirm(question) } {
             Some(true) => Ok(()),
-            Some(false) => Err(Failure::failed("nothing was signed")),
-            None => Err(Failure::usage("nothing was signed: run this at a terminal, or add --yes")),
+            Some(false) => Err(Failure::failed("cancelled: nothing was signed")),
+            None => Err(Failure::usage(
+                "nothing was signed, because the change needs your confirmation. Run this command in a \
+                 terminal, or add --yes",
+            )),
         }
     }
 }
@@ -239,7 +247,8 @@ fn said_yes(mut picture: Picture, me: u16, output: Output) -> Result<(), Failure
         if given < needed {
             format!("The change has {given} of the {needed} approvals that it needs. The other operators run this on their own machines: outvote committee approve {id}")
         } else {
-            format!("change {id} is agreed, and takes effect by itself: `outvote status` says if it waits for anything")
+            format!("Change {id} is approved and will take effect automatically. Run `outvote status` to \
+                 see its progress.")
         }
     })
 }
@@ -266,7 +275,8 @@ fn operator_of(folder: &HomeFolder) -> Result<Operator, Failure> {
         let homes = ClusterFolder::new(folder.path()).homes();
         let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
         return Err(Failure::usage(format!(
-            "this takes a member's key, and {} is no replica's home: name one{}",
+            "this command signs with a replica's key, but {} is not a replica directory. Pass one with \
+             --home{}",
             folder.path().display(),
             such.unwrap_or_default()
         )));
@@ -286,7 +296,7 @@ pub(super) fn digits(text: &str) -> Result<String, String> {
     if (4..=64).contains(&text.len()) && text.chars().all(|sign| sign.is_ascii_hexdigit()) {
         return Ok(text.to_ascii_lowercase());
     }
-    Err("a change is named by at least four of its first digits, as `outvote committee show` lists them"
+    Err("give at least the first four digits of the change's ID, as listed by `outvote committee show`"
         .into())
 }
 
@@ -319,12 +329,16 @@ impl Announce {
         self.warn_of_shared_web_address(&operator, &own);
         if runtime.block_on(Operator::link_key_at(address)) != Some(own.link_key) {
             note(&format!(
-                "warning: this replica does not answer at {address} from here. If the address is wrong, run this command again. For a new \
-                 port, also change `network.listen` in config/config.toml and restart the replica"
+                "warning: this replica does not respond at {address} from this machine. If the address \
+                 is wrong, run this command again. For a new port, also change `network.listen` in \
+                 config/config.toml and restart the replica"
             ));
         }
         output.print(&json!({"address": address, "told": told}), |_| {
-            format!("this member is at {address} from now on: {told} of the members know, and pass it on")
+            format!(
+                "This replica's address is now {address}. It was announced to {told} of the members, \
+                 which pass it on to the others."
+            )
         })
     }
 
@@ -352,7 +366,7 @@ impl Announce {
         if let Some(place) = operator.place_of(own).filter(|_| is_newcomer)
             && let Err(error) = home.note_address(&place.address, &place.http, &place.name)
         {
-            note(&format!("warning: the old address stays in config/address: {error}"));
+            note(&format!("warning: cannot update the address in config/address: {error}"));
         }
     }
 }

@@ -76,7 +76,8 @@ impl Create {
         if create.file.exists() {
             let path = create.file.display();
             return Err(Failure::usage(format!(
-                "{path} exists, and a committee file is never overwritten: name another one with -o, or remove it if no member has it"
+                "{path} already exists, and a committee file is never overwritten. Choose another file \
+                 with -o, or delete this one if no replica uses it"
             )));
         }
         files::replace_public(
@@ -92,10 +93,17 @@ impl Create {
         output.print(&result, |_| {
             let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
             let named: Vec<String> = named.map(|(id, name)| format!("{id} {name}")).collect();
-            let names = if named.is_empty() { String::new() } else { format!("machines: {}\n", named.join(", ")) };
-            let restore = create.from.as_ref().map(|from| format!("`outvote snapshot restore {}`, then ", from.display()));
+            let names =
+                if named.is_empty() { String::new() } else { format!("machines: {}\n", named.join(", ")) };
+            let restore = create
+                .from
+                .as_ref()
+                .map(|from| format!("`outvote snapshot restore {}`, then ", from.display()));
             format!(
-                "cluster {cluster}\n{names}wrote {}: each member compares the cluster's name, installs the file as config/committee.toml, and runs {}`outvote start`",
+                "cluster {cluster}\n\
+                 {names}Wrote {}. Send it to every operator. Each of them checks that the file has \
+                 this cluster ID, copies it to config/committee.toml in their replica directory, and \
+                 runs {}`outvote start`.",
                 create.file.display(),
                 restore.unwrap_or_default()
             )
@@ -108,8 +116,8 @@ fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16
     let known = parts.iter().map(PublicPart::newest_rules).min().unwrap_or(1);
     match wanted.map(NonZeroU16::get) {
         Some(wanted) if wanted > known => Err(Failure::usage(format!(
-            "--rules {wanted}: not every member's program can begin with them. Give at most {known}, or ask for public parts from newer \
-             programs"
+            "--rules {wanted} is not supported by every replica. Choose at most {known}, or upgrade \
+             the replicas and ask for their public identities again"
         ))),
         wanted => Ok(wanted.unwrap_or(known)),
     }
@@ -121,8 +129,10 @@ fn warn_of_older_programs(parts: &[PublicPart], own_rules: u16) {
     let newest = parts.iter().map(PublicPart::newest_rules).fold(own_rules, u16::max);
     for (id, part) in parts.iter().enumerate().filter(|(_, part)| part.newest_rules() < newest) {
         note(&format!(
-            "member {id} ({}) has an older program, so the chat begins with older rules. Newer ones begin once all members run and know \
-             them. To begin with those, upgrade there, and make the file anew with what `outvote init --again --address {0}` prints",
+            "warning: replica {id} ({}) runs an older program, so the cluster starts with an older \
+             rules version. It switches once all replicas are running and support the newer one. To \
+             start with the newer version, upgrade that replica, and create this file again with the \
+             output of `outvote init --again --address {0}`",
             part.address
         ));
     }
@@ -145,7 +155,7 @@ pub(super) fn name_of(given: &str, part: &PublicPart) -> String {
 fn ask(address: &str) -> String {
     let mut name = String::new();
     if stdin().is_terminal() && stderr().is_terminal() {
-        note(&format!("whose machine is {address}? (a name, or nothing)"));
+        note(&format!("Who operates the replica at {address}? Enter a name, or leave it empty:"));
         // If reading fails, the machine stays unnamed.
         let _ = stdin().read_line(&mut name);
     }
@@ -159,10 +169,13 @@ pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(
     for (later, part) in parts.iter().enumerate() {
         for (earlier, other) in parts[..later].iter().enumerate() {
             let what = if part.consensus_key == other.consensus_key || part.link_key == other.link_key {
-                "a key in common: each member runs `outvote init` on its own machine, and its public part is given once".to_string()
+                "the same key. Each operator must run `outvote init` on their own machine, and each \
+                 public identity must be listed once"
+                    .to_string()
             } else if part.address.eq_ignore_ascii_case(&other.address) {
                 format!(
-                    "the address {} in common: ask whose it is, and correct `address` in the other one's public part",
+                    "the same address, {}. Find out which replica has that address, and correct \
+                     `address` in the other one's public identity",
                     part.address
                 )
             } else {
@@ -170,7 +183,7 @@ pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(
             };
             let (earlier_part, later_part) = (shown(&given[earlier]), shown(&given[later]));
             return Err(Failure::usage(format!(
-                "member {earlier} (`{earlier_part}`) and member {later} (`{later_part}`) have {what}"
+                "replica {earlier} (`{earlier_part}`) and replica {later} (`{later_part}`) have {what}"
             )));
         }
     }
@@ -186,8 +199,8 @@ fn warn_of_own_addresses(addresses: &[String]) {
     for (id, address) in addresses.iter().enumerate() {
         if is_here(address) {
             note(&format!(
-                "member {id} is not reached by the others: {address} leads each machine to itself. Correct its `address` in the file \
-                 before anybody installs it"
+                "warning: other machines cannot reach replica {id}, because {address} is a loopback \
+                 address. Correct its `address` in the committee file before anybody installs the file"
             ));
         }
     }
@@ -197,7 +210,8 @@ pub(super) fn entry(part: &PublicPart) -> Result<MemberEntry, Failure> {
     let key = |text: &str, which: &str| {
         PublicKey::from_hex(text).ok_or_else(|| {
             Failure::usage(format!(
-                "the {which} key `{text}` is not 64 hexadecimal characters: copy the whole line again"
+                "the {which} key `{text}` is not 64 hexadecimal characters. Copy the whole public \
+                 identity again"
             ))
         })
     };

@@ -73,7 +73,9 @@ impl Picture {
             let who = called(&report["replicas"][id]);
             match place(member) {
                 None => lines.push(format!("leaves:  {who} at {address}")),
-                Some(new) if new != id => lines.push(format!("stays:   {who}, and becomes replica {new}")),
+                Some(new) if new != id => {
+                    lines.push(format!("stays:   {who}, and is renumbered to replica {new}"))
+                }
                 Some(_) => {}
             }
         }
@@ -87,10 +89,12 @@ impl Picture {
         for Coming { id, name, address, code } in &come {
             let whose = if name.is_empty() { "a new".into() } else { format!("{}'s", escape_name(name)) };
             lines.push(format!(
-                "comes:   {whose} machine at {address}, as replica {}",
+                "joins:   {whose} machine at {address}, as replica {}",
                 id.unwrap_or_default()
             ));
-            lines.push(format!("         its code is {code}: say yes only if its owner reads out the same"));
+            lines.push(format!(
+                "         Its code is {code}. Approve only if its operator tells you the same code."
+            ));
         }
         let mut picture = Self {
             id: change.id().to_hex(),
@@ -113,15 +117,19 @@ impl Picture {
     fn warn_of_size(&mut self, before: Quorum, after: Quorum) {
         if after.f() < before.f() {
             self.warnings.push(match after.f() {
-                0 => "afterwards no liar is outvoted: one machine that lies is believed".into(),
-                f => format!("afterwards fewer liars are outvoted: {f}, and now {}", before.f()),
+                0 => "after this change, the cluster tolerates no liars: one lying replica can corrupt it"
+                    .into(),
+                f => format!(
+                    "this change reduces the number of liars that the cluster tolerates from {} to {f}",
+                    before.f()
+                ),
             });
         }
         if after.away() < before.away() {
             self.warnings.push(format!(
-                "afterwards fewer may be away: {}, and now {}",
-                after.away(),
-                before.away()
+                "this change reduces the number of replicas that may be offline from {} to {}",
+                before.away(),
+                after.away()
             ));
         }
     }
@@ -135,25 +143,33 @@ impl Picture {
             }
             self.warnings.push(match (self.leave.contains(&id), is_missing) {
                 (true, true) => {
-                    format!("{who} may not hear of this: after saving its client/, destroy its disk and all copies of its keys/, which can still sign for this committee")
+                    format!(
+                        "{who} may never learn that it was removed. Save its client/ directory, and \
+                         then destroy its disk and all copies of its keys/, which can still sign for \
+                         this committee"
+                    )
                 }
                 (false, true) if self.after.n > self.before.n => {
-                    format!("{who} does not vote now, and adding a machine does not make up for that. If it is gone, replace it first")
+                    format!(
+                        "{who} is not voting, and adding a replica does not make up for that. If it \
+                         will not come back, replace it first"
+                    )
                 }
-                (false, true) => format!("{who} does not vote now, and stays a member"),
+                (false, true) => format!("{who} is not voting, but stays in the committee"),
                 (false, false) if replica["reachable"] == true && replica["standing"].is_null() => {
-                    format!("{who} runs an older program, which stops at this change: upgrade it first")
+                    format!("{who} runs an older program, which would stop at this change. Upgrade it first")
                 }
                 _ => continue,
             });
         }
         if !file.addresses.iter().all(|address| is_here(address)) {
             let unreached = self.come.iter().filter(|new| is_here(&new.address));
-            self.warnings.extend(
-                unreached.map(|new| {
-                    format!("{} leads each machine to itself, and not to the new one", new.address)
-                }),
-            );
+            self.warnings.extend(unreached.map(|new| {
+                format!(
+                    "{} is a loopback address, so other machines cannot reach the new replica",
+                    new.address
+                )
+            }));
         }
     }
 
@@ -176,15 +192,15 @@ impl Picture {
 
     pub(super) fn in_words(&self) -> String {
         let mut text =
-            format!("change {} of the members, open until {} (UTC)\n", short(&self.id), day(self.expires_us));
-        let sizes = [format!("now:     {}", self.before.words), format!("then:    {}", self.after.words)];
+            format!("Membership change {}, open until {} (UTC)\n", short(&self.id), day(self.expires_us));
+        let sizes = [format!("before:  {}", self.before.words), format!("after:   {}", self.after.words)];
         for line in self.lines.iter().chain(&sizes) {
             text.push_str(&format!("  {line}\n"));
         }
         if !self.approved_by.is_empty() {
             let ids: Vec<String> = self.approved_by.iter().map(u16::to_string).collect();
             text.push_str(&format!(
-                "  yes:     from replica {}; it takes {}\n",
+                "  approved by replica {} ({} approvals are needed)\n",
                 ids.join(" and "),
                 self.needed
             ));

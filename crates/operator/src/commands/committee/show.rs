@@ -60,10 +60,12 @@ fn in_words(shown: &Value, report: &Value) -> String {
     lines.push(String::new());
     lines.extend(list(report, "changes").map(|change| members::change_with_remedy(change, report)));
     if !has_answered(report) {
-        lines
-            .push(format!("no member answers, so this list may be out of date. {}", following::FETCH_ADVICE));
+        lines.push(format!(
+            "no replica responds, so this list may be out of date. {}",
+            following::FETCH_ADVICE
+        ));
     } else if list(report, "changes").next().is_none() {
-        lines.push("no change is open".into());
+        lines.push("No membership change is open.".into());
     }
     lines.join("\n")
 }
@@ -95,7 +97,8 @@ impl Fetch {
         let (committee, is_later) = (&latest.file.committee, latest.file.committee != known.committee);
         if !is_later && !has_answered(&runtime.block_on(gather(latest.file.clone()))?) {
             return Err(Failure::failed(
-                "no member that is known here answers: name a present one with --from HOST:PORT",
+                "none of the replicas in your committee file responds. Pass the address of a current \
+                 member with --from HOST:PORT",
             ));
         }
         let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.folder));
@@ -104,8 +107,9 @@ impl Fetch {
         match &self.committee {
             Some(wanted) if !name.starts_with(wanted) => {
                 return Err(Failure::failed(
-                    "the machines that answered lead to a committee of another name, and nothing was kept: compare the name again, and \
-                     name a present member with --from HOST:PORT",
+                    "the committee that the replicas reported does not match --committee, so it was \
+                     not saved. Check the digest, and pass the address of a current member with --from \
+                     HOST:PORT",
                 ));
             }
             None if is_later && !is_recent => return Err(Failure::usage(following::UNHEARD)),
@@ -120,7 +124,7 @@ impl Fetch {
         };
         let (epoch, n) = (committee.epoch.0, committee.members.len());
         let result = json!({"committee": name, "epoch": epoch, "members": n, "file": path.to_string_lossy()});
-        output.print(&result, |_| format!("committee {name} (epoch {epoch}) is in {}", path.display()))
+        output.print(&result, |_| format!("committee {name} (epoch {epoch}) is saved in {}", path.display()))
     }
 
     /// Writes the committee to `path`. Only an earlier committee file of the same cluster may be
@@ -132,7 +136,8 @@ impl Fetch {
         };
         if path.exists() && !is_earlier() {
             return Err(Failure::usage(format!(
-                "{} exists, and is no earlier committee file of this cluster: name another one with -o",
+                "{} already exists, and is not an earlier committee file of this cluster. Choose \
+                 another file with -o",
                 path.display()
             )));
         }
@@ -147,6 +152,7 @@ fn name(text: &str) -> Result<String, String> {
         return Ok(name);
     }
     Err(format!(
-        "give at least the first {NAME_DIGITS_MIN} digits of the line `committee` that a member's `outvote committee show` prints"
+        "give at least the first {NAME_DIGITS_MIN} digits of the committee's digest. An operator finds \
+         it in the `committee` line of `outvote committee show`"
     ))
 }

@@ -22,13 +22,16 @@ const LAG_MAX: u64 = 256;
 /// Runs all cluster checks on the replicas' status report.
 pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, findings: &mut Vec<Finding>) {
     if let Some(found) = open_demo(file) {
-        let cure = "unless this is a trial, stop, and make another with `outvote committee create`";
+        let cure =
+            "unless this is a test cluster, stop it and create a new one with `outvote committee create`";
         findings.push(Finding::ill("committee", found, cure));
     }
     findings.push(trust(report));
     if members::is_out_of_reach(report) && report["demo"] != true {
-        let cure = format!("check this machine's network and that the replicas run. {FETCH_ADVICE}");
-        findings.push(Finding::ill("members", "none of the members that are known here answers", cure));
+        let cure = format!(
+            "check this machine's network connection, and that the replicas are running. {FETCH_ADVICE}"
+        );
+        findings.push(Finding::ill("members", "none of the replicas in the committee file responds", cure));
     }
     let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
     let top = cluster_report::furthest(report, "executed");
@@ -48,14 +51,19 @@ pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, finding
     changes(report, findings);
     clocks(report, &replicas, findings);
     findings.extend(wrong_date(report).map(|found| {
-        Finding::note("dates", found, "keep the clocks right (NTP); this ends by itself, and neither the messages nor their order are touched")
+        Finding::note(
+            "dates",
+            found,
+            "keep the clocks synchronized with NTP. The timestamps correct themselves over time, and \
+             the data and its order are not affected",
+        )
     }));
 }
 
 /// Reports what another failure would mean, any pending membership changes, and any conflicting
 /// ones.
 fn changes(report: &Value, findings: &mut Vec<Finding>) {
-    let cure = "bring back or replace what is named here, while the others run";
+    let cure = "restart or replace the replicas that are not voting, while the others still have a quorum";
     findings.extend(members::next_failure(report).map(|found| Finding::note("next failure", found, cure)));
     findings.extend(list(report, "changes").map(|change| {
         let found = members::change_in_words(change, report);
@@ -63,16 +71,19 @@ fn changes(report: &Value, findings: &mut Vec<Finding>) {
         match (remedy, members::is_agreed(change)) {
             (Some(remedy), true) => Finding::ill("members", found, remedy),
             (Some(remedy), false) => Finding::note("members", found, remedy),
-            (None, true) => Finding::note("members", found, "wait; the change takes effect by itself"),
+            (None, true) => {
+                Finding::note("members", found, "wait for the change to take effect automatically")
+            }
             (None, false) => Finding::note(
                 "members",
                 found,
-                "ask the other operators to approve it; it expires a week after it was proposed",
+                "ask the other operators to approve the change, which expires a week after it was proposed",
             ),
         }
     }));
     findings.extend(list(report, "forks").map(|fork| {
-        let cure = "compare by telephone what `outvote committee show` prints on each member's machine, and find those keys";
+        let cure = "call the other operators and compare the output of `outvote committee show` on each \
+             machine. Then find out who controls the keys that signed both changes";
         Finding::ill("members", members::fork_in_words(fork), cure)
     }));
 }
@@ -82,11 +93,13 @@ fn changes(report: &Value, findings: &mut Vec<Finding>) {
 fn trust(report: &Value) -> Finding {
     let (survives, n) = (status::survives(report), report["n"].as_u64().unwrap_or(0));
     if report["mode"] == Mode::Federated.name() && n.is_multiple_of(2) {
-        let found = format!("{survives}. With {} as many may be away", n.saturating_sub(1));
+        let found =
+            format!("{survives}. A cluster of {} would tolerate as many failures", n.saturating_sub(1));
         return Finding::note(
             "trust",
             found,
-            "have an odd number of replicas: one fewer, or one more (`outvote committee remove`, `add`)",
+            "use an odd number of replicas: remove one with `outvote committee remove`, or add one \
+             with `outvote committee add`",
         );
     }
     Finding::well("trust", survives)
@@ -95,19 +108,20 @@ fn trust(report: &Value) -> Finding {
 /// Reports a replica that was proven to have lied.
 fn caught(proof: &Value, report: &Value) -> Finding {
     let meanwhile = if report["mode"] == Mode::Federated.name() {
-        "Nobody outvotes it meanwhile: stop it"
+        "Stop it now, because a crash-tolerant cluster cannot outvote a liar"
     } else {
-        "The others outvote it meanwhile"
+        "Until you act, the other replicas outvote it"
     };
     Finding::ill(
         format!("replica {}", proof["accused"]),
         format!(
-            "it was caught: {} ({})",
+            "caught lying: {} ({})",
             proof["rule"].as_str().unwrap_or_default(),
             evidence::position(proof, &report["epoch"])
         ),
         format!(
-            "find out who controls it; `outvote evidence show` prints the proof. {meanwhile}; {}",
+            "find out who controls this replica. `outvote evidence show` prints the proof. \
+             {meanwhile}. To remove it, {}",
             replacing(&proof["accused"])
         ),
     )
@@ -119,9 +133,10 @@ fn quorum(report: &Value, home: &Path) -> Finding {
     let Some(shortage) = votes.shortage() else {
         let Votes { n, needed, there, hidden, .. } = votes;
         let found = match hidden {
-            0 => format!("{there} of {n} replicas {}, {needed} are needed", votes.condition()),
+            0 => format!("{there} of {n} replicas {}, and {needed} are needed", votes.condition()),
             _ => format!(
-                "{there} of {n} replicas {} here, and these reach {hidden} more; {needed} are needed",
+                "{there} of {n} replicas {} as seen from this machine, and they can reach {hidden} \
+                 more. A quorum needs {needed}",
                 votes.condition()
             ),
         };
@@ -131,24 +146,33 @@ fn quorum(report: &Value, home: &Path) -> Finding {
         return Finding::note(
             "quorum",
             shortage,
-            "run `outvote doctor` on one of the machines that are not reached from here",
+            "run `outvote doctor` on one of the machines that this machine cannot reach",
         );
     }
     let cure = match (votes.lost > votes.spare(), report["demo"] == true) {
         (false, _) if votes.mistimed > 0 => {
-            "set the clocks that are named here (NTP), and start replicas until a quorum votes; nothing is lost meanwhile".into()
+            "correct the wrong clocks with NTP, and start replicas until a quorum can vote. No data is \
+             lost in the meantime"
+                .into()
         }
-        (false, false) => "start replicas until a quorum runs; nothing is lost meanwhile".into(),
-        (false, true) => "start replicas until a quorum runs (`outvote demo` starts all; one that was told to be `mute` is away until \
-             `outvote traitor ID honest`); nothing is lost meanwhile"
-            .into(),
-        (true, false) => "start those that are away, and give each that only follows its own latest disk back; where that cannot be \
-             done, nothing more is ever agreed on: save what there is to read, and make a new cluster. Keep the old \
-             replica directories, whose client/ holds the keys to read encrypted rooms"
-            .into(),
+        (false, false) => "start replicas until a quorum is running. No data is lost in the meantime".into(),
+        (false, true) => {
+            "start replicas until a quorum is running. `outvote demo` starts all of them, and a \
+             replica that was made `mute` counts as offline until you run `outvote traitor ID honest`. \
+             No data is lost in the meantime"
+                .into()
+        }
+        (true, false) => {
+            "start the offline replicas, and restore the latest data of each replica that can no \
+             longer vote. If that is impossible, the cluster can never commit again: export its data \
+             and create a new cluster. Keep the old replica directories, because client/ may contain \
+             users' keys"
+                .into()
+        }
         (true, true) => format!(
-            "lost votes do not come back, and nothing is agreed on any more: to start over, stop the demo and delete its folder, {}. This \
-             deletes all of its messages, names and keys",
+            "too many replicas can never vote again, so this demo cannot commit any more. To start \
+             over, stop the demo and delete its directory, {}. This deletes all of its messages, names \
+             and keys",
             demo_folder(home).display()
         ),
     };
@@ -156,7 +180,7 @@ fn quorum(report: &Value, home: &Path) -> Finding {
 }
 
 /// The advice for a replica whose address has changed.
-const NEW_ADDRESS: &str = "its owner runs `outvote committee address HOST:PORT`";
+const NEW_ADDRESS: &str = "its operator must run `outvote committee address HOST:PORT`";
 
 /// Explains why a replica is missing: it is unreachable, or belongs to another cluster.
 fn absent(about: String, replica: &Value, can_change: bool) -> Finding {
@@ -167,26 +191,32 @@ fn absent(about: String, replica: &Value, can_change: bool) -> Finding {
             replica["reached_by"].as_array().into_iter().flatten().map(|id| id.to_string()).collect();
         if !reached_by.is_empty() {
             let found = format!(
-                "this machine has no link to {address}, though replica {} has",
+                "this machine cannot connect to {address}, although replica {} can",
                 reached_by.join(" and ")
             );
-            let cure =
-                format!("a firewall stands between the two, or its address has changed: then {NEW_ADDRESS}");
+            let cure = format!(
+                "check for a firewall between this machine and the replica. If the replica's \
+                     address has changed, {NEW_ADDRESS}"
+            );
             return Finding::ill(about, found, cure);
         }
-        let mut cure = format!("start it, or see its log; if its address has changed, {NEW_ADDRESS}");
+        let mut cure =
+            format!("start the replica, or check its log. If its address has changed, {NEW_ADDRESS}");
         // A replacement needs a quorum.
         if can_change {
-            cure += &format!(". If it is gone for good, {}", replacing(&replica["id"]));
+            cure += &format!(". If it will not come back, {}", replacing(&replica["id"]));
         }
         let since = members::absence(replica).map(|since| format!(", and {since}")).unwrap_or_default();
-        return Finding::ill(about, format!("it does not answer at {address}{since}"), cure);
+        return Finding::ill(about, format!("the replica does not respond at {address}{since}"), cure);
     }
     Finding::ill(
         about,
-        format!("it belongs to another cluster, {other}: its committee file and the one here differ"),
-        "compare the lines `cluster` of all members' files: a member that has another one than the rest installs theirs as \
-         config/committee.toml, and restarts",
+        format!(
+            "the replica belongs to another cluster, {other}, because its committee file differs from \
+             this one"
+        ),
+        "compare the `cluster` line in all operators' committee files. If one file differs, replace it \
+         with the others' config/committee.toml and restart that replica",
     )
 }
 
@@ -198,57 +228,63 @@ fn one(replica: &Value, top: u64, can_change: bool) -> Finding {
         return absent(about, replica, can_change);
     }
     if replica["standing"] == "behind" {
-        let found = "it has missed a change of the members, and votes once it has copied what it lacks";
-        return Finding::ill(about, found, "wait; if it stays so, see its log");
+        let found = "the replica missed a membership change, and will vote again once it has caught up";
+        return Finding::ill(about, found, "wait for it to catch up. If it does not, check its log");
     }
     if replica["observer"] == true {
-        let found = "it follows, and may never vote with its key again: its disk lost promises that it made, or the key signed \
-             what excludes each other (see its log)";
+        let found = "the replica follows the log, but can never vote with this key again. Either its disk lost \
+             its persisted voting state, or its key signed conflicting messages (see its log)";
         return Finding::ill(
             about,
             found,
             format!(
-                "put its own latest disk back if it was a mix-up; otherwise {}",
+                "if it was started with old or wrong data, restore its latest data. Otherwise {}",
                 replacing(&replica["id"])
             ),
         );
     }
     if replica["disk_stuck"] == true {
-        let found =
-            "its disk hangs: a write has not come to its end for seconds, and it votes for nothing new";
+        let found = "the replica's disk is hung: a write has not finished for several seconds, so the replica \
+             has stopped voting";
         return Finding::ill(
             about,
             found,
-            "check the disk or the volume under its data/, and the system's log",
+            "check the disk that contains its data/ directory, and the system log",
         );
     }
     if replica["repairing"] == true {
-        let found = "its state was outvoted; it stopped answering and repairs itself";
-        return Finding::ill(about, found, "wait; if it comes again, check its memory and its disk");
-    }
-    if !behaviour.is_empty() && behaviour != "honest" {
-        let cure = format!(
-            "`outvote traitor {} honest` ends the lie; if it has cost the replica its vote, that does not come back",
-            replica["id"]
-        );
-        return Finding::ill(about, format!("it was told to lie: {behaviour}"), cure);
-    }
-    if behind > LAG_MAX {
-        let found = format!("it is {behind} blocks behind");
+        let found = "the replica's state differs from the quorum's, so it has stopped answering clients and is \
+             repairing its state";
         return Finding::ill(
             about,
             found,
-            "wait while it catches up; if it does not, check its network and its disk",
+            "wait for the repair to finish. If this happens again, check the machine's memory and disk",
+        );
+    }
+    if !behaviour.is_empty() && behaviour != "honest" {
+        let cure = format!(
+            "run `outvote traitor {} honest` to stop the lying. If the replica has already lost the \
+             right to vote, it does not regain it",
+            replica["id"]
+        );
+        return Finding::ill(about, format!("the replica was made to lie: {behaviour}"), cure);
+    }
+    if behind > LAG_MAX {
+        let found = format!("the replica is {behind} blocks behind");
+        return Finding::ill(
+            about,
+            found,
+            "wait for it to catch up. If it does not, check its network and its disk",
         );
     }
     let role = match (replica["leader"] == true, replica["sitting_out"] == true) {
-        (true, _) => "it leads",
-        (_, true) => "it follows, and sits this view out after its restart",
-        _ => "it follows",
+        (true, _) => "leader",
+        (_, true) => "follower (abstaining in this view after a restart)",
+        _ => "follower",
     };
     Finding::well(
         about,
-        format!("{role}, executed up to {} in view {}", replica["executed"], replica["view"]),
+        format!("{role}, executed up to block {} in view {}", replica["executed"], replica["view"]),
     )
 }
 
@@ -262,9 +298,13 @@ fn cut_off(replica: &Value, all: &[Value]) -> Option<Finding> {
         let id = &replica["id"];
         Finding::ill(
             format!("replica {id}: links"),
-            format!("replica {id} has no link to replica {}, though this machine has", names.join(" and ")),
-            "their logs say why. Either an address is wrong (its owner corrects it with `outvote committee address HOST:PORT`), or a \
-             firewall blocks at least one direction: in each pair, the replica with the lower number connects",
+            format!(
+                "replica {id} cannot connect to replica {}, although this machine can",
+                names.join(" and ")
+            ),
+            "check both replicas' logs. Either an address is wrong, which its operator can correct \
+             with `outvote committee address HOST:PORT`, or a firewall blocks the connection. In each \
+             pair, the replica with the lower number opens the connection",
         )
     })
 }
@@ -277,10 +317,15 @@ fn runs_twice(replica: &Value) -> Option<Finding> {
         let id = &replica["id"];
         Finding::ill(
             format!("replica {id}: keys"),
-            format!("a second process with the keys of replica {id} was met by replica {}", met.join(" and ")),
-            "the one that was started later has ended by itself. Find it, and delete keys/ in the duplicate directory (keep its client/, which may hold chat keys); if it was not started here, \
-             the keys were copied, and the thief can vote in its name: stop the replica, and give it new keys with \
-             `outvote committee replace`. The replica that met it says so until its next start",
+            format!(
+                "a second process with the keys of replica {id} was detected by replica {}",
+                met.join(" and ")
+            ),
+            "the process that started later has already exited. Find its directory and delete keys/ \
+             there, but keep client/, which may contain users' keys. If you did not start it, the keys \
+             were stolen and the thief can vote as this replica: stop the replica, and replace it with \
+             `outvote committee replace`. This warning stays until the replica that detected the \
+             duplicate restarts",
         )
     })
 }
@@ -288,12 +333,13 @@ fn runs_twice(replica: &Value) -> Option<Finding> {
 /// Checks that replicas at the same block have the same state digest.
 fn divergence(report: &Value) -> Finding {
     let Some(sides) = Sides::found(report) else {
-        return Finding::well("state", "no two replicas differ at the same place");
+        return Finding::well("state", "replicas that have executed the same blocks have the same state");
     };
     Finding::ill(
         "state",
-        format!("at {} the replicas differ: {}", sides.executed, sides.in_words()),
-        "the smaller side lies or is damaged and repairs itself; if it does not, compare their versions and disks",
+        format!("the replicas' states differ at block {}: {}", sides.executed, sides.in_words()),
+        "the minority is lying or damaged. A damaged replica repairs itself. If the difference stays, \
+         compare the replicas' program versions and check their disks",
     )
 }
 
@@ -302,8 +348,9 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
     if report["clocks_agree"] == false {
         findings.push(Finding::ill(
             "clocks",
-            format!("they differ, and no majority agrees on the time ({})", clocks_apart(report)),
-            "have NTP set the clocks of all these machines: replicas vote for no block of a leader whose clock is far from their own",
+            format!("the clocks differ, and no majority agrees on the time ({})", clocks_apart(report)),
+            "synchronize all clocks with NTP. A replica does not vote for a leader whose clock is far \
+             from its own",
         ));
         return;
     }
@@ -314,20 +361,22 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
             None => unknown.push(id),
             Some(_) if replica["clock_wrong"] == true => findings.push(Finding::ill(
                 format!("replica {id}: clock"),
-                format!("it is {}", wrong_clock(replica)),
-                "set the clock of its machine, and have NTP keep it; the replica needs no restart",
+                format!("the clock is {}", wrong_clock(replica)),
+                "correct that machine's clock, and keep it synchronized with NTP. You do not need to \
+                 restart the replica",
             )),
             Some(_) => right.push(id),
         }
     }
     if !right.is_empty() {
-        findings.push(Finding::well("clocks", format!("those of replica {} agree", right.join(" and "))));
+        findings
+            .push(Finding::well("clocks", format!("the clocks of replica {} agree", right.join(" and "))));
     }
     if !unknown.is_empty() {
         findings.push(Finding::note(
             "clocks",
-            format!("that of replica {} was compared with no other", unknown.join(" and ")),
-            "see that each of these machines keeps its time (NTP); versions before this one do not tell it",
+            format!("the clock of replica {} could not be compared with any other", unknown.join(" and ")),
+            "check that these machines use NTP. Replicas that run an older version do not report their time",
         ));
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
     let user = if geteuid().is_root() { owner_of(path) } else { geteuid().as_raw() };
     if has_left(&home, user, survey) {
         let key = if consensus.exists() { "; its consensus key is still in keys/consensus.key" } else { "" };
-        let found = format!("it is no member any more{key}");
+        let found = format!("this replica is no longer a member{key}");
         let cure = format!(
             "{}. To become a member again, run `outvote init` with a new directory",
             retirement_advice(hooks, path)
@@ -56,31 +56,32 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
             Err(KeyFileError::Io { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
                 findings.push(Finding::note(
                     format!("{name}: {} key", role.word()),
-                    "not looked at: it is closed to this user, as it should be to all but its owner",
+                    "not checked, because this user cannot read the key file. That is correct: only \
+                     its owner should be able to",
                     as_owner(path),
                 ));
             }
             Err(error) => findings.push(Finding::ill(
                 format!("{name}: {} key", role.word()),
                 error.to_string(),
-                "see the message; a replica whose keys cannot be trusted must not run",
+                "fix the error above. Do not run a replica whose keys may have been read or changed by \
+                 somebody else",
             )),
         }
     }
     if let [consensus, link] = public[..] {
         findings.push(Finding::well(
             format!("{name}: keys"),
-            "both are there, and only their owner can read them",
+            "both key files exist, and only their owner can read them",
         ));
         findings.push(membership(&name, &home, Member { consensus_key: consensus, link_key: link }, survey));
     }
     match NodeConfig::load(&home.config()) {
-        Ok(_) => findings
-            .push(Finding::well(format!("{name}: configuration"), "every key is known and in its range")),
+        Ok(_) => findings.push(Finding::well(format!("{name}: configuration"), "all settings are valid")),
         Err(error) => findings.push(Finding::ill(
             format!("{name}: configuration"),
             error.to_string(),
-            "mend that line; `outvote config explain` says what each key means",
+            "fix that line. `outvote config explain` describes each setting",
         )),
     }
     lock(&name, path, findings);
@@ -111,7 +112,7 @@ fn owner_of(home: &Path) -> u32 {
 /// Advises a user without sufficient permissions to run the check as the directory's owner.
 fn as_owner(home: &Path) -> String {
     let (owner, home) = (owner_of(home), shell_word(home));
-    format!("run the doctor as the owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
+    format!("run this command as the directory's owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
 }
 
 fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> Finding {
@@ -119,7 +120,7 @@ fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> 
     let lineage = match latest_lineage(home, survey) {
         Ok(lineage) => lineage,
         Err(error) => {
-            let cure = "install the committee file that all members agreed on as config/committee.toml";
+            let cure = "copy the cluster's committee file to config/committee.toml";
             return Finding::ill(about, error.to_string(), cure);
         }
     };
@@ -127,17 +128,25 @@ fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> 
     let mut newcomers =
         survey.iter().flat_map(|(_, report)| list(report, "changes")).flat_map(|change| list(change, "come"));
     match members.iter().position(|member| *member == own) {
-        Some(id) => Finding::well(about, format!("its keys are those of member {id} of {}", members.len())),
+        Some(id) => Finding::well(
+            about,
+            format!("the keys belong to replica {id} in a committee of {}", members.len()),
+        ),
         // The finding about the change says why it waits.
-        None if newcomers.any(|new| new["code"] == code.as_str()) => {
-            Finding::well(about, format!("it is no member yet, but an open change adds it (code {code})"))
-        }
+        None if newcomers.any(|new| new["code"] == code.as_str()) => Finding::well(
+            about,
+            format!("this replica is not a member yet, but an open change adds it (code {code})"),
+        ),
         None => Finding::ill(
             about,
-            format!("its keys are not in its committee file: it is no member yet, and its code is {code}"),
-            "if this is a new machine, start it and have a member propose it (`outvote committee add` or `replace`). A proposal is \
-             cancelled when it expires or another change takes effect first. Otherwise install the committee file that names these \
-             keys, or restore the keys that belong here",
+            format!(
+                "this replica is not a member yet, because its keys are not in the committee file. Its \
+                 code is {code}"
+            ),
+            "if this is a new replica, start it and ask a member to propose it with `outvote committee \
+             add` or `outvote committee replace`. A proposal is cancelled when it expires or another \
+             change takes effect first. Otherwise install the committee file that lists these keys, or \
+             restore this replica's original keys",
         ),
     }
 }
@@ -152,11 +161,7 @@ fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
     let holder = outvote_node::text_file::read_small(&file).unwrap_or_default();
     findings.push(Finding::well(
         format!("{name}: process"),
-        if is_used {
-            format!("process {} runs it", holder.trim())
-        } else {
-            "it does not run at the moment".into()
-        },
+        if is_used { format!("running as process {}", holder.trim()) } else { "not running".into() },
     ));
 }
 
@@ -170,40 +175,59 @@ fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
             findings.push(if free >= FREE_MIN {
                 Finding::well(about.clone(), words)
             } else {
-                Finding::ill(about.clone(), words, "free some space: a replica stops when its disk is full")
+                Finding::ill(
+                    about.clone(),
+                    words,
+                    "free some space, because a replica stops when its disk is full",
+                )
             });
         }
         Err(error) => {
-            findings.push(Finding::ill(about.clone(), error.to_string(), "check that the folder exists"))
+            findings.push(Finding::ill(about.clone(), error.to_string(), "check that the directory exists"))
         }
     }
     if let Some(medium) = unfit(path) {
         findings.push(Finding::note(
             about.clone(),
-            format!("it lies on {medium}"),
-            "move the home to a disk of this machine: a replica that loses what it promised never votes again with its key",
+            format!("the data is stored on {medium}"),
+            "move the replica directory to a local disk. A replica that loses its persisted voting \
+             state can never vote with its key again",
         ));
     }
     match flush_time(path) {
         Ok(time) if time <= FLUSH_MAX => {
-            findings.push(Finding::well(about, format!("a flush takes {:.1} ms", time.as_secs_f64() * 1000.0)));
+            findings
+                .push(Finding::well(about, format!("an fsync takes {:.1} ms", time.as_secs_f64() * 1000.0)));
         }
         Ok(time) => findings.push(Finding::ill(
             about,
-            format!("a flush takes {:.0} ms, and every vote waits for one", time.as_secs_f64() * 1000.0),
-            "use a faster disk, or raise timeouts.view_ms so that a slow disk does not look like a dead leader",
+            format!("an fsync takes {:.0} ms, and every vote waits for one", time.as_secs_f64() * 1000.0),
+            "use a faster disk, or raise timeouts.view_ms so that a slow disk is not mistaken for a \
+             failed leader",
         )),
         Err(error) if error.kind() == ErrorKind::TimedOut => findings.push(Finding::ill(
             about,
-            "it hangs: some small writes did not come to their end",
-            "check the disk or the volume under its data/, and the system's log; its replica votes for nothing new meanwhile",
+            "the disk is hung: a few small test writes did not finish",
+            "check the disk that contains the data/ directory, and the system log. The replica cannot \
+             vote until the disk recovers",
         )),
         // This is expected: only the owner should have write access.
         Err(error) if error.kind() == ErrorKind::PermissionDenied && owner_of(home) != geteuid().as_raw() => {
-            findings.push(Finding::note(about, "its speed was not measured: this user may not write there", as_owner(home)));
+            findings.push(Finding::note(
+                about,
+                "the disk's speed was not measured, because this user cannot write to the directory",
+                as_owner(home),
+            ));
         }
-        Err(error) if error.kind() == ErrorKind::PermissionDenied || error.kind() == ErrorKind::ReadOnlyFilesystem => {
-            findings.push(Finding::ill(about, format!("cannot write: {error}"), "give its owner write access"));
+        Err(error)
+            if error.kind() == ErrorKind::PermissionDenied
+                || error.kind() == ErrorKind::ReadOnlyFilesystem =>
+        {
+            findings.push(Finding::ill(
+                about,
+                format!("cannot write: {error}"),
+                "give the directory's owner write access",
+            ));
         }
         Err(error) => findings.push(Finding::ill(about, format!("cannot write: {error}"), "check the disk")),
     }

@@ -20,7 +20,7 @@ use serde_json::json;
 /// The command only reports problems and does not change anything.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Example: outvote doctor --home ./ada\nExit code 0 if all is well, 1 if something is not."
+    after_help = "Example: outvote doctor --home ./ada\nExits with code 0 if all checks pass, and 1 otherwise."
 )]
 pub struct Doctor {
     #[command(flatten)]
@@ -80,7 +80,9 @@ impl Doctor {
             }
             // The check of the replica directory has already reported this error.
             Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
-            Err(failure) => findings.push(Finding::ill("committee", failure.to_string(), "see the message")),
+            Err(failure) => {
+                findings.push(Finding::ill("committee", failure.to_string(), "fix the error above"))
+            }
         }
         let ills = findings.iter().filter(|finding| !finding.ok).count();
         output
@@ -88,7 +90,7 @@ impl Doctor {
         if ills == 0 {
             Ok(())
         } else {
-            Err(Failure::failed(format!("{ills} of {} checks found something wrong", findings.len())))
+            Err(Failure::failed(format!("{ills} of {} checks failed", findings.len())))
         }
     }
 }
@@ -110,7 +112,7 @@ fn in_words(findings: &[Finding], ills: usize, names: &[String]) -> String {
         let mark = match (finding.ok, finding.cure.is_empty()) {
             (true, true) => "ok   ",
             (true, false) => "note ",
-            (false, _) => "WRONG",
+            (false, _) => "FAIL ",
         };
         let machine = machine(finding, names);
         text.push_str(&format!("{mark} {}{machine}: {}\n", finding.about, finding.found));
@@ -119,7 +121,7 @@ fn in_words(findings: &[Finding], ills: usize, names: &[String]) -> String {
         }
     }
     if ills == 0 {
-        text.push_str("all is well");
+        text.push_str("All checks passed.");
     }
     text
 }

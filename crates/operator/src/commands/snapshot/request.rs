@@ -23,10 +23,11 @@ impl Request {
         let (request, file) = (Consent::request(&self.file)?.to_hex(), self.file.display());
         output.print(&json!({"request": request, "file": self.file.to_string_lossy()}), |_| {
             format!(
-                "1. All members stop their replicas, the leader last (`outvote status` names it).\n\
-                 2. Each of the others runs this, and sends you the file:\n\
+                "1. All operators stop their replicas. Stop the leader last (`outvote status` shows \
+                 which it is).\n\
+                 2. Each of the other operators runs this command, and sends you the file:\n\
                  \x20  outvote snapshot sign {request} > NAME.signed\n\
-                 3. You save the state:\n\
+                 3. You save the snapshot:\n\
                  \x20  outvote snapshot save -o {file} --signed NAME.signed..."
             )
         })

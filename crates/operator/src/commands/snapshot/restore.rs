@@ -27,7 +27,10 @@ impl Restore {
         source.check_room(home.root(), 1)?;
         source.restore(&home)?;
         output.print(&json!({"home": home.root().to_string_lossy()}), |_| {
-            format!("{shown} has the state with which its cluster began: start it, and it catches up")
+            format!(
+                "Restored the cluster's initial state in {shown}. Start the replica, and it will catch \
+                 up with the others."
+            )
         })
     }
 }

@@ -64,7 +64,10 @@ impl Save {
         shown["key"] = json!(key.to_string_lossy());
         output.print(&shown, |shown| {
             let (file, key, words) = (self.file.display(), key.display(), in_words(shown));
-            format!("{file} is saved: {words}\n{key} goes with it, and names the cluster that goes on")
+            format!(
+                "Saved {file}. {words}\n\
+                 Keep {key} with the snapshot: that key signs the handover to the new cluster."
+            )
         })
     }
 
@@ -76,12 +79,12 @@ impl Save {
             let replica = open_replica(hooks, home, None)?;
             let (snapshot, faults) =
                 with_bar("saving the state", |tell| saving.run_with(replica, &consents, tell))?;
-            faults.iter().for_each(|fault| note(&format!("not counted: {fault}")));
+            faults.iter().for_each(|fault| note(&format!("warning: a signature was ignored: {fault}")));
             Moved::Signed.mark(home)?;
             return Ok(snapshot);
         }
         if !consents.is_empty() {
-            return Err(Failure::usage("with --signed, name one replica's home with --home: your own"));
+            return Err(Failure::usage("with --signed, pass only your own replica directory as --home"));
         }
         let (mut replicas, mut application) = (Vec::new(), None);
         for home in &homes {
@@ -91,7 +94,7 @@ impl Save {
         }
         let (snapshot, rotten) = with_bar("saving the state", |tell| saving.run(replicas, tell))?;
         for (id, why) in rotten {
-            note(&format!("the state of replica {id} is not what all signed: {why}"));
+            note(&format!("warning: the state of replica {id} differs from the signed state: {why}"));
         }
         // Errors are ignored: the marker only warns operators, and the snapshot is complete without
         // it.
@@ -134,7 +137,7 @@ pub(super) fn open_replica(
     let home = Home::new(path);
     if !files::is_there(&home.config())? {
         return Err(Failure::usage(format!(
-            "{} is neither the folder of a demo nor a replica's home: name one with --home",
+            "{} is neither a cluster directory nor a replica directory. Pass the right one with --home",
             path.display()
         )));
     }
@@ -142,5 +145,8 @@ pub(super) fn open_replica(
 }
 
 fn still_runs(place: &Path) -> Failure {
-    Failure::failed(format!("a demo runs in {}: stop it with Ctrl-C, and save then", place.display()))
+    Failure::failed(format!(
+        "a demo is running in {}. Stop it with Ctrl-C, and then save the snapshot",
+        place.display()
+    ))
 }

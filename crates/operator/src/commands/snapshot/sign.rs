@@ -41,7 +41,8 @@ impl Sign {
         output
             .print(&json!({"replica": replica.0, "block": block.0, "signed": signed}), |_| signed.clone())?;
         note(&format!(
-            "replica {replica} signed its state after block {block}: send this to the member who asked"
+            "Replica {replica} signed its state after block {block}. Send the output to the operator \
+             who requested the snapshot."
         ));
         Ok(())
     }
@@ -49,7 +50,8 @@ impl Sign {
 
 fn request(text: &str) -> Result<PublicKey, String> {
     PublicKey::from_hex(text.trim()).ok_or_else(|| {
-        "a request is the 64 characters that `outvote snapshot request` printed: copy all of them".into()
+        "the request must be the 64 characters that `outvote snapshot request` printed. Copy all of them"
+            .into()
     })
 }
 
@@ -62,7 +64,8 @@ pub(super) fn read_signed(path: &Path) -> Result<Consent, Failure> {
     Consent::from_bytes(&bytes).ok_or_else(|| {
         let path = path.display();
         Failure::usage(format!(
-            "{path} holds no member's signatures: give all that `outvote snapshot sign` printed"
+            "{path} does not contain a replica's signatures. It must contain the complete output of \
+             `outvote snapshot sign`"
         ))
     })
 }

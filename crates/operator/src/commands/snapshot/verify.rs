@@ -57,12 +57,14 @@ pub(super) fn in_words(shown: &Value) -> String {
         String::new()
     } else {
         format!(
-            "\nits members had changed, so compare their committee with `outvote committee show`: {}",
+            "\nThe cluster's members had changed, so check that `outvote committee show` prints this \
+             committee digest: {}",
             word("committee")
         )
     };
     format!(
-        "it holds the state of the application `{}` after block {} ({day})\n{signers} of {} replicas of the {} cluster {} signed it{later}",
+        "The snapshot contains the state of the application `{}` after block {} ({day}).\n\
+         It is signed by {signers} of {} replicas of the {} cluster {}.{later}",
         word("application"),
         shown["block"],
         shown["replicas"],

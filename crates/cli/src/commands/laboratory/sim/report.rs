@@ -67,7 +67,12 @@ pub(super) fn in_words(report: &Report) -> String {
         }
     };
     format!(
-        "{} seeds from {}: {} violations, {} stalls\n{} operations committed, {} views entered, {:.0} simulated seconds in {:.1} s ({:.1} seeds a second)\nfaults: {}\ncoverage: {} of {} pairs of message, state and fault were seen together{never}\ntrace hash {}",
+        "{} seeds from {}: {} violations, {} stalls\n\
+         {} operations committed, {} views entered, {:.0} simulated seconds in {:.1} s ({:.1} seeds \
+         per second)\n\
+         faults: {}\n\
+         coverage: {} of {} pairs of message, state and fault were seen together{never}\n\
+         trace hash {}",
         report.seeds,
         report.first_seed,
         report.violations,
