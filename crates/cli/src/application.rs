@@ -5,7 +5,7 @@ use crate::failure::Failure;
 use crate::files;
 use clap::ValueEnum;
 use outvote::{Application, Home, NodeError};
-use outvote_operator::snapshot_source::Source;
+use outvote_operator::snapshot_source::SnapshotSource;
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -79,7 +79,7 @@ impl App {
     }
 
     /// Fails if the snapshot belongs to an application that this program does not include.
-    pub(crate) fn check_snapshot(source: &Source) -> Result<(), Failure> {
+    pub(crate) fn check_snapshot(source: &SnapshotSource) -> Result<(), Failure> {
         let name = source.application();
         if Self::named(&name).is_some() {
             return Ok(());

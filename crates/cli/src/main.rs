@@ -6,11 +6,11 @@
 //! crate is internal to Outvote.
 
 mod application;
+mod browser;
 mod command_line;
 mod commands;
-mod desktop;
 mod hooks;
-mod page;
+mod http_probe;
 
 use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
@@ -73,7 +73,7 @@ enum Command {
     Kv(commands::kv::Kv),
 
     // The testing and benchmark commands. Clap supports only one list of commands, so these are
-    // hidden and `with_laboratory` lists them separately.
+    // hidden and `command_parser` lists them separately.
     /// Simulates whole clusters with faults and liars.
     #[command(hide = true)]
     Sim(commands::laboratory::Sim),
@@ -97,10 +97,10 @@ enum Command {
 
 /// Builds the command-line parser. Its help lists the everyday commands first, and the testing and
 /// benchmark commands under their own heading.
-fn with_laboratory() -> clap::Command {
+fn command_parser() -> clap::Command {
     let command = Arguments::command();
-    let of_laboratory = command.get_subcommands().filter(|one| one.is_hide_set());
-    let laboratory: String = of_laboratory
+    let hidden_commands = command.get_subcommands().filter(|one| one.is_hide_set());
+    let laboratory: String = hidden_commands
         .map(|one| {
             let about = one.get_about().map(ToString::to_string).unwrap_or_default();
             format!("  {:<9}  {}\n", one.get_name(), about.trim_end_matches('.'))
@@ -122,14 +122,14 @@ fn with_laboratory() -> clap::Command {
 fn parsed() -> Result<Arguments, clap::Error> {
     let words = command_line::with_help_last(std::env::args_os().collect());
     let words = text_arguments::in_order(words, &Arguments::command());
-    command_line::parse(with_laboratory(), words).or_else(|error: clap::Error| {
+    command_line::parse(command_parser(), words).or_else(|error: clap::Error| {
         if error.kind() != ErrorKind::UnknownArgument {
             return Err(error);
         }
         let mut words: Vec<OsString> = std::env::args_os().collect();
         words.insert(1, "demo".into());
         // If `demo` does not know the option either, report the original error.
-        command_line::parse(with_laboratory(), words).map_err(|as_demo| match as_demo.kind() {
+        command_line::parse(command_parser(), words).map_err(|as_demo| match as_demo.kind() {
             ErrorKind::UnknownArgument => error,
             _ => as_demo,
         })
@@ -137,7 +137,7 @@ fn parsed() -> Result<Arguments, clap::Error> {
 }
 
 fn main() -> ExitCode {
-    outvote_operator::memory::keep_private();
+    outvote_operator::memory::protect_secrets();
     first_process::handle_signals();
     let arguments = match parsed() {
         Ok(arguments) => arguments,

@@ -46,32 +46,32 @@
 mod command;
 mod program;
 
-mod log_lines;
-mod members;
-mod moved;
+mod fork;
+mod log_writer;
+mod membership;
 mod parameters;
-mod split;
+mod snapshot_marker;
 mod votes;
 
 // These modules are public only for the `outvote` program, and have no stable interface.
 #[doc(hidden)]
 pub mod arguments;
 #[doc(hidden)]
-pub mod cluster_folder;
+pub mod cluster_dir;
 #[doc(hidden)]
 pub mod commands;
 #[doc(hidden)]
+pub mod file_system;
+#[doc(hidden)]
 pub mod hooks;
 #[doc(hidden)]
-pub mod medium;
-#[doc(hidden)]
 pub mod memory;
+#[doc(hidden)]
+pub mod mode_option;
 #[doc(hidden)]
 pub mod proof_file;
 #[doc(hidden)]
 pub mod snapshot_source;
-#[doc(hidden)]
-pub mod trust;
 
 pub use command::Command;
 pub use program::{Program, main};

@@ -81,7 +81,7 @@ impl Program {
     #[must_use = "return the exit code from your `main`"]
     pub fn run(self, command: Command) -> ExitCode {
         program_name::set(self.name);
-        memory::keep_private();
+        memory::protect_secrets();
         first_process::handle_signals();
         let hooks: Arc<dyn Hooks> = Arc::new(self.hooks);
         // Tokio panics if a runtime is started on a thread that already drives one.

@@ -11,7 +11,7 @@ pub const IS_EVIDENCE: &str = "it is evidence that a replica lied. Check it with
 
 /// Removes line breaks inside JSON strings. Valid JSON has none, so they come from a program that
 /// wrapped long lines. The signatures later show whether the repaired text is authentic.
-pub fn unwrapped(text: &str) -> Cow<'_, str> {
+pub fn unwrap_lines(text: &str) -> Cow<'_, str> {
     let mut whole = String::new();
     let (mut rest, mut is_changed) = (text, false);
     while let Some((before, string)) = rest.split_once('"') {
@@ -69,7 +69,7 @@ fn join(inside: &str, whole: &mut String) {
 }
 
 /// Identifies which kind of Outvote file `text` is, and returns a hint on how to use it.
-pub fn mistaken_for(text: &str) -> Option<&'static str> {
+pub fn identify_file(text: &str) -> Option<&'static str> {
     let Ok(value) = serde_json::from_str::<Value>(text) else {
         return text.contains("[[member]]").then_some("it is a committee file. Pass it with `--committee`");
     };

@@ -9,17 +9,17 @@ use outvote_types::{Handover, Handovers};
 use std::path::{Path, PathBuf};
 
 /// The approximate size of a replica's database per byte of snapshot.
-const DATABASE_SHARE: u64 = 3;
+const DATABASE_OVERHEAD_FACTOR: u64 = 3;
 /// The disk space for the rest of a replica directory, including its log.
-const HOME_BYTES: u64 = 32 << 20;
+const REPLICA_DIR_BYTES: u64 = 32 << 20;
 
 /// A snapshot, with verified signatures, from which a new cluster starts.
-pub struct Source {
+pub struct SnapshotSource {
     path: PathBuf,
     snapshot: Snapshot,
 }
 
-impl Source {
+impl SnapshotSource {
     pub fn open(path: &Path) -> Result<Self, Failure> {
         Ok(Self { path: path.into(), snapshot: Snapshot::open(path)? })
     }
@@ -60,9 +60,9 @@ impl Source {
     }
 
     /// Checks in advance that the disk has space for `homes` replica directories.
-    pub fn check_room(&self, folder: &Path, homes: usize) -> Result<(), Failure> {
+    pub fn check_disk_space(&self, folder: &Path, homes: usize) -> Result<(), Failure> {
         let bytes = std::fs::metadata(&self.path).map(|file| file.len()).unwrap_or_default();
-        let needed = bytes.saturating_mul(DATABASE_SHARE).saturating_add(HOME_BYTES);
+        let needed = bytes.saturating_mul(DATABASE_OVERHEAD_FACTOR).saturating_add(REPLICA_DIR_BYTES);
         let needed = needed.saturating_mul(homes as u64);
         // If the free space is unknown, continue. A full disk will cause an error later.
         let Ok(disk) = rustix::fs::statvfs(folder) else { return Ok(()) };
@@ -88,18 +88,18 @@ impl Source {
     ) -> Result<(), Failure> {
         let homes: Vec<Home> = homes.iter().map(Home::new).collect();
         let copied =
-            with_bar("copying the state", |tell| self.snapshot.fill(&homes, committee, handovers, tell));
+            with_spinner("copying the state", |tell| self.snapshot.fill(&homes, committee, handovers, tell));
         Ok(copied?)
     }
 
     /// Restores a cluster's initial state into one replica directory.
     pub fn restore(&self, home: &Home) -> Result<(), Failure> {
-        Ok(with_bar("copying the state", |tell| self.snapshot.restore_telling(home, tell))?)
+        Ok(with_spinner("copying the state", |tell| self.snapshot.restore_telling(home, tell))?)
     }
 }
 
 /// Runs `work` with a spinner that shows how many bytes it has processed.
-pub fn with_bar<T>(what: &'static str, work: impl FnOnce(&dyn Fn(u64)) -> T) -> T {
+pub fn with_spinner<T>(what: &'static str, work: impl FnOnce(&dyn Fn(u64)) -> T) -> T {
     let bar = ProgressBar::new_spinner().with_message(what);
     let done = work(&|bytes| bar.set_message(format!("{what}: {} MiB", bytes >> 20)));
     bar.finish_and_clear();

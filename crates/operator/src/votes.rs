@@ -12,28 +12,28 @@ pub(crate) struct Votes {
     /// The quorum size.
     pub(crate) needed: u64,
     /// Replicas that respond and can vote.
-    pub(crate) there: u64,
+    pub(crate) voting: u64,
     /// Replicas that respond but have permanently lost their vote.
     pub(crate) lost: u64,
     /// Replicas that respond but cannot vote because their clock is wrong.
-    pub(crate) mistimed: u64,
+    pub(crate) wrong_clocks: u64,
     /// Replicas that are certainly unavailable: they run on this machine and do not respond, or
     /// they belong to another cluster.
-    pub(crate) away: u64,
+    pub(crate) offline: u64,
     /// Replicas that this machine cannot reach, but other replicas can.
-    pub(crate) hidden: u64,
+    pub(crate) reachable_by_peers: u64,
     /// Replicas that neither this machine nor any responding replica can reach. They may still
     /// reach each other.
-    pub(crate) unseen: u64,
+    pub(crate) unreachable: u64,
 }
 
 /// Whether the cluster has enough votes to commit blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum VoteSupply {
+pub(crate) enum QuorumStatus {
     /// A quorum of replicas can vote.
-    Enough,
+    Available,
     /// Fewer than a quorum can vote.
-    TooFew,
+    Lost,
     /// The replicas that this machine cannot reach might form a quorum among themselves.
     Unknown,
 }
@@ -51,35 +51,35 @@ impl Votes {
     fn place(&mut self, replica: &Value) -> &mut u64 {
         let text = |name: &str| replica[name].as_str().unwrap_or_default();
         if replica["reachable"] == true {
-            let is_mistimed = replica["clock_wrong"] == true
+            let has_wrong_clock = replica["clock_wrong"] == true
                 && replica["clock_ahead_us"].as_i64().is_some_and(costs_the_vote);
-            return match (replica["observer"] == true, is_mistimed) {
+            return match (replica["observer"] == true, has_wrong_clock) {
                 (true, _) => &mut self.lost,
-                (_, true) => &mut self.mistimed,
-                _ => &mut self.there,
+                (_, true) => &mut self.wrong_clocks,
+                _ => &mut self.voting,
             };
         }
         let is_reached = replica["reached_by"].as_array().is_some_and(|by| !by.is_empty());
         match (is_here(text("address")) || !text("other_cluster").is_empty(), is_reached) {
-            (true, _) => &mut self.away,
-            (_, true) => &mut self.hidden,
-            _ => &mut self.unseen,
+            (true, _) => &mut self.offline,
+            (_, true) => &mut self.reachable_by_peers,
+            _ => &mut self.unreachable,
         }
     }
 
-    pub(crate) fn supply(&self) -> VoteSupply {
-        if self.there + self.hidden >= self.needed {
-            VoteSupply::Enough
-        } else if self.unseen + self.hidden >= self.needed {
-            VoteSupply::Unknown
+    pub(crate) fn quorum_status(&self) -> QuorumStatus {
+        if self.voting + self.reachable_by_peers >= self.needed {
+            QuorumStatus::Available
+        } else if self.unreachable + self.reachable_by_peers >= self.needed {
+            QuorumStatus::Unknown
         } else {
-            VoteSupply::TooFew
+            QuorumStatus::Lost
         }
     }
 
     /// Returns the number of replicas that do not respond to this machine, for any reason.
-    pub(crate) fn silent(&self) -> u64 {
-        self.away + self.hidden + self.unseen
+    pub(crate) fn not_responding(&self) -> u64 {
+        self.offline + self.reachable_by_peers + self.unreachable
     }
 
     /// Returns how many replicas may be missing without losing the quorum.
@@ -87,9 +87,9 @@ impl Votes {
         self.n.saturating_sub(self.needed)
     }
 
-    /// Describes the conditions that the replicas counted in `there` meet.
+    /// Describes the conditions that the replicas counted in `voting` meet.
     pub(crate) fn condition(&self) -> &'static str {
-        match (self.lost > 0, self.mistimed > 0) {
+        match (self.lost > 0, self.wrong_clocks > 0) {
             (false, false) => "respond",
             (true, false) => "respond and can vote",
             (false, true) => "respond and have a correct clock",
@@ -100,21 +100,21 @@ impl Votes {
     /// Explains why there is no quorum, or why this machine cannot tell. Returns `None` if there is
     /// one.
     pub(crate) fn shortage(&self) -> Option<String> {
-        let Self { n, needed, there, .. } = *self;
-        match self.supply() {
-            VoteSupply::Enough => None,
-            VoteSupply::TooFew if self.lost + self.mistimed == 0 => Some(format!(
+        let Self { n, needed, voting, .. } = *self;
+        match self.quorum_status() {
+            QuorumStatus::Available => None,
+            QuorumStatus::Lost if self.lost + self.wrong_clocks == 0 => Some(format!(
                 "{} replicas are offline, but the cluster tolerates only {}",
-                self.silent(),
+                self.not_responding(),
                 self.spare()
             )),
-            VoteSupply::TooFew => {
-                Some(format!("only {there} of {n} replicas {}, but {needed} are needed", self.condition()))
+            QuorumStatus::Lost => {
+                Some(format!("only {voting} of {n} replicas {}, but {needed} are needed", self.condition()))
             }
-            VoteSupply::Unknown => Some(format!(
+            QuorumStatus::Unknown => Some(format!(
                 "this machine can reach only {} of {n} replicas, so it cannot tell whether the others \
                  have a quorum",
-                n.saturating_sub(self.silent())
+                n.saturating_sub(self.not_responding())
             )),
         }
     }

@@ -2,19 +2,19 @@
 //! machine.
 
 mod advice;
-mod questions;
+mod prompts;
 
 use crate::commands::laboratory;
 use crate::failure::Failure;
 use crate::output::{Output, line};
 use advice::Advice;
 use clap::{Args, ValueEnum};
-use questions::Questions;
+use prompts::Prompts;
 use serde::{Deserialize, Serialize};
 use std::io::IsTerminal as _;
 
 /// The longest plausible round-trip time, in milliseconds.
-const APART_MS_MAX: u32 = 60_000;
+const ROUND_TRIP_MS_MAX: u32 = 60_000;
 
 /// Recommends a mode and a number of replicas, explains which faults they tolerate, and measures
 /// them here.
@@ -30,7 +30,7 @@ pub(crate) struct Advise {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=128))]
     replicas: Option<u16>,
     /// The round-trip time between the machines in milliseconds, as shown by `ping`.
-    #[arg(long, value_parser = clap::value_parser!(u32).range(..=i64::from(APART_MS_MAX)))]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(..=i64::from(ROUND_TRIP_MS_MAX)))]
     apart_ms: Option<u32>,
     /// The peak number of writes per second that you expect.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
@@ -53,7 +53,7 @@ pub(crate) enum Trusted {
 
 /// The user's answers, on which the recommendation is based.
 #[derive(Clone, Copy, Debug)]
-struct Situation {
+struct Requirements {
     trusted: Trusted,
     machines: usize,
     apart_ms: u32,
@@ -62,7 +62,7 @@ struct Situation {
 
 /// The measurements for one mode.
 #[derive(Clone, Debug, Deserialize, Serialize)]
-pub(crate) struct Figures {
+pub(crate) struct Measurements {
     pub(crate) mode: String,
     pub(crate) replicas: usize,
     /// The maximum throughput.
@@ -83,39 +83,39 @@ pub(crate) struct Figures {
 
 impl Advise {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let is_asked =
+        let is_interactive =
             output == Output::Text && std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
-        let situation = self.situation(&mut Questions::new(is_asked))?;
-        let mut advice = Advice::of(situation)?;
+        let requirements = self.requirements(&mut Prompts::new(is_interactive))?;
+        let mut advice = Advice::of(requirements)?;
         if output == Output::Text {
             // Print the recommendation first, because the measurements take a while and the user
             // may interrupt them.
-            line(&advice.in_words())?;
+            line(&advice.to_text())?;
         }
         if !self.no_measure {
-            advice.measured = laboratory::figures(advice.quorum, advice.situation.ops_per_s);
+            advice.measured = laboratory::figures(advice.quorum, advice.requirements.ops_per_s);
         }
-        output.print(&advice.in_json(), |_| advice.measured_in_words())
+        output.print(&advice.to_json_value(), |_| advice.format_measurements())
     }
 
-    fn situation(&self, questions: &mut Questions) -> Result<Situation, Failure> {
+    fn requirements(&self, questions: &mut Prompts) -> Result<Requirements, Failure> {
         let trusted = match self.trust {
             Some(trusted) => trusted,
             None => questions.trusted()?,
         };
-        let usual = if trusted == Trusted::Nobody { 4 } else { 3 };
-        let mut number = |given: Option<u32>, question: &str, range, usual| match given {
+        let default_answer = if trusted == Trusted::Nobody { 4 } else { 3 };
+        let mut number = |given: Option<u32>, question: &str, range, default_answer| match given {
             Some(number) => Ok(number),
-            None => questions.number(question, range, usual),
+            None => questions.number(question, range, default_answer),
         };
         let machines =
-            number(self.replicas.map(u32::from), "How many machines do you have?", 1..=128, usual)?;
+            number(self.replicas.map(u32::from), "How many machines do you have?", 1..=128, default_answer)?;
         let apart =
             "What is the round-trip time between them in milliseconds (0 in one room, 30 in one country)?";
-        Ok(Situation {
+        Ok(Requirements {
             trusted,
             machines: usize::try_from(machines).unwrap_or(usize::MAX),
-            apart_ms: number(self.apart_ms, apart, 0..=APART_MS_MAX, 0)?,
+            apart_ms: number(self.apart_ms, apart, 0..=ROUND_TRIP_MS_MAX, 0)?,
             ops_per_s: number(
                 self.ops_per_s,
                 "How many writes per second do you expect at peak?",

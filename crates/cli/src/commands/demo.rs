@@ -1,38 +1,38 @@
 //! `outvote demo`: runs and supervises a local cluster of replica processes until Ctrl-C.
 
 use crate::application::App;
-use crate::desktop;
+use crate::browser;
 use crate::failure::Failure;
 use crate::first_process::leave_to_command;
 use crate::home_folder::HomeFolder;
+use crate::http_probe::{get, livez};
 use crate::output::{Output, note};
-use crate::page::{get, livez};
 use clap::Args;
 use greeting::greet;
 use outvote_crypto::shell::shell_word;
 use outvote_node::new_folder::NewFolder;
-use outvote_operator::cluster_folder::{ClusterFolder, FIRST_PORT, Founding, check_ports};
-use outvote_operator::snapshot_source::Source;
-use outvote_operator::trust::Trust;
+use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, FIRST_PORT, check_ports};
+use outvote_operator::mode_option::ModeOption;
+use outvote_operator::snapshot_source::SnapshotSource;
 use outvote_types::Mode;
+use replica_process::{ReplicaProcess, stop};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::{Duration, Instant};
-use supervised::{Supervised, stop};
 use tokio::signal::unix::{SignalKind, signal};
 
 mod greeting;
-mod supervised;
+mod replica_process;
 
 /// How often to check for replica processes that have exited.
-const WATCH_EVERY: Duration = Duration::from_millis(200);
+const WATCH_INTERVAL: Duration = Duration::from_millis(200);
 /// How often to check whether the web server has started.
-const LOOK_EVERY: Duration = Duration::from_millis(25);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// How long to wait for a chat from an older version to create its lobby before printing the
 /// greeting anyway.
-const LOBBY_PATIENCE: Duration = Duration::from_secs(10);
+const LOBBY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long to wait for the web server before printing a progress note.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Runs a cluster on this machine, with one process per replica and the web app on port 4000.
 #[derive(Debug, Default, Args)]
@@ -59,7 +59,7 @@ pub(crate) struct Demo {
     no_open: bool,
     /// The fault tolerance mode. Defaults to byzantine. An existing demo keeps its mode.
     #[arg(long, value_enum)]
-    mode: Option<Trust>,
+    mode: Option<ModeOption>,
     /// Starts a new demo from this snapshot file, which `outvote snapshot save` creates.
     #[arg(long, value_name = "SNAPSHOT")]
     from: Option<PathBuf>,
@@ -67,7 +67,7 @@ pub(crate) struct Demo {
 
 impl Demo {
     pub(crate) fn run(mut self, output: Output) -> Result<(), Failure> {
-        let folder = ClusterFolder::new(self.folder.path());
+        let folder = ClusterDir::new(self.folder.path());
         // Look up the path only once, because the system reports a different one after the
         // executable is rebuilt.
         let program = std::env::current_exe().map_err(Failure::failed)?;
@@ -77,10 +77,11 @@ impl Demo {
             // Start over with as many replicas as the committee had, even if one's directory is
             // missing.
             let committee = self.folder.committee()?.committee;
-            let (places, homes) = (folder.listens(None)?, folder.numbered_homes());
-            let first = homes.first().zip(places.first());
-            let port =
-                first.and_then(|((id, _), place)| place.http.port().checked_sub(u16::try_from(*id).ok()?));
+            let (listen_addrs, homes) = (folder.listen_addresses(None)?, folder.numbered_replica_dirs());
+            let first = homes.first().zip(listen_addrs.first());
+            let port = first.and_then(|((id, _), listen_addr)| {
+                listen_addr.http.port().checked_sub(u16::try_from(*id).ok()?)
+            });
             let app = homes.first().map(|(_, home)| App::claim(home, self.app)).transpose()?;
             if let Err(why) = folder.abandon() {
                 note(&format!("{why}. The demo continues with its existing data"));
@@ -97,16 +98,16 @@ impl Demo {
     /// the user asked to start over with a new cluster.
     fn run_one(
         &self,
-        folder: &ClusterFolder,
+        folder: &ClusterDir,
         program: &Path,
         output: Output,
         is_greeted: bool,
     ) -> Result<bool, Failure> {
-        let (made, held) = if folder.committee_path().is_file() {
+        let (made, dir_lock) = if folder.committee_path().is_file() {
             self.check_cluster(folder)?;
             // Lock the directory before changing anything, because another demo may be running in
             // it.
-            let held = folder.hold()?;
+            let dir_lock = folder.lock()?;
             folder.confirm();
             if let Some(file) = folder.saved() {
                 note(&format!(
@@ -114,16 +115,16 @@ impl Demo {
                      from that snapshot, it will not receive anything that is written here"
                 ));
             }
-            (None, Some(held))
+            (None, Some(dir_lock))
         } else {
-            let from = self.from.as_deref().map(Source::open).transpose()?;
+            let from = self.from.as_deref().map(SnapshotSource::open).transpose()?;
             from.as_ref().map_or(Ok(()), App::check_snapshot)?;
-            (Some(folder.make(self.founding(), from.as_ref())?.1), None)
+            (Some(folder.make(self.cluster_settings(), from.as_ref())?.1), None)
         };
-        let places = folder.listens(self.port)?;
-        check_ports(&places)?;
-        folder.move_to(&places)?;
-        let _held = made.map_or(held, NewFolder::keep);
+        let listen_addrs = folder.listen_addresses(self.port)?;
+        check_ports(&listen_addrs)?;
+        folder.move_to(&listen_addrs)?;
+        let _dir_lock = made.map_or(dir_lock, NewFolder::keep);
         let mut app = self.app;
         for home in folder.homes() {
             // All replicas run the first replica's application, even if an earlier demo exited
@@ -132,28 +133,28 @@ impl Demo {
         }
         // Discard any leftover request to start over, such as one made during shutdown. It was
         // meant for the previous run.
-        folder.drop_wish_to_start_over();
+        folder.clear_reset_request();
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         runtime.block_on(self.supervise(folder, program, output, is_greeted))
     }
 
     /// Returns the settings for a new cluster.
-    fn founding(&self) -> Founding {
-        let mode = self.mode.unwrap_or(Trust::Byzantine);
-        let replicas = self.replicas.unwrap_or(mode.usual_replicas());
+    fn cluster_settings(&self) -> ClusterSettings {
+        let mode = self.mode.unwrap_or(ModeOption::Byzantine);
+        let replicas = self.replicas.unwrap_or(mode.default_replicas());
         let port = self.port.unwrap_or(FIRST_PORT);
-        Founding {
+        ClusterSettings {
             mode: mode.into(),
             demo: true,
             rules: outvote_chat::NEWEST_RULES,
-            ..Founding::of(replicas, port)
+            ..ClusterSettings::of(replicas, port)
         }
     }
 
     /// Checks that the existing directory contains a cluster that matches the requested size, mode
     /// and snapshot.
-    fn check_cluster(&self, folder: &ClusterFolder) -> Result<(), Failure> {
+    fn check_cluster(&self, folder: &ClusterDir) -> Result<(), Failure> {
         let (home, committee) = (self.folder.path().display(), self.folder.committee()?.committee);
         let members = committee.members.len();
         if folder.homes().is_empty() {
@@ -178,7 +179,7 @@ impl Demo {
             )));
         }
         if let Some(from) = &self.from
-            && !Source::open(from)?.led_to(&self.folder.handovers())
+            && !SnapshotSource::open(from)?.led_to(&self.folder.handovers())
         {
             return Err(Failure::usage(format!(
                 "{home} contains a cluster that was not started from {}. Choose another --home to \
@@ -191,7 +192,7 @@ impl Demo {
 
     async fn supervise(
         &self,
-        folder: &ClusterFolder,
+        folder: &ClusterDir,
         program: &Path,
         output: Output,
         mut is_greeted: bool,
@@ -200,38 +201,39 @@ impl Demo {
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         leave_to_command();
         let file = self.folder.committee()?;
-        let homes = folder.homes_of(&file);
+        let homes = folder.member_dirs(&file);
         note(&format!("starting {} replicas, with logs in {}", homes.len(), self.logs()));
         for id in (0..file.http.len()).filter(|id| homes.iter().all(|(there, _)| there != id)) {
             note(&format!("the directory of replica {id} is missing, so the others run without it"));
         }
         let mut replicas = Vec::new();
         for (id, home) in homes {
-            let page = file.http.get(id).cloned().unwrap_or_default();
-            replicas.push(Supervised::start(program, id, home, page)?);
+            let http_address = file.http.get(id).cloned().unwrap_or_default();
+            replicas.push(ReplicaProcess::start(program, id, home, http_address)?);
         }
-        let first = replicas.first().map(|replica| replica.page.clone()).unwrap_or_default();
-        let pages: Vec<String> = replicas.iter().map(|replica| replica.page.clone()).collect();
-        let is_whole = pages.len() == file.http.len();
-        let mut ready = pin!(self.is_ready(pages, is_whole));
-        let mut watch = tokio::time::interval(WATCH_EVERY);
-        let starts_over = loop {
+        let first = replicas.first().map(|replica| replica.http_address.clone()).unwrap_or_default();
+        let http_addresses: Vec<String> =
+            replicas.iter().map(|replica| replica.http_address.clone()).collect();
+        let is_complete = http_addresses.len() == file.http.len();
+        let mut ready = pin!(self.is_ready(http_addresses, is_complete));
+        let mut watch = tokio::time::interval(WATCH_INTERVAL);
+        let should_reset = loop {
             tokio::select! {
                 _ = interrupt.recv() => break false,
                 _ = terminate.recv() => break false,
                 () = &mut ready, if !is_greeted => {
                     greet(&self.folder, &file, &replicas, output)?;
                     if !self.no_open {
-                        desktop::open(&format!("http://{first}"));
+                        browser::open(&format!("http://{first}"));
                     }
                     is_greeted = true;
                 }
                 _ = watch.tick() => {
-                    if folder.take_wish_to_start_over() {
+                    if folder.take_reset_request() {
                         break true;
                     }
                     for replica in &mut replicas {
-                        replica.revive(program)?;
+                        replica.restart_if_exited(program)?;
                     }
                 }
             }
@@ -242,9 +244,9 @@ impl Demo {
             // Dropping the handles kills the replicas, which is safe because they recover from
             // crashes.
             _ = interrupt.recv() => return Ok(false),
-            _ = terminate.recv(), if starts_over => return Ok(false),
+            _ = terminate.recv(), if should_reset => return Ok(false),
         }
-        Ok(starts_over)
+        Ok(should_reset)
     }
 
     fn logs(&self) -> String {
@@ -252,22 +254,22 @@ impl Demo {
     }
 
     /// Waits until the first replica's web server responds and the chat has its lobby.
-    async fn is_ready(&self, pages: Vec<String>, is_whole: bool) {
-        let Some(first) = pages.first() else { return };
-        let mut said = Instant::now();
+    async fn is_ready(&self, http_addresses: Vec<String>, is_complete: bool) {
+        let Some(first) = http_addresses.first() else { return };
+        let mut last_note = Instant::now();
         while livez(first).await.is_none() {
-            if said.elapsed() >= SILENCE_MAX {
+            if last_note.elapsed() >= PROGRESS_INTERVAL {
                 note(&format!("still waiting for http://{first}. Check {} for errors", self.logs()));
-                said = Instant::now();
+                last_note = Instant::now();
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         // A chat stored by version 0.1.0 creates its lobby once all replicas have approved newer
         // rules. If a replica is missing, that takes a week, so do not wait.
-        let end = Instant::now() + if is_whole { LOBBY_PATIENCE } else { Duration::ZERO };
-        for page in &pages {
-            while Instant::now() < end && !has_lobby(page).await {
-                tokio::time::sleep(LOOK_EVERY).await;
+        let end = Instant::now() + if is_complete { LOBBY_TIMEOUT } else { Duration::ZERO };
+        for http_address in &http_addresses {
+            while Instant::now() < end && !has_lobby(http_address).await {
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         }
     }
@@ -275,7 +277,7 @@ impl Demo {
 
 /// Returns true if this replica's chat is past rules version 1 and so has a lobby, or if it runs
 /// another application.
-async fn has_lobby(page: &str) -> bool {
-    let answer = get(page, "/api/v1/rules").await.unwrap_or_default();
+async fn has_lobby(http_address: &str) -> bool {
+    let answer = get(http_address, "/api/v1/rules").await.unwrap_or_default();
     !answer.is_empty() && !answer.contains("\"version\":1}")
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 /// The name of the identity with which this client signs writes.
 const WRITER: &str = "kv";
 /// The error code with which the chat rejects operations that it cannot decode.
-const NOT_OURS: &str = "bad-operation";
+const BAD_OPERATION: &str = "bad-operation";
 
 /// The subcommands of `outvote kv`, for a cluster that was started with `--app kv`.
 #[derive(Debug, Subcommand)]
@@ -92,9 +92,9 @@ impl Get {
     async fn run(self, output: Output) -> Result<(), Failure> {
         let client = connect(&self.folder, None).await?;
         let answered = client.query(KvQuestion::Get { key: self.key.clone().into() }.encode()).await?;
-        let KvAnswer::Value(value) = parse(&answered.answer)? else { return Err(misfit()) };
+        let KvAnswer::Value(value) = parse(&answered.answer)? else { return Err(wrong_application()) };
         let (shown, sequence) =
-            (value.as_deref().map(in_json), self.folder.origin().number_of(answered.sequence));
+            (value.as_deref().map(to_json_value), self.folder.origin().number_of(answered.sequence));
         let result = json!({"key": self.key, "value": shown, "sequence": sequence.0});
         match &value {
             // In text mode, a script must be able to tell a missing key from an empty value.
@@ -111,18 +111,19 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
     folder.committee()?;
     let (writer, is_new) = Identities::of(folder).load_or_create(WRITER)?;
     let next_time = "your next `outvote kv put` or `outvote kv cas`".into();
-    let hearer = |operation: &[u8], outcome: Option<&Outcome>| note(&what_had_waited(operation, outcome));
-    let sender = Sender::new(folder, writer, None, next_time, Box::new(hearer))?;
+    let on_outcome =
+        |operation: &[u8], outcome: Option<&Outcome>| note(&describe_earlier_write(operation, outcome));
+    let sender = Sender::new(folder, writer, None, next_time, Box::new(on_outcome))?;
     let finished = sender.say(operation.encode()).await?;
-    if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == NOT_OURS) {
+    if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == BAD_OPERATION) {
         if is_new {
             // In a chat's directory, this key would be mistaken for a chat user's.
             sender.forget_identity();
         }
-        return Err(misfit());
+        return Err(wrong_application());
     }
     let (_, committed) = settled(finished)?;
-    let answer = committed.answer().ok_or_else(misfit)?;
+    let answer = committed.answer().ok_or_else(wrong_application)?;
     let sequence = folder.origin().number_of(committed.sequence);
     match parse(answer)? {
         KvAnswer::Stored => {
@@ -130,24 +131,24 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
         }
         KvAnswer::Mismatch { found } => {
             if output == Output::Json {
-                let shown = found.as_deref().map(in_json);
+                let shown = found.as_deref().map(to_json_value);
                 let result = json!({"stored": false, "found": shown, "sequence": sequence.0});
                 output.print(&result, |_| String::new())?;
             }
-            let there = found.map_or("nothing".into(), |value| format!("`{}`", text_of(&value)));
-            Err(refused("mismatch", &format!("the key does not have the expected value: found {there}")))
+            let actual = found.map_or("nothing".into(), |value| format!("`{}`", text_of(&value)));
+            Err(refused("mismatch", &format!("the key does not have the expected value: found {actual}")))
         }
-        _ => Err(misfit()),
+        _ => Err(wrong_application()),
     }
 }
 
 /// Describes the outcome of an earlier pending write that was sent along with this one.
-fn what_had_waited(operation: &[u8], outcome: Option<&Outcome>) -> String {
+fn describe_earlier_write(operation: &[u8], outcome: Option<&Outcome>) -> String {
     let key = match outvote_types::decode(operation) {
         Ok(KvOperation::Put { key, .. } | KvOperation::Cas { key, .. }) => text_of(&key),
         _ => "something".into(),
     };
-    let fate = match outcome {
+    let result = match outcome {
         Some(Outcome::Committed(committed)) => match committed.answer().map(KvAnswer::parse) {
             Some(Ok(KvAnswer::Mismatch { .. })) => {
                 "changed nothing, because the key did not have the expected value"
@@ -157,12 +158,12 @@ fn what_had_waited(operation: &[u8], outcome: Option<&Outcome>) -> String {
         Some(Outcome::Rejected(_)) => "was rejected",
         _ => "had already been processed",
     };
-    format!("an earlier pending write to `{key}` {fate}")
+    format!("an earlier pending write to `{key}` {result}")
 }
 
 fn parse(answer: &Answer) -> Result<KvAnswer, Failure> {
     KvAnswer::parse(answer).map_err(|error| match error {
-        KvError::Refused { code, .. } if code == NOT_OURS => misfit(),
+        KvError::Refused { code, .. } if code == BAD_OPERATION => wrong_application(),
         KvError::Refused { code, message } => refused(&code, &message),
         foreign @ KvError::Foreign(_) => Failure::failed(format!("{foreign}. Start a cluster with --app kv")),
     })
@@ -170,7 +171,7 @@ fn parse(answer: &Answer) -> Result<KvAnswer, Failure> {
 
 /// Converts a value to JSON: a string if it is UTF-8, and otherwise an object with the bytes in
 /// hexadecimal.
-fn in_json(value: &[u8]) -> Value {
+fn to_json_value(value: &[u8]) -> Value {
     match std::str::from_utf8(value) {
         Ok(text) => text.into(),
         Err(_) => json!({"hex": hex::encode(value)}),
@@ -181,6 +182,6 @@ fn text_of(value: &[u8]) -> String {
     outvote_chat::terminal::escape_lines(&String::from_utf8_lossy(value), 0)
 }
 
-fn misfit() -> Failure {
+fn wrong_application() -> Failure {
     Failure::failed("this cluster does not run the key-value store. Start one with --app kv")
 }

@@ -4,7 +4,7 @@ pub(crate) mod advise;
 pub(crate) mod demo;
 pub(crate) mod join;
 pub(crate) mod kv;
-#[cfg_attr(not(feature = "laboratory"), path = "elsewhere.rs")]
+#[cfg_attr(not(feature = "laboratory"), path = "laboratory_stubs.rs")]
 pub(crate) mod laboratory;
 pub(crate) mod receipt;
 #[cfg(feature = "demo")]

@@ -51,8 +51,8 @@ impl Traitor {
             ));
         }
         let (liar, name) = (ReplicaId(self.id), self.behaviour.name());
-        let is_believed = file.committee.mode == Mode::Federated;
-        if is_believed && self.behaviour != Behaviour::Honest {
+        let is_trusted_mode = file.committee.mode == Mode::Federated;
+        if is_trusted_mode && self.behaviour != Behaviour::Honest {
             note(&format!(
                 "warning: this cluster is in crash-tolerant (federated) mode, so it cannot outvote \
                  replica {liar}. If that replica is the leader, one lie can fork the log and stop the \
@@ -79,7 +79,7 @@ impl Traitor {
                 "Replica {liar} is now honest. If it has signed conflicting messages, it can never \
                  vote again and only follows the log."
             ),
-            _ if is_believed => format!(
+            _ if is_trusted_mode => format!(
                 "Replica {liar} is now lying ({name}), and the others trust it. Watch `outvote status` \
                  and the other replicas' web apps. Run `outvote traitor {liar} honest` to stop it, but \
                  a forked log stays forked."

@@ -2,12 +2,12 @@
 
 mod change;
 mod create;
-mod picture;
 mod show;
+mod summary;
 
 use crate::hooks::Hooks;
-use crate::trust::Trust;
-use change::{Announce, Signing, Wanted};
+use crate::mode_option::ModeOption;
+use change::{Announce, ChangeArguments, SigningOptions};
 use clap::Subcommand;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
@@ -25,12 +25,12 @@ pub enum Committee {
         id: u16,
         /// The new replica's public identity: the output of its `outvote init`, or a file that
         /// contains it.
-        public_part: String,
+        public_identity: String,
         /// The fault tolerance mode after the change. Defaults to the current mode.
         #[arg(long, value_enum)]
-        mode: Option<Trust>,
+        mode: Option<ModeOption>,
         #[command(flatten)]
-        signing: Signing,
+        signing: SigningOptions,
     },
     /// Proposes adding new replicas, and approves the change.
     #[command(after_help = "Example: outvote committee add dee.json --mode byzantine")]
@@ -38,12 +38,12 @@ pub enum Committee {
         /// Each new replica's public identity: the output of its `outvote init`, or a file that
         /// contains it.
         #[arg(required = true)]
-        public_parts: Vec<String>,
+        public_identities: Vec<String>,
         /// The fault tolerance mode after the change. Defaults to the current mode.
         #[arg(long, value_enum)]
-        mode: Option<Trust>,
+        mode: Option<ModeOption>,
         #[command(flatten)]
-        signing: Signing,
+        signing: SigningOptions,
     },
     /// Proposes removing replicas, and approves the change.
     #[command(after_help = "Example: outvote committee remove 4")]
@@ -53,18 +53,18 @@ pub enum Committee {
         ids: Vec<u16>,
         /// The fault tolerance mode after the change. Defaults to the current mode.
         #[arg(long, value_enum)]
-        mode: Option<Trust>,
+        mode: Option<ModeOption>,
         #[command(flatten)]
-        signing: Signing,
+        signing: SigningOptions,
     },
     /// Proposes a different fault tolerance mode for the same replicas, and approves the change.
     #[command(after_help = "Example: outvote committee mode byzantine")]
     Mode {
         /// The fault tolerance mode after the change.
         #[arg(value_enum)]
-        mode: Trust,
+        mode: ModeOption,
         #[command(flatten)]
-        signing: Signing,
+        signing: SigningOptions,
     },
     /// Shows a membership change that another operator has proposed, and asks you to approve it.
     #[command(after_help = "Example: outvote committee approve 7c41")]
@@ -74,7 +74,7 @@ pub enum Committee {
         #[arg(value_parser = change::digits)]
         change: String,
         #[command(flatten)]
-        signing: Signing,
+        signing: SigningOptions,
     },
     /// Withdraws your approval of a membership change.
     ///
@@ -87,7 +87,7 @@ pub enum Committee {
         #[arg(value_parser = change::digits)]
         change: String,
         #[command(flatten)]
-        signing: Signing,
+        signing: SigningOptions,
     },
     Fetch(show::Fetch),
     Address(Announce),
@@ -100,18 +100,22 @@ impl Committee {
             Self::Show(show) => show.run(output),
             Self::Fetch(fetch) => fetch.run(output),
             Self::Address(announce) => announce.run(output),
-            Self::Replace { id, public_part, mode, signing } => {
-                signing.propose(hooks, &Wanted { mode, leave: vec![id], come: vec![public_part] }, output)
-            }
-            Self::Add { public_parts, mode, signing } => {
-                signing.propose(hooks, &Wanted { mode, leave: Vec::new(), come: public_parts }, output)
-            }
+            Self::Replace { id, public_identity, mode, signing } => signing.propose(
+                hooks,
+                &ChangeArguments { mode, leave: vec![id], come: vec![public_identity] },
+                output,
+            ),
+            Self::Add { public_identities, mode, signing } => signing.propose(
+                hooks,
+                &ChangeArguments { mode, leave: Vec::new(), come: public_identities },
+                output,
+            ),
             Self::Remove { ids, mode, signing } => {
-                signing.propose(hooks, &Wanted { mode, leave: ids, come: Vec::new() }, output)
+                signing.propose(hooks, &ChangeArguments { mode, leave: ids, come: Vec::new() }, output)
             }
             Self::Mode { mode, signing } => signing.propose(
                 hooks,
-                &Wanted { mode: Some(mode), leave: Vec::new(), come: Vec::new() },
+                &ChangeArguments { mode: Some(mode), leave: Vec::new(), come: Vec::new() },
                 output,
             ),
             Self::Approve { change, signing } => signing.approve(hooks, &change, output),

@@ -78,7 +78,7 @@ fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
     if files::is_there(&own)? {
         return Ok(vec![own]);
     }
-    let homes = crate::cluster_folder::ClusterFolder::new(folder.path()).homes();
+    let homes = crate::cluster_dir::ClusterDir::new(folder.path()).homes();
     if homes.is_empty() {
         let home = folder.path().display();
         return Err(Failure::usage(format!(

@@ -1,6 +1,6 @@
 //! `outvote evidence`: lists, shows and verifies proofs that a replica lied.
 
-use crate::members::{is_out_of_reach, list};
+use crate::membership::{is_unreachable, list};
 use crate::proof_file;
 use clap::{Args, Subcommand};
 use outvote_command::connection::runtime;
@@ -72,7 +72,7 @@ impl Evidence {
                 let lists =
                     json!({"evidence": report["evidence"], "former_evidence": report["former_evidence"]});
                 let lines: Vec<String> =
-                    proofs(&report).map(|proof| in_words(proof, &report["epoch"])).collect();
+                    proofs(&report).map(|proof| to_text(proof, &report["epoch"])).collect();
                 output.print(&lists, |_| {
                     if lines.is_empty() {
                         "No replica has been caught lying.".into()
@@ -90,7 +90,7 @@ impl Evidence {
 /// Gathers the cluster's status report. Fails if no replica responds.
 fn survey(folder: &HomeFolder) -> Result<Value, Failure> {
     let (_, report) = runtime()?.block_on(following::survey(folder))?;
-    if is_out_of_reach(&report) {
+    if is_unreachable(&report) {
         return Err(Failure::failed(
             "no replica can be reached. Check that the cluster is running, or run `outvote doctor` for \
              details",
@@ -111,7 +111,7 @@ pub(crate) fn position(evidence: &Value, current_epoch: &Value) -> String {
     format!("{earlier}view {}, slot {}", evidence["view"], evidence["sequence"])
 }
 
-fn in_words(evidence: &Value, current_epoch: &Value) -> String {
+fn to_text(evidence: &Value, current_epoch: &Value) -> String {
     let text = |field: &str| evidence[field].as_str().unwrap_or_default();
     let liar = match evidence["accused"].as_u64() {
         Some(id) => format!("replica {id}"),
@@ -131,7 +131,7 @@ impl Show {
             (Some(entry), None) => output.print(entry, |entry| {
                 format!(
                     "{}\n{SIGNED_BYTES}{}",
-                    in_words(entry, &report["epoch"]),
+                    to_text(entry, &report["epoch"]),
                     entry["proof"].as_str().unwrap_or_default()
                 )
             }),
@@ -180,18 +180,17 @@ impl Verify {
             ),
             None => ", as the members were numbered then. That machine is no longer a member".into(),
         };
-        output
-            .print(&entry, |entry| format!("the proof is valid: {}{today}", in_words(entry, &current_epoch)))
+        output.print(&entry, |entry| format!("the proof is valid: {}{today}", to_text(entry, &current_epoch)))
     }
 
     fn read(&self) -> Result<Proof, Failure> {
         let text = files::read_proof(&self.file, FILE_BYTES_MAX)?;
-        let text = proof_file::unwrapped(&text);
+        let text = proof_file::unwrap_lines(&text);
         // Also accept the text output of `evidence show`.
         let proof = text.split_once(SIGNED_BYTES).map_or(&*text, |(_, bytes)| bytes);
         read_evidence(proof).map_err(|why| {
             let file = self.file.display();
-            Failure::failed(match proof_file::mistaken_for(&text) {
+            Failure::failed(match proof_file::identify_file(&text) {
                 Some(what) if what != proof_file::IS_EVIDENCE => {
                     format!("{file} is not evidence: {what}")
                 }

@@ -19,7 +19,7 @@ use std::num::NonZeroU16;
 use std::path::Path;
 
 /// The largest public identity file that is read, with room for a message around the identity.
-const PART_BYTES_MAX: u64 = 64 << 10;
+const IDENTITY_BYTES_MAX: u64 = 64 << 10;
 /// How many characters of an invalid public identity an error message quotes.
 const SHOWN_CHARACTERS: usize = 80;
 
@@ -57,7 +57,7 @@ pub struct Init {
 /// A replica's public identity, which its operator sends to the others. It contains no secrets.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct PublicPart {
+pub(crate) struct PublicIdentity {
     /// The machine's name, or empty if none was given.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) name: String,
@@ -81,7 +81,7 @@ impl Init {
         let note = |home: &Home, http: SocketAddr| {
             home.note_address(self.address.as_str(), &http.to_string(), &name)
         };
-        let (keys, http, made) = if self.again {
+        let (keys, http, new_directory) = if self.again {
             let home = Home::new(self.folder.path());
             let keys = home.keys()?;
             // Once the keys are printed they may be in use, so a later `init` must not treat the
@@ -94,12 +94,12 @@ impl Init {
             (keys, http, None)
         } else {
             let listen = self.listen.unwrap_or_else(|| self.address.listen());
-            let (_, keys, made) =
+            let (_, keys, new_directory) =
                 Home::make_with(self.folder.path(), listen, self.http, |home, _| note(home, self.http))
                     .map_err(refused)?;
-            (keys, self.http, Some(made))
+            (keys, self.http, Some(new_directory))
         };
-        let public = PublicPart {
+        let public = PublicIdentity {
             name,
             consensus_key: keys.consensus.public_key().to_hex(),
             link_key: keys.link.public_key().to_hex(),
@@ -109,13 +109,13 @@ impl Init {
         };
         output.print(&public, |public| {
             // `committee create` also accepts this text form.
-            let PublicPart { name, consensus_key, link_key, address, http, .. } = public;
+            let PublicIdentity { name, consensus_key, link_key, address, http, .. } = public;
             let name = if name.is_empty() { String::new() } else { format!("@{name}") };
             format!("{consensus_key}@{link_key}@{address}@{http}{name}{RULES_FIELD}{rules}")
         })?;
         // Keep the directory only now. Keys that were never printed are useless and would make a
         // retry of this command fail.
-        made.map(NewFolder::keep);
+        new_directory.map(NewFolder::keep);
         Ok(())
     }
 }
@@ -144,7 +144,7 @@ fn refused(error: NodeError) -> Failure {
     }
 }
 
-impl PublicPart {
+impl PublicIdentity {
     /// Returns the newest rules version with which this replica can start a cluster.
     pub(crate) fn newest_rules(&self) -> u16 {
         self.rules.map_or(1, NonZeroU16::get)
@@ -155,7 +155,7 @@ impl PublicPart {
     pub(crate) fn read(text: &str) -> Result<Self, Failure> {
         let path = Path::new(text);
         let is_file = path.is_file();
-        let content = if is_file { files::read(path, PART_BYTES_MAX)? } else { text.to_string() };
+        let content = if is_file { files::read(path, IDENTITY_BYTES_MAX)? } else { text.to_string() };
         let bad = |why: &str| {
             let what = if is_file {
                 "does not contain a public identity"

@@ -1,9 +1,9 @@
 //! `outvote start`: one replica in the foreground.
 
+use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::{Hooks, Invitation};
-use crate::log_lines::{Flushed, LogLines};
-use crate::medium::{data_of, unfit};
-use crate::moved::Moved;
+use crate::log_writer::{FlushGuard, LogWriter};
+use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
 use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
 use outvote_command::address::open_demo;
@@ -21,7 +21,7 @@ use tracing_subscriber::EnvFilter;
 
 /// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
 /// handshakes, log and database.
-const OPEN_FILES_BESIDES: u64 = 3072;
+const BASE_OPEN_FILES: u64 = 3072;
 
 /// Runs one replica in the foreground.
 ///
@@ -42,17 +42,17 @@ pub struct Start {
 
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        Moved::check(self.folder.path(), self.anyway)?;
+        SnapshotMarker::check(self.folder.path(), self.anyway)?;
         let node = hooks.open_node(Home::new(self.folder.path()))?;
         let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
-        if let Some(medium) = unfit(&data_of(self.folder.path())) {
+        if let Some(medium) = unsuitable_file_system(&data_dir(self.folder.path())) {
             tracing::warn!(
                 "this replica's data is stored on {medium}. A power failure could erase its persisted \
                  voting state, and it could then never vote with its key again. Move the replica \
                  directory to a local disk"
             );
         }
-        raise_open_files(OPEN_FILES_BESIDES + node.config().limits.client_connections as u64);
+        raise_open_files(BASE_OPEN_FILES + node.config().limits.client_connections as u64);
         // Use few network threads. On a small machine, more would only compete with the replica's
         // own threads.
         let runtime = tokio::runtime::Builder::new_multi_thread()
@@ -78,18 +78,18 @@ impl Start {
         let (handle, own) = (running.handle().clone(), own?);
         match handle.place() {
             Some(me) => tracing::info!("replica {me} serves http://{http}"),
-            None => note(&standing(hooks, &handle, &own)),
+            None => note(&membership_status(hooks, &handle, &own)),
         }
         if let Some(found) = open_demo(running.handle().committee()) {
             tracing::warn!("use this cluster only for testing: {found}");
         }
-        let links = hooks.owner_invitation(&handle, &own, &network).await;
+        let invitation = hooks.owner_invitation(&handle, &own, &network).await;
         if output == Output::Json {
-            self.greet(&running, &own, http, links.as_ref())?;
-        } else if let Some(links) = links {
-            note(&links.message);
+            self.greet(&running, &own, http, invitation.as_ref())?;
+        } else if let Some(invitation) = invitation {
+            note(&invitation.message);
         }
-        let parent = parent_gone(self.with_parent);
+        let parent = wait_for_parent_exit(self.with_parent);
         tokio::select! {
             error = running.failure() => {
                 running.stop().await;
@@ -98,7 +98,7 @@ impl Start {
             _ = interrupt.recv() => note("stopping"),
             _ = terminate.recv() => note("stopping"),
             () = parent => {}
-            () = tell_changes(hooks, &handle, &own) => {}
+            () = report_membership_changes(hooks, &handle, &own) => {}
         }
         running.stop().await;
         Ok(())
@@ -116,27 +116,27 @@ impl Start {
         running: &RunningNode,
         own: &Member,
         http: SocketAddr,
-        links: Option<&Invitation>,
+        invitation: Option<&Invitation>,
     ) -> Result<(), Failure> {
         let (handle, committee) = (running.handle(), running.handle().committee());
         let greeting = json!({
             "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
             "http": format!("http://{http}"), "code": newcomer_code(own),
-            "link": links.map(|links| &links.local), "public_link": links.and_then(|links| links.public.as_ref()),
+            "link": invitation.map(|invitation| &invitation.local), "public_link": invitation.and_then(|invitation| invitation.public.as_ref()),
         });
         line(&greeting.to_string())
     }
 }
 
 /// Describes whether this replica is a current, former or future member of the committee.
-fn standing(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> String {
+fn membership_status(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> String {
     match handle.place() {
         Some(me) => format!("The membership has changed. This machine is now replica {me}."),
         None if handle.lineage().base().former_keys.contains(&own.consensus_key) => {
             format!(
                 "This replica is no longer a member, and only directs clients to the current members.\n{}.",
-                crate::members::retirement_advice(hooks, handle.home())
+                crate::membership::retirement_advice(hooks, handle.home())
             )
         }
         None => format!(
@@ -149,7 +149,7 @@ fn standing(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> String {
 }
 
 /// Prints this replica's membership status after each membership change. Never returns.
-async fn tell_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
+async fn report_membership_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
     loop {
         handle.until_after(handle.lineage().epoch()).await;
         if handle.place().is_none() && !handle.lineage().base().former_keys.contains(&own.consensus_key) {
@@ -158,13 +158,13 @@ async fn tell_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
                  cancelled, and must be made again.",
             );
         }
-        note(&standing(hooks, handle, own));
+        note(&membership_status(hooks, handle, own));
     }
 }
 
-/// Completes when standard input is closed. Never completes if `is_asked` is false.
-async fn parent_gone(is_asked: bool) {
-    if !is_asked {
+/// Completes when standard input is closed. Never completes if `is_enabled` is false.
+async fn wait_for_parent_exit(is_enabled: bool) {
+    if !is_enabled {
         return std::future::pending().await;
     }
     let (gone, waiting) = tokio::sync::oneshot::channel();
@@ -206,7 +206,7 @@ fn network_threads() -> usize {
 }
 
 /// Installs a `tracing` subscriber, unless the program has already installed its own.
-fn start_logging(level: &str, format: LogFormat) -> Result<Option<Flushed>, Failure> {
+fn start_logging(level: &str, format: LogFormat) -> Result<Option<FlushGuard>, Failure> {
     if tracing::dispatcher::has_been_set() {
         return Ok(None);
     }
@@ -216,7 +216,7 @@ fn start_logging(level: &str, format: LogFormat) -> Result<Option<Flushed>, Fail
         ))
     })?;
     let is_terminal = std::io::stderr().is_terminal() && !is_set("NO_COLOR");
-    let (lines, flushed) = LogLines::start().map_err(Failure::failed)?;
+    let (lines, flushed) = LogWriter::start().map_err(Failure::failed)?;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(move || lines.clone())

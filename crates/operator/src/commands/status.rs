@@ -1,8 +1,8 @@
 //! `outvote status`: queries each replica for its own status and prints a table.
 
-use crate::members;
-use crate::split::Split;
-use crate::votes::{VoteSupply, Votes};
+use crate::fork::Fork;
+use crate::membership;
+use crate::votes::{QuorumStatus, Votes};
 use clap::Args;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
@@ -25,21 +25,22 @@ pub struct Status {
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let (_, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
-        output.print(&report, in_words)
+        output.print(&report, to_text)
     }
 }
 
 /// Describes the faults that the reported cluster tolerates in its mode.
-pub(crate) fn survives(report: &Value) -> String {
+pub(crate) fn fault_tolerance(report: &Value) -> String {
     let mode = report["mode"].as_str().and_then(Mode::from_name);
     let n = report["n"].as_u64().and_then(|n| usize::try_from(n).ok());
     let quorum = mode.zip(n).and_then(|(mode, n)| Quorum::of(mode, n).ok());
     quorum.map(|quorum| quorum.to_string()).unwrap_or_default()
 }
 
-fn in_words(report: &Value) -> String {
+fn to_text(report: &Value) -> String {
     let cluster = report["cluster"].as_str().unwrap_or_default();
-    let mut text = format!("cluster {}: {}\n\n", cluster.get(..16).unwrap_or_default(), survives(report));
+    let mut text =
+        format!("cluster {}: {}\n\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
     text.push_str("id  role      pid       view  committed  executed  behaviour        address                machine\n");
     for replica in report["replicas"].as_array().into_iter().flatten() {
         let role = match (replica["reachable"].as_bool(), replica["leader"].as_bool()) {
@@ -82,17 +83,17 @@ fn remarks(report: &Value) -> Vec<String> {
     let mut remarks = Vec::new();
     let votes = Votes::count(report);
     let shortage = || {
-        votes.shortage().map(|shortage| match votes.supply() {
-            VoteSupply::TooFew => {
+        votes.shortage().map(|shortage| match votes.quorum_status() {
+            QuorumStatus::Lost => {
                 format!("{shortage}, so no writes can be committed. Run `outvote doctor` for details")
             }
             _ => format!("{shortage}. Run `outvote doctor` for details"),
         })
     };
     let split =
-        Split::found(report).map(|split| format!("{}. Run `outvote doctor` for details", split.in_words()));
+        Fork::detect(report).map(|split| format!("{}. Run `outvote doctor` for details", split.to_text()));
     remarks.extend(split.or_else(shortage));
-    remarks.extend(members::remarks(report));
+    remarks.extend(membership::remarks(report));
     remarks.extend(
         list("replicas")
             .filter(|replica| replica["clock_wrong"] == true)

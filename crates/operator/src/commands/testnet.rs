@@ -1,10 +1,10 @@
 //! `outvote testnet`: creates the replica directories of a whole cluster on one machine.
 
-use crate::cluster_folder::{ClusterFolder, Founding};
+use crate::cluster_dir::{ClusterDir, ClusterSettings};
 use crate::hooks::Hooks;
+use crate::mode_option::ModeOption;
 use crate::parameters::Agreed;
-use crate::snapshot_source::Source;
-use crate::trust::Trust;
+use crate::snapshot_source::SnapshotSource;
 use clap::Args;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
@@ -22,8 +22,8 @@ pub struct Testnet {
     #[arg(short = 'n', long)]
     replicas: Option<usize>,
     /// The fault tolerance mode of the cluster.
-    #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
-    mode: Trust,
+    #[arg(long, value_enum, default_value_t = ModeOption::Byzantine)]
+    mode: ModeOption,
     /// The directory to create.
     #[arg(short = 'o', long = "folder")]
     folder: PathBuf,
@@ -43,17 +43,17 @@ pub struct Testnet {
 
 impl Testnet {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let folder = ClusterFolder::new(&self.folder);
-        let from = self.from.as_deref().map(Source::open).transpose()?;
-        let founding = Founding {
+        let folder = ClusterDir::new(&self.folder);
+        let from = self.from.as_deref().map(SnapshotSource::open).transpose()?;
+        let cluster_settings = ClusterSettings {
             mode: self.mode.into(),
-            replicas: self.replicas.unwrap_or(self.mode.usual_replicas()),
+            replicas: self.replicas.unwrap_or(self.mode.default_replicas()),
             first_port: self.starting_port,
             demo: self.demo,
             parameters: self.agreed.parameters(),
             rules: hooks.newest_rules(),
         };
-        let (file, made) = folder.make(founding, from.as_ref())?;
+        let (file, made) = folder.make(cluster_settings, from.as_ref())?;
         let cluster = file.committee.cluster_id().to_hex();
         let homes = folder.homes();
         homes.iter().try_for_each(|home| hooks.prepare_directory(home))?;

@@ -1,60 +1,60 @@
 //! Chooses a mode and a number of replicas for the user's situation, and explains the choice.
 
-use super::{Figures, Situation, Trusted};
+use super::{Measurements, Requirements, Trusted};
 use crate::failure::Failure;
 use outvote_types::{Mode, Quorum};
 use serde_json::{Value, json};
 
 /// A recommendation.
 pub(super) struct Advice {
-    pub(super) situation: Situation,
+    pub(super) requirements: Requirements,
     pub(super) quorum: Quorum,
     pub(super) mode: Mode,
     /// The measurements for both modes, or the reason why there are none.
-    pub(super) measured: Result<Vec<Figures>, String>,
+    pub(super) measured: Result<Vec<Measurements>, String>,
 }
 
 impl Advice {
-    pub(super) fn of(situation: Situation) -> Result<Self, Failure> {
-        let mode = if situation.trusted == Trusted::Nobody { Mode::Byzantine } else { Mode::Federated };
-        let quorum = suitable(mode, situation.machines).map_err(Failure::usage)?;
-        Ok(Self { situation, quorum, mode, measured: Err("skipped because of --no-measure".into()) })
+    pub(super) fn of(requirements: Requirements) -> Result<Self, Failure> {
+        let mode = if requirements.trusted == Trusted::Nobody { Mode::Byzantine } else { Mode::Federated };
+        let quorum = suitable(mode, requirements.machines).map_err(Failure::usage)?;
+        Ok(Self { requirements, quorum, mode, measured: Err("skipped because of --no-measure".into()) })
     }
 
     /// Returns true if an ordinary replicated store without proofs, such as etcd, would also do.
-    fn is_plain_enough(&self) -> bool {
-        self.situation.trusted == Trusted::Mine
+    fn plain_store_suffices(&self) -> bool {
+        self.requirements.trusted == Trusted::Mine
     }
 
     fn start(&self) -> String {
         format!("outvote demo --mode {} --replicas {}", self.mode.name(), self.quorum.n())
     }
 
-    pub(super) fn in_json(&self) -> Value {
+    pub(super) fn to_json_value(&self) -> Value {
         let figures =
-            self.measured.as_ref().map(|all| all.iter().map(|one| self.figures_in_json(one)).collect());
+            self.measured.as_ref().map(|all| all.iter().map(|one| self.result_to_json(one)).collect());
         let figures: Vec<Value> = figures.unwrap_or_default();
         json!({
             "mode": self.mode.name(), "replicas": self.quorum.n(), "liars_outvoted": self.quorum.f(),
-            "may_be_away": self.quorum.away(), "plain_store_serves": self.is_plain_enough(), "start": self.start(),
+            "may_be_away": self.quorum.away(), "plain_store_serves": self.plain_store_suffices(), "start": self.start(),
             "measured": figures, "not_measured": self.measured.as_ref().err(),
         })
     }
 
-    fn figures_in_json(&self, figures: &Figures) -> Value {
+    fn result_to_json(&self, figures: &Measurements) -> Value {
         let mut shown = json!(figures);
         shown["distance_ms"] = self.distance_ms(&figures.mode).into();
         shown
     }
 
-    pub(super) fn in_words(&self) -> String {
+    pub(super) fn to_text(&self) -> String {
         let n = self.quorum.n();
         let mut text = format!("{}: {}.\n", heading(self.mode, n), self.quorum);
         text.push_str(self.reason());
         if let Some(why) = self.other_number() {
             text.push_str(&why);
         }
-        if self.is_plain_enough() {
+        if self.plain_store_suffices() {
             text.push_str(
                 "\nIf you do not need proofs, an ordinary replicated store such as etcd or a \
                  replicated database would also do. Choose Outvote for its chat, for receipts that \
@@ -69,10 +69,10 @@ impl Advice {
         text
     }
 
-    pub(super) fn measured_in_words(&self) -> String {
+    pub(super) fn format_measurements(&self) -> String {
         match &self.measured {
             Ok(all) => {
-                let figures: String = all.iter().map(|one| self.figures_in_words(one)).collect();
+                let figures: String = all.iter().map(|one| self.format_result(one)).collect();
                 format!("\nMeasured with all replicas sharing this machine:\n{figures}")
             }
             Err(why) => format!("\nNo measurements: {why}.\n"),
@@ -80,7 +80,7 @@ impl Advice {
     }
 
     fn reason(&self) -> &'static str {
-        match self.situation.trusted {
+        match self.requirements.trusted {
             Trusted::Nobody => "If a replica lies or is compromised, the others outvote it.\n",
             Trusted::Friends | Trusted::Mine => {
                 "This mode is safe only while no replica lies. A compromised replica can corrupt the \
@@ -92,31 +92,31 @@ impl Advice {
     /// Explains why the recommended number of replicas differs from the user's number of machines,
     /// if it does.
     fn other_number(&self) -> Option<String> {
-        let (n, there) = (self.quorum.n(), self.situation.machines);
-        if there < n {
-            let more = n - there;
+        let (n, available) = (self.quorum.n(), self.requirements.machines);
+        if available < n {
+            let more = n - available;
             return Some(match self.mode {
                 Mode::Byzantine => format!(
-                    "You have {there}, but tolerating a liar takes at least {n} machines. Find {more} \
+                    "You have {available}, but tolerating a liar takes at least {n} machines. Find {more} \
                      more, or decide to trust all of them (--trust friends).\n"
                 ),
                 Mode::Federated => {
                     format!(
-                        "You have {there} machines, and every write would need both of them. Find \
+                        "You have {available} machines, and every write would need both of them. Find \
                          {more} more to tolerate a failure.\n"
                     )
                 }
             });
         }
-        (there > n).then(|| {
+        (available > n).then(|| {
             format!(
-                "You have {there} machines, but more than {n} replicas would cost more without tolerating \
+                "You have {available} machines, but more than {n} replicas would cost more without tolerating \
              more failures.\n"
             )
         })
     }
 
-    fn figures_in_words(&self, figures: &Figures) -> String {
+    fn format_result(&self, figures: &Measurements) -> String {
         let distance = match self.distance_ms(&figures.mode) {
             0.0 => String::new(),
             ms => format!(", plus {ms:.0} ms of network delay"),
@@ -124,7 +124,10 @@ impl Advice {
         let load = match figures.at_ops_per_s {
             Some(rate) => format!("at {rate} writes per second"),
             None => {
-                format!("under full load (it cannot sustain {} writes per second)", self.situation.ops_per_s)
+                format!(
+                    "under full load (it cannot sustain {} writes per second)",
+                    self.requirements.ops_per_s
+                )
             }
         };
         let failover = match figures.failover_ms {
@@ -149,7 +152,7 @@ impl Advice {
     /// proposal, for each round of votes, and back to the client.
     fn distance_ms(&self, mode: &str) -> f64 {
         let delays = if mode == Mode::Byzantine.name() { 5.0 } else { 4.0 };
-        delays * f64::from(self.situation.apart_ms) / 2.0
+        delays * f64::from(self.requirements.apart_ms) / 2.0
     }
 }
 

@@ -1,6 +1,6 @@
 //! The greeting that the demo prints once it is ready.
 
-use super::supervised::Supervised;
+use super::replica_process::ReplicaProcess;
 use crate::failure::Failure;
 use crate::home_folder::{DEFAULT_HOME, HomeFolder};
 use crate::output::Output;
@@ -14,26 +14,26 @@ use std::path::Path;
 pub(super) fn greet(
     folder: &HomeFolder,
     file: &CommitteeFile,
-    replicas: &[Supervised],
+    replicas: &[ReplicaProcess],
     output: Output,
 ) -> Result<(), Failure> {
     let quorum = file.committee.quorum().map_err(Failure::usage)?;
-    let page_of = |replica: &Supervised| format!("http://{}", replica.page);
-    let page = replicas.first().map(page_of).unwrap_or_default();
+    let url_of = |replica: &ReplicaProcess| format!("http://{}", replica.http_address);
+    let http_address = replicas.first().map(url_of).unwrap_or_default();
     let entries: Vec<Value> = replicas
         .iter()
         .map(|replica| {
             let home = replica.home.to_string_lossy();
-            json!({"id": replica.id, "pid": replica.pid(), "home": home, "http": page_of(replica)})
+            json!({"id": replica.id, "pid": replica.pid(), "home": home, "http": url_of(replica)})
         })
         .collect();
     let greeting = json!({
-        "home": folder.path().to_string_lossy(), "cluster": file.committee.cluster_id().to_hex(), "page": page,
+        "home": folder.path().to_string_lossy(), "cluster": file.committee.cluster_id().to_hex(), "page": http_address,
         "mode": file.committee.mode.name(), "replicas": entries,
     });
     output.print(&greeting, |_| {
         format!(
-            "The chat is open: {page}\n\
+            "The chat is open: {http_address}\n\
              {}.\n\n\
              Try these commands in another terminal, {}:\n\
              \x20 outvote status                  shows the state of each replica\n\
@@ -41,16 +41,16 @@ pub(super) fn greet(
              \x20 outvote chat register ada       registers a name; then `outvote chat tui` opens the chat\n\
              (In a clone of the repository, run `cargo run --release --` instead of `outvote`.)\n\n\
              Press Ctrl-C to stop all replicas. The data stays in {}.",
-            keepers(replicas.len(), quorum),
-            where_to(folder),
-            lie_to_try(file.committee.mode, quorum),
+            describe_replicas(replicas.len(), quorum),
+            directory_hint(folder),
+            traitor_hint(file.committee.mode, quorum),
             folder.path().display(),
         )
     })
 }
 
 /// Describes how many replicas are running and which faults they tolerate.
-fn keepers(running: usize, quorum: Quorum) -> String {
+fn describe_replicas(running: usize, quorum: Quorum) -> String {
     if running == 1 {
         return format!("One replica is running on this machine.\n{quorum}");
     }
@@ -61,7 +61,7 @@ fn keepers(running: usize, quorum: Quorum) -> String {
 }
 
 /// Describes how to point other commands at this demo's directory.
-fn where_to(folder: &HomeFolder) -> String {
+fn directory_hint(folder: &HomeFolder) -> String {
     if folder.path() == Path::new(DEFAULT_HOME) {
         // The other commands use this directory by default.
         return "in the same directory".into();
@@ -72,7 +72,7 @@ fn where_to(folder: &HomeFolder) -> String {
 
 /// Suggests a `traitor` command to try. It is empty for a single replica, which has nobody to lie
 /// to.
-fn lie_to_try(mode: Mode, quorum: Quorum) -> String {
+fn traitor_hint(mode: Mode, quorum: Quorum) -> String {
     let (liar, what) = match mode {
         _ if quorum.n() == 1 => return String::new(),
         Mode::Byzantine => (2, "the others outvote it"),

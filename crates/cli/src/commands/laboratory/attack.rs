@@ -1,6 +1,6 @@
 //! `outvote attack`: measures how much attacks slow down honest users.
 
-use super::TemporaryFolder;
+use super::TempDir;
 use super::bench::failure_of;
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
@@ -11,7 +11,7 @@ use outvote_bench::BenchError;
 use outvote_bench::attack::{self, AttackReport, GoalResult, Plan, crowd, page, rows};
 use outvote_bench::cluster::ClusterFiles;
 use outvote_command::stopping::unless_stopped;
-use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
+use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -74,7 +74,7 @@ impl Attack {
         }
         let plan = self.plan()?;
         if self.list {
-            return output.print(&in_json(&plan), |_| in_words(&plan));
+            return output.print(&to_json_value(&plan), |_| to_text(&plan));
         }
         // Create the output directories first, so that a bad path fails before hours of
         // measurement.
@@ -125,15 +125,16 @@ impl Attack {
     }
 
     fn measure(&self, plan: &Plan) -> Result<AttackReport, Failure> {
-        let folder = TemporaryFolder::of("attack");
+        let folder = TempDir::of("attack");
         let mut number = 0;
         let mut fresh = || {
             // Delete the previous cluster's files, which are no longer needed.
             let _ = std::fs::remove_dir_all(folder.cluster(number));
             number += 1;
-            let cluster = ClusterFolder::new(folder.cluster(number));
-            let made = cluster.create(Founding { demo: true, ..Founding::of(self.replicas, self.port) });
-            let made = made.and_then(|file| check_ports(&cluster.listens(None)?).map(|()| file));
+            let cluster = ClusterDir::new(folder.cluster(number));
+            let made = cluster
+                .create(ClusterSettings { demo: true, ..ClusterSettings::of(self.replicas, self.port) });
+            let made = made.and_then(|file| check_ports(&cluster.listen_addresses(None)?).map(|()| file));
             let committee =
                 made.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
             Ok(ClusterFiles { folder: folder.cluster(number), committee })
@@ -150,7 +151,7 @@ fn command_line() -> String {
     format!("outvote {}", arguments.join(" "))
 }
 
-fn in_json(plan: &Plan) -> Value {
+fn to_json_value(plan: &Plan) -> Value {
     json!({"attacks": plan.rows.iter().map(listed).collect::<Vec<_>>()})
 }
 
@@ -160,7 +161,7 @@ fn listed(row: &rows::Row) -> Value {
     })
 }
 
-fn in_words(plan: &Plan) -> String {
+fn to_text(plan: &Plan) -> String {
     let line = |row: &rows::Row| {
         let goal = format!("{:.0} %", row.goal.kept * 100.0);
         format!("{:<12} {:<16} {goal:>5}  {}", rows::fault_numbers(row.ids), row.name, row.does)

@@ -1,6 +1,6 @@
 //! `outvote bench`: measures a cluster of real processes in a temporary folder.
 
-use super::TemporaryFolder;
+use super::TempDir;
 use crate::connection::{runtime, wide_runtime};
 use crate::failure::{Failure, STOPPED};
 use crate::output::{Output, note};
@@ -11,8 +11,8 @@ use outvote_bench::load::ReadCall;
 use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, ReadsPlan, Signatures};
 use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
 use outvote_command::stopping::unless_stopped;
-use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
-use outvote_operator::trust::Trust;
+use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
+use outvote_operator::mode_option::ModeOption;
 use outvote_types::{BoundedVec, Domain, WallTime};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -99,8 +99,8 @@ pub(crate) struct Bench {
     #[arg(long, default_value_t = 24_000)]
     port: u16,
     /// The fault tolerance mode of the cluster.
-    #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
-    mode: Trust,
+    #[arg(long, value_enum, default_value_t = ModeOption::Byzantine)]
+    mode: ModeOption,
     /// Measures failover instead: kills the leader with SIGKILL this many times (5 if no number is
     /// given), and times the next commit.
     #[arg(long, value_name = "TIMES", num_args = 0..=1, default_missing_value = "5", conflicts_with_all = ["freeze_leader", "first_commit", "idle"], value_parser = clap::value_parser!(u16).range(1..))]
@@ -178,12 +178,12 @@ impl Bench {
         let is_alone =
             self.readers.map_or(options.clients == 1, |readers| readers == 1 && self.writers().is_none());
         let runtime = if is_alone { runtime()? } else { wide_runtime()? };
-        let folder = TemporaryFolder::of("bench");
+        let folder = TempDir::of("bench");
         let done = runtime.block_on(unless_stopped(self.measure(&options, folder.path(), output)));
         // Keep the directory only if the replicas started, because otherwise it has no logs that
         // explain the failure.
-        let has_words = folder.path().join("replica-0.log").exists();
-        if has_words && done.as_ref().is_err_and(|failure| failure.code() != STOPPED) {
+        let has_logs = folder.path().join("replica-0.log").exists();
+        if has_logs && done.as_ref().is_err_and(|failure| failure.code() != STOPPED) {
             note(&format!("the replicas' logs are kept in {}", folder.path().display()));
             std::mem::forget(folder);
         }
@@ -232,21 +232,21 @@ impl Bench {
 
     async fn measure(&self, options: &Options, root: &Path, output: Output) -> Result<(), Failure> {
         let begun = Instant::now();
-        let folder = ClusterFolder::new(root);
-        let replicas = self.replicas.unwrap_or(self.mode.usual_replicas());
-        let founding = Founding {
+        let folder = ClusterDir::new(root);
+        let replicas = self.replicas.unwrap_or(self.mode.default_replicas());
+        let cluster_settings = ClusterSettings {
             mode: self.mode.into(),
             rules: outvote_chat::NEWEST_RULES,
-            ..Founding::of(replicas, self.port)
+            ..ClusterSettings::of(replicas, self.port)
         };
-        let committee = folder.create(founding)?;
+        let committee = folder.create(cluster_settings)?;
         // If the quorum needs every replica, nothing would commit after the leader fails.
         if self.falls().is_some() && committee.committee.quorum().is_ok_and(|quorum| quorum.away() == 0) {
             return Err(Failure::usage(format!(
                 "a cluster of {replicas} cannot survive the loss of its leader. Use `--replicas 3` or more"
             )));
         }
-        check_ports(&folder.listens(None)?)?;
+        check_ports(&folder.listen_addresses(None)?)?;
         let files = ClusterFiles { folder: root.into(), committee };
         // These measurements use the replicas' default settings.
         let is_default =

@@ -1,7 +1,7 @@
 //! `outvote growth`: how throughput, latency, memory and disk grow with members, payload, batch,
 //! clients and history.
 
-use super::TemporaryFolder;
+use super::TempDir;
 use super::bench::failure_of;
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
@@ -11,7 +11,7 @@ use outvote_bench::BenchError;
 use outvote_bench::cluster::ClusterFiles;
 use outvote_bench::growth::{self, Growth, Plan, Record};
 use outvote_command::stopping::unless_stopped;
-use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
+use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -62,15 +62,15 @@ pub(crate) struct GrowthCommand {
 impl GrowthCommand {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let plan = self.plan()?;
-        let folder = TemporaryFolder::of("growth");
+        let folder = TempDir::of("growth");
         let mut number = 0;
         let mut fresh = |replicas: usize| {
             // Delete the previous cluster's files, which are no longer needed.
             let _ = std::fs::remove_dir_all(folder.cluster(number));
             number += 1;
-            let cluster = ClusterFolder::new(folder.cluster(number));
-            let made = cluster.create(Founding::of(replicas, self.port));
-            let made = made.and_then(|file| check_ports(&cluster.listens(None)?).map(|()| file));
+            let cluster = ClusterDir::new(folder.cluster(number));
+            let made = cluster.create(ClusterSettings::of(replicas, self.port));
+            let made = made.and_then(|file| check_ports(&cluster.listen_addresses(None)?).map(|()| file));
             let committee =
                 made.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
             Ok(ClusterFiles { folder: folder.cluster(number), committee })

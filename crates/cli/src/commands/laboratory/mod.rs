@@ -4,19 +4,19 @@
 #[cfg(feature = "demo")]
 mod attack;
 mod bench;
-mod figures;
 mod growth;
+mod measurements;
 mod mutate;
 mod sim;
-mod temporary_folder;
+mod temp_dir;
 mod twins;
 
 #[cfg(feature = "demo")]
 pub(crate) use attack::Attack;
 pub(crate) use bench::Bench;
-pub(crate) use figures::figures;
 pub(crate) use growth::GrowthCommand;
+pub(crate) use measurements::figures;
 pub(crate) use mutate::Mutate;
 pub(crate) use sim::Sim;
-pub(crate) use temporary_folder::TemporaryFolder;
+pub(crate) use temp_dir::TempDir;
 pub(crate) use twins::Twins;

@@ -64,19 +64,19 @@ impl Mutate {
             jobs: self.jobs.map_or_else(cores, usize::from),
         };
         let bar = bar(count.unwrap_or(u64::MAX), "{bar:40} {pos}/{len} runs, {msg}");
-        let mut told = 0;
+        let mut reported = 0;
         let report = campaign(&options, |report| {
             bar.set_position(report.runs);
             let bad = report.violations + report.stalls;
             bar.set_message(format!("{:.0} per second, {bad} failed", report.runs_per_s));
-            for (game, name, words) in report.failures.iter().skip(told) {
-                bar.suspend(|| note(&failing(game, name, words)));
+            for (game, name, details) in report.failures.iter().skip(reported) {
+                bar.suspend(|| note(&failing(game, name, details)));
             }
-            told = report.failures.len();
+            reported = report.failures.len();
         })
         .map_err(Failure::failed)?;
         bar.finish_and_clear();
-        output.print(&in_json(&report), |_| in_words(&report))?;
+        output.print(&to_json_value(&report), |_| to_text(&report))?;
         let bad = report.violations + report.stalls;
         if !report.is_good() {
             return Err(Failure::failed(format!("{bad} of {} runs failed", report.runs)));
@@ -100,7 +100,7 @@ impl Mutate {
         let liars: Vec<u16> = game.liars.iter().map(|liar| liar.0).collect();
         let made: Vec<String> =
             tally.counts().iter().map(|(mutation, count)| format!("{count} {}", name(mutation))).collect();
-        let failure = verdict.end.failure.as_ref().map(|(name, words)| format!("{name}: {words}"));
+        let failure = verdict.end.failure.as_ref().map(|(name, details)| format!("{name}: {details}"));
         let result = json!({
             "seed": seed, "replicas": game.replicas, "liars": liars, "mutations": made, "failure": failure,
             "blocks": verdict.blocks, "accusations": verdict.end.accusations, "frames": verdict.end.frames,
@@ -119,7 +119,7 @@ impl Mutate {
             )
         })?;
         match verdict.end.failure {
-            Some((name, words)) => Err(Failure::failed(failing(&game, &name, &words))),
+            Some((name, details)) => Err(Failure::failed(failing(&game, &name, &details))),
             None => Ok(()),
         }
     }
@@ -133,11 +133,11 @@ fn name(mutation: &Mutation) -> String {
 }
 
 /// Describes a failed run, with the command that replays it.
-fn failing(game: &Game, name: &str, words: &str) -> String {
-    format!("{name}: {words}\nreplay it with: {}", game.command())
+fn failing(game: &Game, name: &str, details: &str) -> String {
+    format!("{name}: {details}\nreplay it with: {}", game.command())
 }
 
-fn in_json(report: &Report) -> Value {
+fn to_json_value(report: &Report) -> Value {
     let mutations: serde_json::Map<String, Value> =
         report.mutations.iter().map(|(mutation, count)| (name(mutation), (*count).into())).collect();
     json!({
@@ -151,7 +151,7 @@ fn in_json(report: &Report) -> Value {
     })
 }
 
-fn in_words(report: &Report) -> String {
+fn to_text(report: &Report) -> String {
     format!(
         "{} runs from seed {}: {} violations, {} stalls\n\
          {} mutations of {} kinds, {} kinds never tried; {} runs with a proof of a lie\n\

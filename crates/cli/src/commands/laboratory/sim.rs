@@ -8,11 +8,11 @@ use crate::output::{Output, note};
 use clap::Args;
 use indicatif::ProgressBar;
 use outvote_command::progress::bar;
-use outvote_operator::trust::Trust;
+use outvote_operator::mode_option::ModeOption;
 use outvote_sim::campaign::cores;
 use outvote_sim::{Mode, Options, Reduction, Report, Run, campaign, shrink};
 use outvote_types::{Quorum, ReplicaId};
-use report::{failing, in_json, in_words, replay_in_json, seconds};
+use report::{failing, replay_to_json, seconds, to_json_value, to_text};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const SHRUNK_MAX: usize = 3;
 const TRIES_MAX: usize = 400;
 /// The share of forks, in thousandths, in which the evidence must identify enough of the liars that
 /// caused them.
-const NAMED_PER_MILLE: u64 = 990;
+const IDENTIFIED_PER_MILLE: u64 = 990;
 
 /// Simulates whole clusters with faults and liars. The same seed always produces the same run.
 #[derive(Debug, Args)]
@@ -42,7 +42,7 @@ pub(crate) struct Sim {
     /// The fault tolerance mode. By default, every third seed is federated and the others are
     /// byzantine.
     #[arg(long, value_enum, conflicts_with_all = ["beyond_bound", "liars_beyond", "trusted_liar"])]
-    mode: Option<Trust>,
+    mode: Option<ModeOption>,
     /// The number of replicas. By default, each seed chooses: 4 or 7 (sometimes 10 or 13) in
     /// byzantine mode, and 1 to 7 in federated mode.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
@@ -76,18 +76,18 @@ pub(crate) struct Sim {
     #[arg(long, requires = "seed")]
     trace: Option<PathBuf>,
     #[command(flatten)]
-    rest: Rest,
+    reduction_options: ReductionOptions,
 }
 
 /// The options that reduce a seed's plan. `--shrink` prints them for the minimal case.
 #[derive(Debug, Args)]
-struct Rest {
+struct ReductionOptions {
     /// Injects only these faults: their positions in the seed's plan, separated by commas, or
     /// `none`.
-    #[arg(long, requires = "seed", value_parser = places)]
+    #[arg(long, requires = "seed", value_parser = number_list)]
     keep: Option<FaultNumbers>,
     /// Lets only these of the seed's liars lie: replica numbers separated by commas, or `none`.
-    #[arg(long, requires = "seed", value_parser = places)]
+    #[arg(long, requires = "seed", value_parser = number_list)]
     liars: Option<FaultNumbers>,
     /// The maximum number of clients.
     #[arg(long, requires = "seed")]
@@ -107,7 +107,7 @@ struct Rest {
 #[derive(Clone, Debug)]
 struct FaultNumbers(Vec<u16>);
 
-fn places(text: &str) -> Result<FaultNumbers, String> {
+fn number_list(text: &str) -> Result<FaultNumbers, String> {
     if text == "none" {
         return Ok(FaultNumbers(Vec::new()));
     }
@@ -115,10 +115,11 @@ fn places(text: &str) -> Result<FaultNumbers, String> {
     numbers.map(FaultNumbers).map_err(|_| String::from("expected numbers separated by commas, or `none`"))
 }
 
-impl Rest {
+impl ReductionOptions {
     fn reduction(&self) -> Reduction {
-        let numbers = |places: &FaultNumbers| places.0.iter().map(|place| usize::from(*place)).collect();
-        let liars = |places: &FaultNumbers| places.0.iter().map(|id| ReplicaId(*id)).collect();
+        let numbers =
+            |number_list: &FaultNumbers| number_list.0.iter().map(|place| usize::from(*place)).collect();
+        let liars = |number_list: &FaultNumbers| number_list.0.iter().map(|id| ReplicaId(*id)).collect();
         Reduction {
             keep: self.keep.as_ref().map(numbers),
             liars: self.liars.as_ref().map(liars),
@@ -133,7 +134,7 @@ impl Rest {
 impl Sim {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let replicas = self.replicas.map(usize::from);
-        let lies = self.mode == Some(Trust::Byzantine) || self.trouble() != Mode::WithinBound;
+        let lies = self.mode == Some(ModeOption::Byzantine) || self.fault_mode() != Mode::WithinBound;
         if let Some(replicas) = replicas.filter(|_| lies) {
             Quorum::of(outvote_types::Mode::Byzantine, replicas).map_err(Failure::usage)?;
         }
@@ -143,7 +144,7 @@ impl Sim {
         }
     }
 
-    const fn trouble(&self) -> Mode {
+    const fn fault_mode(&self) -> Mode {
         match (self.beyond_bound, self.liars_beyond, self.trusted_liar) {
             (true, ..) => Mode::BeyondBound,
             (_, true, _) => Mode::LiarsBeyond,
@@ -159,7 +160,7 @@ impl Sim {
 
     fn campaign(&self, replicas: Option<usize>, output: Output) -> Result<(), Failure> {
         let jobs = self.jobs.map_or_else(cores, usize::from);
-        let (time, mode, trust) = (self.time()?, self.trouble(), self.mode.map(Into::into));
+        let (time, mode, trust) = (self.time()?, self.fault_mode(), self.mode.map(Into::into));
         let (seeds, first_seed) = (self.seeds, self.first_seed);
         let options = Options { seeds, time, mode, first_seed, trust, replicas, jobs };
         let bar = progress(&options);
@@ -172,7 +173,7 @@ impl Sim {
             }
         });
         bar.finish_and_clear();
-        output.print(&in_json(&report), |_| in_words(&report))?;
+        output.print(&to_json_value(&report), |_| to_text(&report))?;
         for outcome in report.failures.iter().take(SHRUNK_MAX).filter(|_| !mode.forks()) {
             note(&smallest(&outcome.run()));
         }
@@ -181,7 +182,7 @@ impl Sim {
 
     fn judge(&self, report: &Report) -> Result<(), Failure> {
         let bad = report.violations + report.stalls;
-        if self.trouble().forks() {
+        if self.fault_mode().forks() {
             return judge_forks(report);
         }
         if bad > 0 {
@@ -199,8 +200,8 @@ impl Sim {
     }
 
     fn replay(&self, seed: u64, replicas: Option<usize>, output: Output) -> Result<(), Failure> {
-        let run = Run::of(seed, self.trouble(), self.mode.map(Into::into), replicas);
-        let run = Run { reduction: self.rest.reduction(), ..run };
+        let run = Run::of(seed, self.fault_mode(), self.mode.map(Into::into), replicas);
+        let run = Run { reduction: self.reduction_options.reduction(), ..run };
         if self.shrink {
             note(&smallest(&run));
         }
@@ -208,7 +209,7 @@ impl Sim {
         let path = self.trace.clone().unwrap_or_else(|| format!("sim-{seed}.trace").into());
         std::fs::write(&path, outcome.trace.as_deref().unwrap_or_default())
             .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
-        output.print(&replay_in_json(&outcome, &path), |_| {
+        output.print(&replay_to_json(&outcome, &path), |_| {
             format!(
                 "seed {seed}, {} replicas: {} operations committed in {:.1} simulated seconds; the trace is in {}",
                 outcome.replicas,
@@ -244,7 +245,7 @@ fn judge_forks(report: &Report) -> Result<(), Failure> {
             "no seed produced a fork, so the evidence was not tested. Run more seeds",
         ));
     }
-    if named * 1_000 < forks * NAMED_PER_MILLE {
+    if named * 1_000 < forks * IDENTIFIED_PER_MILLE {
         return Err(Failure::failed(format!(
             "the evidence identified enough liars in only {named} of {forks} forks"
         )));

@@ -90,7 +90,7 @@ impl Twins {
             jobs: self.jobs.map_or_else(cores, usize::from),
         };
         let bar = bar(0, "{bar:40} {pos}/{len} scenarios, {msg}");
-        let mut told = 0;
+        let mut reported = 0;
         let report = campaign(&options, |report| {
             if let (0, Some(total), Some(words)) = (report.scenarios, report.total, report.unreduced) {
                 bar.suspend(|| {
@@ -105,14 +105,14 @@ impl Twins {
             bar.set_position(report.scenarios);
             let bad = report.violations + report.stalls;
             bar.set_message(format!("{:.0} per second, {bad} failed", report.scenarios_per_s));
-            for (scenario, name, words) in report.failures.iter().skip(told) {
+            for (scenario, name, words) in report.failures.iter().skip(reported) {
                 bar.suspend(|| note(&failing(scenario, name, words)));
             }
-            told = report.failures.len();
+            reported = report.failures.len();
         })
         .map_err(Failure::failed)?;
         bar.finish_and_clear();
-        output.print(&in_json(&report), |_| in_words(&report))?;
+        output.print(&to_json_value(&report), |_| to_text(&report))?;
         let bad = report.violations + report.stalls;
         if report.is_good() {
             Ok(())
@@ -156,7 +156,7 @@ fn failing(scenario: &Scenario, name: &str, words: &str) -> String {
     format!("{name}: {words}\nreplay it with: outvote twins --scenario {scenario}")
 }
 
-fn in_json(report: &Report) -> Value {
+fn to_json_value(report: &Report) -> Value {
     let failing: Vec<String> =
         report.failures.iter().map(|(scenario, ..)| format!("outvote twins --scenario {scenario}")).collect();
     json!({
@@ -169,7 +169,7 @@ fn in_json(report: &Report) -> Value {
     })
 }
 
-fn in_words(report: &Report) -> String {
+fn to_text(report: &Report) -> String {
     let list = match (report.total, report.unreduced) {
         (Some(total), Some(words)) => format!(" of {total} (reduced from {words})"),
         _ => String::from(" (random sample)"),

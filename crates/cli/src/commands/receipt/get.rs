@@ -18,12 +18,12 @@ use std::time::Duration;
 
 /// How long to wait for the outcome of an earlier receipt's request. A timeout is needed because
 /// replicas cannot prove that there is no outcome yet.
-const OUTCOME_PATIENCE: Duration = Duration::from_secs(3);
+const OUTCOME_TIMEOUT: Duration = Duration::from_secs(3);
 /// The maximum age of a replica's cached status report. A missing block is therefore confirmed by
 /// asking again after this delay.
 const REPORT_AGE_MAX: Duration = Duration::from_millis(500);
 /// A hint on where to find a message's block number and position.
-const WHERE_PLACES_ARE: &str =
+const POSITION_HINT: &str =
     "To find a message's `sequence` (block) and `position`, run `outvote chat history ROOM --output json`";
 
 /// The arguments of `receipt get`.
@@ -83,8 +83,8 @@ impl Get {
         // certain that none exists.
         tokio::select! {
             receipt = client.receipt_at(block, position) => Ok(receipt?),
-            why = not_agreed_yet(&client, block, origin) => Err(why),
-            why = not_in_block(&client, block, position, origin) => Err(why),
+            why = wait_until_known_uncommitted(&client, block, origin) => Err(why),
+            why = wait_until_known_absent(&client, block, position, origin) => Err(why),
         }
     }
 
@@ -99,7 +99,7 @@ impl Get {
         // Supply the payload from the earlier receipt, because replicas may withhold it from
         // outsiders.
         let asking = client.receipt_knowing(ticket, operation.index, vec![operation.payload.0.clone()]);
-        match tokio::time::timeout(OUTCOME_PATIENCE, asking).await {
+        match tokio::time::timeout(OUTCOME_TIMEOUT, asking).await {
             Ok(Ok(receipt)) if receipt.operation.request == operation.request => Ok(receipt),
             Ok(Ok(_)) => Err(Failure::failed(
                 "the request was not applied and never will be, because another request of its session \
@@ -116,11 +116,11 @@ impl Get {
 
 /// Returns an error once enough replicas report that they have not reached this block. Otherwise
 /// never completes.
-async fn not_agreed_yet(client: &Client, block: Sequence, origin: Origin) -> Failure {
+async fn wait_until_known_uncommitted(client: &Client, block: Sequence, origin: Origin) -> Failure {
     let mut latest = 0;
     for pause in [REPORT_AGE_MAX, Duration::ZERO] {
         latest = match cluster_report::gather_with(client).await {
-            Ok(report) if is_backed(&report) => cluster_report::furthest(&report, "executed"),
+            Ok(report) if has_honest_response(&report) => cluster_report::furthest(&report, "executed"),
             _ => return std::future::pending().await,
         };
         if latest >= block.0 {
@@ -130,12 +130,12 @@ async fn not_agreed_yet(client: &Client, block: Sequence, origin: Origin) -> Fai
     }
     let [sequence, latest] = [block, Sequence(latest)].map(|block| origin.number_of(block));
     Failure::failed(format!(
-        "block {sequence} has not been committed yet. The latest block is {latest}. {WHERE_PLACES_ARE}"
+        "block {sequence} has not been committed yet. The latest block is {latest}. {POSITION_HINT}"
     ))
 }
 
 /// Returns true if more than `f` replicas responded, so that at least one of them is honest.
-fn is_backed(report: &Value) -> bool {
+fn has_honest_response(report: &Value) -> bool {
     let replicas = report["replicas"].as_array().into_iter().flatten();
     let reached = replicas.filter(|replica| replica["reachable"] == true).count();
     report["f"].as_u64().is_some_and(|f| reached as u64 > f)
@@ -143,7 +143,7 @@ fn is_backed(report: &Value) -> bool {
 
 /// Returns an error if the block has no such position, is no longer retained, or conceals the
 /// operation. Otherwise never completes.
-async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: Origin) -> Failure {
+async fn wait_until_known_absent(client: &Client, block: Sequence, position: u32, origin: Origin) -> Failure {
     let sequence = origin.number_of(block);
     let next = match client.follow(block).await {
         Ok(mut blocks) => blocks.next().await,
@@ -151,16 +151,16 @@ async fn not_in_block(client: &Client, block: Sequence, position: u32, origin: O
     };
     match next {
         Some(Ok(block)) => match block.operations.len() {
-            0 => Failure::failed(format!("block {sequence} is empty. {WHERE_PLACES_ARE}")),
+            0 => Failure::failed(format!("block {sequence} is empty. {POSITION_HINT}")),
             count if count <= position as usize => Failure::failed(format!(
                 "block {sequence} has no operation at position {position}. Its last position is {}. \
-                 {WHERE_PLACES_ARE}",
+                 {POSITION_HINT}",
                 count - 1
             )),
             _ if block.operations.get(position as usize).is_some_and(|there| there.payload.is_empty()) => {
                 // The payload may really be empty instead of concealed. In that case the receipt
                 // arrives during this pause.
-                tokio::time::sleep(OUTCOME_PATIENCE).await;
+                tokio::time::sleep(OUTCOME_TIMEOUT).await;
                 Failure::failed(
                     "the replicas hide this operation from anonymous clients, as they do for private \
                      rooms and for every chat that is not a demo. If you can read the message, get its \

@@ -45,14 +45,14 @@ impl Verify {
         match check(&self.file, &known)? {
             Ok((receipt, verdict, saved_secret)) => {
                 let mode = receipt.mode(known.first());
-                let worth = worth(mode);
-                let mut report = in_json(&verdict);
+                let trust_assumption = trust_assumption(mode);
+                let mut report = to_json_value(&verdict);
                 let message = message_of(&verdict, self.secret.or(saved_secret).as_ref())?;
                 report["message"] = json!(message);
                 let number = origin_in(&self.committee).number_of(verdict.sequence);
                 report["number"] = number.0.into();
-                (report["mode"], report["worth"]) = (mode.name().into(), worth.into());
-                output.print(&report, |_| in_words((&verdict, message), number, worth, &self.file))
+                (report["mode"], report["worth"]) = (mode.name().into(), trust_assumption.into());
+                output.print(&report, |_| to_text((&verdict, message), number, trust_assumption, &self.file))
             }
             Err(reason) => {
                 if output == Output::Json {
@@ -65,7 +65,7 @@ impl Verify {
 }
 
 /// Explains the trust assumption on which a receipt rests in this mode.
-const fn worth(mode: Mode) -> &'static str {
+const fn trust_assumption(mode: Mode) -> &'static str {
     match mode {
         Mode::Byzantine => {
             "anybody can rely on this receipt, as long as no more replicas lie than the cluster tolerates"
@@ -83,7 +83,7 @@ type Checked = (Receipt, ProvenOperation, Option<Secret>);
 /// Verifies the receipt in a file. The inner error says why it proves nothing.
 pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, String>, Failure> {
     let text = files::read_proof(file, MAX_RECEIPT_CHARACTERS)?;
-    let text = proof_file::unwrapped(&text);
+    let text = proof_file::unwrap_lines(&text);
     let (text, digits) = proof_file::without_secret(&text);
     let Ok(saved_secret) = digits.as_deref().map(secret).transpose() else {
         return Ok(Err(
@@ -95,7 +95,7 @@ pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, Stri
         Ok((receipt, verdict, saved_secret))
     });
     Ok(checked.map_err(|error| match error {
-        ReceiptError::NotAReceipt(_) => match proof_file::mistaken_for(&text) {
+        ReceiptError::NotAReceipt(_) => match proof_file::identify_file(&text) {
             Some(what) if what != proof_file::IS_RECEIPT => what.into(),
             _ => format!(
                 "{error}. Ask for the file again as an attachment, because mail programs and editors \
@@ -106,7 +106,7 @@ pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, Stri
     }))
 }
 
-fn in_json(verdict: &ProvenOperation) -> Value {
+fn to_json_value(verdict: &ProvenOperation) -> Value {
     let answer = match &verdict.answer {
         Answer::Done(bytes) => json!({"done": hex::encode(&bytes[..])}),
         Answer::Refused { code, message } => json!({"refused": {"code": code, "message": message}}),
@@ -152,20 +152,20 @@ fn text_of(verdict: &ProvenOperation, content: &[u8], secret: Option<&Secret>) -
 
 /// Formats the result for people. `number` is the block number that all other commands show, which
 /// continues across snapshots.
-fn in_words(
+fn to_text(
     (verdict, message): (&ProvenOperation, Option<Value>),
     number: Sequence,
-    worth: &str,
+    trust_assumption: &str,
     file: &Path,
 ) -> String {
     let conclusion = verdict.conclusion();
-    let did = if conclusion == Conclusion::Applied { "executed" } else { "contains" };
+    let verb = if conclusion == Conclusion::Applied { "executed" } else { "contains" };
     let own = format!("block {} of this committee", verdict.sequence.0);
     let block = if number == verdict.sequence { own } else { format!("block {} ({own})", number.0) };
     let mut text = format!(
-        "the receipt is valid: {block} {did} operation {} of request {} of session {}\n\
+        "the receipt is valid: {block} {verb} operation {} of request {} of session {}\n\
          author {}\n\
-         {}\n{worth}\n",
+         {}\n{trust_assumption}\n",
         verdict.index,
         verdict.nonce.0,
         verdict.session.to_hex(),
@@ -189,14 +189,14 @@ fn in_words(
         )),
     }
     if let Some(message) = message {
-        let (room, said) =
+        let (room, body) =
             (message["room"].as_str().unwrap_or_default(), message["text"].as_str().unwrap_or_default());
         // A rejected message has no index in the room.
         let place = match message["index"].as_u64() {
             Some(index) => format!("message {index} of"),
             None => "the message was meant for".into(),
         };
-        text.push_str(&format!("{place} {}: {}", escape_name(room), escape_lines(said, 2)));
+        text.push_str(&format!("{place} {}: {}", escape_name(room), escape_lines(body, 2)));
     }
     text
 }

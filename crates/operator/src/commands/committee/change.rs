@@ -1,12 +1,12 @@
 //! The commands with which an operator signs a membership change, an approval or a new address.
 
 use super::create::{check_distinct, entry, name_of};
-use super::picture::Picture;
-use crate::cluster_folder::ClusterFolder;
-use crate::commands::init::PublicPart;
+use super::summary::ChangeSummary;
+use crate::cluster_dir::ClusterDir;
+use crate::commands::init::PublicIdentity;
 use crate::hooks::Hooks;
-use crate::members::{list, short};
-use crate::trust::Trust;
+use crate::membership::{list, short};
+use crate::mode_option::ModeOption;
 use clap::Args;
 use outvote::{ChangeRefusal, Home, Member, Newcomer, OpenChange, Operator, ReplicaId, Wish};
 use outvote_command::address::{Reached, page_for_others};
@@ -28,7 +28,7 @@ const NEEDS_SNAPSHOT: &str = "this cluster started from a snapshot and has no ch
 
 /// The options that select the signing replica and skip the confirmation prompt.
 #[derive(Debug, Args)]
-pub struct Signing {
+pub struct SigningOptions {
     #[command(flatten)]
     folder: HomeFolder,
     /// Signs without asking for confirmation. Required in scripts.
@@ -37,21 +37,21 @@ pub struct Signing {
 }
 
 /// A membership change as given on the command line.
-pub(super) struct Wanted {
-    pub(super) mode: Option<Trust>,
+pub(super) struct ChangeArguments {
+    pub(super) mode: Option<ModeOption>,
     pub(super) leave: Vec<u16>,
     pub(super) come: Vec<String>,
 }
 
 /// An operator's connection to the cluster, with the open membership changes that it reported.
-struct Desk {
+struct OperatorSession {
     runtime: Runtime,
     operator: Operator,
     me: u16,
     open: Vec<OpenChange>,
 }
 
-impl Desk {
+impl OperatorSession {
     fn open(folder: &HomeFolder) -> Result<Self, Failure> {
         let (runtime, operator) = (runtime()?, operator_of(folder)?);
         runtime.block_on(following::may_follow(folder))?;
@@ -129,7 +129,7 @@ impl Desk {
     }
 
     /// Returns the open change whose ID begins with these digits, and its summary.
-    fn find(&self, hooks: &dyn Hooks, digits: &str) -> Result<(&OpenChange, Picture), Failure> {
+    fn find(&self, hooks: &dyn Hooks, digits: &str) -> Result<(&OpenChange, ChangeSummary), Failure> {
         let is_meant = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
         let open = match self.open.iter().filter(is_meant).collect::<Vec<_>>()[..] {
             [open] => open,
@@ -146,20 +146,25 @@ impl Desk {
             self.operator.place_of(member).unwrap_or(Newcomer { member: *member, address, http, name })
         };
         let come: Vec<Newcomer> = open.change.come.iter().map(place).collect();
-        let mut picture =
-            Picture::of(hooks, &open.change, &come, &self.operator.committee(), &self.report()?)?;
+        let mut summary =
+            ChangeSummary::of(hooks, &open.change, &come, &self.operator.committee(), &self.report()?)?;
         let stands = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
-        picture.approved_by =
+        summary.approved_by =
             open.approvals.iter().map(|(id, _)| *id).filter(stands).map(|id| id.0).collect();
-        Ok((open, picture))
+        Ok((open, summary))
     }
 }
 
-impl Signing {
-    pub(super) fn propose(&self, hooks: &dyn Hooks, wanted: &Wanted, output: Output) -> Result<(), Failure> {
+impl SigningOptions {
+    pub(super) fn propose(
+        &self,
+        hooks: &dyn Hooks,
+        wanted: &ChangeArguments,
+        output: Output,
+    ) -> Result<(), Failure> {
         let come = newcomers(&wanted.come)?;
-        let desk = Desk::open(&self.folder)?;
-        let file = desk.operator.committee();
+        let session = OperatorSession::open(&self.folder)?;
+        let file = session.operator.committee();
         let n = file.addresses.len();
         if let Some(id) = wanted.leave.iter().find(|id| usize::from(**id) >= n) {
             return Err(Failure::usage(format!(
@@ -167,14 +172,14 @@ impl Signing {
                 n - 1
             )));
         }
-        let unreached = desk.check_addresses(&come, &wanted.leave)?;
+        let unreached = session.check_addresses(&come, &wanted.leave)?;
         let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
         let wish = Wish { mode: wanted.mode.map(Into::into), leave, come: come.clone() };
-        let proposal = desk.operator.draft(wish).map_err(refused)?;
+        let proposal = session.operator.draft(wish).map_err(refused)?;
         // Reject a duplicate proposal. It would have a different expiry time, so approvals of the
         // two would not add up.
         let new = &proposal.change;
-        let mut others = desk.open.iter().map(|open| &open.change);
+        let mut others = session.open.iter().map(|open| &open.change);
         if let Some(same) =
             others.find(|old| (old.mode, &old.leave, &old.come) == (new.mode, &new.leave, &new.come))
         {
@@ -183,50 +188,50 @@ impl Signing {
                 short(&same.id().to_hex())
             )));
         }
-        let report = desk.report()?;
-        let mut picture = Picture::of(hooks, new, &come, &file, &report)?;
-        picture.warnings.extend(unreached);
+        let report = session.report()?;
+        let mut summary = ChangeSummary::of(hooks, new, &come, &file, &report)?;
+        summary.warnings.extend(unreached);
         let has_checkpoint =
             list(&report, "replicas").any(|replica| replica["stable_checkpoint"].as_u64() > Some(0));
         if !come.is_empty() && !has_checkpoint && !self.folder.handovers().is_empty() {
-            picture.warnings.push(NEEDS_SNAPSHOT.into());
+            summary.warnings.push(NEEDS_SNAPSHOT.into());
         }
-        self.ask(&picture, "Propose and approve this change?")?;
-        desk.runtime.block_on(desk.operator.propose(&proposal)).map_err(refused)?;
-        said_yes(picture, desk.me, output)
+        self.ask(&summary, "Propose and approve this change?")?;
+        session.runtime.block_on(session.operator.propose(&proposal)).map_err(refused)?;
+        print_approval(summary, session.me, output)
     }
 
     pub(super) fn approve(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
-        let desk = Desk::open(&self.folder)?;
-        let (open, picture) = desk.find(hooks, digits)?;
-        self.ask(&picture, "Approve this change?")?;
-        desk.runtime.block_on(desk.operator.approve(open.change.id())).map_err(refused)?;
-        said_yes(picture, desk.me, output)
+        let session = OperatorSession::open(&self.folder)?;
+        let (open, summary) = session.find(hooks, digits)?;
+        self.ask(&summary, "Approve this change?")?;
+        session.runtime.block_on(session.operator.approve(open.change.id())).map_err(refused)?;
+        print_approval(summary, session.me, output)
     }
 
     pub(super) fn withdraw(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
-        let desk = Desk::open(&self.folder)?;
-        let (open, mut picture) = desk.find(hooks, digits)?;
-        if !picture.approved_by.contains(&desk.me) {
+        let session = OperatorSession::open(&self.folder)?;
+        let (open, mut summary) = session.find(hooks, digits)?;
+        if !summary.approved_by.contains(&session.me) {
             return Err(refused(ChangeRefusal::NotApproved));
         }
-        picture.warnings.clear();
-        self.ask(&picture, "Withdraw your approval? You cannot approve this change again afterwards.")?;
-        desk.runtime.block_on(desk.operator.withdraw(open.change.id())).map_err(refused)?;
-        picture.approved_by.retain(|id| *id != desk.me);
-        output.print(&picture, |picture| {
+        summary.warnings.clear();
+        self.ask(&summary, "Withdraw your approval? You cannot approve this change again afterwards.")?;
+        session.runtime.block_on(session.operator.withdraw(open.change.id())).map_err(refused)?;
+        summary.approved_by.retain(|id| *id != session.me);
+        output.print(&summary, |summary| {
             format!(
                 "Your approval of change {} is withdrawn. Honest replicas no longer count it, but a \
                  lying replica could still use your signature until the change expires.",
-                short(&picture.id)
+                short(&summary.id)
             )
         })
     }
 
     /// Prints the summary and asks for confirmation. The summary is printed even with `--yes`, so
     /// that a script's log shows what was signed.
-    fn ask(&self, picture: &Picture, question: &str) -> Result<(), Failure> {
-        note(&picture.in_words());
+    fn ask(&self, summary: &ChangeSummary, question: &str) -> Result<(), Failure> {
+        note(&summary.to_text());
         match if self.yes { Some(true) } else { confirm(question) } {
             Some(true) => Ok(()),
             Some(false) => Err(Failure::failed("cancelled: nothing was signed")),
@@ -238,12 +243,12 @@ impl Signing {
     }
 }
 
-fn said_yes(mut picture: Picture, me: u16, output: Output) -> Result<(), Failure> {
-    picture.approved_by.push(me);
-    picture.approved_by.sort_unstable();
-    picture.approved_by.dedup();
-    output.print(&picture, |picture| {
-        let (id, given, needed) = (short(&picture.id), picture.approved_by.len(), picture.needed);
+fn print_approval(mut summary: ChangeSummary, me: u16, output: Output) -> Result<(), Failure> {
+    summary.approved_by.push(me);
+    summary.approved_by.sort_unstable();
+    summary.approved_by.dedup();
+    output.print(&summary, |summary| {
+        let (id, given, needed) = (short(&summary.id), summary.approved_by.len(), summary.needed);
         if given < needed {
             format!("The change has {given} of the {needed} approvals that it needs. The other operators run this on their own machines: outvote committee approve {id}")
         } else {
@@ -254,9 +259,9 @@ fn said_yes(mut picture: Picture, me: u16, output: Output) -> Result<(), Failure
 }
 
 fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
-    let parts = given.iter().map(|text| PublicPart::read(text)).collect::<Result<Vec<_>, _>>()?;
+    let parts = given.iter().map(|text| PublicIdentity::read(text)).collect::<Result<Vec<_>, _>>()?;
     check_distinct(given, &parts)?;
-    let newcomer = |(given, part): (&String, &PublicPart)| {
+    let newcomer = |(given, part): (&String, &PublicIdentity)| {
         let (entry, http) = (entry(part)?, page_for_others(&part.http, &part.address).unwrap_or_default());
         Ok(Newcomer {
             member: entry.member,
@@ -272,7 +277,7 @@ fn operator_of(folder: &HomeFolder) -> Result<Operator, Failure> {
     folder.committee_path()?;
     let home = Home::new(folder.path());
     if !home.config().exists() {
-        let homes = ClusterFolder::new(folder.path()).homes();
+        let homes = ClusterDir::new(folder.path()).homes();
         let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
         return Err(Failure::usage(format!(
             "this command signs with a replica's key, but {} is not a replica directory. Pass one with \
@@ -322,7 +327,7 @@ impl Announce {
         let (runtime, operator, address) = (runtime()?, operator_of(&self.folder)?, self.address.as_str());
         runtime.block_on(following::may_follow(&self.folder))?;
         let announcing = operator.announce(address, self.http.as_ref().map(Reached::as_str));
-        let told = runtime.block_on(announcing).map_err(refused)?;
+        let notified = runtime.block_on(announcing).map_err(refused)?;
         let keys = Home::new(self.folder.path()).keys()?;
         let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
         self.update_noted_address(&operator, &own);
@@ -334,9 +339,9 @@ impl Announce {
                  config/config.toml and restart the replica"
             ));
         }
-        output.print(&json!({"address": address, "told": told}), |_| {
+        output.print(&json!({"address": address, "told": notified}), |_| {
             format!(
-                "This replica's address is now {address}. It was announced to {told} of the members, \
+                "This replica's address is now {address}. It was announced to {notified} of the members, \
                  which pass it on to the others."
             )
         })

@@ -1,12 +1,12 @@
 //! `outvote committee create`: builds a committee file from public identities, so that operators
 //! never share a secret key.
 
-use crate::cluster_folder::salt;
-use crate::commands::init::{PublicPart, shown};
+use crate::cluster_dir::salt;
+use crate::commands::init::{PublicIdentity, shown};
 use crate::hooks::Hooks;
+use crate::mode_option::ModeOption;
 use crate::parameters::Agreed;
-use crate::snapshot_source::Source;
-use crate::trust::Trust;
+use crate::snapshot_source::SnapshotSource;
 use clap::Args;
 use outvote::{CommitteeFile, Member, PublicKey};
 use outvote_client::MemberEntry;
@@ -31,13 +31,13 @@ pub struct Create {
     /// Each replica's public identity: the output of its `outvote init`, or a file that contains
     /// it. Replicas take turns as leader in this order.
     #[arg(required = true)]
-    public_parts: Vec<String>,
+    public_identities: Vec<String>,
     /// The committee file to write. An existing file is never overwritten.
     #[arg(short = 'o', long = "file")]
     file: PathBuf,
     /// The fault tolerance mode of the cluster.
-    #[arg(long, value_enum, default_value_t = Trust::Byzantine)]
-    mode: Trust,
+    #[arg(long, value_enum, default_value_t = ModeOption::Byzantine)]
+    mode: ModeOption,
     /// The rules version with which the chat starts. Defaults to the newest version that all
     /// replicas support. With 1, older programs can read the file.
     #[arg(long, value_name = "N")]
@@ -55,24 +55,33 @@ impl Create {
         if create.file.is_dir() {
             create.file.push("committee.toml");
         }
-        let parts =
-            create.public_parts.iter().map(|text| PublicPart::read(text)).collect::<Result<Vec<_>, _>>()?;
-        let members = parts.iter().map(entry).collect::<Result<Vec<_>, _>>()?;
-        check_distinct(&create.public_parts, &parts)?;
-        let pages = parts.iter().map(|part| page_for_others(&part.http, &part.address).unwrap_or_default());
-        let names: Vec<String> =
-            create.public_parts.iter().zip(&parts).map(|(given, part)| name_of(given, part)).collect();
+        let identities = create
+            .public_identities
+            .iter()
+            .map(|text| PublicIdentity::read(text))
+            .collect::<Result<Vec<_>, _>>()?;
+        let members = identities.iter().map(entry).collect::<Result<Vec<_>, _>>()?;
+        check_distinct(&create.public_identities, &identities)?;
+        let http_addresses = identities
+            .iter()
+            .map(|identity| page_for_others(&identity.http, &identity.address).unwrap_or_default());
+        let names: Vec<String> = create
+            .public_identities
+            .iter()
+            .zip(&identities)
+            .map(|(given, identity)| name_of(given, identity))
+            .collect();
         let (mode, agreed) = (create.mode.into(), create.agreed.parameters());
         let (rules, (file, handovers)) = match &create.from {
             // The snapshot's state determines the rules version.
-            Some(from) => (None, Source::open(from)?.successor(mode, members, false, agreed)?),
+            Some(from) => (None, SnapshotSource::open(from)?.successor(mode, members, false, agreed)?),
             None => {
-                let rules = initial_rules(create.rules, &parts)?;
+                let rules = initial_rules(create.rules, &identities)?;
                 let file = CommitteeFile::create_in(mode, members, salt(rules)?, false, agreed);
                 (Some(rules), (file.map_err(Failure::usage)?, Handovers::default()))
             }
         };
-        let file = file.with_http(pages.map(String::from));
+        let file = file.with_http(http_addresses.map(String::from));
         if create.file.exists() {
             let path = create.file.display();
             return Err(Failure::usage(format!(
@@ -84,12 +93,12 @@ impl Create {
             &create.file,
             with_handovers(&file.to_toml_with_names(&names), &handovers).as_bytes(),
         )?;
-        warn_of_own_addresses(&file.addresses);
+        warn_of_loopback_addresses(&file.addresses);
         if create.rules.is_none() && create.from.is_none() {
-            warn_of_older_programs(&parts, hooks.newest_rules());
+            warn_of_older_programs(&identities, hooks.newest_rules());
         }
         let cluster = file.committee.cluster_id().to_hex();
-        let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": parts.len(), "names": names, "rules": rules});
+        let result = json!({"cluster": cluster, "file": create.file.to_string_lossy(), "members": identities.len(), "names": names, "rules": rules});
         output.print(&result, |_| {
             let named = names.iter().enumerate().filter(|(_, name)| !name.is_empty());
             let named: Vec<String> = named.map(|(id, name)| format!("{id} {name}")).collect();
@@ -112,8 +121,8 @@ impl Create {
 }
 
 /// G1: returns the requested rules version, or else the newest one that all replicas support.
-fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16, Failure> {
-    let known = parts.iter().map(PublicPart::newest_rules).min().unwrap_or(1);
+fn initial_rules(wanted: Option<NonZeroU16>, identities: &[PublicIdentity]) -> Result<u16, Failure> {
+    let known = identities.iter().map(PublicIdentity::newest_rules).min().unwrap_or(1);
     match wanted.map(NonZeroU16::get) {
         Some(wanted) if wanted > known => Err(Failure::usage(format!(
             "--rules {wanted} is not supported by every replica. Choose at most {known}, or upgrade \
@@ -125,28 +134,30 @@ fn initial_rules(wanted: Option<NonZeroU16>, parts: &[PublicPart]) -> Result<u16
 
 /// Warns about replicas with an older program. One such replica keeps the whole chat on older rules
 /// until all replicas have approved newer ones.
-fn warn_of_older_programs(parts: &[PublicPart], own_rules: u16) {
-    let newest = parts.iter().map(PublicPart::newest_rules).fold(own_rules, u16::max);
-    for (id, part) in parts.iter().enumerate().filter(|(_, part)| part.newest_rules() < newest) {
+fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
+    let newest = identities.iter().map(PublicIdentity::newest_rules).fold(own_rules, u16::max);
+    for (id, identity) in
+        identities.iter().enumerate().filter(|(_, identity)| identity.newest_rules() < newest)
+    {
         note(&format!(
             "warning: replica {id} ({}) runs an older program, so the cluster starts with an older \
              rules version. It switches once all replicas are running and support the newer one. To \
              start with the newer version, upgrade that replica, and create this file again with the \
              output of `outvote init --again --address {0}`",
-            part.address
+            identity.address
         ));
     }
 }
 
 /// Returns a replica's machine name: the name in its public identity, or else the stem of the
 /// identity's file name. If the identity was passed inline, asks the user at a terminal.
-pub(super) fn name_of(given: &str, part: &PublicPart) -> String {
-    if !part.name.is_empty() {
-        return part.name.clone();
+pub(super) fn name_of(given: &str, identity: &PublicIdentity) -> String {
+    if !identity.name.is_empty() {
+        return identity.name.clone();
     }
     let path = Path::new(given);
     let stem = path.file_stem().filter(|_| path.is_file()).and_then(|stem| stem.to_str());
-    let name = stem.map(String::from).unwrap_or_else(|| ask(&part.address));
+    let name = stem.map(String::from).unwrap_or_else(|| ask(&identity.address));
     // A file name without letters, such as `1.json`, does not identify an operator.
     let is_word = name.chars().any(char::is_alphabetic);
     if is_word && is_machine_name(&name) { name } else { String::new() }
@@ -165,25 +176,26 @@ fn ask(address: &str) -> String {
 /// Rejects identities that share a key or an address, which happens when a file is sent twice or a
 /// command is copied. The error quotes the arguments, because the user does not know the replicas
 /// by number yet.
-pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(), Failure> {
-    for (later, part) in parts.iter().enumerate() {
-        for (earlier, other) in parts[..later].iter().enumerate() {
-            let what = if part.consensus_key == other.consensus_key || part.link_key == other.link_key {
+pub(super) fn check_distinct(given: &[String], identities: &[PublicIdentity]) -> Result<(), Failure> {
+    for (later, identity) in identities.iter().enumerate() {
+        for (earlier, other) in identities[..later].iter().enumerate() {
+            let what = if identity.consensus_key == other.consensus_key || identity.link_key == other.link_key
+            {
                 "the same key. Each operator must run `outvote init` on their own machine, and each \
                  public identity must be listed once"
                     .to_string()
-            } else if part.address.eq_ignore_ascii_case(&other.address) {
+            } else if identity.address.eq_ignore_ascii_case(&other.address) {
                 format!(
                     "the same address, {}. Find out which replica has that address, and correct \
                      `address` in the other one's public identity",
-                    part.address
+                    identity.address
                 )
             } else {
                 continue;
             };
-            let (earlier_part, later_part) = (shown(&given[earlier]), shown(&given[later]));
+            let (earlier_argument, later_argument) = (shown(&given[earlier]), shown(&given[later]));
             return Err(Failure::usage(format!(
-                "replica {earlier} (`{earlier_part}`) and replica {later} (`{later_part}`) have {what}"
+                "replica {earlier} (`{earlier_argument}`) and replica {later} (`{later_argument}`) have {what}"
             )));
         }
     }
@@ -192,7 +204,7 @@ pub(super) fn check_distinct(given: &[String], parts: &[PublicPart]) -> Result<(
 
 /// Warns about loopback addresses such as `localhost`, which work only if the whole cluster runs on
 /// one machine.
-fn warn_of_own_addresses(addresses: &[String]) {
+fn warn_of_loopback_addresses(addresses: &[String]) {
     if addresses.iter().all(|address| is_here(address)) {
         return;
     }
@@ -206,7 +218,7 @@ fn warn_of_own_addresses(addresses: &[String]) {
     }
 }
 
-pub(super) fn entry(part: &PublicPart) -> Result<MemberEntry, Failure> {
+pub(super) fn entry(identity: &PublicIdentity) -> Result<MemberEntry, Failure> {
     let key = |text: &str, which: &str| {
         PublicKey::from_hex(text).ok_or_else(|| {
             Failure::usage(format!(
@@ -216,10 +228,11 @@ pub(super) fn entry(part: &PublicPart) -> Result<MemberEntry, Failure> {
         })
     };
     let member = Member {
-        consensus_key: key(&part.consensus_key, "consensus")?,
-        link_key: key(&part.link_key, "link")?,
+        consensus_key: key(&identity.consensus_key, "consensus")?,
+        link_key: key(&identity.link_key, "link")?,
     };
-    let address = Reached::parse(&part.address)
-        .map_err(|error| Failure::usage(format!("the address `{}` cannot be used: {error}", part.address)))?;
+    let address = Reached::parse(&identity.address).map_err(|error| {
+        Failure::usage(format!("the address `{}` cannot be used: {error}", identity.address))
+    })?;
     Ok(MemberEntry { member, address: address.as_str().into() })
 }

@@ -1,7 +1,7 @@
 //! `outvote committee show` and `fetch`: prints the current committee, or saves it as a file.
 
-use crate::commands::status::survives;
-use crate::members::{self, called, list};
+use crate::commands::status::fault_tolerance;
+use crate::membership::{self, list, replica_label};
 use clap::Args;
 use outvote::{LatestCommittee, newcomer_code};
 use outvote_command::address::Reached;
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 /// How many digits of a committee's digest the user must give. An attacker with old keys could
 /// search many committees for one with a matching short prefix.
-const NAME_DIGITS_MIN: usize = 32;
+const DIGEST_DIGITS_MIN: usize = 32;
 
 /// Shows the current replicas, the committee's digest and any pending membership changes.
 #[derive(Debug, Args)]
@@ -39,26 +39,27 @@ impl Show {
         for field in ["cluster", "committee", "epoch", "mode", "n", "f", "quorum", "changes"] {
             shown[field] = report[field].clone();
         }
-        output.print(&shown, |shown| in_words(shown, &report))
+        output.print(&shown, |shown| to_text(shown, &report))
     }
 }
 
 fn has_answered(report: &Value) -> bool {
-    !members::is_out_of_reach(report)
+    !membership::is_unreachable(report)
 }
 
-fn in_words(shown: &Value, report: &Value) -> String {
+fn to_text(shown: &Value, report: &Value) -> String {
     let word = |of: &Value, name: &str| of[name].as_str().unwrap_or_default().to_owned();
     let mut lines = vec![
         format!("cluster    {}", word(shown, "cluster")),
         format!("committee  {} (epoch {})", word(shown, "committee"), shown["epoch"]),
-        format!("{}: {}\n", word(shown, "mode"), survives(report)),
+        format!("{}: {}\n", word(shown, "mode"), fault_tolerance(report)),
     ];
-    let member =
-        |one: &Value| format!("{} at {}, code {}", called(one), word(one, "address"), word(one, "code"));
+    let member = |one: &Value| {
+        format!("{} at {}, code {}", replica_label(one), word(one, "address"), word(one, "code"))
+    };
     lines.extend(list(shown, "members").map(member));
     lines.push(String::new());
-    lines.extend(list(report, "changes").map(|change| members::change_with_remedy(change, report)));
+    lines.extend(list(report, "changes").map(|change| membership::describe_change_with_fix(change, report)));
     if !has_answered(report) {
         lines.push(format!(
             "no replica responds, so this list may be out of date. {}",
@@ -148,11 +149,11 @@ impl Fetch {
 
 fn name(text: &str) -> Result<String, String> {
     let name = text.split_whitespace().collect::<String>().to_ascii_lowercase();
-    if (NAME_DIGITS_MIN..=64).contains(&name.len()) && name.chars().all(|sign| sign.is_ascii_hexdigit()) {
+    if (DIGEST_DIGITS_MIN..=64).contains(&name.len()) && name.chars().all(|sign| sign.is_ascii_hexdigit()) {
         return Ok(name);
     }
     Err(format!(
-        "give at least the first {NAME_DIGITS_MIN} digits of the committee's digest. An operator finds \
+        "give at least the first {DIGEST_DIGITS_MIN} digits of the committee's digest. An operator finds \
          it in the `committee` line of `outvote committee show`"
     ))
 }

@@ -3,9 +3,9 @@
 
 use super::Finding;
 use crate::commands::{evidence, status};
-use crate::members::{self, Obstacle, list, replacing};
-use crate::split::{Sides, Split};
-use crate::votes::{VoteSupply, Votes};
+use crate::fork::{Divergence, Fork};
+use crate::membership::{self, Obstacle, list, replacement_hint};
+use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
 use outvote_command::address::open_demo;
 use outvote_command::cluster_report;
@@ -21,39 +21,40 @@ const LAG_MAX: u64 = 256;
 
 /// Runs all cluster checks on the replicas' status report.
 pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, findings: &mut Vec<Finding>) {
-    if let Some(found) = open_demo(file) {
-        let cure =
+    if let Some(message) = open_demo(file) {
+        let fix =
             "unless this is a test cluster, stop it and create a new one with `outvote committee create`";
-        findings.push(Finding::ill("committee", found, cure));
+        findings.push(Finding::fail("committee", message, fix));
     }
     findings.push(trust(report));
-    if members::is_out_of_reach(report) && report["demo"] != true {
-        let cure = format!(
+    if membership::is_unreachable(report) && report["demo"] != true {
+        let fix = format!(
             "check this machine's network connection, and that the replicas are running. {FETCH_ADVICE}"
         );
-        findings.push(Finding::ill("members", "none of the replicas in the committee file responds", cure));
+        findings.push(Finding::fail("members", "none of the replicas in the committee file responds", fix));
     }
     let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
     let top = cluster_report::furthest(report, "executed");
     for replica in &replicas {
-        findings.push(one(replica, top, Votes::count(report).supply() == VoteSupply::Enough));
+        findings.push(one(replica, top, Votes::count(report).quorum_status() == QuorumStatus::Available));
     }
-    findings.extend(replicas.iter().filter_map(|replica| cut_off(replica, &replicas)));
-    findings.extend(replicas.iter().filter_map(runs_twice));
-    match Split::found(report) {
+    findings.extend(replicas.iter().filter_map(|replica| check_connections(replica, &replicas)));
+    findings.extend(replicas.iter().filter_map(check_duplicate_process));
+    match Fork::detect(report) {
         Some(split) => {
-            let cure = Split::cure(report["demo"] == true, home);
-            findings.push(Finding::ill("histories", split.in_words(), cure));
+            let fix = Fork::fix(report["demo"] == true, home);
+            findings.push(Finding::fail("histories", split.to_text(), fix));
         }
         None => findings.extend([quorum(report, home), divergence(report)]),
     }
-    findings.extend(report["evidence"].as_array().into_iter().flatten().map(|proof| caught(proof, report)));
+    findings
+        .extend(report["evidence"].as_array().into_iter().flatten().map(|proof| report_liar(proof, report)));
     changes(report, findings);
     clocks(report, &replicas, findings);
-    findings.extend(wrong_date(report).map(|found| {
+    findings.extend(wrong_date(report).map(|message| {
         Finding::note(
             "dates",
-            found,
+            message,
             "keep the clocks synchronized with NTP. The timestamps correct themselves over time, and \
              the data and its order are not affected",
         )
@@ -63,56 +64,59 @@ pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, finding
 /// Reports what another failure would mean, any pending membership changes, and any conflicting
 /// ones.
 fn changes(report: &Value, findings: &mut Vec<Finding>) {
-    let cure = "restart or replace the replicas that are not voting, while the others still have a quorum";
-    findings.extend(members::next_failure(report).map(|found| Finding::note("next failure", found, cure)));
+    let fix = "restart or replace the replicas that are not voting, while the others still have a quorum";
+    findings
+        .extend(membership::next_failure(report).map(|message| Finding::note("next failure", message, fix)));
     findings.extend(list(report, "changes").map(|change| {
-        let found = members::change_in_words(change, report);
+        let message = membership::describe_change(change, report);
         let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
-        match (remedy, members::is_agreed(change)) {
-            (Some(remedy), true) => Finding::ill("members", found, remedy),
-            (Some(remedy), false) => Finding::note("members", found, remedy),
+        match (remedy, membership::is_agreed(change)) {
+            (Some(remedy), true) => Finding::fail("members", message, remedy),
+            (Some(remedy), false) => Finding::note("members", message, remedy),
             (None, true) => {
-                Finding::note("members", found, "wait for the change to take effect automatically")
+                Finding::note("members", message, "wait for the change to take effect automatically")
             }
             (None, false) => Finding::note(
                 "members",
-                found,
+                message,
                 "ask the other operators to approve the change, which expires a week after it was proposed",
             ),
         }
     }));
     findings.extend(list(report, "forks").map(|fork| {
-        let cure = "call the other operators and compare the output of `outvote committee show` on each \
+        let fix = "call the other operators and compare the output of `outvote committee show` on each \
              machine. Then find out who controls the keys that signed both changes";
-        Finding::ill("members", members::fork_in_words(fork), cure)
+        Finding::fail("members", membership::describe_fork(fork), fix)
     }));
 }
 
 /// Reports which faults the cluster tolerates. An even number of federated replicas gets a note,
 /// because one fewer would tolerate as many.
 fn trust(report: &Value) -> Finding {
-    let (survives, n) = (status::survives(report), report["n"].as_u64().unwrap_or(0));
+    let (fault_tolerance, n) = (status::fault_tolerance(report), report["n"].as_u64().unwrap_or(0));
     if report["mode"] == Mode::Federated.name() && n.is_multiple_of(2) {
-        let found =
-            format!("{survives}. A cluster of {} would tolerate as many failures", n.saturating_sub(1));
+        let message = format!(
+            "{fault_tolerance}. A cluster of {} would tolerate as many failures",
+            n.saturating_sub(1)
+        );
         return Finding::note(
             "trust",
-            found,
+            message,
             "use an odd number of replicas: remove one with `outvote committee remove`, or add one \
              with `outvote committee add`",
         );
     }
-    Finding::well("trust", survives)
+    Finding::pass("trust", fault_tolerance)
 }
 
 /// Reports a replica that was proven to have lied.
-fn caught(proof: &Value, report: &Value) -> Finding {
+fn report_liar(proof: &Value, report: &Value) -> Finding {
     let meanwhile = if report["mode"] == Mode::Federated.name() {
         "Stop it now, because a crash-tolerant cluster cannot outvote a liar"
     } else {
         "Until you act, the other replicas outvote it"
     };
-    Finding::ill(
+    Finding::fail(
         format!("replica {}", proof["accused"]),
         format!(
             "caught lying: {} ({})",
@@ -122,7 +126,7 @@ fn caught(proof: &Value, report: &Value) -> Finding {
         format!(
             "find out who controls this replica. `outvote evidence show` prints the proof. \
              {meanwhile}. To remove it, {}",
-            replacing(&proof["accused"])
+            replacement_hint(&proof["accused"])
         ),
     )
 }
@@ -131,26 +135,26 @@ fn caught(proof: &Value, report: &Value) -> Finding {
 fn quorum(report: &Value, home: &Path) -> Finding {
     let votes = Votes::count(report);
     let Some(shortage) = votes.shortage() else {
-        let Votes { n, needed, there, hidden, .. } = votes;
-        let found = match hidden {
-            0 => format!("{there} of {n} replicas {}, and {needed} are needed", votes.condition()),
+        let Votes { n, needed, voting, reachable_by_peers, .. } = votes;
+        let message = match reachable_by_peers {
+            0 => format!("{voting} of {n} replicas {}, and {needed} are needed", votes.condition()),
             _ => format!(
-                "{there} of {n} replicas {} as seen from this machine, and they can reach {hidden} \
+                "{voting} of {n} replicas {} as seen from this machine, and they can reach {reachable_by_peers} \
                  more. A quorum needs {needed}",
                 votes.condition()
             ),
         };
-        return Finding::well("quorum", found);
+        return Finding::pass("quorum", message);
     };
-    if votes.supply() == VoteSupply::Unknown {
+    if votes.quorum_status() == QuorumStatus::Unknown {
         return Finding::note(
             "quorum",
             shortage,
             "run `outvote doctor` on one of the machines that this machine cannot reach",
         );
     }
-    let cure = match (votes.lost > votes.spare(), report["demo"] == true) {
-        (false, _) if votes.mistimed > 0 => {
+    let fix = match (votes.lost > votes.spare(), report["demo"] == true) {
+        (false, _) if votes.wrong_clocks > 0 => {
             "correct the wrong clocks with NTP, and start replicas until a quorum can vote. No data is \
              lost in the meantime"
                 .into()
@@ -176,41 +180,42 @@ fn quorum(report: &Value, home: &Path) -> Finding {
             demo_folder(home).display()
         ),
     };
-    Finding::ill("quorum", shortage, cure)
+    Finding::fail("quorum", shortage, fix)
 }
 
 /// The advice for a replica whose address has changed.
 const NEW_ADDRESS: &str = "its operator must run `outvote committee address HOST:PORT`";
 
 /// Explains why a replica is missing: it is unreachable, or belongs to another cluster.
-fn absent(about: String, replica: &Value, can_change: bool) -> Finding {
+fn report_unreachable(subject: String, replica: &Value, can_change: bool) -> Finding {
     let [address, other] =
         ["address", "other_cluster"].map(|field| replica[field].as_str().unwrap_or_default());
     if other.is_empty() {
         let reached_by: Vec<String> =
             replica["reached_by"].as_array().into_iter().flatten().map(|id| id.to_string()).collect();
         if !reached_by.is_empty() {
-            let found = format!(
+            let message = format!(
                 "this machine cannot connect to {address}, although replica {} can",
                 reached_by.join(" and ")
             );
-            let cure = format!(
+            let fix = format!(
                 "check for a firewall between this machine and the replica. If the replica's \
                      address has changed, {NEW_ADDRESS}"
             );
-            return Finding::ill(about, found, cure);
+            return Finding::fail(subject, message, fix);
         }
-        let mut cure =
+        let mut fix =
             format!("start the replica, or check its log. If its address has changed, {NEW_ADDRESS}");
         // A replacement needs a quorum.
         if can_change {
-            cure += &format!(". If it will not come back, {}", replacing(&replica["id"]));
+            fix += &format!(". If it will not come back, {}", replacement_hint(&replica["id"]));
         }
-        let since = members::absence(replica).map(|since| format!(", and {since}")).unwrap_or_default();
-        return Finding::ill(about, format!("the replica does not respond at {address}{since}"), cure);
+        let since =
+            membership::offline_text(replica).map(|since| format!(", and {since}")).unwrap_or_default();
+        return Finding::fail(subject, format!("the replica does not respond at {address}{since}"), fix);
     }
-    Finding::ill(
-        about,
+    Finding::fail(
+        subject,
         format!(
             "the replica belongs to another cluster, {other}, because its committee file differs from \
              this one"
@@ -221,59 +226,59 @@ fn absent(about: String, replica: &Value, can_change: bool) -> Finding {
 }
 
 fn one(replica: &Value, top: u64, can_change: bool) -> Finding {
-    let about = format!("replica {}", replica["id"]);
+    let subject = format!("replica {}", replica["id"]);
     let behind = top.saturating_sub(replica["executed"].as_u64().unwrap_or(0));
     let behaviour = replica["behaviour"].as_str().unwrap_or_default();
     if replica["reachable"] != true {
-        return absent(about, replica, can_change);
+        return report_unreachable(subject, replica, can_change);
     }
     if replica["standing"] == "behind" {
-        let found = "the replica missed a membership change, and will vote again once it has caught up";
-        return Finding::ill(about, found, "wait for it to catch up. If it does not, check its log");
+        let message = "the replica missed a membership change, and will vote again once it has caught up";
+        return Finding::fail(subject, message, "wait for it to catch up. If it does not, check its log");
     }
     if replica["observer"] == true {
-        let found = "the replica follows the log, but can never vote with this key again. Either its disk lost \
+        let message = "the replica follows the log, but can never vote with this key again. Either its disk lost \
              its persisted voting state, or its key signed conflicting messages (see its log)";
-        return Finding::ill(
-            about,
-            found,
+        return Finding::fail(
+            subject,
+            message,
             format!(
                 "if it was started with old or wrong data, restore its latest data. Otherwise {}",
-                replacing(&replica["id"])
+                replacement_hint(&replica["id"])
             ),
         );
     }
     if replica["disk_stuck"] == true {
-        let found = "the replica's disk is hung: a write has not finished for several seconds, so the replica \
+        let message = "the replica's disk is hung: a write has not finished for several seconds, so the replica \
              has stopped voting";
-        return Finding::ill(
-            about,
-            found,
+        return Finding::fail(
+            subject,
+            message,
             "check the disk that contains its data/ directory, and the system log",
         );
     }
     if replica["repairing"] == true {
-        let found = "the replica's state differs from the quorum's, so it has stopped answering clients and is \
+        let message = "the replica's state differs from the quorum's, so it has stopped answering clients and is \
              repairing its state";
-        return Finding::ill(
-            about,
-            found,
+        return Finding::fail(
+            subject,
+            message,
             "wait for the repair to finish. If this happens again, check the machine's memory and disk",
         );
     }
     if !behaviour.is_empty() && behaviour != "honest" {
-        let cure = format!(
+        let fix = format!(
             "run `outvote traitor {} honest` to stop the lying. If the replica has already lost the \
              right to vote, it does not regain it",
             replica["id"]
         );
-        return Finding::ill(about, format!("the replica was made to lie: {behaviour}"), cure);
+        return Finding::fail(subject, format!("the replica was made to lie: {behaviour}"), fix);
     }
     if behind > LAG_MAX {
-        let found = format!("the replica is {behind} blocks behind");
-        return Finding::ill(
-            about,
-            found,
+        let message = format!("the replica is {behind} blocks behind");
+        return Finding::fail(
+            subject,
+            message,
             "wait for it to catch up. If it does not, check its network and its disk",
         );
     }
@@ -282,21 +287,21 @@ fn one(replica: &Value, top: u64, can_change: bool) -> Finding {
         (_, true) => "follower (abstaining in this view after a restart)",
         _ => "follower",
     };
-    Finding::well(
-        about,
+    Finding::pass(
+        subject,
         format!("{role}, executed up to block {} in view {}", replica["executed"], replica["view"]),
     )
 }
 
 /// Reports peers that this machine can reach but `replica` cannot, which indicates a network
 /// problem between them.
-fn cut_off(replica: &Value, all: &[Value]) -> Option<Finding> {
+fn check_connections(replica: &Value, all: &[Value]) -> Option<Finding> {
     let answers = |id: &&Value| all.iter().any(|other| other["id"] == **id && other["reachable"] == true);
     let missed: Vec<&Value> = replica["cannot_reach"].as_array()?.iter().filter(answers).collect();
     let names: Vec<String> = missed.iter().map(|id| id.to_string()).collect();
     (!names.is_empty()).then(|| {
         let id = &replica["id"];
-        Finding::ill(
+        Finding::fail(
             format!("replica {id}: links"),
             format!(
                 "replica {id} cannot connect to replica {}, although this machine can",
@@ -311,11 +316,11 @@ fn cut_off(replica: &Value, all: &[Value]) -> Option<Finding> {
 
 /// Reports that a second process with a replica's keys was detected. The later process has already
 /// exited, but should never have run.
-fn runs_twice(replica: &Value) -> Option<Finding> {
+fn check_duplicate_process(replica: &Value) -> Option<Finding> {
     let met: Vec<String> = replica["twin_met_by"].as_array()?.iter().map(|id| id.to_string()).collect();
     (!met.is_empty()).then(|| {
         let id = &replica["id"];
-        Finding::ill(
+        Finding::fail(
             format!("replica {id}: keys"),
             format!(
                 "a second process with the keys of replica {id} was detected by replica {}",
@@ -332,12 +337,12 @@ fn runs_twice(replica: &Value) -> Option<Finding> {
 
 /// Checks that replicas at the same block have the same state digest.
 fn divergence(report: &Value) -> Finding {
-    let Some(sides) = Sides::found(report) else {
-        return Finding::well("state", "replicas that have executed the same blocks have the same state");
+    let Some(sides) = Divergence::detect(report) else {
+        return Finding::pass("state", "replicas that have executed the same blocks have the same state");
     };
-    Finding::ill(
+    Finding::fail(
         "state",
-        format!("the replicas' states differ at block {}: {}", sides.executed, sides.in_words()),
+        format!("the replicas' states differ at block {}: {}", sides.executed, sides.to_text()),
         "the minority is lying or damaged. A damaged replica repairs itself. If the difference stays, \
          compare the replicas' program versions and check their disks",
     )
@@ -346,7 +351,7 @@ fn divergence(report: &Value) -> Finding {
 /// Reports clocks that differ from the majority by more than the protocol allows.
 fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
     if report["clocks_agree"] == false {
-        findings.push(Finding::ill(
+        findings.push(Finding::fail(
             "clocks",
             format!("the clocks differ, and no majority agrees on the time ({})", clocks_apart(report)),
             "synchronize all clocks with NTP. A replica does not vote for a leader whose clock is far \
@@ -359,7 +364,7 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
         let id = replica["id"].to_string();
         match replica["clock_ahead_us"].as_i64() {
             None => unknown.push(id),
-            Some(_) if replica["clock_wrong"] == true => findings.push(Finding::ill(
+            Some(_) if replica["clock_wrong"] == true => findings.push(Finding::fail(
                 format!("replica {id}: clock"),
                 format!("the clock is {}", wrong_clock(replica)),
                 "correct that machine's clock, and keep it synchronized with NTP. You do not need to \
@@ -370,7 +375,7 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
     }
     if !right.is_empty() {
         findings
-            .push(Finding::well("clocks", format!("the clocks of replica {} agree", right.join(" and "))));
+            .push(Finding::pass("clocks", format!("the clocks of replica {} agree", right.join(" and "))));
     }
     if !unknown.is_empty() {
         findings.push(Finding::note(

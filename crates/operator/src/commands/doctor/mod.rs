@@ -1,9 +1,9 @@
 //! `outvote doctor`: diagnoses a replica or cluster and suggests fixes.
 
 mod cluster;
-mod home;
+mod replica_dir;
 
-use crate::cluster_folder::ClusterFolder;
+use crate::cluster_dir::ClusterDir;
 use crate::hooks::Hooks;
 use clap::Args;
 use outvote_command::connection::runtime;
@@ -31,46 +31,49 @@ pub struct Doctor {
 #[derive(Debug, Serialize)]
 pub(crate) struct Finding {
     /// The subject of the check.
-    about: String,
+    #[serde(rename = "about")]
+    subject: String,
     /// True if the check passed.
     ok: bool,
     /// A description of the result.
-    found: String,
+    #[serde(rename = "found")]
+    message: String,
     /// The suggested fix. Empty if no action is needed.
-    cure: String,
+    #[serde(rename = "cure")]
+    fix: String,
 }
 
 impl Finding {
-    fn well(about: impl Into<String>, found: impl Into<String>) -> Self {
-        Self { about: about.into(), ok: true, found: found.into(), cure: String::new() }
+    fn pass(subject: impl Into<String>, message: impl Into<String>) -> Self {
+        Self { subject: subject.into(), ok: true, message: message.into(), fix: String::new() }
     }
 
     /// Creates a finding that passes but still recommends an action.
-    fn note(about: impl Into<String>, found: impl Into<String>, cure: impl Into<String>) -> Self {
-        Self { about: about.into(), ok: true, found: found.into(), cure: cure.into() }
+    fn note(subject: impl Into<String>, message: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { subject: subject.into(), ok: true, message: message.into(), fix: fix.into() }
     }
 
-    fn ill(about: impl Into<String>, found: impl Into<String>, cure: impl Into<String>) -> Self {
-        Self { about: about.into(), ok: false, found: found.into(), cure: cure.into() }
+    fn fail(subject: impl Into<String>, message: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { subject: subject.into(), ok: false, message: message.into(), fix: fix.into() }
     }
 
     /// Returns true if this finding reports an unusable committee file in a replica directory.
     fn is_about_committee(&self) -> bool {
-        !self.ok && self.about.ends_with(": committee")
+        !self.ok && self.subject.ends_with(": committee")
     }
 }
 
 impl Doctor {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let mut findings = Vec::new();
-        let folder = ClusterFolder::new(self.folder.path());
+        let folder = ClusterDir::new(self.folder.path());
         let homes = folder.homes();
         let survey = runtime()?.block_on(following::survey(&self.folder));
         if homes.is_empty() && self.folder.path().join("config").is_dir() {
-            home::examine(hooks, self.folder.path(), survey.as_ref().ok(), &mut findings);
+            replica_dir::examine(hooks, self.folder.path(), survey.as_ref().ok(), &mut findings);
         }
         for path in &homes {
-            home::examine(hooks, path, survey.as_ref().ok(), &mut findings);
+            replica_dir::examine(hooks, path, survey.as_ref().ok(), &mut findings);
         }
         let mut names = Vec::new();
         match survey {
@@ -81,23 +84,24 @@ impl Doctor {
             // The check of the replica directory has already reported this error.
             Err(_) if homes.is_empty() && findings.iter().any(Finding::is_about_committee) => {}
             Err(failure) => {
-                findings.push(Finding::ill("committee", failure.to_string(), "fix the error above"))
+                findings.push(Finding::fail("committee", failure.to_string(), "fix the error above"))
             }
         }
-        let ills = findings.iter().filter(|finding| !finding.ok).count();
-        output
-            .print(&json!({"ok": ills == 0, "findings": findings}), |_| in_words(&findings, ills, &names))?;
-        if ills == 0 {
+        let failed_checks = findings.iter().filter(|finding| !finding.ok).count();
+        output.print(&json!({"ok": failed_checks == 0, "findings": findings}), |_| {
+            to_text(&findings, failed_checks, &names)
+        })?;
+        if failed_checks == 0 {
             Ok(())
         } else {
-            Err(Failure::failed(format!("{ills} of {} checks failed", findings.len())))
+            Err(Failure::failed(format!("{failed_checks} of {} checks failed", findings.len())))
         }
     }
 }
 
 /// Formats the machine name of the replica that a finding is about, if the name is known.
 fn machine(finding: &Finding, names: &[String]) -> String {
-    let rest = finding.about.strip_prefix("replica ").unwrap_or_default();
+    let rest = finding.subject.strip_prefix("replica ").unwrap_or_default();
     let id: Option<usize> =
         rest.split(|next: char| !next.is_ascii_digit()).next().and_then(|id| id.parse().ok());
     match id.and_then(|id| names.get(id)).filter(|name| !name.is_empty()) {
@@ -106,21 +110,21 @@ fn machine(finding: &Finding, names: &[String]) -> String {
     }
 }
 
-fn in_words(findings: &[Finding], ills: usize, names: &[String]) -> String {
+fn to_text(findings: &[Finding], failed_checks: usize, names: &[String]) -> String {
     let mut text = String::new();
     for finding in findings {
-        let mark = match (finding.ok, finding.cure.is_empty()) {
+        let mark = match (finding.ok, finding.fix.is_empty()) {
             (true, true) => "ok   ",
             (true, false) => "note ",
             (false, _) => "FAIL ",
         };
         let machine = machine(finding, names);
-        text.push_str(&format!("{mark} {}{machine}: {}\n", finding.about, finding.found));
-        if !finding.cure.is_empty() {
-            text.push_str(&format!("      what to do: {}\n", finding.cure));
+        text.push_str(&format!("{mark} {}{machine}: {}\n", finding.subject, finding.message));
+        if !finding.fix.is_empty() {
+            text.push_str(&format!("      what to do: {}\n", finding.fix));
         }
     }
-    if ills == 0 {
+    if failed_checks == 0 {
         text.push_str("All checks passed.");
     }
     text

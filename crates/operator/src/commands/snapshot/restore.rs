@@ -1,6 +1,6 @@
 //! `outvote snapshot restore`: installs a cluster's initial state in a replica directory.
 
-use crate::snapshot_source::Source;
+use crate::snapshot_source::SnapshotSource;
 use clap::Args;
 use outvote::Home;
 use outvote_command::failure::Failure;
@@ -23,8 +23,8 @@ pub struct Restore {
 impl Restore {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
         let home = Home::new(self.folder.path());
-        let (source, shown) = (Source::open(&self.file)?, home.root().display());
-        source.check_room(home.root(), 1)?;
+        let (source, shown) = (SnapshotSource::open(&self.file)?, home.root().display());
+        source.check_disk_space(home.root(), 1)?;
         source.restore(&home)?;
         output.print(&json!({"home": home.root().to_string_lossy()}), |_| {
             format!(

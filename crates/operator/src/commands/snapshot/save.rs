@@ -1,11 +1,11 @@
 //! `outvote snapshot save`: writes a stopped cluster's state to a file, signed by its replicas.
 
 use super::sign::read_signed;
-use super::verify::{in_json, in_words};
-use crate::cluster_folder::ClusterFolder;
+use super::verify::{to_json_value, to_text};
+use crate::cluster_dir::ClusterDir;
 use crate::hooks::Hooks;
-use crate::moved::Moved;
-use crate::snapshot_source::with_bar;
+use crate::snapshot_marker::SnapshotMarker;
+use crate::snapshot_source::with_spinner;
 use clap::Args;
 use outvote::{Home, Saving, Snapshot};
 use outvote_command::connection::wide_runtime;
@@ -55,15 +55,15 @@ impl Save {
         // After an interrupt, exit without waiting for the blocking disk task.
         runtime.shutdown_background();
         let snapshot = done.inspect_err(|_| saving.discard())?;
-        for folder in self.homes.iter().map(ClusterFolder::new).filter(|folder| !folder.homes().is_empty()) {
-            folder.note_saved(&self.file);
+        for folder in self.homes.iter().map(ClusterDir::new).filter(|folder| !folder.homes().is_empty()) {
+            folder.record_snapshot(&self.file);
         }
         let key = snapshot.key_file();
-        let mut shown = in_json(&snapshot);
+        let mut shown = to_json_value(&snapshot);
         shown["file"] = json!(self.file.to_string_lossy());
         shown["key"] = json!(key.to_string_lossy());
         output.print(&shown, |shown| {
-            let (file, key, words) = (self.file.display(), key.display(), in_words(shown));
+            let (file, key, words) = (self.file.display(), key.display(), to_text(shown));
             format!(
                 "Saved {file}. {words}\n\
                  Keep {key} with the snapshot: that key signs the handover to the new cluster."
@@ -74,13 +74,13 @@ impl Save {
     fn write(&self, hooks: &dyn Hooks, saving: &Saving) -> Result<Snapshot, Failure> {
         let consents = self.signed.iter().map(|path| read_signed(path)).collect::<Result<Vec<_>, _>>()?;
         // Hold the locks until the end, so that no demo starts in these directories meanwhile.
-        let (homes, _held) = self.homes()?;
+        let (homes, _locks) = self.homes()?;
         if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
             let replica = open_replica(hooks, home, None)?;
             let (snapshot, faults) =
-                with_bar("saving the state", |tell| saving.run_with(replica, &consents, tell))?;
+                with_spinner("saving the state", |tell| saving.run_with(replica, &consents, tell))?;
             faults.iter().for_each(|fault| note(&format!("warning: a signature was ignored: {fault}")));
-            Moved::Signed.mark(home)?;
+            SnapshotMarker::Signed.mark(home)?;
             return Ok(snapshot);
         }
         if !consents.is_empty() {
@@ -92,30 +92,30 @@ impl Save {
             application = replica.application()?;
             replicas.push(replica);
         }
-        let (snapshot, rotten) = with_bar("saving the state", |tell| saving.run(replicas, tell))?;
-        for (id, why) in rotten {
+        let (snapshot, mismatched) = with_spinner("saving the state", |tell| saving.run(replicas, tell))?;
+        for (id, why) in mismatched {
             note(&format!("warning: the state of replica {id} differs from the signed state: {why}"));
         }
         // Errors are ignored: the marker only warns operators, and the snapshot is complete without
         // it.
-        homes.iter().for_each(|home| drop(Moved::Saved.mark(home)));
+        homes.iter().for_each(|home| drop(SnapshotMarker::Saved.mark(home)));
         Ok(snapshot)
     }
 
     /// Returns the replica directories, and the lock files that prevent a demo from starting in
     /// them.
     fn homes(&self) -> Result<(Vec<PathBuf>, Vec<File>), Failure> {
-        let (mut homes, mut held) = (Vec::new(), Vec::new());
-        for place in &self.homes {
-            let folder = ClusterFolder::new(place);
+        let (mut homes, mut locks) = (Vec::new(), Vec::new());
+        for path in &self.homes {
+            let folder = ClusterDir::new(path);
             let own = folder.homes();
             if own.is_empty() {
-                homes.push(place.clone());
+                homes.push(path.clone());
             } else {
-                held.push(folder.hold().map_err(|_| still_runs(place))?);
+                locks.push(folder.lock().map_err(|_| demo_still_running(path))?);
                 // Skip replicas that have left the committee, because they cannot sign.
-                match (HomeFolder { home: place.clone() }).committee() {
-                    Ok(file) => homes.extend(folder.homes_of(&file).into_iter().map(|(_, home)| home)),
+                match (HomeFolder { home: path.clone() }).committee() {
+                    Ok(file) => homes.extend(folder.member_dirs(&file).into_iter().map(|(_, home)| home)),
                     Err(_) => homes.extend(own),
                 }
             }
@@ -123,7 +123,7 @@ impl Save {
         // Count a directory only once, even if it was given twice.
         homes.sort_by_cached_key(|home| home.canonicalize().ok());
         homes.dedup_by_key(|home| home.canonicalize().unwrap_or_else(|_| home.clone()));
-        Ok((homes, held))
+        Ok((homes, locks))
     }
 }
 
@@ -144,9 +144,9 @@ pub(super) fn open_replica(
     Ok(StoppedReplica::open(&home, hooks.application(&home, expected)?)?)
 }
 
-fn still_runs(place: &Path) -> Failure {
+fn demo_still_running(path: &Path) -> Failure {
     Failure::failed(format!(
         "a demo is running in {}. Stop it with Ctrl-C, and then save the snapshot",
-        place.display()
+        path.display()
     ))
 }

@@ -3,7 +3,7 @@
 
 use super::save::open_replica;
 use crate::hooks::Hooks;
-use crate::moved::Moved;
+use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
 use outvote::{Consent, PublicKey};
 use outvote_command::failure::Failure;
@@ -36,7 +36,7 @@ impl Sign {
         let consent = Consent::give(open_replica(hooks, home, None)?, self.request)?;
         // Mark the directory before printing the signatures, because from then on the data may
         // continue in another cluster.
-        Moved::Signed.mark(home)?;
+        SnapshotMarker::Signed.mark(home)?;
         let (replica, block, signed) = (consent.replica(), consent.block(), hex::encode(consent.to_bytes()));
         output
             .print(&json!({"replica": replica.0, "block": block.0, "signed": signed}), |_| signed.clone())?;

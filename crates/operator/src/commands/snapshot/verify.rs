@@ -20,7 +20,7 @@ impl Verify {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
         let whole = Snapshot::open(&self.file).and_then(|snapshot| snapshot.verify().map(|()| snapshot));
         match whole.map_err(Failure::from) {
-            Ok(snapshot) => output.print(&in_json(&snapshot), in_words),
+            Ok(snapshot) => output.print(&to_json_value(&snapshot), to_text),
             Err(failure) => {
                 if output == Output::Json {
                     let reason = failure.to_string();
@@ -33,7 +33,7 @@ impl Verify {
 }
 
 /// Describes a snapshot as JSON.
-pub(super) fn in_json(snapshot: &Snapshot) -> Value {
+pub(super) fn to_json_value(snapshot: &Snapshot) -> Value {
     let (record, committee) = (&snapshot.head().record, snapshot.committee());
     let signers: Vec<u16> = record.checkpoint.votes.iter().map(|(id, _)| id.0).collect();
     json!({
@@ -46,8 +46,8 @@ pub(super) fn in_json(snapshot: &Snapshot) -> Value {
     })
 }
 
-/// Formats the result of `in_json` as text.
-pub(super) fn in_words(shown: &Value) -> String {
+/// Formats the result of `to_json_value` as text.
+pub(super) fn to_text(shown: &Value) -> String {
     let word = |name: &str| shown[name].as_str().unwrap_or_default().to_owned();
     let signers = shown["signed_by"].as_array().map_or(0, Vec::len);
     let day = day(shown["time_us"].as_u64().unwrap_or_default());

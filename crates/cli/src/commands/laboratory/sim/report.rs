@@ -23,7 +23,7 @@ pub(super) fn failing(outcome: &Outcome) -> String {
     format!("seed {} failed: {}\nreplay it with: {}", outcome.seed, what(outcome), outcome.command())
 }
 
-pub(super) fn replay_in_json(outcome: &Outcome, trace: &Path) -> Value {
+pub(super) fn replay_to_json(outcome: &Outcome, trace: &Path) -> Value {
     let violations: Vec<Value> = outcome.violations.iter().map(|found| format!("{found:?}").into()).collect();
     json!({
         "seed": outcome.seed, "replicas": outcome.replicas, "violations": violations, "stall": outcome.stall,
@@ -36,7 +36,7 @@ pub(super) fn replay_in_json(outcome: &Outcome, trace: &Path) -> Value {
 /// How many uncovered pairs the text output lists.
 const PAIRS_SHOWN: usize = 8;
 
-pub(super) fn in_json(report: &Report) -> Value {
+pub(super) fn to_json_value(report: &Report) -> Value {
     let pairs = report.coverage.pairs();
     let mut counts = Map::new();
     for (kind, state, fault, count) in report.coverage.triples() {
@@ -54,7 +54,7 @@ pub(super) fn in_json(report: &Report) -> Value {
     })
 }
 
-pub(super) fn in_words(report: &Report) -> String {
+pub(super) fn to_text(report: &Report) -> String {
     let faults: Vec<String> = report.faults.iter().map(|(word, count)| format!("{count} {word}")).collect();
     let pairs = report.coverage.pairs();
     // A short run misses hundreds of pairs, so only the JSON output lists them all.

@@ -1,7 +1,7 @@
 //! Stubs for the testing and benchmark commands in a build without the `laboratory` feature. They
 //! delegate to the `outvote-laboratory` executable.
 
-use crate::commands::advise::Figures;
+use crate::commands::advise::Measurements;
 use crate::failure::Failure;
 use crate::output::{Output, confirm, line, note};
 use clap::{Args, CommandFactory as _};
@@ -24,29 +24,29 @@ const BUILD_TIME: &str = "The first build takes 3 to 7 minutes on two cores";
 /// The unparsed arguments of a delegated command.
 #[derive(Debug, Args)]
 #[command(disable_help_flag = true)]
-pub(crate) struct Elsewhere {
+pub(crate) struct DelegatedCommand {
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     words: Vec<OsString>,
 }
 
 #[cfg(feature = "demo")]
-pub(crate) type Attack = Elsewhere;
-pub(crate) type Bench = Elsewhere;
-pub(crate) type GrowthCommand = Elsewhere;
-pub(crate) type Mutate = Elsewhere;
-pub(crate) type Sim = Elsewhere;
-pub(crate) type Twins = Elsewhere;
+pub(crate) type Attack = DelegatedCommand;
+pub(crate) type Bench = DelegatedCommand;
+pub(crate) type GrowthCommand = DelegatedCommand;
+pub(crate) type Mutate = DelegatedCommand;
+pub(crate) type Sim = DelegatedCommand;
+pub(crate) type Twins = DelegatedCommand;
 
-impl Elsewhere {
+impl DelegatedCommand {
     /// Replaces this process with `outvote-laboratory`, passing the same arguments. Returns only on
     /// failure, or after printing the short help.
     pub(crate) fn run(self, _: Output) -> Result<(), Failure> {
         let is_help = self.words.iter().any(|word| word == "--help" || word == "-h");
-        let beside = beside()?;
-        let mut program = match (is_help, beside.is_file()) {
-            (true, true) => Command::new(beside),
+        let sibling_executable = sibling_executable()?;
+        let mut program = match (is_help, sibling_executable.is_file()) {
+            (true, true) => Command::new(sibling_executable),
             (true, false) => return line(&short_help()),
-            (false, _) => program(beside)?,
+            (false, _) => program(sibling_executable)?,
         };
         let error = program.args(std::env::args_os().skip(1)).exec();
         Err(Failure::failed(format!(
@@ -57,32 +57,32 @@ impl Elsewhere {
 
 /// Runs the measurements for `outvote advise` if `outvote-laboratory` is already built. They take
 /// half a minute and do not justify a build of several minutes.
-pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, String> {
-    let beside = beside().map_err(|failure| failure.to_string())?;
-    if !beside.is_file() {
+pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements>, String> {
+    let sibling_executable = sibling_executable().map_err(|failure| failure.to_string())?;
+    if !sibling_executable.is_file() {
         return Err(format!(
             "the benchmark tools are not built. To build them and measure, run `cargo run --release -p \
              {PROGRAM} -- advise` in a clone of the Outvote repository"
         ));
     }
     let trust = if quorum.f() == 0 { "friends" } else { "nobody" };
-    let mut command = Command::new(beside);
+    let mut command = Command::new(sibling_executable);
     command.args(["advise", "--output", "json", "--trust", trust]);
     command.args(["--replicas", &quorum.n().to_string(), "--ops-per-s", &ops_per_s.to_string()]);
     let done = command.stderr(Stdio::inherit()).output().map_err(|error| error.to_string())?;
-    let said: Value = serde_json::from_slice(&done.stdout)
+    let result: Value = serde_json::from_slice(&done.stdout)
         .map_err(|_| format!("{PROGRAM} did not print a valid result"))?;
-    match said["not_measured"].as_str() {
+    match result["not_measured"].as_str() {
         Some(why) => Err(why.into()),
-        None => serde_json::from_value(said["measured"].clone()).map_err(|error| error.to_string()),
+        None => serde_json::from_value(result["measured"].clone()).map_err(|error| error.to_string()),
     }
 }
 
 /// Returns the help that is available without `outvote-laboratory`. Asking for help never starts a
 /// build.
 fn short_help() -> String {
-    let grammar = crate::Arguments::command();
-    let asked = std::env::args_os().find_map(|word| grammar.find_subcommand(word));
+    let parser = crate::Arguments::command();
+    let asked = std::env::args_os().find_map(|word| parser.find_subcommand(word));
     let name = asked.map_or("sim", clap::Command::get_name);
     let about = asked.and_then(clap::Command::get_about).map(ToString::to_string).unwrap_or_default();
     format!(
@@ -93,17 +93,17 @@ fn short_help() -> String {
     )
 }
 
-fn beside() -> Result<PathBuf, Failure> {
+fn sibling_executable() -> Result<PathBuf, Failure> {
     Ok(std::env::current_exe().map_err(Failure::failed)?.with_file_name(PROGRAM))
 }
 
 /// Returns the command that starts `outvote-laboratory`. Under `cargo run` it is rebuilt first, so
 /// that it matches its sources.
-fn program(beside: PathBuf) -> Result<Command, Failure> {
+fn program(sibling_executable: PathBuf) -> Result<Command, Failure> {
     let sources = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("laboratory");
     let cargo = std::env::var_os("CARGO");
-    if beside.is_file() && (cargo.is_none() || !sources.is_dir()) {
-        return Ok(Command::new(beside));
+    if sibling_executable.is_file() && (cargo.is_none() || !sources.is_dir()) {
+        return Ok(Command::new(sibling_executable));
     }
     if !sources.is_dir() {
         return Err(Failure::failed(format!(
@@ -115,7 +115,7 @@ fn program(beside: PathBuf) -> Result<Command, Failure> {
     if !cfg!(debug_assertions) {
         command.arg("--release");
     }
-    if beside.is_file() {
+    if sibling_executable.is_file() {
         command.arg("--quiet");
     } else {
         note(&format!("this command is part of {PROGRAM}, which is not built yet. {BUILD_TIME}"));

@@ -1,7 +1,7 @@
 //! A cluster directory, as created by `demo` and `testnet`, which contains the directories of all
 //! replicas.
 
-use crate::snapshot_source::Source;
+use crate::snapshot_source::SnapshotSource;
 use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
 use outvote_client::MemberEntry;
 use outvote_command::failure::Failure;
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The offset from a replica's HTTP port to its peer port.
-const LINK_PORT_OFFSET: u16 = 100;
+const PEER_PORT_OFFSET: u16 = 100;
 /// The default machine names of a demo, used unless its committee file has names.
 const DEMO_NAMES: [&str; 4] = ["Mira", "Tove", "Jonas", "Sam"];
 /// The file that records the path of the latest snapshot.
@@ -31,23 +31,23 @@ const SAVED_FILE: &str = "saved-in";
 const REPLICAS_MAX: usize = 100;
 /// The default HTTP port of the first replica.
 pub const FIRST_PORT: u16 = 4000;
-/// How long to wait for the replicas of a killed demo to release their ports. `LOOK_EVERY` is the
-/// polling interval.
-const PORTS_PATIENCE: Duration = Duration::from_secs(3);
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How long to wait for the replicas of a killed demo to release their ports. `POLL_INTERVAL` is
+/// the polling interval.
+const PORTS_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The addresses on which a replica listens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Listens {
+pub struct ListenAddresses {
     /// The address for other replicas and clients.
-    pub links: SocketAddr,
+    pub peer: SocketAddr,
     /// The address of the web server.
     pub http: SocketAddr,
 }
 
 /// The settings of a new cluster.
 #[derive(Clone, Copy, Debug)]
-pub struct Founding {
+pub struct ClusterSettings {
     pub mode: Mode,
     pub replicas: usize,
     /// The first replica's HTTP port. The others use the following ports.
@@ -59,7 +59,7 @@ pub struct Founding {
     pub rules: u16,
 }
 
-impl Founding {
+impl ClusterSettings {
     /// Returns the settings of a Byzantine-mode cluster with default parameters and the first
     /// rules version.
     pub fn of(replicas: usize, first_port: u16) -> Self {
@@ -70,11 +70,11 @@ impl Founding {
 
 /// A directory that contains a committee file and one subdirectory per replica.
 #[derive(Clone, Debug)]
-pub struct ClusterFolder {
+pub struct ClusterDir {
     root: PathBuf,
 }
 
-impl ClusterFolder {
+impl ClusterDir {
     pub fn new(root: impl Into<PathBuf>) -> Self {
         Self { root: root.into() }
     }
@@ -85,20 +85,20 @@ impl ClusterFolder {
 
     /// Returns the existing replica directories in order.
     pub fn homes(&self) -> Vec<PathBuf> {
-        self.numbered_homes().into_iter().map(|(_, home)| home).collect()
+        self.numbered_replica_dirs().into_iter().map(|(_, home)| home).collect()
     }
 
     /// Like `homes`, but with each directory's number, so that a missing directory does not shift
     /// the others.
-    pub fn numbered_homes(&self) -> Vec<(usize, PathBuf)> {
+    pub fn numbered_replica_dirs(&self) -> Vec<(usize, PathBuf)> {
         (0..REPLICAS_MAX).map(|id| (id, self.home(id))).filter(|(_, home)| home.is_dir()).collect()
     }
 
     /// Returns the directories of this committee's members, with their replica IDs. After a
     /// membership change, an ID can differ from the number in the directory's name.
-    pub fn homes_of(&self, file: &CommitteeFile) -> Vec<(usize, PathBuf)> {
+    pub fn member_dirs(&self, file: &CommitteeFile) -> Vec<(usize, PathBuf)> {
         if file.committee.epoch.0 == 0 {
-            return self.numbered_homes();
+            return self.numbered_replica_dirs();
         }
         let placed = |home: PathBuf| {
             let key = Home::new(&home).keys().ok()?.consensus.public_key();
@@ -114,8 +114,8 @@ impl ClusterFolder {
     }
 
     /// Creates all replica directories, or none if anything fails.
-    pub fn create(&self, founding: Founding) -> Result<CommitteeFile, Failure> {
-        let (file, folder) = self.make(founding, None)?;
+    pub fn create(&self, cluster_settings: ClusterSettings) -> Result<CommitteeFile, Failure> {
+        let (file, folder) = self.make(cluster_settings, None)?;
         folder.keep();
         Ok(file)
     }
@@ -124,42 +124,47 @@ impl ClusterFolder {
     /// `NewFolder`. If a snapshot is given, the replicas start from its state.
     pub fn make(
         &self,
-        founding: Founding,
-        from: Option<&Source>,
+        cluster_settings: ClusterSettings,
+        from: Option<&SnapshotSource>,
     ) -> Result<(CommitteeFile, NewFolder), Failure> {
-        let count = founding.replicas;
+        let count = cluster_settings.replicas;
         // Reject too many replicas for any cluster, or too few for this mode.
-        Quorum::of(founding.mode, count).map_err(Failure::usage)?;
+        Quorum::of(cluster_settings.mode, count).map_err(Failure::usage)?;
         if count > REPLICAS_MAX {
             return Err(Failure::usage(format!(
                 "cannot run {count} replicas on one machine. The maximum is {REPLICAS_MAX}"
             )));
         }
         // Check the last replica's ports, which are the highest, before creating anything.
-        addresses(founding.first_port, count - 1)?;
+        addresses(cluster_settings.first_port, count - 1)?;
         let refused =
             |what| Failure::usage(format!("{} {what}. Choose another directory", self.root.display()));
         if self.committee_path().is_file() {
             return Err(refused("already contains a cluster"));
         }
-        let mut folder = NewFolder::begin(&self.root, is_part).map_err(|error| match error {
-            NodeError::HomeExists { .. } => refused("is not empty and does not contain a cluster"),
-            other => other.into(),
-        })?;
-        from.map_or(Ok(()), |from| from.check_room(&self.root, count))?;
-        let file = self.fill(founding, from)?;
+        let mut folder =
+            NewFolder::begin(&self.root, belongs_in_cluster_dir).map_err(|error| match error {
+                NodeError::HomeExists { .. } => refused("is not empty and does not contain a cluster"),
+                other => other.into(),
+            })?;
+        from.map_or(Ok(()), |from| from.check_disk_space(&self.root, count))?;
+        let file = self.fill(cluster_settings, from)?;
         folder.finish()?;
         Ok((file, folder))
     }
 
-    fn fill(&self, founding: Founding, from: Option<&Source>) -> Result<CommitteeFile, Failure> {
-        let Founding { mode, replicas, first_port, demo, parameters, rules } = founding;
-        let (mut members, mut pages) = (Vec::new(), Vec::new());
+    fn fill(
+        &self,
+        cluster_settings: ClusterSettings,
+        from: Option<&SnapshotSource>,
+    ) -> Result<CommitteeFile, Failure> {
+        let ClusterSettings { mode, replicas, first_port, demo, parameters, rules } = cluster_settings;
+        let (mut members, mut http_addresses) = (Vec::new(), Vec::new());
         for id in 0..replicas {
-            let Listens { links, http } = addresses(first_port, id)?;
-            let (_, keys) = Home::init(self.home(id), links, http)?;
-            members.push(entry(&keys, links));
-            pages.push(http.to_string());
+            let ListenAddresses { peer, http } = addresses(first_port, id)?;
+            let (_, keys) = Home::init(self.home(id), peer, http)?;
+            members.push(entry(&keys, peer));
+            http_addresses.push(http.to_string());
         }
         let (file, handovers) = match from {
             Some(from) => from.successor(mode, members, demo, parameters)?,
@@ -168,7 +173,7 @@ impl ClusterFolder {
                 (file.map_err(Failure::usage)?, Handovers::default())
             }
         };
-        let file = file.with_http(pages);
+        let file = file.with_http(http_addresses);
         // Copy the state before writing the committee file, which marks the cluster as complete.
         if let Some(from) = from {
             from.fill(&self.homes(), &file.committee, &handovers)?;
@@ -184,7 +189,7 @@ impl ClusterFolder {
         // The top-level file marks the cluster as complete, so it is written last.
         for path in own.chain([self.committee_path()]) {
             // Skip unchanged files, so that a normal start needs no fsync.
-            if committee_text(&path).is_ok_and(|there| there == text) {
+            if committee_text(&path).is_ok_and(|existing| existing == text) {
                 continue;
             }
             files::replace_public(&path, text.as_bytes())?;
@@ -194,18 +199,19 @@ impl ClusterFolder {
 
     /// Returns true if a request to restart the demo from scratch is due, and consumes that
     /// request.
-    pub fn take_wish_to_start_over(&self) -> bool {
-        StartOver::read(&self.root).is_some_and(|wish| wish.wait.is_zero()) && self.drop_wish_to_start_over()
+    pub fn take_reset_request(&self) -> bool {
+        StartOver::read(&self.root).is_some_and(|request| request.wait.is_zero())
+            && self.clear_reset_request()
     }
 
     /// Removes any request to start over, even one that is not due yet. Returns true if there was
     /// one.
-    pub fn drop_wish_to_start_over(&self) -> bool {
+    pub fn clear_reset_request(&self) -> bool {
         StartOver::remove(&self.root).unwrap_or(false)
     }
 
     /// Records the path of the snapshot in which this cluster was saved.
-    pub fn note_saved(&self, file: &Path) {
+    pub fn record_snapshot(&self, file: &Path) {
         let file = std::path::absolute(file).unwrap_or_else(|_| file.into());
         // Errors are ignored: the record is only a hint, and the snapshot is complete without it.
         let _ = fs::write(self.root.join(SAVED_FILE), file.to_string_lossy().as_bytes());
@@ -226,11 +232,11 @@ impl ClusterFolder {
     /// intact, if no new cluster could be created in this directory.
     pub fn abandon(&self) -> Result<(), Failure> {
         // Take the lock, because another demo may have started here.
-        let _held = self.hold()?;
-        if let Some(stranger) = new_folder::stranger_in(&self.root, is_part)? {
-            let stranger = stranger.display();
+        let _held = self.lock()?;
+        if let Some(unrelated_file) = new_folder::stranger_in(&self.root, belongs_in_cluster_dir)? {
+            let unrelated_file = unrelated_file.display();
             return Err(Failure::failed(format!(
-                "cannot reset the demo, because {stranger} does not belong to it. Move that file \
+                "cannot reset the demo, because {unrelated_file} does not belong to it. Move that file \
                  elsewhere and try again"
             )));
         }
@@ -240,7 +246,7 @@ impl ClusterFolder {
     }
 
     /// Locks the directory until the returned file is dropped or the process exits.
-    pub fn hold(&self) -> Result<File, Failure> {
+    pub fn lock(&self) -> Result<File, Failure> {
         let folder = File::open(&self.root).map_err(|error| files::cannot("open", &self.root, &error))?;
         match folder.try_lock() {
             Err(TryLockError::WouldBlock) => Err(Failure::failed(format!(
@@ -255,36 +261,36 @@ impl ClusterFolder {
 
     /// Returns the replicas' listen addresses, derived from `first_port` if given and otherwise
     /// from their configurations.
-    pub fn listens(&self, first_port: Option<u16>) -> Result<Vec<Listens>, Failure> {
+    pub fn listen_addresses(&self, first_port: Option<u16>) -> Result<Vec<ListenAddresses>, Failure> {
         let one = |(id, home): (usize, PathBuf)| match first_port {
             Some(port) => addresses(port, id),
-            None => configured(&home),
+            None => configured_addresses(&home),
         };
-        self.numbered_homes().into_iter().map(one).collect()
+        self.numbered_replica_dirs().into_iter().map(one).collect()
     }
 
     /// Writes these addresses into the replicas' configurations and the committee files. Addresses
     /// are not part of the committee's identity, so they can change freely.
-    pub fn move_to(&self, places: &[Listens]) -> Result<(), Failure> {
+    pub fn move_to(&self, listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
         let path = self.committee_path();
         let mut file = outvote::load_committee(&path)?;
-        let (text, lineage, members) = (committee_text(&path)?, lineage_at(&path)?, self.homes_of(&file));
+        let (text, lineage, members) = (committee_text(&path)?, lineage_at(&path)?, self.member_dirs(&file));
         let (mut names, handovers) = (machine_names(&text), handovers_in(&text));
         if names.iter().all(String::is_empty) {
             names = DEMO_NAMES.map(String::from).into();
         }
-        for (home, place) in self.homes().into_iter().zip(places) {
-            if configured(&home)? != *place {
+        for (home, listen_addr) in self.homes().into_iter().zip(listen_addrs) {
+            if configured_addresses(&home)? != *listen_addr {
                 let path = Home::new(&home).config();
                 let text = files::read(&path, CONFIG_BYTES_MAX)?;
                 // Replace the file atomically, because a truncated configuration would silently
                 // have different settings.
-                files::replace_public(&path, readdressed(&text, *place).as_bytes())?;
+                files::replace_public(&path, with_addresses(&text, *listen_addr).as_bytes())?;
             }
             let Some(&(id, _)) = members.iter().find(|(_, member)| *member == home) else { continue };
-            if let (Some(address), Some(page)) = (file.addresses.get_mut(id), file.http.get_mut(id)) {
-                *address = dialled(place.links);
-                *page = dialled(place.http);
+            if let (Some(address), Some(http_address)) = (file.addresses.get_mut(id), file.http.get_mut(id)) {
+                *address = connect_address(listen_addr.peer);
+                *http_address = connect_address(listen_addr.http);
             }
         }
         self.install(&with_lineage(&with_handovers(&file.to_toml_with_names(&names), &handovers), &lineage))
@@ -293,39 +299,39 @@ impl ClusterFolder {
 
 /// Checks that all ports are free before starting, because a replica would report the failure only
 /// in its log.
-pub fn check_ports(places: &[Listens]) -> Result<(), Failure> {
+pub fn check_ports(listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
     let began = Instant::now();
-    let first = places.first().map_or(FIRST_PORT, |place| place.http.port());
+    let first = listen_addrs.first().map_or(FIRST_PORT, |listen_addr| listen_addr.http.port());
     // Suggest a port that is far enough away for a hundred replicas' HTTP and peer ports.
     let other = if first < 60_000 { first + 1000 } else { FIRST_PORT };
-    for address in places.iter().flat_map(|place| [place.http, place.links]) {
+    for address in listen_addrs.iter().flat_map(|listen_addr| [listen_addr.http, listen_addr.peer]) {
         while let Err(error) = TcpListener::bind(address) {
             if error.kind() != ErrorKind::AddrInUse {
                 return Err(Failure::failed(format!(
                     "cannot listen on {address}: {error}. Choose other ports, such as --port {other}"
                 )));
             }
-            if began.elapsed() > PORTS_PATIENCE {
+            if began.elapsed() > PORTS_TIMEOUT {
                 return Err(Failure::failed(format!(
                     "port {} is already in use, perhaps by another Outvote cluster. Choose other \
                      ports, such as --port {other}",
                     address.port()
                 )));
             }
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
     Ok(())
 }
 
 /// Returns the listen addresses in a replica's configuration file, ignoring environment variables.
-fn configured(home: &Path) -> Result<Listens, Failure> {
+fn configured_addresses(home: &Path) -> Result<ListenAddresses, Failure> {
     let network = NodeConfig::load_with(&Home::new(home).config(), [])?.network;
-    Ok(Listens { links: network.listen, http: network.http })
+    Ok(ListenAddresses { peer: network.listen, http: network.http })
 }
 
 /// Returns the address with which this machine can connect to a local listen address.
-fn dialled(address: SocketAddr) -> String {
+fn connect_address(address: SocketAddr) -> String {
     if address.ip().is_unspecified() {
         SocketAddr::from((Ipv4Addr::LOCALHOST, address.port())).to_string()
     } else {
@@ -335,9 +341,9 @@ fn dialled(address: SocketAddr) -> String {
 
 /// Replaces the listen addresses in a configuration, preserving all other lines, including the
 /// user's edits.
-fn readdressed(text: &str, Listens { links, http }: Listens) -> String {
+fn with_addresses(text: &str, ListenAddresses { peer, http }: ListenAddresses) -> String {
     let lines = text.lines().map(|line| match line.split('=').next().map(str::trim) {
-        Some("listen") => format!("listen = \"{links}\""),
+        Some("listen") => format!("listen = \"{peer}\""),
         Some("http") => format!("http = \"{http}\""),
         _ => line.to_string(),
     });
@@ -345,13 +351,13 @@ fn readdressed(text: &str, Listens { links, http }: Listens) -> String {
 }
 
 /// Returns true if a file with this name belongs in a cluster directory.
-fn is_part(name: &str) -> bool {
+fn belongs_in_cluster_dir(name: &str) -> bool {
     let is_home = name.strip_prefix("replica-").is_some_and(|id| id.parse::<usize>().is_ok());
     let is_draft = name.strip_prefix("committee.toml").is_some_and(|rest| rest.starts_with(DRAFT_ENDING));
     is_home || is_draft || ["committee.toml", "committee.toml.new", "client", SAVED_FILE].contains(&name)
 }
 
-fn addresses(first_port: u16, id: usize) -> Result<Listens, Failure> {
+fn addresses(first_port: u16, id: usize) -> Result<ListenAddresses, Failure> {
     if first_port == 0 {
         return Err(Failure::usage(
             "port 0 is not supported, because each replica needs a fixed port. Choose a port such as 4000",
@@ -364,9 +370,9 @@ fn addresses(first_port: u16, id: usize) -> Result<Listens, Failure> {
     };
     let id = u16::try_from(id).map_err(|_| too_high())?;
     let http = first_port.checked_add(id).ok_or_else(too_high)?;
-    let links = http.checked_add(LINK_PORT_OFFSET).ok_or_else(too_high)?;
-    let [links, http] = [links, http].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
-    Ok(Listens { links, http })
+    let peer = http.checked_add(PEER_PORT_OFFSET).ok_or_else(too_high)?;
+    let [peer, http] = [peer, http].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    Ok(ListenAddresses { peer, http })
 }
 
 fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {

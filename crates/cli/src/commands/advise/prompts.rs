@@ -6,14 +6,14 @@ use crate::failure::Failure;
 use std::io::{BufRead as _, Write as _};
 use std::ops::RangeInclusive;
 
-/// Prompts the user if `is_asked` is set, and otherwise returns defaults.
-pub(super) struct Questions {
-    is_asked: bool,
+/// Prompts the user if `is_interactive` is set, and otherwise returns defaults.
+pub(super) struct Prompts {
+    is_interactive: bool,
 }
 
-impl Questions {
-    pub(super) const fn new(is_asked: bool) -> Self {
-        Self { is_asked }
+impl Prompts {
+    pub(super) const fn new(is_interactive: bool) -> Self {
+        Self { is_interactive }
     }
 
     /// Asks whether a machine may lie, and if not, whether one party owns them all.
@@ -25,19 +25,19 @@ impl Questions {
         Ok(if is_one { Trusted::Mine } else { Trusted::Friends })
     }
 
-    /// Asks for a number in `range`. An empty answer selects the default `usual`.
+    /// Asks for a number in `range`. An empty answer selects `default_answer`.
     pub(super) fn number(
         &mut self,
         question: &str,
         range: RangeInclusive<u32>,
-        usual: u32,
+        default_answer: u32,
     ) -> Result<u32, Failure> {
         let read = |answer: &str| match answer {
-            "" => Some(usual),
+            "" => Some(default_answer),
             digits => digits.parse().ok().filter(|number| range.contains(number)),
         };
-        let cure = format!("Enter a whole number from {} to {}.", range.start(), range.end());
-        self.ask(&format!("{question} [{usual}]"), usual, &cure, read)
+        let hint = format!("Enter a whole number from {} to {}.", range.start(), range.end());
+        self.ask(&format!("{question} [{default_answer}]"), default_answer, &hint, read)
     }
 
     fn is_yes(&mut self, question: &str) -> Result<bool, Failure> {
@@ -53,12 +53,12 @@ impl Questions {
     fn ask<T>(
         &mut self,
         question: &str,
-        usual: T,
-        cure: &str,
+        default_answer: T,
+        hint: &str,
         read: impl Fn(&str) -> Option<T>,
     ) -> Result<T, Failure> {
-        if !self.is_asked {
-            return Ok(usual);
+        if !self.is_interactive {
+            return Ok(default_answer);
         }
         loop {
             let mut err = std::io::stderr().lock();
@@ -66,13 +66,13 @@ impl Questions {
             let mut line = String::new();
             // At the end of the input, use the defaults for this and all later questions.
             if std::io::stdin().lock().read_line(&mut line).map_err(Failure::failed)? == 0 {
-                self.is_asked = false;
-                return Ok(usual);
+                self.is_interactive = false;
+                return Ok(default_answer);
             }
             if let Some(answer) = read(line.trim()) {
                 return Ok(answer);
             }
-            writeln!(err, "{cure}").map_err(Failure::failed)?;
+            writeln!(err, "{hint}").map_err(Failure::failed)?;
         }
     }
 }

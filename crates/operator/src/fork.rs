@@ -9,16 +9,16 @@ use std::path::Path;
 
 /// Groups of replicas that have different states after executing the same number of blocks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Sides {
+pub(crate) struct Divergence {
     /// The block at which the states were compared.
     pub(crate) executed: u64,
     /// The replica IDs in each group, smallest group first.
     pub(crate) sides: Vec<Vec<u64>>,
 }
 
-impl Sides {
+impl Divergence {
     /// Finds diverging states in a status report.
-    pub(crate) fn found(report: &Value) -> Option<Self> {
+    pub(crate) fn detect(report: &Value) -> Option<Self> {
         let mut at: BTreeMap<u64, BTreeMap<&str, Vec<u64>>> = BTreeMap::new();
         for replica in report["replicas"].as_array()? {
             let digest = replica["state_digest"].as_str().unwrap_or_default();
@@ -35,7 +35,7 @@ impl Sides {
     }
 
     /// Lists the replicas on each side.
-    pub(crate) fn in_words(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let sides: Vec<String> = self.sides.iter().map(|side| format!("replica {}", joined(side))).collect();
         sides.join(" versus ")
     }
@@ -43,19 +43,19 @@ impl Sides {
 
 /// A fork of the log into conflicting histories.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Split {
+pub(crate) struct Fork {
     /// The first block in which the histories differ.
     from: u64,
     /// The replicas that signed both histories.
     liars: Vec<u64>,
-    sides: Option<Sides>,
+    sides: Option<Divergence>,
 }
 
-impl Split {
+impl Fork {
     /// Detects a fork in a status report. The evidence identifies the block and the liar. That both
     /// versions were accepted is shown by diverging states, or by honest replicas that saw both and
     /// stopped voting (X5).
-    pub(crate) fn found(report: &Value) -> Option<Self> {
+    pub(crate) fn detect(report: &Value) -> Option<Self> {
         // A lie in an earlier epoch cannot have split the history that led to this one.
         let proofs: Vec<&Value> =
             report["evidence"].as_array()?.iter().filter(|proof| proof["epoch"] == report["epoch"]).collect();
@@ -65,7 +65,7 @@ impl Split {
         let is_accused = |replica: &Value| replica["id"].as_u64().is_some_and(|id| liars.contains(&id));
         let mut replicas = report["replicas"].as_array()?.iter();
         let has_stopped = replicas.any(|one| one["observer"] == true && !is_accused(one));
-        let sides = Sides::found(report);
+        let sides = Divergence::detect(report);
         if report["mode"] != Mode::Federated.name() || (sides.is_none() && !has_stopped) {
             return None;
         }
@@ -74,8 +74,8 @@ impl Split {
     }
 
     /// Describes the fork, without a final full stop.
-    pub(crate) fn in_words(&self) -> String {
-        let sides = self.sides.as_ref().map_or(String::new(), |sides| format!(", {}", sides.in_words()));
+    pub(crate) fn to_text(&self) -> String {
+        let sides = self.sides.as_ref().map_or(String::new(), |sides| format!(", {}", sides.to_text()));
         format!(
             "the log has forked into two histories since block {}{sides}. Replica {} signed both, and \
              the others trusted it. The cluster has stopped committing",
@@ -85,7 +85,7 @@ impl Split {
     }
 
     /// Returns advice on recovering from a fork.
-    pub(crate) fn cure(is_demo: bool, home: &Path) -> String {
+    pub(crate) fn fix(is_demo: bool, home: &Path) -> String {
         if is_demo {
             return format!(
                 "to start over with four replicas, which tolerate one liar, stop the demo, delete its \

@@ -8,7 +8,7 @@ use std::path::Path;
 
 /// How a replica's state got into a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Moved {
+pub(crate) enum SnapshotMarker {
     /// The state was saved, possibly just as a backup. Scripts that stop, save and restart keep
     /// working.
     Saved,
@@ -16,7 +16,7 @@ pub(crate) enum Moved {
     Signed,
 }
 
-impl Moved {
+impl SnapshotMarker {
     const fn file(self) -> &'static str {
         match self {
             Self::Saved => ".outvote-saved",

@@ -20,21 +20,26 @@ const RESTART_PAUSE_MAX: Duration = Duration::from_secs(10);
 /// and 75 to 83 MiB without.
 const SMALL_HEAP: [(&str, &str); 1] = [("MIMALLOC_PURGE_DELAY", "0")];
 
-pub(super) struct Supervised {
+pub(super) struct ReplicaProcess {
     pub(super) id: usize,
     pub(super) home: PathBuf,
     /// The address of the replica's web server.
-    pub(super) page: String,
+    pub(super) http_address: String,
     child: Option<Child>,
     started: Instant,
     pause: Duration,
 }
 
-impl Supervised {
+impl ReplicaProcess {
     /// Starts the replica in the directory `home`.
-    pub(super) fn start(program: &Path, id: usize, home: PathBuf, page: String) -> Result<Self, Failure> {
+    pub(super) fn start(
+        program: &Path,
+        id: usize,
+        home: PathBuf,
+        http_address: String,
+    ) -> Result<Self, Failure> {
         let child = Some(spawn(program, &home)?);
-        Ok(Self { id, home, page, child, started: Instant::now(), pause: Duration::ZERO })
+        Ok(Self { id, home, http_address, child, started: Instant::now(), pause: Duration::ZERO })
     }
 
     /// Returns the process ID, if the replica is running.
@@ -44,12 +49,12 @@ impl Supervised {
 
     /// Restarts the replica if it has exited. A failed start is retried later, because the cause
     /// may be temporary, such as a rebuild of the executable.
-    pub(super) fn revive(&mut self, program: &Path) -> Result<(), Failure> {
+    pub(super) fn restart_if_exited(&mut self, program: &Path) -> Result<(), Failure> {
         if let Some(child) = &mut self.child {
             let Some(status) = child.try_wait().map_err(Failure::failed)? else { return Ok(()) };
             self.child = None;
             let is_loop = self.started.elapsed() < CRASH_LOOP;
-            self.pause = if is_loop { longer(self.pause) } else { Duration::ZERO };
+            self.pause = if is_loop { next_backoff(self.pause) } else { Duration::ZERO };
             note(&format!(
                 "the replica in {} exited ({status}) and will be restarted. See its log.txt",
                 self.home.display()
@@ -67,7 +72,7 @@ impl Supervised {
                 if self.pause < RESTART_PAUSE_MAX {
                     note(&format!("{failure}; trying again"));
                 }
-                self.pause = longer(self.pause);
+                self.pause = next_backoff(self.pause);
             }
         }
         self.started = Instant::now();
@@ -76,7 +81,7 @@ impl Supervised {
 }
 
 /// Returns the next restart delay, with exponential backoff.
-fn longer(pause: Duration) -> Duration {
+fn next_backoff(pause: Duration) -> Duration {
     (pause * 2 + Duration::from_millis(500)).min(RESTART_PAUSE_MAX)
 }
 
@@ -111,7 +116,7 @@ fn open_log(path: &Path) -> Result<File, Failure> {
 }
 
 /// Sends SIGTERM to all replicas, and kills those that do not exit in time.
-pub(super) async fn stop(replicas: &mut [Supervised]) {
+pub(super) async fn stop(replicas: &mut [ReplicaProcess]) {
     for replica in replicas.iter() {
         let pid = replica.pid().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
         if let Some(pid) = pid {

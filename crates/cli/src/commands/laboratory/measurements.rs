@@ -1,22 +1,22 @@
 //! Measures both modes on this machine for `outvote advise`, within half a minute.
 
-use super::TemporaryFolder;
+use super::TempDir;
 use super::bench::failure_of;
-use crate::commands::advise::Figures;
+use crate::commands::advise::Measurements;
 use crate::connection::wide_runtime;
 use crate::failure::Failure;
 use crate::output::note;
 use outvote_bench::cluster::{Cluster, ClusterFiles, free_ports};
 use outvote_bench::{Fall, Options};
 use outvote_command::stopping::unless_stopped;
-use outvote_operator::cluster_folder::{ClusterFolder, Founding, check_ports};
+use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
 use outvote_types::{Mode, Quorum};
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
 /// The timeout for all measurements together.
-const PATIENCE: Duration = Duration::from_secs(28);
+const TOTAL_TIMEOUT: Duration = Duration::from_secs(28);
 /// The duration of each measurement, and of the warm-up before it.
 const MEASURED: Duration = Duration::from_secs(2);
 const WARM_UP: Duration = Duration::from_millis(500);
@@ -24,17 +24,17 @@ const WARM_UP: Duration = Duration::from_millis(500);
 const CLIENTS: usize = 32;
 /// How long CPU usage is sampled beforehand, and the largest share that other programs may use.
 /// Results from a busy machine would be meaningless.
-const LOOKED_AT: Duration = Duration::from_millis(500);
+const CPU_SAMPLE_TIME: Duration = Duration::from_millis(500);
 const BUSY_MAX: f64 = 0.5;
 /// The fraction of peak throughput up to which latency stays low.
-const BEARABLE: f64 = 0.7;
+const SUSTAINABLE_LOAD: f64 = 0.7;
 
 /// More replicas than this on one machine do not predict the performance of separate machines.
 const REPLICAS_MAX: usize = 7;
 
 /// Measures a cluster of this size in both modes under the given load, or returns the reason why it
 /// cannot.
-pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, String> {
+pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements>, String> {
     if quorum.n() > REPLICAS_MAX {
         return Err(format!(
             "more than {REPLICAS_MAX} replicas on one machine would not predict the performance of \
@@ -49,10 +49,10 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, St
         ));
     }
     note("measuring both modes on this machine. To skip this, press Ctrl-C or pass --no-measure");
-    let run = || -> Result<Vec<Figures>, Failure> {
-        let folder = TemporaryFolder::of("advise");
+    let run = || -> Result<Vec<Measurements>, Failure> {
+        let folder = TempDir::of("advise");
         wide_runtime()?.block_on(unless_stopped(async {
-            match tokio::time::timeout(PATIENCE, each(quorum, ops_per_s, &folder)).await {
+            match tokio::time::timeout(TOTAL_TIMEOUT, each(quorum, ops_per_s, &folder)).await {
                 Ok(done) => done,
                 Err(_) => {
                     Err(Failure::failed("this machine is too slow or too busy to measure in half a minute"))
@@ -63,7 +63,7 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Figures>, St
     run().map_err(|failure| failure.to_string())
 }
 
-async fn each(quorum: Quorum, ops_per_s: u32, folder: &TemporaryFolder) -> Result<Vec<Figures>, Failure> {
+async fn each(quorum: Quorum, ops_per_s: u32, folder: &TempDir) -> Result<Vec<Measurements>, Failure> {
     let n = quorum.n();
     let mut all = Vec::new();
     for (mode, replicas) in [(Mode::Byzantine, n.max(4)), (Mode::Federated, n)] {
@@ -77,18 +77,18 @@ async fn each(quorum: Quorum, ops_per_s: u32, folder: &TemporaryFolder) -> Resul
     Ok(all)
 }
 
-async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Figures, Failure> {
-    let folder = ClusterFolder::new(root);
+async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Measurements, Failure> {
+    let folder = ClusterDir::new(root);
     let port = free_ports(replicas).map_err(failure_of)?;
-    let committee = folder.create(Founding { mode, ..Founding::of(replicas, port) })?;
-    check_ports(&folder.listens(None)?)?;
+    let committee = folder.create(ClusterSettings { mode, ..ClusterSettings::of(replicas, port) })?;
+    check_ports(&folder.listen_addresses(None)?)?;
     let program = std::env::current_exe().map_err(Failure::failed)?;
     let mut cluster = Cluster::start(&program, "kv", ClusterFiles { folder: root.into(), committee })
         .map_err(failure_of)?;
     let silent: &(dyn Fn(&str) + Sync) = &|_| {};
     let options = Options { clients: CLIENTS, measured: MEASURED, warm_up: WARM_UP, ..Options::default() };
     let most = outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?;
-    let at_ops_per_s = (f64::from(wanted) <= BEARABLE * most.ops_per_s).then_some(wanted);
+    let at_ops_per_s = (f64::from(wanted) <= SUSTAINABLE_LOAD * most.ops_per_s).then_some(wanted);
     let latency = match at_ops_per_s {
         Some(rate) => {
             let options = Options { rate: Some(rate.into()), ..options };
@@ -107,7 +107,7 @@ async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Fi
         None
     };
     cluster.stop().await;
-    Ok(Figures {
+    Ok(Measurements {
         mode: mode.name().into(),
         replicas,
         ops_per_s: most.ops_per_s,
@@ -124,7 +124,7 @@ async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Fi
 /// report it.
 fn busy_share() -> Option<f64> {
     let before = ticks()?;
-    std::thread::sleep(LOOKED_AT);
+    std::thread::sleep(CPU_SAMPLE_TIME);
     let after = ticks()?;
     let [idle, all] = [after.0.checked_sub(before.0)?, after.1.checked_sub(before.1)?];
     (all > 0).then(|| 1.0 - idle as f64 / all as f64)

@@ -1,7 +1,7 @@
 //! The summary of a membership change that its proposer and each approver see before signing.
 
 use crate::hooks::Hooks;
-use crate::members::{Obstacle, called, is_away, list, short};
+use crate::membership::{Obstacle, is_offline, list, replica_label, short};
 use outvote::{Change, CommitteeFile, Member, Newcomer, newcomer_code};
 use outvote_command::address::is_here;
 use outvote_command::failure::Failure;
@@ -14,10 +14,10 @@ use serde_json::Value;
 /// A summary of everything that a change does. Approvers sign all of it except the names and
 /// addresses.
 #[derive(Debug, Serialize)]
-pub(super) struct Picture {
+pub(super) struct ChangeSummary {
     pub(super) id: String,
     leave: Vec<u16>,
-    come: Vec<Coming>,
+    come: Vec<JoiningReplica>,
     before: Size,
     after: Size,
     expires_us: u64,
@@ -30,7 +30,7 @@ pub(super) struct Picture {
 }
 
 #[derive(Debug, Serialize)]
-struct Coming {
+struct JoiningReplica {
     id: Option<usize>,
     name: String,
     address: String,
@@ -54,7 +54,7 @@ impl Size {
     }
 }
 
-impl Picture {
+impl ChangeSummary {
     /// Summarises a change to the committee in `file`, using its members' status `report` for
     /// warnings.
     pub(super) fn of(
@@ -70,7 +70,7 @@ impl Picture {
         let place = |member: &Member| next.iter().position(|other| other == member);
         let mut lines = Vec::new();
         for (id, (member, address)) in file.committee.members.iter().zip(&file.addresses).enumerate() {
-            let who = called(&report["replicas"][id]);
+            let who = replica_label(&report["replicas"][id]);
             match place(member) {
                 None => lines.push(format!("leaves:  {who} at {address}")),
                 Some(new) if new != id => {
@@ -79,14 +79,14 @@ impl Picture {
                 Some(_) => {}
             }
         }
-        let coming = |new: &Newcomer| Coming {
+        let joining = |new: &Newcomer| JoiningReplica {
             id: place(&new.member),
             name: new.name.clone(),
             address: new.address.clone(),
             code: newcomer_code(&new.member),
         };
-        let come: Vec<Coming> = come.iter().map(coming).collect();
-        for Coming { id, name, address, code } in &come {
+        let come: Vec<JoiningReplica> = come.iter().map(joining).collect();
+        for JoiningReplica { id, name, address, code } in &come {
             let whose = if name.is_empty() { "a new".into() } else { format!("{}'s", escape_name(name)) };
             lines.push(format!(
                 "joins:   {whose} machine at {address}, as replica {}",
@@ -96,7 +96,7 @@ impl Picture {
                 "         Its code is {code}. Approve only if its operator tells you the same code."
             ));
         }
-        let mut picture = Self {
+        let mut summary = Self {
             id: change.id().to_hex(),
             leave: change.leave.iter().map(|id| id.0).collect(),
             come,
@@ -108,10 +108,10 @@ impl Picture {
             warnings: Vec::new(),
             lines,
         };
-        picture.warn_of_size(before, after);
-        picture.warn_of_machines(hooks, file, report);
-        picture.warn_of_changes(report);
-        Ok(picture)
+        summary.warn_of_size(before, after);
+        summary.warn_of_machines(hooks, file, report);
+        summary.warn_of_changes(report);
+        Ok(summary)
     }
 
     fn warn_of_size(&mut self, before: Quorum, after: Quorum) {
@@ -136,7 +136,8 @@ impl Picture {
 
     fn warn_of_machines(&mut self, hooks: &dyn Hooks, file: &CommitteeFile, report: &Value) {
         for (id, replica) in (0..).zip(list(report, "replicas")) {
-            let (who, is_missing) = (called(replica), is_away(replica) || replica["observer"] == true);
+            let (who, is_missing) =
+                (replica_label(replica), is_offline(replica) || replica["observer"] == true);
             if self.leave.contains(&id) {
                 self.warnings
                     .extend(hooks.removal_warning().map(|warning| format!("{who} leaves. {warning}")));
@@ -190,7 +191,7 @@ impl Picture {
         }
     }
 
-    pub(super) fn in_words(&self) -> String {
+    pub(super) fn to_text(&self) -> String {
         let mut text =
             format!("Membership change {}, open until {} (UTC)\n", short(&self.id), day(self.expires_us));
         let sizes = [format!("before:  {}", self.before.words), format!("after:   {}", self.after.words)];

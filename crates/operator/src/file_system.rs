@@ -3,14 +3,14 @@
 use std::path::{Path, PathBuf};
 
 /// Returns a replica's data directory, which may be on a different disk than `home`.
-pub fn data_of(home: &Path) -> PathBuf {
+pub fn data_dir(home: &Path) -> PathBuf {
     let data = home.join("data");
     if data.is_dir() { data } else { home.into() }
 }
 
 /// The Linux magic numbers of unsuitable file systems, each with a description.
 #[cfg(target_os = "linux")]
-const UNFIT: [(i128, &str); 8] = [
+const UNSUITABLE: [(i128, &str); 8] = [
     (0x0102_1994, "memory (tmpfs)"),
     (0x8584_58f6, "memory (ramfs)"),
     (0x6969, "a network disk (NFS)"),
@@ -25,13 +25,13 @@ const UNFIT: [(i128, &str); 8] = [
 /// loses the state on power failure, and a network disk is a second machine that must be available
 /// and honest.
 #[cfg(target_os = "linux")]
-pub fn unfit(folder: &Path) -> Option<&'static str> {
+pub fn unsuitable_file_system(folder: &Path) -> Option<&'static str> {
     let kind = i128::from(rustix::fs::statfs(folder).ok()?.f_type) & 0xffff_ffff;
-    UNFIT.iter().find(|(number, _)| *number == kind).map(|(_, name)| *name)
+    UNSUITABLE.iter().find(|(number, _)| *number == kind).map(|(_, name)| *name)
 }
 
 /// Returns `None`, because the file system type is detected only on Linux.
 #[cfg(not(target_os = "linux"))]
-pub fn unfit(_: &Path) -> Option<&'static str> {
+pub fn unsuitable_file_system(_: &Path) -> Option<&'static str> {
     None
 }

@@ -1,9 +1,9 @@
 //! Checks one replica directory: its keys, configuration, committee membership and disk.
 
 use super::Finding;
+use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::Hooks;
-use crate::medium::{data_of, unfit};
-use crate::members::{list, retirement_advice};
+use crate::membership::{list, retirement_advice};
 use outvote::{Home, LatestCommittee, Member, NodeConfig, NodeError, newcomer_code};
 use outvote_crypto::shell::shell_word;
 use outvote_crypto::{KeyFile, KeyFileError, KeyRole, Lineage};
@@ -19,13 +19,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 /// Less free disk space than this, in bytes, is reported as a problem.
-const FREE_MIN: u64 = 512 << 20;
+const FREE_BYTES_MIN: u64 = 512 << 20;
 /// How many fsyncs are timed.
-const FLUSHES: u32 = 5;
+const FSYNC_SAMPLES: u32 = 5;
 /// The longest acceptable fsync. A slower one delays every vote noticeably.
-const FLUSH_MAX: Duration = Duration::from_millis(50);
+const FSYNC_TIME_MAX: Duration = Duration::from_millis(50);
 /// The timeout for all timed fsyncs together, because a hung disk reports no error.
-const FLUSHES_PATIENCE: Duration = Duration::from_secs(10);
+const FSYNC_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The latest committee that the members have proven, and their report.
 type Survey = (LatestCommittee, Value);
@@ -44,11 +44,11 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
     if has_left(&home, user, survey) {
         let key = if consensus.exists() { "; its consensus key is still in keys/consensus.key" } else { "" };
         let found = format!("this replica is no longer a member{key}");
-        let cure = format!(
+        let fix = format!(
             "{}. To become a member again, run `outvote init` with a new directory",
             retirement_advice(hooks, path)
         );
-        return findings.push(Finding::note(format!("{name}: committee"), found, cure));
+        return findings.push(Finding::note(format!("{name}: committee"), found, fix));
     }
     for (file, role) in keys {
         match KeyFile::load_as(file, role, user) {
@@ -58,10 +58,10 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
                     format!("{name}: {} key", role.word()),
                     "not checked, because this user cannot read the key file. That is correct: only \
                      its owner should be able to",
-                    as_owner(path),
+                    run_as_owner_hint(path),
                 ));
             }
-            Err(error) => findings.push(Finding::ill(
+            Err(error) => findings.push(Finding::fail(
                 format!("{name}: {} key", role.word()),
                 error.to_string(),
                 "fix the error above. Do not run a replica whose keys may have been read or changed by \
@@ -70,15 +70,15 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
         }
     }
     if let [consensus, link] = public[..] {
-        findings.push(Finding::well(
+        findings.push(Finding::pass(
             format!("{name}: keys"),
             "both key files exist, and only their owner can read them",
         ));
         findings.push(membership(&name, &home, Member { consensus_key: consensus, link_key: link }, survey));
     }
     match NodeConfig::load(&home.config()) {
-        Ok(_) => findings.push(Finding::well(format!("{name}: configuration"), "all settings are valid")),
-        Err(error) => findings.push(Finding::ill(
+        Ok(_) => findings.push(Finding::pass(format!("{name}: configuration"), "all settings are valid")),
+        Err(error) => findings.push(Finding::fail(
             format!("{name}: configuration"),
             error.to_string(),
             "fix that line. `outvote config explain` describes each setting",
@@ -110,35 +110,35 @@ fn owner_of(home: &Path) -> u32 {
 }
 
 /// Advises a user without sufficient permissions to run the check as the directory's owner.
-fn as_owner(home: &Path) -> String {
+fn run_as_owner_hint(home: &Path) -> String {
     let (owner, home) = (owner_of(home), shell_word(home));
     format!("run this command as the directory's owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
 }
 
 fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> Finding {
-    let about = format!("{name}: committee");
+    let subject = format!("{name}: committee");
     let lineage = match latest_lineage(home, survey) {
         Ok(lineage) => lineage,
         Err(error) => {
-            let cure = "copy the cluster's committee file to config/committee.toml";
-            return Finding::ill(about, error.to_string(), cure);
+            let fix = "copy the cluster's committee file to config/committee.toml";
+            return Finding::fail(subject, error.to_string(), fix);
         }
     };
     let (members, code) = (&lineage.present().members, newcomer_code(&own));
     let mut newcomers =
         survey.iter().flat_map(|(_, report)| list(report, "changes")).flat_map(|change| list(change, "come"));
     match members.iter().position(|member| *member == own) {
-        Some(id) => Finding::well(
-            about,
+        Some(id) => Finding::pass(
+            subject,
             format!("the keys belong to replica {id} in a committee of {}", members.len()),
         ),
         // The finding about the change says why it waits.
-        None if newcomers.any(|new| new["code"] == code.as_str()) => Finding::well(
-            about,
+        None if newcomers.any(|new| new["code"] == code.as_str()) => Finding::pass(
+            subject,
             format!("this replica is not a member yet, but an open change adds it (code {code})"),
         ),
-        None => Finding::ill(
-            about,
+        None => Finding::fail(
+            subject,
             format!(
                 "this replica is not a member yet, because its keys are not in the committee file. Its \
                  code is {code}"
@@ -159,54 +159,62 @@ fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
     // Use a shared lock, because NFS allows no other kind on a file that is open only for reading.
     let is_used = matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
     let holder = outvote_node::text_file::read_small(&file).unwrap_or_default();
-    findings.push(Finding::well(
+    findings.push(Finding::pass(
         format!("{name}: process"),
         if is_used { format!("running as process {}", holder.trim()) } else { "not running".into() },
     ));
 }
 
 fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
-    let (about, data) = (format!("{name}: disk"), data_of(home));
+    let (subject, data) = (format!("{name}: disk"), data_dir(home));
     let path = data.as_path();
     match statvfs(path) {
         Ok(stat) => {
             let free = stat.f_bavail.saturating_mul(stat.f_frsize);
-            let words = format!("{} MiB are free", free >> 20);
-            findings.push(if free >= FREE_MIN {
-                Finding::well(about.clone(), words)
+            let message = format!("{} MiB are free", free >> 20);
+            findings.push(if free >= FREE_BYTES_MIN {
+                Finding::pass(subject.clone(), message)
             } else {
-                Finding::ill(
-                    about.clone(),
-                    words,
+                Finding::fail(
+                    subject.clone(),
+                    message,
                     "free some space, because a replica stops when its disk is full",
                 )
             });
         }
-        Err(error) => {
-            findings.push(Finding::ill(about.clone(), error.to_string(), "check that the directory exists"))
-        }
+        Err(error) => findings.push(Finding::fail(
+            subject.clone(),
+            error.to_string(),
+            "check that the directory exists",
+        )),
     }
-    if let Some(medium) = unfit(path) {
+    if let Some(medium) = unsuitable_file_system(path) {
         findings.push(Finding::note(
-            about.clone(),
+            subject.clone(),
             format!("the data is stored on {medium}"),
             "move the replica directory to a local disk. A replica that loses its persisted voting \
              state can never vote with its key again",
         ));
     }
-    match flush_time(path) {
-        Ok(time) if time <= FLUSH_MAX => {
-            findings
-                .push(Finding::well(about, format!("an fsync takes {:.1} ms", time.as_secs_f64() * 1000.0)));
+    check_fsync(subject, home, findings);
+}
+
+fn check_fsync(subject: String, home: &Path, findings: &mut Vec<Finding>) {
+    match flush_time(&data_dir(home)) {
+        Ok(time) if time <= FSYNC_TIME_MAX => {
+            findings.push(Finding::pass(
+                subject,
+                format!("an fsync takes {:.1} ms", time.as_secs_f64() * 1000.0),
+            ));
         }
-        Ok(time) => findings.push(Finding::ill(
-            about,
+        Ok(time) => findings.push(Finding::fail(
+            subject,
             format!("an fsync takes {:.0} ms, and every vote waits for one", time.as_secs_f64() * 1000.0),
             "use a faster disk, or raise timeouts.view_ms so that a slow disk is not mistaken for a \
              failed leader",
         )),
-        Err(error) if error.kind() == ErrorKind::TimedOut => findings.push(Finding::ill(
-            about,
+        Err(error) if error.kind() == ErrorKind::TimedOut => findings.push(Finding::fail(
+            subject,
             "the disk is hung: a few small test writes did not finish",
             "check the disk that contains the data/ directory, and the system log. The replica cannot \
              vote until the disk recovers",
@@ -214,22 +222,24 @@ fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
         // This is expected: only the owner should have write access.
         Err(error) if error.kind() == ErrorKind::PermissionDenied && owner_of(home) != geteuid().as_raw() => {
             findings.push(Finding::note(
-                about,
+                subject,
                 "the disk's speed was not measured, because this user cannot write to the directory",
-                as_owner(home),
+                run_as_owner_hint(home),
             ));
         }
         Err(error)
             if error.kind() == ErrorKind::PermissionDenied
                 || error.kind() == ErrorKind::ReadOnlyFilesystem =>
         {
-            findings.push(Finding::ill(
-                about,
+            findings.push(Finding::fail(
+                subject,
                 format!("cannot write: {error}"),
                 "give the directory's owner write access",
             ));
         }
-        Err(error) => findings.push(Finding::ill(about, format!("cannot write: {error}"), "check the disk")),
+        Err(error) => {
+            findings.push(Finding::fail(subject, format!("cannot write: {error}"), "check the disk"))
+        }
     }
 }
 
@@ -237,21 +247,21 @@ fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {
 /// command can still report a hung disk.
 fn flush_time(path: &Path) -> std::io::Result<Duration> {
     let probe = path.join(".doctor-probe");
-    let (told, heard) = sync_channel(1);
+    let (sender, receiver) = sync_channel(1);
     thread::Builder::new().name("flushes".into()).spawn(move || {
         let time = time_flushes(&probe);
         let _ = fs::remove_file(&probe);
         // After a timeout, the receiver is gone.
-        let _ = told.send(time);
+        let _ = sender.send(time);
     })?;
-    heard.recv_timeout(FLUSHES_PATIENCE).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
+    receiver.recv_timeout(FSYNC_TIMEOUT).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
 }
 
 #[allow(clippy::disallowed_methods, reason = "measures the full flush that replica data needs")]
 fn time_flushes(probe: &Path) -> std::io::Result<Duration> {
     let mut file = File::create(probe)?;
     let mut times = Vec::new();
-    for _ in 0..FLUSHES {
+    for _ in 0..FSYNC_SAMPLES {
         let began = Instant::now();
         file.write_all(&[0; 512])?;
         file.sync_data()?;

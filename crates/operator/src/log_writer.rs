@@ -14,7 +14,7 @@ const LINES_WAITING_MAX: usize = 8192;
 /// Longer lines are truncated, so that the queue is also bounded in bytes.
 const LINE_BYTES_MAX: usize = 4096;
 /// How long the process waits on exit for a stalled reader.
-const FLUSH_PATIENCE: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 enum Job {
     Line(Vec<u8>),
@@ -24,27 +24,27 @@ enum Job {
 
 /// The handle to which log lines are written. It is cheap to clone and never blocks.
 #[derive(Clone)]
-pub(crate) struct LogLines {
+pub(crate) struct LogWriter {
     jobs: SyncSender<Job>,
     lost: Arc<AtomicU64>,
     is_writing: Arc<AtomicBool>,
 }
 
 /// A guard that waits on drop until the queued lines are written, unless the reader has stalled.
-pub(crate) struct Flushed(LogLines);
+pub(crate) struct FlushGuard(LogWriter);
 
-impl LogLines {
+impl LogWriter {
     /// Starts the writer thread. Keep the returned guard until logging ends.
     ///
     /// # Errors
     /// Fails if the thread cannot be spawned.
-    pub(crate) fn start() -> io::Result<(Self, Flushed)> {
+    pub(crate) fn start() -> io::Result<(Self, FlushGuard)> {
         let (jobs, waiting) = sync_channel(LINES_WAITING_MAX);
         let lines = Self { jobs, lost: Arc::default(), is_writing: Arc::default() };
         let (lost, is_writing) = (Arc::clone(&lines.lost), Arc::clone(&lines.is_writing));
         let writing = move || write_all(&waiting, &lost, &is_writing);
         std::thread::Builder::new().name("log-lines".into()).spawn(writing)?;
-        Ok((lines.clone(), Flushed(lines)))
+        Ok((lines.clone(), FlushGuard(lines)))
     }
 }
 
@@ -72,7 +72,7 @@ fn write_all(waiting: &Receiver<Job>, lost: &AtomicU64, is_writing: &AtomicBool)
     }
 }
 
-impl Write for LogLines {
+impl Write for LogWriter {
     /// Queues one whole line. The tracing subscriber writes each line with a single call.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let mut kept = line[..line.len().min(LINE_BYTES_MAX)].to_vec();
@@ -90,13 +90,13 @@ impl Write for LogLines {
     }
 }
 
-impl Drop for Flushed {
+impl Drop for FlushGuard {
     fn drop(&mut self) {
         let (done, written) = sync_channel(1);
         if self.0.jobs.try_send(Job::Flush(done)).is_ok() {
             // Give up only if the thread is blocked in a write. On a busy machine, it may just not
             // have been scheduled yet.
-            while written.recv_timeout(FLUSH_PATIENCE) == Err(RecvTimeoutError::Timeout)
+            while written.recv_timeout(FLUSH_TIMEOUT) == Err(RecvTimeoutError::Timeout)
                 && !self.0.is_writing.load(Ordering::Relaxed)
             {}
         }

@@ -2,7 +2,7 @@
 //! of another failure, and pending membership changes.
 
 use crate::hooks::Hooks;
-use crate::votes::{VoteSupply, Votes};
+use crate::votes::{QuorumStatus, Votes};
 use outvote_command::following::FETCH_ADVICE;
 use outvote_command::time_words::{DAY_US, day, now_us, span};
 use outvote_text::{escape, escape_name};
@@ -23,7 +23,7 @@ pub(crate) fn short(id: &str) -> String {
 }
 
 /// Formats a replica's name, such as `replica 3 (dee's machine)`.
-pub(crate) fn called(replica: &Value) -> String {
+pub(crate) fn replica_label(replica: &Value) -> String {
     match replica["name"].as_str().filter(|name| !name.is_empty()) {
         Some(name) => format!("replica {} ({}'s machine)", replica["id"], escape_name(name)),
         None => format!("replica {}", replica["id"]),
@@ -31,13 +31,13 @@ pub(crate) fn called(replica: &Value) -> String {
 }
 
 /// Returns true if neither this machine nor any other replica can reach the replica.
-pub(crate) fn is_away(replica: &Value) -> bool {
+pub(crate) fn is_offline(replica: &Value) -> bool {
     replica["reachable"] != true && list(replica, "reached_by").next().is_none()
 }
 
 /// Describes how long a replica has been offline, if its peers report that. An example is `has been
 /// away for 3 days, since 2027-01-04`.
-pub(crate) fn absence(replica: &Value) -> Option<String> {
+pub(crate) fn offline_text(replica: &Value) -> Option<String> {
     let since = replica["away_since_us"].as_u64()?;
     let long = now_us().saturating_sub(since);
     let date = if long > DAY_US { format!(", since {}", day(since)) } else { String::new() };
@@ -45,14 +45,14 @@ pub(crate) fn absence(replica: &Value) -> Option<String> {
 }
 
 /// Returns advice on how to replace the replica with this ID.
-pub(crate) fn replacing(id: &Value) -> String {
+pub(crate) fn replacement_hint(id: &Value) -> String {
     format!("replace it with `outvote committee replace {id} NEW.json` (see docs/members.md)")
 }
 
 /// Describes the effect of another failure, if a vote is missing but a quorum remains.
 pub(crate) fn next_failure(report: &Value) -> Option<String> {
     let votes = Votes::count(report);
-    let voting = votes.there + votes.hidden;
+    let voting = votes.voting + votes.reachable_by_peers;
     let spare = voting.checked_sub(votes.needed).filter(|_| voting < votes.n)?;
     Some(match spare {
         0 => "if one more replica fails, the cluster cannot commit writes or replace a member until a \
@@ -72,7 +72,7 @@ pub(crate) fn retirement_advice(hooks: &dyn Hooks, home: &Path) -> String {
 }
 
 /// Returns true if no replica responds at the addresses in the local committee file.
-pub(crate) fn is_out_of_reach(report: &Value) -> bool {
+pub(crate) fn is_unreachable(report: &Value) -> bool {
     list(report, "replicas").all(|replica| replica["reachable"] != true)
 }
 
@@ -103,9 +103,11 @@ pub(crate) fn is_agreed(change: &Value) -> bool {
 }
 
 /// Describes an open change: what it does, who has approved it, and why it waits.
-pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
+pub(crate) fn describe_change(change: &Value, report: &Value) -> String {
     let among = |name: &'static str| {
-        list(report, "replicas").filter(move |one| list(change, name).any(|id| *id == one["id"])).map(called)
+        list(report, "replicas")
+            .filter(move |one| list(change, name).any(|id| *id == one["id"]))
+            .map(replica_label)
     };
     let mut parts: Vec<String> = among("leave").map(|replica| format!("{replica} leaves")).collect();
     parts.extend(list(change, "come").map(|new| {
@@ -139,15 +141,15 @@ pub(crate) fn change_in_words(change: &Value, report: &Value) -> String {
     format!("change {id}: {}.{approved} {state}", parts.join(", "))
 }
 
-/// Like `change_in_words`, followed by the remedy if an operator has to act.
-pub(crate) fn change_with_remedy(change: &Value, report: &Value) -> String {
+/// Like `describe_change`, followed by the remedy if an operator has to act.
+pub(crate) fn describe_change_with_fix(change: &Value, report: &Value) -> String {
     let remedy = Obstacle::of(change).map(|obstacle| obstacle.remedy).filter(|remedy| !remedy.is_empty());
     let remedy = remedy.map(|remedy| format!("\n  what to do: {remedy}")).unwrap_or_default();
-    format!("{}{remedy}", change_in_words(change, report))
+    format!("{}{remedy}", describe_change(change, report))
 }
 
 /// H20: describes a fork in which one epoch has two different final blocks.
-pub(crate) fn fork_in_words(fork: &Value) -> String {
+pub(crate) fn describe_fork(fork: &Value) -> String {
     let signers: Vec<String> = list(fork, "signed_both").map(Value::to_string).collect();
     format!(
         "two conflicting membership changes were committed in epoch {}, so more replicas lied than the \
@@ -160,25 +162,28 @@ pub(crate) fn fork_in_words(fork: &Value) -> String {
 /// Returns all membership remarks for `outvote status`.
 pub(crate) fn remarks(report: &Value) -> Vec<String> {
     let mut remarks = Vec::new();
-    let can_change = Votes::count(report).supply() == VoteSupply::Enough;
+    let can_change = Votes::count(report).quorum_status() == QuorumStatus::Available;
     for replica in list(report, "replicas") {
-        let (found, when) = match absence(replica) {
-            Some(absence) if is_away(replica) => (absence, "If it will not come back"),
-            None if is_away(replica) && can_change => ("is offline".into(), "If it will not come back"),
+        let (found, when) = match offline_text(replica) {
+            Some(offline_text) if is_offline(replica) => (offline_text, "If it will not come back"),
+            None if is_offline(replica) && can_change => ("is offline".into(), "If it will not come back"),
             _ if replica["observer"] == true => {
                 ("can no longer vote".into(), "Unless you can restore its latest data")
             }
             _ => continue,
         };
-        let cure =
-            if can_change { format!(". {when}, {}", replacing(&replica["id"])) } else { String::new() };
-        remarks.push(format!("{} {found}{cure}", called(replica)));
+        let fix = if can_change {
+            format!(". {when}, {}", replacement_hint(&replica["id"]))
+        } else {
+            String::new()
+        };
+        remarks.push(format!("{} {found}{fix}", replica_label(replica)));
     }
     remarks.extend(next_failure(report));
-    if is_out_of_reach(report) && report["demo"] != true {
+    if is_unreachable(report) && report["demo"] != true {
         remarks.push(format!("no replica responds. {FETCH_ADVICE}"));
     }
-    remarks.extend(list(report, "changes").map(|change| change_with_remedy(change, report)));
-    remarks.extend(list(report, "forks").map(fork_in_words));
+    remarks.extend(list(report, "changes").map(|change| describe_change_with_fix(change, report)));
+    remarks.extend(list(report, "forks").map(describe_fork));
     remarks
 }

@@ -5,16 +5,16 @@ use outvote_types::Mode;
 
 /// The fault tolerance mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Trust {
+pub enum ModeOption {
     /// Tolerates replicas that lie or crash. Needs at least four replicas.
     Byzantine,
     /// Tolerates only crashes, so you must trust every replica. Works with one or more replicas.
     Federated,
 }
 
-impl Trust {
+impl ModeOption {
     /// Returns the default number of replicas for this mode.
-    pub const fn usual_replicas(self) -> usize {
+    pub const fn default_replicas(self) -> usize {
         match self {
             Self::Byzantine => 4,
             Self::Federated => 3,
@@ -22,7 +22,7 @@ impl Trust {
     }
 }
 
-impl From<Mode> for Trust {
+impl From<Mode> for ModeOption {
     fn from(mode: Mode) -> Self {
         match mode {
             Mode::Byzantine => Self::Byzantine,
@@ -31,11 +31,11 @@ impl From<Mode> for Trust {
     }
 }
 
-impl From<Trust> for Mode {
-    fn from(trust: Trust) -> Self {
+impl From<ModeOption> for Mode {
+    fn from(trust: ModeOption) -> Self {
         match trust {
-            Trust::Byzantine => Self::Byzantine,
-            Trust::Federated => Self::Federated,
+            ModeOption::Byzantine => Self::Byzantine,
+            ModeOption::Federated => Self::Federated,
         }
     }
 }
