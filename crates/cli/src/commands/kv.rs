@@ -28,8 +28,11 @@ pub(crate) enum Kv {
     Get(Get),
     /// Compare-and-set: stores a value only if the key has the expected value. Otherwise exits with
     /// code 3.
-    #[command(after_help = "Example: outvote kv cas colour --expect green blue\n\
-             Without --expect, the key must not exist. Without a value, the key is removed.")]
+    #[command(
+        visible_alias = "compare-and-set",
+        after_help = "Example: outvote kv cas colour --expect green blue\n\
+             Without --expect, the key must not exist. Without a value, the key is removed."
+    )]
     Cas(Cas),
 }
 

@@ -38,6 +38,21 @@ fn help_of_a_command_can_be_asked_for_in_both_orders() {
 }
 
 #[test]
+fn an_alias_selects_the_same_command_as_its_original_name() {
+    let stage = Stage::new();
+    for names in [
+        ["traitor", "misbehave"],
+        ["committee mode", "committee set-mode"],
+        ["committee address", "committee set-address"],
+        ["kv cas", "kv compare-and-set"],
+    ] {
+        let [original, alias] =
+            names.map(|name| help(&stage, &name.split(' ').map(String::from).collect::<Vec<_>>()));
+        assert_eq!(original, alias);
+    }
+}
+
+#[test]
 fn every_command_shows_an_example_of_itself() {
     let mut found = Vec::new();
     walk(&Stage::new(), &[], &mut found);

@@ -58,7 +58,7 @@ pub enum Committee {
         signing: SigningOptions,
     },
     /// Proposes a different fault tolerance mode for the same replicas, and approves the change.
-    #[command(after_help = "Example: outvote committee mode byzantine")]
+    #[command(visible_alias = "set-mode", after_help = "Example: outvote committee mode byzantine")]
     Mode {
         /// The fault tolerance mode after the change.
         #[arg(value_enum)]
@@ -90,6 +90,7 @@ pub enum Committee {
         signing: SigningOptions,
     },
     Fetch(show::Fetch),
+    #[command(visible_alias = "set-address")]
     Address(Announce),
 }
 

@@ -33,7 +33,7 @@ pub struct Start {
     folder: HomeFolder,
     /// Starts even though this replica's state was saved in a snapshot, from which another cluster
     /// may be running.
-    #[arg(long)]
+    #[arg(long, visible_alias = "force")]
     anyway: bool,
     /// Stops when standard input is closed, so that the replica exits with its supervisor.
     #[arg(long, hide = true)]
