@@ -30,6 +30,7 @@ const WAL: &str = "outvote-wal";
 const TRANSPORT: &str = "outvote-transport";
 const CLIENT: &str = "outvote-client";
 const CLIENT_DIR: &str = "outvote-client-dir";
+const SDK: &str = "outvote-sdk";
 const NODE: &str = "outvote-node";
 const SIM: &str = "outvote-sim";
 const BENCH: &str = "outvote-bench";
@@ -109,6 +110,13 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[PROTOCOL, NODE],
     },
+    // A client-only program must not build the server, HTTP or the database.
+    Row {
+        name: SDK,
+        may_name: &[TYPES, CRYPTO, LEDGER, CLIENT],
+        may_use: None,
+        must_not_reach: &[PROTOCOL, NODE, STORAGE, "axum", "hyper", "redb"],
+    },
     Row {
         name: NODE,
         may_name: &[
@@ -133,7 +141,7 @@ pub(crate) const TABLE: &[Row] = &[
     },
     Row {
         name: KV,
-        may_name: &[LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
+        may_name: &[SDK, LEDGER, SESSION, CLIENT, NODE, CRYPTO, TYPES],
         may_use: None,
         must_not_reach: &[SIM],
     },
@@ -141,7 +149,7 @@ pub(crate) const TABLE: &[Row] = &[
     // attackers through bare links.
     Row {
         name: BENCH,
-        may_name: &[CLIENT, TRANSPORT, CHAOS, CRYPTO, TYPES, KV],
+        may_name: &[SDK, CLIENT, TRANSPORT, CHAOS, CRYPTO, TYPES, KV],
         may_use: None,
         must_not_reach: &[SIM],
     },
@@ -161,7 +169,7 @@ pub(crate) const TABLE: &[Row] = &[
     Row { name: PEERS, may_name: &[BENCH], may_use: None, must_not_reach: &[SIM] },
     Row {
         name: OUTVOTE,
-        may_name: &[TYPES, CRYPTO, LEDGER, SESSION, CLIENT, NODE],
+        may_name: &[SDK, TYPES, CRYPTO, LEDGER, SESSION, CLIENT, NODE],
         may_use: None,
         must_not_reach: &[SIM],
     },

@@ -141,7 +141,22 @@ impl ClientBuilder {
         let queues = Arc::new(CommandQueues::default());
         let batches = Batches::new(Arc::clone(&queues));
         tokio::spawn(Driver::new(pool, discovery, batches).run(command_receiver, events, discoveries));
-        Ok(Starting { client: Client::new(committees, commands, queues, session, timeouts), identity })
+        Ok(Starting {
+            client: Client::new(committees, commands, queues, session, timeouts, follows_changes),
+            identity,
+        })
+    }
+}
+
+impl Client {
+    /// Starts a client without an identity that has its own connections to the same cluster, for an
+    /// additional block stream. It connects in the background.
+    ///
+    /// # Errors
+    /// Fails if the committee is invalid.
+    #[doc(hidden)]
+    pub fn connect_separately(&self) -> Result<Self, ClientError> {
+        Ok(Self::builder(self.committee().clone()).follow_changes(self.follows_changes).start()?.client)
     }
 }
 

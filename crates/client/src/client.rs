@@ -44,6 +44,7 @@ pub struct Client {
     pub(crate) queues: Arc<CommandQueues>,
     session: Option<PublicKey>,
     pub(crate) timeouts: Timeouts,
+    pub(crate) follows_changes: bool,
     /// When the client started to connect.
     since: Instant,
 }
@@ -61,8 +62,9 @@ impl Client {
         queues: Arc<CommandQueues>,
         session: Option<PublicKey>,
         timeouts: Timeouts,
+        follows_changes: bool,
     ) -> Self {
-        Self { committees, commands, queues, session, timeouts, since: Instant::now() }
+        Self { committees, commands, queues, session, timeouts, follows_changes, since: Instant::now() }
     }
 
     pub(crate) async fn wait_until_usable(

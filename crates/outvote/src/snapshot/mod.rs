@@ -8,7 +8,7 @@ mod saving;
 
 pub use consent::Consent;
 pub use error::SnapshotError;
-pub use saving::Saving;
+pub use saving::Saving as SnapshotWriter;
 
 use crate::cluster::salt;
 use outvote_client::{CommitteeFile, MemberEntry};
@@ -72,7 +72,7 @@ impl Snapshot {
         make: impl Fn() -> A,
         file: impl AsRef<Path>,
     ) -> Result<Self, SnapshotError> {
-        let saving = Saving::begin(file.as_ref())?;
+        let saving = SnapshotWriter::begin(file.as_ref())?;
         let open = |home: &Path| StoppedReplica::open(&Home::new(home), Box::new(make()));
         let replicas = homes.into_iter().map(|home| open(home.as_ref())).collect::<Result<Vec<_>, _>>()?;
         Ok(saving.run(replicas, |_| ())?.0)

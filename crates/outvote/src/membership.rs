@@ -1,0 +1,13 @@
+//! Add, remove and replace the replicas of a running cluster.
+//!
+//! One operator proposes a [`MembershipChangeRequest`] through a
+//! [`NodeHandle`](crate::replica::NodeHandle), and a quorum of operators approves it. A [`Learner`]
+//! is a new replica that does not vote yet.
+
+pub use outvote_node::{
+    ChangeRefusal as ChangeRejection, ChangeReport, ForkReport, Newcomer as Learner,
+    NewcomerReport as LearnerReport, Operator, Proposal, Wish as MembershipChangeRequest,
+    newcomer_code as learner_code,
+};
+pub use outvote_types::news::OpenChange as PendingChange;
+pub use outvote_types::{Change, ChangeError};

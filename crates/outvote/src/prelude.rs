@@ -1,0 +1,17 @@
+//! The names that most programs need: `use outvote::prelude::*`.
+//!
+//! To derive `Serialize` and `Deserialize`, your `Cargo.toml` must also list `serde`.
+
+#[doc(no_inline)]
+pub use crate::{
+    application::{Context, StateMachine, StateReader, StateWriter, TypedSandbox},
+    client::{CallError, Client, ClientExt, Cursor, TypedClient},
+    committee::ReplicaId,
+    keys::PublicKey,
+    protocol::WallTime,
+    replica::Embedded,
+    table::{ReadState, Table},
+    testing::Cluster,
+};
+#[doc(no_inline)]
+pub use outvote_sdk::prelude::{Deserialize, Serialize};

@@ -1,0 +1,62 @@
+//! Runs a `StateMachine` as an `Application`, which works with bytes.
+
+use crate::codec::{Codec, CodecError};
+use crate::state_machine::StateMachine;
+use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
+
+/// The code of a rejection whose message is the application's own error, encoded in hexadecimal.
+/// The error's `Display` text is not used, because rewording it would make replicas disagree.
+pub(crate) const APPLICATION_ERROR: &str = "application-error";
+
+/// The [`Application`] that [`StateMachine::into_application`] returns.
+#[derive(Clone, Copy, Debug)]
+pub struct TypedApplication<M>(M);
+
+impl<M: StateMachine> TypedApplication<M> {
+    pub(crate) const fn new(machine: M) -> Self {
+        Self(machine)
+    }
+}
+
+impl<M: StateMachine> Application for TypedApplication<M> {
+    fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        match Codec::from_bytes(operation) {
+            Ok(command) if self.0.is_enabled(&command, &state.reader()) => {
+                to_answer(self.0.apply(context, command, state), M::encode_output)
+            }
+            _ => M::malformed(),
+        }
+    }
+
+    fn query(&self, query: &[u8], state: &StateReader<'_>) -> Answer {
+        match Codec::from_bytes(query) {
+            Ok(query) => to_answer(self.0.query(query, state), M::encode_response),
+            Err(_) => M::malformed(),
+        }
+    }
+
+    fn application_name(&self) -> Option<&str> {
+        self.0.name()
+    }
+
+    fn newest_rules(&self) -> Option<u16> {
+        self.0.rules_version()
+    }
+}
+
+fn to_answer<T>(
+    result: Result<T, impl Codec>,
+    encode: impl FnOnce(&T) -> Result<Vec<u8>, CodecError>,
+) -> Answer {
+    let answer = match result {
+        Ok(value) => encode(&value).map(Answer::done),
+        Err(error) => error
+            .to_bytes()
+            .map(|bytes| Answer::Refused { code: APPLICATION_ERROR.into(), message: hex::encode(bytes) }),
+    };
+    answer.unwrap_or_else(|error| {
+        // This text is replicated and must never change.
+        let message = format!("the result cannot be encoded, because {}", error.replicated_reason());
+        Answer::refused("unencodable-result", &message)
+    })
+}

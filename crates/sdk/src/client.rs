@@ -1,0 +1,46 @@
+//! Connect to a cluster, execute commands, run queries and subscribe to events.
+//!
+//! Connect a [`Client`] with [`Client::builder`], and then call [`typed`](ClientExt::typed) to get
+//! a [`TypedClient`] for your state machine. `Client` itself works with bytes. Use an [`Outbox`]
+//! for requests that must survive a crash of the client.
+//!
+//! # Copy results into your own database
+//!
+//! Replicas have their own database, and a state machine must not access yours. Subscribe instead,
+//! and write each event and its cursor in one transaction. After a crash, resume from the stored
+//! cursor, so that every event is copied exactly once.
+//!
+//! ```no_run
+//! # use outvote_sdk::prelude::*;
+//! # use std::{error::Error, io}; struct Database; struct Transaction;
+//! # impl Database {
+//! #     fn cursor(&self) -> io::Result<Option<Cursor>> { Ok(None) }
+//! #     fn begin(&mut self) -> io::Result<Transaction> { Ok(Transaction) } }
+//! # impl Transaction { fn write<T>(&mut self, _: &T) -> io::Result<()> { Ok(()) }
+//! #     fn commit(self, _: Cursor) -> io::Result<()> { Ok(()) } }
+//! # async fn copy<M: StateMachine>(chat: TypedClient<M>, mut database: Database)
+//! # -> Result<(), Box<dyn Error>> {
+//! let mut events = chat.subscribe(database.cursor()?.unwrap_or(Cursor::START));
+//! while let Some(event) = events.next().await {
+//!     let event = event?;
+//!     let mut transaction = database.begin()?;
+//!     transaction.write(&event.output)?;
+//!     transaction.commit(event.cursor)?;
+//! }
+//! # Ok(()) }
+//! ```
+//!
+//! With bytes, use [`Client::follow`] and store each block's sequence number in the same way,
+//! including the numbers of empty blocks. Queries that went through consensus also appear in those
+//! blocks, so make their responses distinguishable from the results of operations.
+
+pub use crate::typed_client::{
+    CallError, ClientExt, Cursor, Event, ParseCursorError, PendingCommand, Subscription, SubscriptionError,
+    TypedClient, TypedExecution,
+};
+pub use outvote_client::{
+    Answered as QueryResponse, Client, ClientBuilder, ClientError, Committed, CommittedBlock, ExecuteError,
+    Executed, Execution, Finished as SubmitResult, Follow as BlockStream, KeptRequest as StoredRequest,
+    LinkState as ConnectionState, OperationResult, Outbox, OutboxError, OutboxEvent, Outcome,
+    PendingExecution, Rejected, Submission, SubmitError, Ticket as RequestId, Tunables as ClientConfig,
+};

@@ -1,0 +1,10 @@
+//! The committee: a cluster's replicas, with their public keys and addresses.
+//!
+//! Every replica and client needs the same [`CommitteeFile`], which is usually stored as
+//! `committee.toml`. Read it with [`CommitteeFile::parse`]. It contains no secrets.
+
+pub use outvote_client::{CommitteeFile, CommitteeFileError, LatestCommittee, MemberEntry};
+pub use outvote_crypto::Lineage as CommitteeChain;
+pub use outvote_types::{
+    Committee, Epoch, Member, Mode, Parameters, ReplicaId, marked_salt as salt_with_rules_version,
+};

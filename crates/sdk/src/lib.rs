@@ -1,0 +1,70 @@
+//! Outvote without the server, for programs that are only clients.
+//!
+//! This crate contains everything in [`outvote`](https://docs.rs/outvote) that does not run a
+//! replica, under the same names. It does not build the consensus engine, the HTTP server or the
+//! database. Use it in a client, and in a crate that shares your [`StateMachine`] between your
+//! client and your replicas.
+//!
+//! ```no_run
+//! use outvote_sdk::{CommitteeFile, KeyPair, prelude::*};
+//! use std::{error::Error, sync::Arc};
+//!
+//! const TOTAL: Table<(), u64> = Table::new("total");
+//!
+//! struct Sum;
+//!
+//! impl StateMachine for Sum {
+//!     type Command = u64;
+//!     type Output = ();
+//!     type Query = ();
+//!     type Response = u64;
+//!     type Error = String;
+//!
+//!     fn apply(&self, _: &Context, n: u64, state: &mut StateWriter<'_>) -> Result<(), String> {
+//!         let total = TOTAL.get(state, &()).unwrap_or(0).checked_add(n).ok_or("overflow")?;
+//!         TOTAL.insert(state, &(), &total);
+//!         Ok(())
+//!     }
+//!
+//!     fn query(&self, (): (), state: &StateReader<'_>) -> Result<u64, String> {
+//!         Ok(TOTAL.get(state, &()).unwrap_or(0))
+//!     }
+//! }
+//!
+//! # async fn run() -> Result<(), Box<dyn Error>> {
+//! let committee = CommitteeFile::parse(&std::fs::read_to_string("committee.toml")?)?;
+//! let key = Arc::new(KeyPair::generate()?);
+//! let sum = Client::builder(committee).identity(key).connect().await?.typed::<Sum>();
+//! sum.execute(5).await?;
+//! println!("the total is {}", sum.query(()).await?);
+//! # Ok(()) }
+//! ```
+
+pub mod application;
+pub mod client;
+pub mod codec;
+pub mod committee;
+pub mod keys;
+pub mod original_names;
+pub mod prelude;
+pub mod proofs;
+pub mod protocol;
+pub mod table;
+
+mod adapter;
+mod sandbox;
+mod state_machine;
+mod typed_client;
+
+#[doc(no_inline)]
+pub use {
+    application::*,
+    client::*,
+    codec::{Codec, CodecError},
+    committee::*,
+    keys::*,
+    original_names::*,
+    proofs::*,
+    protocol::*,
+    table::{ReadState, Table},
+};

@@ -1,0 +1,14 @@
+//! The names that most programs need: `use outvote_sdk::prelude::*`.
+//!
+//! To derive `Serialize` and `Deserialize`, your `Cargo.toml` must also list `serde`.
+
+#[doc(no_inline)]
+pub use crate::{
+    application::{Context, StateMachine, StateReader, StateWriter, TypedSandbox},
+    client::{CallError, Client, ClientExt, Cursor, TypedClient},
+    keys::PublicKey,
+    protocol::WallTime,
+    table::{ReadState, Table},
+};
+#[doc(no_inline)]
+pub use serde::{Deserialize, Serialize};

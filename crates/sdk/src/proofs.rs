@@ -1,0 +1,11 @@
+//! Proofs that anyone who has the committee file can verify offline.
+//!
+//! A [`Receipt`] proves that a command was executed. A [`SignedResponse`] proves a query's
+//! response, and [`ProvenResponse`] is its typed form.
+
+pub use crate::typed_client::ProvenResponse;
+pub use outvote_client::{
+    AnswerError as SignedResponseError, Conclusion as ReceiptOutcome, ProvenOperation, Receipt, ReceiptError,
+    SignedAnswer as SignedResponse, SignedStatement,
+};
+pub use outvote_types::{Challenge, StatusStatement};

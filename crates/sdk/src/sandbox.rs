@@ -1,0 +1,87 @@
+//! Unit tests for a `StateMachine`, without a cluster.
+
+use crate::adapter::TypedApplication;
+use crate::state_machine::StateMachine;
+use crate::typed_client::{CallError, decode_output, decode_response, encode_checked};
+use outvote_ledger::{Context, Sandbox};
+use outvote_types::PublicKey;
+
+/// Runs a [`StateMachine`] against an in-memory state, for unit tests. Each command is encoded as
+/// it would be for a replica, and is run twice to detect non-determinism.
+///
+/// ```
+/// # use outvote_sdk::prelude::*;
+/// # struct Counter;
+/// # const COUNT: Table<(), u64> = Table::new("count");
+/// # impl StateMachine for Counter {
+/// #     type Command = u64; type Output = u64; type Query = (); type Response = u64;
+/// #     type Error = String;
+/// #     fn apply(&self, _: &Context, n: u64, s: &mut StateWriter<'_>) -> Result<u64, String> {
+/// #         let sum = COUNT.get(s, &()).unwrap_or(0).checked_add(n).ok_or("overflow")?;
+/// #         COUNT.insert(s, &(), &sum);
+/// #         Ok(sum)
+/// #     }
+/// #     fn query(&self, (): (), s: &StateReader<'_>) -> Result<u64, String> {
+/// #         Ok(COUNT.get(s, &()).unwrap_or(0))
+/// #     }
+/// # }
+/// let (mut counter, ada) = (TypedSandbox::new(Counter), PublicKey([1; 32]));
+/// assert_eq!(counter.execute(ada, 5), Ok(5));
+/// assert_eq!(counter.execute(ada, u64::MAX), Err("overflow".into()));
+/// assert_eq!(counter.query(()), Ok(5));
+/// ```
+pub struct TypedSandbox<M>(Sandbox<TypedApplication<M>>);
+
+impl<M: StateMachine> TypedSandbox<M> {
+    /// Creates a sandbox with an empty state.
+    #[must_use]
+    pub fn new(machine: M) -> Self {
+        Self(Sandbox::new(machine.into_application()))
+    }
+
+    /// Executes a command from `author`.
+    ///
+    /// # Errors
+    /// Returns the state machine's own error.
+    ///
+    /// # Panics
+    /// Panics on any other failure, so that the test fails: if the state machine panics, is not
+    /// deterministic, exceeds a limit, or uses a type that cannot be encoded.
+    #[track_caller]
+    pub fn execute(&mut self, author: PublicKey, command: M::Command) -> Result<M::Output, M::Error> {
+        let answer = encode_checked(&command).map(|bytes| self.0.apply(author, &bytes));
+        own_error(answer.map_err(CallError::Encode).and_then(|answer| decode_output::<M>(&answer)))
+    }
+
+    /// Runs a query against the current state.
+    ///
+    /// # Errors
+    /// Returns the state machine's own error.
+    ///
+    /// # Panics
+    /// Panics on any other failure, so that the test fails.
+    #[track_caller]
+    pub fn query(&self, query: M::Query) -> Result<M::Response, M::Error> {
+        let answer = encode_checked(&query).map(|bytes| self.0.query(&bytes));
+        own_error(answer.map_err(CallError::Encode).and_then(|answer| decode_response::<M>(&answer)))
+    }
+
+    /// Returns the context of the next command, for example to advance its time.
+    pub const fn context_mut(&mut self) -> &mut Context {
+        &mut self.0.context
+    }
+
+    /// Returns the underlying [`Sandbox`], for sending arbitrary bytes and inspecting rejections.
+    pub const fn untyped(&mut self) -> &mut Sandbox<TypedApplication<M>> {
+        &mut self.0
+    }
+}
+
+#[track_caller]
+fn own_error<T, M: StateMachine>(result: Result<T, CallError<M>>) -> Result<T, M::Error> {
+    match result {
+        Ok(value) => Ok(value),
+        Err(CallError::Application(error)) => Err(error),
+        Err(other) => panic!("{other}"),
+    }
+}

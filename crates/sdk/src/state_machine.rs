@@ -1,0 +1,149 @@
+//! The `StateMachine` trait, which users implement to define a typed application.
+
+use crate::adapter::TypedApplication;
+use crate::codec::{Codec, CodecError, encode_after};
+use outvote_ledger::{Answer, Context, StateReader, StateWriter};
+use std::fmt::Debug;
+
+/// The first byte of a command's output, and of a query's response. Queries that go through
+/// consensus appear in blocks, and their bytes may look like a command. Only the result, which a
+/// client cannot choose, reliably tells the two apart.
+const OUTPUT_TAG: u8 = 0;
+const RESPONSE_TAG: u8 = 1;
+
+/// A replicated application, written with your own types.
+///
+/// Every replica calls [`apply`](Self::apply) with the same commands in the same order, and must
+/// arrive at the same state. Keep your code deterministic:
+///
+/// - Use only the context, the command and the state. Take the time from `context.time`. Do not use
+///   clocks, randomness, files or the iteration order of a `HashMap`.
+/// - Keep all data in [`Table`](crate::Table)s. Data in `self` is lost when a replica restarts.
+/// - Use checked arithmetic on numbers that come from clients, because overflow panics in debug
+///   builds and wraps in release builds. Functions such as `f64::sin` differ between machines.
+///
+/// [`TypedSandbox`](crate::TypedSandbox) and debug builds run each command twice and report any
+/// difference. Each associated type must derive `Serialize` and `Deserialize`. Use `()` for those
+/// that you do not need.
+///
+/// # Rejections
+///
+/// A command is atomic, and its failure never affects other commands. All of its writes are rolled
+/// back if `apply` returns an error, or if every replica rejects it with one of these codes:
+///
+/// | Code | Cause |
+/// | --- | --- |
+/// | `malformed-input` | The bytes do not decode as a `Command` or `Query` |
+/// | `application-panicked` | Your code panicked. Each replica logs the panic's message |
+/// | `unencodable-result` | The output, response or error cannot be encoded |
+/// | `answer-too-long` | The output or response exceeds 1 MiB, or the error about 2 KiB |
+///
+/// [`Table`](crate::Table) lists the codes for failed reads and writes. Replicas cannot interrupt
+/// an infinite loop or limit your memory, so keep the work for each command small.
+pub trait StateMachine: Sized + Send + 'static {
+    /// A request to change the state, usually an enum. It may have at most 68 KiB when encoded.
+    type Command: Codec;
+    /// The result of a successful command. Every subscriber can see it.
+    type Output: Codec;
+    /// A request to read the state. It may have at most 64 KiB when encoded.
+    type Query: Codec;
+    /// The result of a successful query.
+    type Response: Codec;
+    /// Your reason for rejecting a command or query, such as an enum or a `String`.
+    type Error: Codec + Debug;
+
+    /// Executes a command. `context.author` is the verified public key of its sender.
+    ///
+    /// # Errors
+    /// Return an error to reject the command and roll back its writes.
+    fn apply(
+        &self,
+        context: &Context,
+        command: Self::Command,
+        state: &mut StateWriter<'_>,
+    ) -> Result<Self::Output, Self::Error>;
+
+    /// Answers a query. Any client that can reach the replicas may send one.
+    ///
+    /// # Errors
+    /// Return an error to reject the query.
+    fn query(&self, query: Self::Query, state: &StateReader<'_>) -> Result<Self::Response, Self::Error>;
+
+    /// Converts the state machine to the [`Application`](crate::Application) that a replica runs.
+    fn into_application(self) -> TypedApplication<Self> {
+        TypedApplication::new(self)
+    }
+
+    /// Returns a name that is recorded in each replica's directory, so that the directory cannot be
+    /// opened by a different application. The name must never change.
+    fn name(&self) -> Option<&str> {
+        None
+    }
+
+    /// Returns the newest rules version that this program supports. See
+    /// [`Application::newest_rules`](crate::Application::newest_rules).
+    fn rules_version(&self) -> Option<u16> {
+        None
+    }
+
+    /// Returns false to reject `command` exactly as an older program does that cannot decode it.
+    ///
+    /// Use this to add a command to a running cluster, where old and new replicas must agree during
+    /// the upgrade. Append the variant to your enum, and return false for it until a flag is set in
+    /// the state. Once every replica has been upgraded, set that flag with a command that the old
+    /// program already had, such as an administrator's `SetVersion(2)`.
+    fn is_enabled(&self, _command: &Self::Command, _state: &StateReader<'_>) -> bool {
+        true
+    }
+
+    /// Returns the rejection for bytes that do not decode.
+    ///
+    /// Override this and the four encoding methods below only to keep the results of an existing
+    /// [`Application`](crate::Application) byte for byte.
+    fn malformed() -> Answer {
+        // This text is replicated and must never change.
+        Answer::refused(
+            "malformed-input",
+            "the command or query cannot be decoded; check that the client and the replicas use the same types",
+        )
+    }
+
+    /// Encodes a command's output. The default is a zero byte followed by the value.
+    ///
+    /// # Errors
+    /// Fails if the value cannot be encoded.
+    fn encode_output(output: &Self::Output) -> Result<Vec<u8>, CodecError> {
+        encode_after(&[OUTPUT_TAG], output)
+    }
+
+    /// Decodes a command's output. Returns `None` if the bytes are a query's response.
+    ///
+    /// # Errors
+    /// Fails if the bytes are neither.
+    fn decode_output(bytes: &[u8]) -> Result<Option<Self::Output>, CodecError> {
+        match bytes {
+            [OUTPUT_TAG, output @ ..] => Codec::from_bytes(output).map(Some),
+            [RESPONSE_TAG, ..] => Ok(None),
+            _ => Err(CodecError::invalid("the result is not a state machine's output")),
+        }
+    }
+
+    /// Encodes a query's response. The default is the byte 1 followed by the value.
+    ///
+    /// # Errors
+    /// Fails if the value cannot be encoded.
+    fn encode_response(response: &Self::Response) -> Result<Vec<u8>, CodecError> {
+        encode_after(&[RESPONSE_TAG], response)
+    }
+
+    /// Decodes a query's response.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a response.
+    fn decode_response(bytes: &[u8]) -> Result<Self::Response, CodecError> {
+        match bytes {
+            [RESPONSE_TAG, response @ ..] => Codec::from_bytes(response),
+            _ => Err(CodecError::invalid("the result is not a state machine's response")),
+        }
+    }
+}

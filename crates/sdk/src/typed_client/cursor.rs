@@ -1,0 +1,84 @@
+//! A storable position in a cluster's stream of commands.
+
+use outvote_client::Client;
+use outvote_types::Sequence;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::str::FromStr;
+
+/// A position between two commands in a cluster's log, from which a subscription can start.
+///
+/// Store it with serde, or as text with `to_string` and `parse`. It stays valid when replicas
+/// restart or are replaced. Later cursors of the same cluster compare as greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Cursor {
+    /// The block of the next operation.
+    pub(super) sequence: Sequence,
+    /// The position of the next operation within that block.
+    pub(super) position: u32,
+    /// The first bytes of the cluster's ID, or 0 for any cluster. A cluster that is restored from a
+    /// snapshot numbers its blocks from 1 again, so an old cursor would silently skip commands.
+    pub(super) cluster: u64,
+}
+
+impl Cursor {
+    /// The position before the cluster's first command.
+    pub const START: Self = Self { sequence: Sequence(1), position: 0, cluster: 0 };
+
+    /// Returns the position before block `sequence` of the client's cluster.
+    pub(super) fn before_block(client: &Client, sequence: Sequence) -> Self {
+        let id = client.committee().committee.cluster_id();
+        let cluster = u64::from_be_bytes(id.0.first_chunk().copied().unwrap_or_default());
+        Self { sequence, position: 0, cluster }
+    }
+}
+
+impl Default for Cursor {
+    fn default() -> Self {
+        Self::START
+    }
+}
+
+impl fmt::Display for Cursor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}-{:016x}", self.sequence, self.position, self.cluster)
+    }
+}
+
+/// The text is not a [`Cursor`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the text is not a cursor; pass the exact text that `Cursor::to_string` returned")]
+#[non_exhaustive]
+pub struct ParseCursorError;
+
+impl FromStr for Cursor {
+    type Err = ParseCursorError;
+
+    fn from_str(text: &str) -> Result<Self, ParseCursorError> {
+        let parse = || {
+            let (sequence, rest) = text.split_once('-')?;
+            let (position, cluster) = rest.split_once('-').filter(|(_, cluster)| cluster.len() == 16)?;
+            Some(Self {
+                sequence: Sequence(sequence.parse().ok().filter(|sequence| *sequence > 0)?),
+                position: position.parse().ok()?,
+                cluster: u64::from_str_radix(cluster, 16).ok()?,
+            })
+        };
+        parse().ok_or(ParseCursorError)
+    }
+}
+
+impl From<Cursor> for String {
+    fn from(cursor: Cursor) -> Self {
+        cursor.to_string()
+    }
+}
+
+impl TryFrom<String> for Cursor {
+    type Error = ParseCursorError;
+
+    fn try_from(text: String) -> Result<Self, ParseCursorError> {
+        text.parse()
+    }
+}
