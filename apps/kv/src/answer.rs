@@ -3,7 +3,7 @@
 #[cfg(doc)]
 use crate::operation::{KvOperation, KvQuestion};
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_ledger::Answer;
+use outvote_sdk::Answer;
 use outvote_types::{DecodeError, decode};
 
 /// The result of a [`KvOperation`] or a [`KvQuestion`].

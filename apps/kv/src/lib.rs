@@ -9,6 +9,7 @@
 //! linearizability.
 
 mod answer;
+mod encoding;
 mod machine;
 mod operation;
 

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use outvote_kv::{Kv, KvAnswer, KvError, KvOperation, KvQuestion};
-use outvote_ledger::Sandbox;
+use outvote_sdk::Sandbox;
 use outvote_types::PublicKey;
 
 struct Store(Sandbox<Kv>);
@@ -73,6 +73,6 @@ fn malformed_bytes_and_long_keys_are_refused() {
     let long = store.put(&"k".repeat(1024), "1");
     assert!(matches!(long, Err(KvError::Refused { code, .. }) if code == "key-too-long"));
     assert_eq!(store.put(&"k".repeat(1023), "1").unwrap(), KvAnswer::Stored);
-    let foreign = KvAnswer::parse(&outvote_ledger::Answer::done(b"hello".to_vec()));
+    let foreign = KvAnswer::parse(&outvote_sdk::Answer::done(b"hello".to_vec()));
     assert!(matches!(foreign, Err(KvError::Foreign(_))));
 }
