@@ -438,7 +438,7 @@ pub enum ChatError {
         message: String,
     },
     /// The response could not be decoded, so it comes from another application or a newer version.
-    #[error("the cluster does not run this chat, or a newer one: {0}")]
+    #[error("the cluster runs a different application, or a newer version of the chat: {0}")]
     Foreign(#[from] DecodeError),
 }
 

@@ -25,6 +25,7 @@ mod names;
 mod operation;
 mod question;
 mod refusal;
+mod rejection_text;
 mod signed_operation;
 mod title;
 mod views;
@@ -81,6 +82,7 @@ pub use operation::{
 pub use public_url::public_url;
 pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
+pub use rejection_text::explain_rejection;
 pub use rules::{
     GivenApproval, LOBBY, NEWEST_RULES, Registration, rules_statement, seat_opening, seat_statement,
 };

@@ -1,4 +1,7 @@
 //! The reasons for rejecting an operation or query. All honest replicas give the same reason.
+//!
+//! The messages are hashed into results, so their text must never change. Clearer wording for
+//! display belongs in `rejection_text`.
 
 use crate::devices::DeviceRefusal;
 use crate::invitation_state::InvitationState;

@@ -9,25 +9,23 @@ use std::path::PathBuf;
 pub enum KeyFileError {
     /// The key file does not exist.
     #[error(
-        "no key file at {path}: point --home at the folder that holds it, or put it back from a copy. `outvote init` makes keys only \
-         together with a new home"
+        "no key file at {path}: pass the correct replica directory with --home, or restore the file from \
+         a backup. `outvote init` generates keys only for a new directory"
     )]
     Missing {
         /// The path of the missing file.
         path: PathBuf,
     },
     /// The file already exists. Key files are never overwritten.
-    #[error(
-        "{path} exists already and a key is never overwritten: move it away first if you mean to replace it"
-    )]
+    #[error("{path} already exists, and key files are never overwritten: to replace it, move it away first")]
     Exists {
         /// The path of the existing file.
         path: PathBuf,
     },
     /// The file's permissions allow access by other users.
     #[error(
-        "{path} holds a secret key and its mode is {mode:04o}, so others may read it: run `chmod 600 {}`. \
-         Whoever has read it meanwhile can sign in its name",
+        "{path} holds a secret key, but its mode is {mode:04o}, so other users can read it: run `chmod \
+         600 {}`. Anyone who has already read it can sign with this key",
         shell_word(path)
     )]
     TooOpen {
@@ -38,8 +36,9 @@ pub enum KeyFileError {
     },
     /// The file belongs to another user.
     #[error(
-        "{path} belongs to user {owner}, but this process runs as user {us}: run this as its owner, with `sudo -u '#{owner}'` before the \
-         command. Only if all of that folder is to belong to user {us} from now on, change its owner (`chown -R`)"
+        "{path} belongs to user {owner}, but this process runs as user {us}: run the command as the \
+         owner, with `sudo -u '#{owner}'`. Change the owner (`chown -R`) only if user {us} should own \
+         the whole directory from now on"
     )]
     Foreign {
         /// The path of the key file.
@@ -51,8 +50,8 @@ pub enum KeyFileError {
     },
     /// The file does not contain a valid key.
     #[error(
-        "{path} is no key file: {reason}; put it back from a copy. Another key cannot take its place: members and people are known by \
-         theirs"
+        "{path} is not a valid key file: {reason}. Restore it from a backup; a new key cannot replace \
+         it, because keys identify replicas and users"
     )]
     Malformed {
         /// The path of the key file.
@@ -62,7 +61,8 @@ pub enum KeyFileError {
     },
     /// The file contains a key for a different role.
     #[error(
-        "{path} holds a {found} key where a {expected} key belongs: the files were swapped; put them back"
+        "{path} holds a {found} key instead of a {expected} key: the key files were swapped, so swap \
+         them back"
     )]
     WrongRole {
         /// The path of the key file.
@@ -74,7 +74,8 @@ pub enum KeyFileError {
     },
     /// The operating system reported an I/O error.
     #[error(
-        "cannot {doing} the key file {path}: {source}; check the folder's owner, permissions and free space"
+        "cannot {doing} the key file {path}: {source}; check the directory's owner, permissions and free \
+         space"
     )]
     Io {
         /// The path of the key file.
@@ -94,8 +95,8 @@ pub enum CommitteeError {
     Size(#[from] QuorumError),
     /// A member's key is malformed or weak, so no honest key generator could have produced it.
     #[error(
-        "the {which} key of member {member} is unusable (small order, not canonical, or no point of the curve): \
-         ask that member for the key that its own `outvote init` printed"
+        "the {which} key of member {member} is unusable (small order, not canonical, or not on the \
+         curve): ask that member for the key that `outvote init` printed"
     )]
     UnusableKey {
         /// The member with the invalid key.

@@ -12,18 +12,19 @@ use outvote_types::{Committee, Epoch, Handover, HandoverRecord, Signable as _, S
 #[must_use]
 pub fn fault_of_record<V: Verify + ?Sized>(verifier: &V, record: &HandoverRecord) -> Option<&'static str> {
     if check_committee(&record.committee).is_err() {
-        return Some("its committee cannot be used");
+        return Some("its committee is invalid");
     }
     let keyring = Keyring::new(record.committee.clone());
     if !check_checkpoint(verifier, &keyring, &record.checkpoint) {
-        return Some("no quorum of its committee signed the state");
+        return Some("the state is not signed by a quorum of its committee");
     }
     let is_quorum = is_ascending_quorum(record.approvals.iter().map(|(id, _)| *id), keyring.quorum());
     let votes = record.approvals.iter();
     let checks = votes.map(|(id, signature)| keyring.check(&record.approval_of(*id), signature));
     let checks: Option<Vec<Check>> = checks.collect();
     let holds = |checks: Vec<Check>| verifier.verify(&checks).into_iter().all(|holds| holds);
-    (!is_quorum || !checks.is_some_and(holds)).then_some("no quorum of its committee agreed to a successor")
+    (!is_quorum || !checks.is_some_and(holds))
+        .then_some("the successor is not approved by a quorum of its committee")
 }
 
 /// Returns true if a quorum of the old committee authorised `successor`, through the successor key.
@@ -48,7 +49,7 @@ pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> O
         return Some("its last block is not the one that was signed");
     }
     if head.origin().after(header) != record.origin {
-        return Some("its blocks are numbered otherwise");
+        return Some("its block numbers do not match");
     }
     fault_of_record(verifier, record).or_else(|| fault_of_line(&head.earlier, &record.committee))
 }
@@ -63,7 +64,7 @@ fn fault_of_line(handovers: &[Handover], committee: &Committee) -> Option<&'stat
     let mut successor = committee;
     for Handover { record, .. } in handovers {
         if successor.epoch == Epoch(0) && record.digest().0 != successor.genesis_salt {
-            return Some("an earlier committee in it did not lead to the next one");
+            return Some("one of its earlier committees did not hand over to the next one");
         }
         successor = &record.committee;
     }

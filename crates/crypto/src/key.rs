@@ -29,7 +29,7 @@ impl KeyPair {
     pub fn from_seed(seed: [u8; 32]) -> Self {
         let seed = Zeroizing::new(seed);
         let Ok(inner) = Ed25519KeyPair::from_seed_unchecked(seed.as_ref()) else {
-            unreachable!("every 32 bytes are an Ed25519 seed");
+            unreachable!("any 32 bytes are a valid Ed25519 seed");
         };
         let mut public = [0u8; 32];
         public.copy_from_slice(inner.public_key().as_ref());

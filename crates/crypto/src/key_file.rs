@@ -86,7 +86,7 @@ impl KeyFile {
         let mut text = Zeroizing::new(Vec::with_capacity(MAX_KEY_FILE_BYTES as usize + 1));
         file.take(MAX_KEY_FILE_BYTES + 1).read_to_end(&mut text).map_err(io("read"))?;
         if text.len() as u64 > MAX_KEY_FILE_BYTES {
-            return Err(malformed(path, "it is longer than a key file"));
+            return Err(malformed(path, "it is longer than any key file"));
         }
         let text = std::str::from_utf8(&text).map_err(|_| malformed(path, "it is not text"))?;
         Self::parse(path, text, role)
@@ -123,7 +123,7 @@ impl KeyFile {
             io("write")(error)
         })?;
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        outvote_fsync::sync_directory(folder).map_err(io("flush the folder of"))
+        outvote_fsync::sync_directory(folder).map_err(io("sync the directory of"))
     }
 
     /// Parses the contents of a key file. `path` is only used in error messages.
@@ -136,7 +136,8 @@ impl KeyFile {
         let found = header.strip_prefix(HEADER).ok_or_else(|| {
             malformed(
                 path,
-                "its first line is not `outvote-key 1 <role>` (another program's, or a newer format)",
+                "its first line is not `outvote-key 1 <role>`, so it comes from another program or a \
+                 newer version",
             )
         })?;
         if found != role.word() {
@@ -160,7 +161,7 @@ impl KeyFile {
         if pair.public_key().0 != public {
             return Err(malformed(
                 path,
-                "its public line does not belong to its secret line, so it is damaged",
+                "its public key does not match its secret key, so the file is damaged",
             ));
         }
         Ok(pair)

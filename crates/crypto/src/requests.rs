@@ -15,21 +15,21 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub(crate) fn fault<V: Verify + ?Sized>(verifier: &V, request: &Request) -> Option<&'static str> {
     let body = &request.body;
     if body.operations.is_empty() {
-        return Some("M10: an envelope without an operation");
+        return Some("M10: the request has no operations");
     }
     if request.encoded_bytes() > MAX_REQUEST_BYTES {
-        return Some("M10: a request above its size");
+        return Some("M10: the request is too large");
     }
     // M6: an unusable key cannot start a session, so check it in every request. B3: only look at
     // the key's bytes here. Signature verification detects keys that are not curve points, and the
     // core thread offloads that to other threads when there are many signatures.
     if !verifier.is_usable_key(&body.session) {
-        return Some("M6: a session key that no one may use");
+        return Some("M6: the session key is invalid");
     }
     let authors = body.operations.iter().filter_map(|operation| operation.author.as_deref());
     for author in authors {
         if author.key != body.session && !verifier.is_usable_key(&author.key) {
-            return Some("M6: an author's key that no one may use");
+            return Some("M6: an author's key is invalid");
         }
     }
     None
@@ -101,7 +101,7 @@ impl PendingRequests {
     /// Panics unless there is exactly one verdict per signature.
     #[must_use]
     pub fn finish(self, verdicts: &[bool]) -> Vec<Result<Verified<Request>, Rejected>> {
-        assert_eq!(verdicts.len(), self.checks.len(), "one verdict for each check");
+        assert_eq!(verdicts.len(), self.checks.len(), "there is one result for each signature check");
         let mut rest = verdicts;
         let judged = self.requests.into_iter().map(|(request, fate)| {
             let (own, others) = rest.split_at(fate?);
@@ -109,7 +109,7 @@ impl PendingRequests {
             if own.iter().all(|verdict| *verdict) {
                 Ok(Verified::vouched_for(request))
             } else {
-                Err(Rejected::because("M6: a request with a bad signature"))
+                Err(Rejected::because("M6: the request has an invalid signature"))
             }
         });
         judged.collect()

@@ -84,7 +84,7 @@ impl Draft {
                 return Ok(Self { path: path.into(), place, file, is_over: Mutex::new(false) });
             }
         }
-        Err(io::Error::new(ErrorKind::ResourceBusy, "too many programs write it at once"))
+        Err(io::Error::new(ErrorKind::ResourceBusy, "too many processes are writing this file at once"))
     }
 
     /// Returns the temporary file to write to.
@@ -116,7 +116,7 @@ impl Draft {
         crate::sync_all(&self.file)?;
         let is_over = self.is_over();
         if *is_over {
-            return Err(io::Error::new(ErrorKind::Interrupted, "it was given up"));
+            return Err(io::Error::new(ErrorKind::Interrupted, "the write was cancelled"));
         }
         Ok(Finished { draft: self, is_over })
     }

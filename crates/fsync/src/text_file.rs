@@ -25,7 +25,7 @@ pub enum Unread {
         bytes_max: u64,
     },
     /// The file contains bytes that are not valid text.
-    #[error("line {line} is not text (UTF-8)")]
+    #[error("line {line} is not valid UTF-8")]
     NotText {
         /// The line number of the invalid bytes, starting at 1.
         line: usize,

@@ -12,8 +12,9 @@ pub enum ExecutionError {
     Backend(#[from] BackendError),
     /// The state database is corrupt.
     #[error(
-        "the state database is damaged ({what}): move data/state.redb away, and keep it; the replica then fetches the state from the \
-         others. Where there are none, put the latest copy of the whole data/ back"
+        "the state database is damaged ({what}): move data/state.redb away and keep it, and the replica \
+         will fetch the state from the others. If there are no other replicas, restore the whole \
+         data/ directory from the latest backup"
     )]
     Damaged {
         /// The item that could not be read.
@@ -21,8 +22,9 @@ pub enum ExecutionError {
     },
     /// One of the archive's tables is corrupt.
     #[error(
-        "the table {table} of the archive is damaged: {reason}. Move data/state.redb away, and keep it; the replica then fetches the \
-         state from the others, and needs data/log as it is. Where there are no others, put the latest copy of the whole data/ back"
+        "the block archive's table {table} is damaged: {reason}. Move data/state.redb away and keep it, \
+         but leave data/log unchanged; the replica will fetch the state from the others. If there are \
+         no other replicas, restore the whole data/ directory from the latest backup"
     )]
     Archive {
         /// The name of the corrupt table.
@@ -32,7 +34,7 @@ pub enum ExecutionError {
     },
     /// The state database has a different format version, usually a newer one.
     #[error(
-        "the state database has format {found}, this program reads format {known}: {}",
+        "the state database has format {found}, but this program reads format {known}: {}",
         format_cure(*found, *known)
     )]
     NewerFormat {
@@ -43,7 +45,8 @@ pub enum ExecutionError {
     },
     /// The state belongs to another cluster.
     #[error(
-        "the state database belongs to another cluster (genesis {found}, ours is {ours}): use that cluster's home"
+        "the state database belongs to another cluster (its genesis is {found}, expected {ours}): use \
+         that cluster's replica directory"
     )]
     OtherCluster {
         /// The genesis ID in the database.
@@ -54,8 +57,9 @@ pub enum ExecutionError {
     /// The state was imported from an earlier cluster, but the committee file records no handover
     /// or a different one.
     #[error(
-        "the state goes on from block {found} of an earlier committee, and the committee file says {ours}: put back the committee \
-         file that was made with this home, with its line `handovers`"
+        "the state continues from block {found} of an earlier committee, but the committee file says \
+         {ours}: restore the committee file that was created with this replica directory, including \
+         its `handovers` line"
     )]
     OtherOrigin {
         /// The earlier cluster's last block, according to the state.
@@ -64,7 +68,7 @@ pub enum ExecutionError {
         ours: Sequence,
     },
     /// A block was passed for execution out of order.
-    #[error("block {found} cannot be executed now: {expected} is the next one")]
+    #[error("cannot execute block {found}: the next block is {expected}")]
     OutOfOrder {
         /// The sequence number that is due next.
         expected: Sequence,
@@ -78,11 +82,14 @@ pub enum ExecutionError {
         sequence: Sequence,
     },
     /// A state transfer is in progress, so the database holds a mixture of two states.
-    #[error("a state transfer is under way: finish it before executing blocks")]
+    #[error("a state transfer is in progress: finish it before executing blocks")]
     Installing,
     /// Execution has stopped because an earlier failure may have left a block half executed in
     /// memory.
-    #[error("execution stopped at an earlier failure: restart the node; the log replays what is missing")]
+    #[error(
+        "execution stopped after an earlier failure: restart the replica, which replays the missing \
+        blocks from its log"
+    )]
     Stopped,
 }
 
@@ -93,8 +100,9 @@ fn format_cure(found: u32, known: u32) -> &'static str {
     if found > known {
         "use the newer program that wrote it"
     } else {
-        "start the program that wrote it. Or, on one replica after the other, move data/state.redb away: the replica then fetches the \
-         state from the others, and only older blocks and their receipts are lost to it. Done on all replicas at once, or on \
-         one that is alone, the state itself is lost. A demo begins anew in another folder"
+        "start the version that wrote it. Alternatively, move data/state.redb away on one replica at a \
+         time: the replica fetches the state from the others, and loses only older blocks and their \
+         receipts. Doing so on all replicas at once, or on a single-replica cluster, loses the state. \
+         For a demo, use a new directory"
     }
 }

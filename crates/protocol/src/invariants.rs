@@ -11,11 +11,11 @@ impl Replica {
         let promise = &self.disk.promise;
         if self.may_vote() {
             // D2, D15: the latest voting state record matches the state in memory.
-            assert_eq!(promise.view, self.current.view, "the current view is promised");
+            assert_eq!(promise.view, self.current.view, "the current view is persisted");
             assert_eq!(
                 (promise.high_rank, promise.high_id),
                 (self.lock.rank, self.lock.id),
-                "the lock is promised"
+                "the lock is persisted"
             );
         }
         // N18: in crash-tolerant mode, only the leader needs a lease.
@@ -42,7 +42,10 @@ impl Replica {
         assert!(proven == self.lock.rank || self.lock.lacks_proof(), "the lock has its certificate");
         // H9: the epoch's final block is the last one committed.
         let is_last = |border: &outvote_types::Header| border.sequence == self.chain.committed;
-        assert!(self.chain.border.as_deref().is_none_or(is_last), "nothing is committed above the border");
+        assert!(
+            self.chain.border.as_deref().is_none_or(is_last),
+            "nothing is committed after the epoch's final block"
+        );
         assert!(self.chain.executed <= self.chain.committed, "only committed blocks are executed");
         let lacks_any = self.chain.entries.values().any(|entry| entry.block.is_none());
         assert_eq!(self.chain.has_incomplete(), lacks_any, "incomplete blocks are counted");
@@ -54,14 +57,14 @@ impl Replica {
         // N12: the lock covers every COMMIT vote.
         let covered = self.lock.rank.view != self.current.view
             || self.current.committed_vote <= self.lock.rank.sequence;
-        assert!(covered, "a COMMIT was asked for above the lock");
+        assert!(covered, "a COMMIT was requested above the lock");
         self.assert_bounds();
     }
 
     /// B1: checks that every table is within its limit.
     fn assert_bounds(&self) {
         let n = self.quorum.n();
-        assert!(self.catch_up.needs.len() <= NEEDS_MAX, "blocks that are being obtained");
+        assert!(self.catch_up.needs.len() <= NEEDS_MAX, "blocks being fetched");
         assert!(self.relays.len() <= RELAY_PLACES, "relays outstanding on the link to the leader");
         assert!(
             self.view_change.suspects.len() <= n && self.view_change.overtaken.len() <= n,

@@ -54,19 +54,19 @@ impl Suspicion {
 impl fmt::Display for Suspicion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::LeaderSilent => "the leader is silent",
-            Self::RequestBypassed => "the leader leaves out a request",
-            Self::BlockStuck => "a proposed block is not agreed on",
-            Self::LeaderMisbehaved => "the leader broke a rule",
-            Self::LeaderResigned => "the leader asks to be replaced",
+            Self::LeaderSilent => "the leader is not responding",
+            Self::RequestBypassed => "the leader is ignoring a request",
+            Self::BlockStuck => "a proposed block was not committed in time",
+            Self::LeaderMisbehaved => "the leader violated the protocol",
+            Self::LeaderResigned => "the leader asked to be replaced",
             Self::LeaderSlow => "the leader is much slower than the others",
-            Self::ViewStuck => "nothing is agreed on under this leader",
+            Self::ViewStuck => "no blocks are being committed under this leader",
             Self::TooManySitOut => "too many replicas cannot vote under this leader",
-            Self::OthersSuspect => "others suspect the leader, and nothing is agreed on",
-            Self::LinkDown => "the link to the leader is down",
-            Self::HandingOver => "this replica leads and cannot go on",
-            Self::TenureOver => "the leader has had its turn",
-            Self::ChangeHeldBack => "the leader holds back a change of the members",
+            Self::OthersSuspect => "other replicas suspect the leader, and no blocks are being committed",
+            Self::LinkDown => "the connection to the leader is down",
+            Self::HandingOver => "this replica is the leader and cannot make progress",
+            Self::TenureOver => "the leader's term has ended",
+            Self::ChangeHeldBack => "the leader is withholding a membership change",
         })
     }
 }

@@ -4,7 +4,7 @@ use outvote_types::Message;
 
 /// The type of a message between replicas, used as a key for counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[expect(missing_docs, reason = "each is the message of the same name")]
+#[expect(missing_docs, reason = "each counter counts the message of the same name")]
 pub enum MessageType {
     Propose,
     Prepare,

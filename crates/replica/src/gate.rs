@@ -94,15 +94,15 @@ impl Gate {
     }
 
     pub(crate) fn assert_invariants(&self) {
-        assert!(self.count <= MAX_WITHHELD, "more drafts wait than there is room for");
+        assert!(self.count <= MAX_WITHHELD, "the number of held messages exceeds the limit");
         assert_eq!(
             self.count,
             self.waiting.values().map(Vec::len).sum::<usize>(),
-            "the count of drafts is off"
+            "the count of held messages is wrong"
         );
         assert!(
             self.waiting.keys().all(|ticket| Some(*ticket) > self.durable),
-            "a draft waits although its ticket is durable"
+            "a message is still held although its write is durable"
         );
     }
 }

@@ -32,15 +32,16 @@ pub const MAX_OPENED_BYTES_PER_PEER: usize = MAX_MESSAGE_BYTES;
 
 const _: () = assert!(
     MAX_OPENED_BYTES_PER_PEER + MAX_MESSAGE_BYTES <= MAX_WAITING_BYTES_PER_PEER,
-    "a peer none of whose frames only waits has room for another one"
+    "a peer with no queued frames has room for another one"
 );
 
 /// This and the following constants are the reasons for which input is ignored.
 pub(crate) const NOT_CANONICAL: &str = "M1: not the canonical encoding of a message";
-pub(crate) const TOO_LONG: &str = "M1: longer than a message may be";
+pub(crate) const TOO_LONG: &str = "M1: the message exceeds the size limit";
 pub(crate) const NOT_A_PEER: &str = "M4: not from a peer";
-pub(crate) const NO_ROOM: &str = "B2: too much of this peer is waiting for its signatures to be checked";
-pub(crate) const UNKNOWN_JOB: &str = "a verdict for a job that nobody waits for";
+pub(crate) const NO_ROOM: &str =
+    "B2: too many messages from this peer are waiting for signature verification";
+pub(crate) const UNKNOWN_JOB: &str = "received a result for an unknown verification job";
 
 /// Decides whether the protocol could use a message, before time is spent on its signatures.
 pub(crate) trait Filter {
@@ -149,7 +150,11 @@ impl Intake {
             if let Waiting::Checking { job: waiting, pending, verdicts: slot, .. } = entry
                 && *waiting == job
             {
-                assert_eq!(verdicts.len(), pending.count(), "a job came back with too few or many verdicts");
+                assert_eq!(
+                    verdicts.len(),
+                    pending.count(),
+                    "a verification job returned the wrong number of results"
+                );
                 *slot = Some(verdicts);
                 break;
             }
@@ -329,17 +334,17 @@ impl Intake {
         for peer in &self.peers {
             assert!(peer.bytes <= MAX_WAITING_BYTES_PER_PEER, "a peer's queue holds too many bytes");
             assert!(peer.line.len() <= MAX_WAITING_FRAMES_PER_PEER, "a peer's queue holds too many frames");
-            assert!(peer.jobs <= MAX_JOBS_PER_PEER, "a peer has too many jobs in work");
+            assert!(peer.jobs <= MAX_JOBS_PER_PEER, "a peer has too many verification jobs in progress");
             assert_eq!(
                 peer.bytes,
                 peer.line.iter().map(Waiting::bytes).sum::<usize>(),
-                "the count of bytes is off"
+                "the byte count is wrong"
             );
         }
         assert_eq!(
             self.jobs.len(),
             self.peers.iter().map(|p| p.jobs).sum::<usize>(),
-            "the count of jobs is off"
+            "the job count is wrong"
         );
     }
 }

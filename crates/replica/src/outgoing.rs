@@ -26,11 +26,11 @@ const SPARE_WORK: usize = 64;
 /// indicates an infinite loop.
 const MAX_OUTPUTS_PER_STEP: usize = 1 << 20;
 
-const GATE_IS_FULL: &str = "B1: the disk is stuck and the gate is full";
-const TOO_LONG_TO_SEND: &str = "B1: longer than a message may be; not sent";
-const LOST_ITS_VOTE: &str = "D18: this key votes no more; not signed";
-const NO_BORDER_PROOF: &str = "H10: the border's proof does not hold; another one is waited for";
-const PROVES_NOTHING: &str = "X1: evidence that proves nothing";
+const GATE_IS_FULL: &str = "B1: the disk is stalled, and too many messages are waiting for it";
+const TOO_LONG_TO_SEND: &str = "B1: not sent, because the message exceeds the size limit";
+const LOST_ITS_VOTE: &str = "D18: not signed, because this key may no longer vote";
+const NO_BORDER_PROOF: &str = "H10: the epoch change proof is invalid; waiting for another one";
+const PROVES_NOTHING: &str = "X1: the evidence does not prove misbehaviour";
 
 impl Replica {
     /// Processes the protocol's outputs until none remain, including those caused by looping back
@@ -39,7 +39,7 @@ impl Replica {
         let mut done = 0usize;
         while let Some(output) = self.work.pop_front() {
             done += 1;
-            assert!(done <= MAX_OUTPUTS_PER_STEP, "a step does not come to an end");
+            assert!(done <= MAX_OUTPUTS_PER_STEP, "a step did not terminate");
             match output {
                 Output::Send { to, draft, after } => match self.gate.admit(Outgoing { to, draft }, after) {
                     Passage::Free(outgoing) => self.send(at, outgoing, actions),
@@ -57,7 +57,7 @@ impl Replica {
     /// Converts an output other than a message into an action.
     fn hand_over(&mut self, output: Output, actions: &mut Vec<Action>) {
         let action = match output {
-            Output::Send { .. } => unreachable!("sends are carried out before"),
+            Output::Send { .. } => unreachable!("send actions are handled earlier"),
             Output::Persist { records, ticket } => Action::Write { ticket, records },
             Output::Commit(block) => Action::ToLedger(ToLedger::Ordered(block)),
             Output::Certified(certificate) => Action::ToLedger(ToLedger::Certified(certificate)),

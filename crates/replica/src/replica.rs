@@ -17,7 +17,7 @@ use outvote_types::{
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-const NOT_ASKED: &str = "C10: nobody asked for this";
+const NOT_ASKED: &str = "C10: the data was not requested";
 
 /// The monotonic and wall-clock time of a step.
 #[derive(Clone, Copy)]
@@ -79,7 +79,7 @@ impl Replica {
     ) -> (Self, Vec<Action>) {
         let (me, committee) = (config.me, config.committee.clone());
         let Ok(quorum) = committee.quorum() else {
-            unreachable!("a committee is checked when it is loaded; this one is too small or too large");
+            unreachable!("the committee is too small or too large, which loading it should have detected");
         };
         assert!(
             committee.member(me).is_some_and(|member| member.consensus_key == scheme.public_key()),
@@ -125,7 +125,7 @@ impl Replica {
         event: Event,
         mut actions: Vec<Action>,
     ) -> Vec<Action> {
-        debug_assert!(actions.is_empty(), "these actions are of another step");
+        debug_assert!(actions.is_empty(), "these actions belong to another step");
         let at = Moment { now, wall };
         self.was_idle = false;
         match event {

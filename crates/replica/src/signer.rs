@@ -36,7 +36,7 @@ impl Signer {
 
     /// Like `sign`, but takes the body's precomputed digest.
     fn sign_as<B: Signable>(&mut self, body: B, digest: &Digest) -> Signed<B> {
-        assert_eq!(body.signer(), self.me, "a replica was about to sign in another's name");
+        assert_eq!(body.signer(), self.me, "a replica was about to sign as another replica");
         self.made = self.made.saturating_add(1);
         // M2: a signature covers the domain, the message kind and the digest of the canonical body.
         let signature = self.scheme.sign(&self.domain.signing_bytes(body.kind(), digest));

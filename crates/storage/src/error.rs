@@ -20,7 +20,7 @@ pub enum StorageError {
         cause: Cause,
     },
     /// Another process is using the directory.
-    #[error("{folder} is in use by {holder}: stop it first, or give this one a folder of its own")]
+    #[error("{folder} is in use by {holder}: stop it first, or use a different directory")]
     Locked {
         /// The locked directory.
         folder: String,
@@ -28,7 +28,10 @@ pub enum StorageError {
         holder: String,
     },
     /// The file was written by a newer version of this program.
-    #[error("{file} has format version {found}, this program knows up to {known}: start a newer program")]
+    #[error(
+        "{file} has format version {found}, but this program supports versions up to {known}: use a \
+        newer program"
+    )]
     Newer {
         /// The affected file.
         file: String,
@@ -39,8 +42,9 @@ pub enum StorageError {
     },
     /// The database was written in an incompatible format by another version of this program.
     #[error(
-        "{file} was written by another version of this program ({what}): start that version. Or move the file away, on one replica \
-         after the other: it is filled again from the log and the other replicas. Never do so where there are none"
+        "{file} was written by another version of this program ({what}): start that version. \
+         Alternatively, move the file away on one replica at a time, so that it is rebuilt from the \
+         log and the other replicas. Never do this in a single-replica cluster"
     )]
     OtherFormat {
         /// The database file.
@@ -50,8 +54,9 @@ pub enum StorageError {
     },
     /// The file belongs to another replica or another cluster.
     #[error(
-        "{file} belongs to another replica or another cluster: check that the data folders were not swapped. \
-         Beside keys that came back from a copy belongs no data/ of a new `outvote init`: move that away"
+        "{file} belongs to another replica or another cluster: check that the data directories were not \
+         swapped. If you restored keys from a backup into a directory from a new `outvote init`, move \
+         that directory's data/ away"
     )]
     Foreign {
         /// The affected file.
@@ -59,8 +64,9 @@ pub enum StorageError {
     },
     /// The directory holds another cluster's data.
     #[error(
-        "{folder} holds the data of cluster {found}, and this is cluster {expected}: install the committee file that belongs \
-         to the data, or, for another cluster, make another home with keys of its own"
+        "{folder} holds the data of cluster {found}, but the committee file is for cluster {expected}: \
+         install the committee file that matches the data, or create a new replica directory with its \
+         own keys for the other cluster"
     )]
     OtherOwner {
         /// The data directory.
@@ -84,7 +90,8 @@ pub enum StorageError {
     },
     /// Data was lost, and there is no other replica to restore it from.
     #[error(
-        "{file} {what}, and this replica is alone: no other one has a copy, and nothing new was begun over what is left. {cure}"
+        "{file} {what}. This is the only replica, so there is no other copy, and the remaining files \
+         were left unchanged. {cure}"
     )]
     OnlyCopy {
         /// The affected file or directory.
@@ -95,7 +102,7 @@ pub enum StorageError {
         cure: String,
     },
     /// A value exceeds its size limit.
-    #[error("{what} has {size}, at most {max} are allowed: {cure}")]
+    #[error("{what} has size {size}, but the limit is {max}: {cure}")]
     TooLarge {
         /// A description of the value.
         what: &'static str,
@@ -107,13 +114,16 @@ pub enum StorageError {
         cure: &'static str,
     },
     /// New voting state cannot be written, because this disk has lost earlier voting state.
-    #[error("this disk lost the promises made with its key ({reason}): it may only observe from now on")]
+    #[error(
+        "the persisted voting state for this key is lost ({reason}), so this replica can only \
+        observe from now on"
+    )]
     PromiseLost {
         /// How the loss was detected.
         reason: String,
     },
     /// The first voting state record cannot be written, because the log is not empty.
-    #[error("this log is in use already: only a new key starts a new log, never an old one")]
+    #[error("this log has already been used: a new log can be started only with a new key")]
     PromiseExists,
 }
 
@@ -150,7 +160,9 @@ impl fmt::Display for Cause {
                 formatter.write_str("permission denied; give this user read and write access and start again")
             }
             Self::Missing => formatter.write_str("it does not exist; check the path, or restore the file"),
-            Self::Exists => formatter.write_str("it exists already; another program writes here, stop it"),
+            Self::Exists => {
+                formatter.write_str("it already exists; stop the other program that writes to this directory")
+            }
             Self::OpenFiles => {
                 formatter.write_str("too many open files; raise the limit (ulimit -n) and start again")
             }
@@ -158,7 +170,10 @@ impl fmt::Display for Cause {
                 "this file system does not support that; move the replica directory to a local disk",
             ),
             Self::Device(text) => {
-                write!(formatter, "{text}; check the disk (its cable, its health, its log), then start again")
+                write!(
+                    formatter,
+                    "{text}; check the disk (cable, health status, system log), then start again"
+                )
             }
         }
     }

@@ -205,8 +205,8 @@ pub fn check_version(disk: &mut impl Disk, folder: &str) -> Result<(), StorageEr
         _ => Err(StorageError::Damaged {
             file,
             offset: 0,
-            what: "it names no known version".to_owned(),
-            cure: "check that this is the right folder; if it is, write back the version file of a backup",
+            what: "it does not contain a known version".to_owned(),
+            cure: "check that this is the right directory; if it is, restore the version file from a backup",
         }),
     }
 }
@@ -231,8 +231,9 @@ pub fn check_owner(disk: &mut impl Disk, folder: &str, owner: &str) -> Result<()
         return Err(StorageError::Damaged {
             file: format!("{folder}/{OWNER_FILE}"),
             offset: 0,
-            what: "it names no cluster".into(),
-            cure: "if the committee file is surely the one that this data belongs to, remove this file and start again",
+            what: "it does not contain a cluster ID".into(),
+            cure: "if you are sure that this data belongs to the installed committee file, remove this \
+                    file and start again",
         });
     };
     let found = found.to_owned();

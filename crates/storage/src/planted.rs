@@ -13,9 +13,9 @@ macro_rules! bugs {
 }
 
 bugs! {
-    DirectoryUnsynced: "row F-S05", "A new segment's name is not made durable";
-    SegmentWithoutPromise: "C3", "A new segment does not begin with the latest promise";
-    DraftUnsynced: "row F-S05", "A small file takes its name before its content is durable";
+    DirectoryUnsynced: "row F-S05", "A new segment's directory entry is not synced";
+    SegmentWithoutPromise: "C3", "A new segment does not start with the latest voting state";
+    DraftUnsynced: "row F-S05", "A small file is renamed into place before its contents are synced";
 }
 
 /// Returns true if `OUTVOTE_PLANTED_BUG` selects this bug.

@@ -78,7 +78,7 @@ impl Listener {
                 Err(error) => {
                     // Limit the logging, because this failure can last for hours.
                     if failures.count(Instant::now(), &error.to_string().into()) {
-                        tracing::warn!(%error, "cannot accept connections for a while");
+                        tracing::warn!(%error, "temporarily cannot accept connections");
                     }
                     tokio::select! {
                         () = tokio::time::sleep(ACCEPT_PAUSE) => {}
@@ -95,7 +95,7 @@ impl Listener {
             admitted = tokio::time::timeout(self.shared.limits.handshake_timeout, self.admit(socket, remote)) => admitted,
             () = self.shared.stopped() => return None,
         };
-        let admitted = admitted.unwrap_or_else(|_| Err("no handshake in time".into()));
+        let admitted = admitted.unwrap_or_else(|_| Err("the handshake timed out".into()));
         admitted.map_err(|why| self.shared.refused(why, remote)).ok()
     }
 
@@ -108,7 +108,7 @@ impl Listener {
             let stream = start.into_stream(self.side.replicas.clone()).await.map_err(|error| {
                 match self.side.pinned.take_refused() {
                     Some(key) => {
-                        format!("{} is no member's link key: {error}", key_text(Some(key)))
+                        format!("{} is not the link key of any member: {error}", key_text(Some(key)))
                     }
                     None => in_words_of_ours(&error),
                 }
@@ -116,7 +116,7 @@ impl Listener {
             return self.admit_member(stream).await;
         }
         if self.clients.is_none() {
-            return Err("clients are not served here".into());
+            return Err("this node does not accept clients".into());
         }
         let place = self.admission.client(remote.ip()).ok_or("too many clients")?;
         let mut stream = start.into_stream(self.side.clients.clone()).await.map_err(in_words)?;
@@ -130,13 +130,15 @@ impl Listener {
         mut stream: tokio_rustls::server::TlsStream<Socket>,
     ) -> Result<Admitted, Reason> {
         let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
-        let peer = shown.and_then(|key| self.shared.member(&key)).ok_or("no member's link key was shown")?;
+        let peer = shown
+            .and_then(|key| self.shared.member(&key))
+            .ok_or("the peer did not present a member's link key")?;
         stream.get_mut().0.trust(LINK_READ_BYTES);
         // Only the replica with the lower index dials, which avoids duplicate connections.
         let answered = hello::answer(&mut stream, &self.shared.cluster, peer < self.shared.me).await;
-        match answered
-            .map_err(|error| Reason::Member(peer, format!("no greeting of member {peer}: {error}")))?
-        {
+        match answered.map_err(|error| {
+            Reason::Member(peer, format!("member {peer} did not complete the handshake: {error}"))
+        })? {
             Ok(class) => {
                 let mut stream = TlsStream::Server(stream);
                 let introduced = self.shared.introduce(peer, &mut stream).await;
@@ -151,7 +153,7 @@ impl Listener {
                 Ok(Admitted::Knocked)
             }
             Err(said) => {
-                Err(Reason::Member(peer, format!("member {peer} was turned away: {}", said.in_words())))
+                Err(Reason::Member(peer, format!("member {peer} was rejected: {}", said.in_words())))
             }
         }
     }
@@ -182,8 +184,8 @@ fn in_words_of_ours(error: &std::io::Error) -> String {
     use rustls::{AlertDescription, Error};
     let cause = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>());
     if matches!(cause, Some(Error::AlertReceived(AlertDescription::AccessDenied))) {
-        return "the one that dials does not know the link key of this node: it belongs to another cluster, or its committee \
-                file is another one"
+        return "the connecting peer does not recognise this node's link key: it belongs to another cluster, \
+                or has a different committee file"
             .into();
     }
     error.to_string()

@@ -181,8 +181,10 @@ pub async fn connect_anybody(
     let side = ClientSide::expecting(None, None)?;
     let stream = in_time(address, limits, dial(address, &side, None, limits)).await?;
     let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
-    let shown =
-        shown.ok_or_else(|| TransportError::NotOurs { address: address.into(), why: "no key".into() })?;
+    let shown = shown.ok_or_else(|| TransportError::NotOurs {
+        address: address.into(),
+        why: "it presented no key".into(),
+    })?;
     let (reader, writer) = halves(stream, limits);
     Ok((reader, writer, shown))
 }

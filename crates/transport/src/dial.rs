@@ -35,7 +35,7 @@ pub(crate) async fn dial(
     // The DNS lookup has its own timeout, so that the error does not blame the peer.
     let found = tokio::time::timeout(limits.handshake_timeout / 2, look_up(address)).await;
     let found =
-        found.unwrap_or_else(|_| Err(io::Error::other("no name server answers"))).map_err(unreached)?;
+        found.unwrap_or_else(|_| Err(io::Error::other("no DNS server responded"))).map_err(unreached)?;
     let socket = first_to_answer(&found, limits.handshake_timeout).await.map_err(unreached)?;
     secure(socket, address, side, ours, limits).await
 }

@@ -97,9 +97,9 @@ impl Knocker {
                         // Log only at debug level, because the dialling peer reports connection
                         // failures.
                         Ok(Err(error)) => {
-                            tracing::debug!(peer = %self.peer, %error, "knocked in vain")
+                            tracing::debug!(peer = %self.peer, %error, "cannot ask the peer to connect")
                         }
-                        Err(_) => tracing::debug!(peer = %self.peer, "knocked in vain"),
+                        Err(_) => tracing::debug!(peer = %self.peer, "timed out asking the peer to connect"),
                     }
                 }
                 tokio::time::sleep(jittered(KNOCK_EVERY)).await;

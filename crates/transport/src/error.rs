@@ -9,8 +9,8 @@ use std::net::SocketAddr;
 pub enum TransportError {
     /// Another process is already listening on the address.
     #[error(
-        "{address} is in use by another process: stop it (perhaps this very node runs already), or choose another \
-         address as `listen` under [network] in config/config.toml"
+        "{address} is in use by another process: stop that process (this replica may already be \
+         running), or change `listen` under [network] in config/config.toml"
     )]
     PortInUse {
         /// The listen address.
@@ -18,8 +18,8 @@ pub enum TransportError {
     },
     /// The operating system refused to listen on the address.
     #[error(
-        "cannot listen on {address}: {source}; choose an address of this machine (0.0.0.0 for all of them) and a port \
-         from 1024 on as `listen` under [network] in config/config.toml"
+        "cannot listen on {address}: {source}; set `listen` under [network] in config/config.toml to an \
+         address of this machine (0.0.0.0 for all of them) and a port of 1024 or higher"
     )]
     Bind {
         /// The listen address.
@@ -29,7 +29,8 @@ pub enum TransportError {
     },
     /// No connection could be established.
     #[error(
-        "cannot reach {address}: {source}; is the node running, is this still its address, and does a firewall let its port through?"
+        "cannot reach {address}: {source}; check that the replica is running, that the address is still \
+         correct, and that no firewall blocks the port"
     )]
     Unreachable {
         /// The dialled address.
@@ -39,7 +40,8 @@ pub enum TransportError {
     },
     /// The handshake timed out.
     #[error(
-        "{address} did not finish the handshake within {limit_ms} ms: it hangs, or it is no Outvote node"
+        "{address} did not finish the handshake within {limit_ms} ms: it is frozen, or it is not an \
+         Outvote replica"
     )]
     Deadline {
         /// The dialled address.
@@ -49,9 +51,10 @@ pub enum TransportError {
     },
     /// The server has a different link key than expected.
     #[error(
-        "{address} showed the link key {found}, and the committee file has link_key {expected} for it: the address belongs to \
-         another node or another cluster, or somebody sits in between; compare the committee files. This is expected while a new \
-         machine waits to take over that address"
+        "{address} presented the link key {found}, but the committee file has link_key {expected} for \
+         it: the address belongs to another replica or cluster, or the connection is being \
+         intercepted; compare the committee files. This is expected while a new machine waits to take \
+         over that address"
     )]
     WrongKey {
         /// The dialled address.
@@ -63,8 +66,8 @@ pub enum TransportError {
     },
     /// The peer rejected this node's link key.
     #[error(
-        "{address} refused this node's link key {ours}: {why}; compare the committee files of both nodes, and the \
-         link key in this node's home"
+        "{address} refused this node's link key {ours}: {why}; compare the committee files of both \
+         nodes, and check the link key in this node's directory"
     )]
     Refused {
         /// The dialled address.
@@ -77,7 +80,7 @@ pub enum TransportError {
     /// The peer accepted the key but rejected the greeting, for example because its committee
     /// differs.
     #[error(
-        "{address} turned this node away: {why}; compare the committee files and the versions of both nodes"
+        "{address} rejected this node: {why}; compare the committee files and the versions of both nodes"
     )]
     TurnedAway {
         /// The dialled address.
@@ -88,19 +91,20 @@ pub enum TransportError {
     /// Two processes are running with the peer's key, and this connection led to the one that must
     /// exit.
     #[error(
-        "member {peer} runs twice with the same keys, here and somewhere else; the process that was started later was told to \
-         end (D27)"
+        "member {peer} is running twice with the same keys; the process that started later was asked to \
+         exit (D27)"
     )]
     PeerRunsTwice {
         /// The replica that is running twice.
         peer: ReplicaId,
     },
     /// An older process is running with this node's key.
-    #[error("another process with this node's keys runs, and was started before this one (D27)")]
+    #[error("another process with this node's keys is running, and started before this one (D27)")]
     WeRunTwice,
     /// The server does not speak the Outvote protocol.
     #[error(
-        "{address} does not speak Outvote's protocol: {why}; is it another program's port, or another version?"
+        "{address} does not speak Outvote's protocol: {why}; check that the port is correct and that the \
+         versions match"
     )]
     NotOurs {
         /// The dialled address.
@@ -109,9 +113,7 @@ pub enum TransportError {
         why: String,
     },
     /// A frame exceeded the connection's size limit, so the connection was closed.
-    #[error(
-        "a frame of {found} bytes is longer than the {limit} bytes allowed here; the connection was closed"
-    )]
+    #[error("a frame of {found} bytes exceeds the limit of {limit} bytes, so the connection was closed")]
     FrameTooLong {
         /// The length that the frame announced.
         found: u64,
@@ -119,10 +121,10 @@ pub enum TransportError {
         limit: usize,
     },
     /// The connection was closed or broke.
-    #[error("the connection ended: {0}; it is dialled again if it was ours to dial")]
+    #[error("the connection ended: {0}; the side that opened it will reconnect")]
     Broken(#[from] io::Error),
     /// The address is invalid.
-    #[error("{address} is no address: {why}; write it as host:port, such as 127.0.0.1:7101")]
+    #[error("{address} is not a valid address: {why}; write it as host:port, such as 127.0.0.1:7101")]
     BadAddress {
         /// The address as given.
         address: String,

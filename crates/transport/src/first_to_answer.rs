@@ -14,7 +14,7 @@ use tokio::time::timeout;
 /// # Errors
 /// Returns the last address's error if none could be reached.
 pub(crate) async fn first_to_answer(found: &[SocketAddr], within: Duration) -> io::Result<TcpStream> {
-    let nowhere = || io::Error::new(ErrorKind::InvalidInput, "this name has no address");
+    let nowhere = || io::Error::new(ErrorKind::InvalidInput, "the host name did not resolve to any address");
     let (last, others) = found.split_last().ok_or_else(nowhere)?;
     // Reserve one share of the time for each address, and one for the handshake.
     let parts = u32::try_from(found.len()).unwrap_or(u32::MAX).saturating_add(1);

@@ -138,7 +138,7 @@ impl FrameBuffer {
         if is_whole {
             return Ok(false);
         }
-        let ended = "the other end closed it inside a frame";
+        let ended = "the peer closed the connection in the middle of a frame";
         Err(io::Error::new(io::ErrorKind::UnexpectedEof, ended).into())
     }
 }
@@ -166,7 +166,7 @@ pub async fn write_frames<W: AsyncWrite + Unpin, F: AsRef<[u8]>>(
     for frame in frames {
         let frame = frame.as_ref();
         let length = u32::try_from(frame.len())
-            .map_err(|_| io::Error::new(io::ErrorKind::InvalidInput, "a frame above 4 GiB"))?;
+            .map_err(|_| io::Error::new(io::ErrorKind::InvalidInput, "the frame exceeds 4 GiB"))?;
         scratch.extend_from_slice(&length.to_le_bytes());
         let room = WRITE_BATCH_BYTES.saturating_sub(scratch.len());
         if frame.len() <= room {
@@ -189,5 +189,5 @@ pub async fn write_frames<W: AsyncWrite + Unpin, F: AsRef<[u8]>>(
 /// F-N13: times out a write, because a very slow reader could otherwise hold memory forever.
 async fn in_time(stall: Duration, writing: impl Future<Output = io::Result<()>>) -> io::Result<()> {
     let written = tokio::time::timeout(stall, writing).await;
-    written.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the other end reads too slowly")))
+    written.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the peer reads too slowly")))
 }

@@ -56,16 +56,18 @@ impl Refusal {
         match self {
             Self::OtherVersion => "it speaks another version of the protocol".into(),
             Self::OtherCluster(parts) if parts.contains(&"epoch") && parts.contains(&"genesis_salt") => {
-                "it is in another epoch: one of the two is still to follow a change of the members".into()
+                "it is in another epoch, because one of the two nodes has not applied a membership \
+                 change yet"
+                    .into()
             }
             Self::OtherCluster(parts) => {
                 let parts: Vec<String> = parts.iter().map(|part| format!("`{part}`")).collect();
-                let parts = if parts.is_empty() { "no part that is named".into() } else { parts.join(", ") };
+                let parts = if parts.is_empty() { "unspecified fields".into() } else { parts.join(", ") };
                 format!("it belongs to another cluster: its committee file and ours differ in {parts}")
             }
             Self::NotYours => {
-                "of this pair the member with the lower index dials, and the other one knocks: the one that came does not follow \
-                 the protocol"
+                "the connection was opened in the wrong direction: the member with the lower index must \
+                 dial, and the other may only ask it to"
                     .into()
             }
         }
@@ -95,7 +97,7 @@ pub async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
             Ok(Err(Refusal::OtherCluster(ours.differing(&theirs))))
         }
         NOT_YOURS => Ok(Err(Refusal::NotYours)),
-        _ => Err(io::Error::new(io::ErrorKind::InvalidData, "an unknown answer to the greeting")),
+        _ => Err(io::Error::new(io::ErrorKind::InvalidData, "the handshake response is not recognised")),
     }
 }
 

@@ -63,7 +63,7 @@ pub(crate) fn reserve_places(members: Vec<PeerAddress>, admission: &Arc<Admissio
         tokio::spawn(async move {
             match look_up(&address).await {
                 Ok(found) => found.iter().for_each(|found| admission.add_member(found.ip())),
-                Err(error) => tracing::warn!(address, %error, "a member's address is unknown"),
+                Err(error) => tracing::warn!(address, %error, "cannot resolve a member's address"),
             }
         });
     }

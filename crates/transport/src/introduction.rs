@@ -59,7 +59,7 @@ impl Introduction<'_> {
     /// Fails if the connection ends or the peer sends no instance ID.
     pub async fn make<S: AsyncRead + AsyncWrite + Unpin>(&self, stream: &mut S) -> io::Result<Standing> {
         say(stream, &Instance::told(Some(self.own))).await?;
-        let nameless = || io::Error::new(io::ErrorKind::InvalidData, "a process without a number");
+        let nameless = || io::Error::new(io::ErrorKind::InvalidData, "the peer sent no process instance ID");
         let theirs = Instance::from_told(&hear(stream).await?).ok_or_else(nameless)?;
         let (is_new, word) = self.peer().meet(theirs);
         say(stream, &told(&word)).await?;

@@ -24,7 +24,7 @@ pub(crate) async fn serve(shared: &Arc<Shared>, peer: ReplicaId, class: Class, m
         match stream.get_mut().0.rehome() {
             Ok(()) => run(&there, peer, class, stream).await,
             Err(error) => {
-                tracing::warn!(%peer, %error, "a connection cannot be moved to its thread")
+                tracing::warn!(%peer, %error, "cannot move a connection to its thread")
             }
         }
     });
@@ -40,10 +40,10 @@ async fn run(shared: &Shared, peer: ReplicaId, class: Class, stream: Stream) {
     let ended = tokio::select! {
         error = read(shared, peer, class, &mut reader) => error,
         error = write(shared, peer, class, &mut writer) => error,
-        _ = replaced => TransportError::Broken(io::Error::other("a newer connection took its place")),
-        () = shared.stopped() => TransportError::Broken(io::Error::other("this node stops")),
+        _ = replaced => TransportError::Broken(io::Error::other("a newer connection replaced it")),
+        () = shared.stopped() => TransportError::Broken(io::Error::other("this node is shutting down")),
     };
-    tracing::debug!(%peer, ?class, %ended, "a link ended");
+    tracing::debug!(%peer, ?class, %ended, "a peer connection ended");
     shared.detach(peer, class, generation, &ended);
 }
 
@@ -61,7 +61,7 @@ async fn read<R: AsyncRead + Unpin>(
         match buffer.read_frames(reader, &mut frames).await {
             Ok(true) => {}
             Ok(false) => {
-                let ended = io::Error::new(io::ErrorKind::UnexpectedEof, "the other end closed it");
+                let ended = io::Error::new(io::ErrorKind::UnexpectedEof, "the peer closed it");
                 return TransportError::Broken(ended);
             }
             Err(error) => return error,

@@ -169,7 +169,7 @@ impl Shared {
             peer.last_error = None;
             // Log only after a logged failure, so that a liar cannot flood the log by reconnecting.
             if std::mem::take(&mut peer.is_said_down) {
-                tracing::info!(peer = %id, "the link is back");
+                tracing::info!(peer = %id, "the connection is restored");
             }
             // Report under the lock, so that `Up` and `Down` events arrive in order.
             self.sink.on_link(LinkEvent::Up(id));
@@ -243,8 +243,8 @@ impl Shared {
     fn warn_of_younger(&self, id: ReplicaId, younger: Instance) {
         let later_s = younger.started_us().saturating_sub(self.own.started_us()) / 1_000_000;
         let words = format!(
-            "member {id} says that another process with this node's keys, started {later_s} seconds after this one, \
-             is or was there; if it lives, it is told to end"
+            "member {id} reports another process with this node's keys, started {later_s} seconds after \
+             this one; if it is still running, it will be asked to exit"
         );
         if self.failures.count(Instant::now(), &Reason::Member(id, words.clone())) {
             tracing::warn!(peer = %id, "{words}");
@@ -292,7 +292,7 @@ impl Shared {
         let is_early = self.started.elapsed() < HANDOVER_GRACE && error.is_rejection();
         // Each new reason is logged once, not at every attempt.
         if !is_early && self.failures.count(Instant::now(), &Reason::Member(id, text.clone())) {
-            tracing::warn!(peer = %id, "no link: {text}");
+            tracing::warn!(peer = %id, "cannot connect: {text}");
             peer.is_said_down = true;
         }
         peer.last_error = Some(text);

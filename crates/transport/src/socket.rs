@@ -109,7 +109,7 @@ impl Socket {
     /// long.
     fn poll_used_up(&mut self, cx: &Context<'_>) -> Poll<io::Result<()>> {
         if self.is_used_up {
-            let why = "too much was sent before authentication";
+            let why = "too much data was sent before authentication";
             return Poll::Ready(Err(io::Error::new(ErrorKind::InvalidData, why)));
         }
         self.is_used_up = true;

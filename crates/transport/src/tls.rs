@@ -72,7 +72,7 @@ macro_rules! raw_ed25519_only {
             _: &CertificateDer<'_>,
             _: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, Error> {
-            Err(Error::General("TLS 1.2 is not spoken here".into()))
+            Err(Error::General("TLS 1.2 is not supported".into()))
         }
         fn verify_tls13_signature(
             &self,

@@ -97,7 +97,8 @@ impl Unfinished {
         let mut moving = pin!(moving);
         loop {
             if self.all.load(Ordering::Relaxed) > self.all_max && self.waited >= self.patience {
-                let why = "a long frame was not finished in time, and those of others need the room";
+                let why =
+                    "a large frame was not completed in time, and other connections need the buffer space";
                 return Err(io::Error::new(io::ErrorKind::TimedOut, why).into());
             }
             note_use();

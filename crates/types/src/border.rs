@@ -36,10 +36,13 @@ pub struct BorderProof {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BorderError {
     /// A chain of committees does not start with the genesis committee.
-    #[error("a committee of epoch {0} is believed only with the proofs from the first committee on")]
+    #[error(
+        "a committee of epoch {0} can be trusted only with the epoch change proofs that lead to it \
+        from the first committee"
+    )]
     NotFirst(Epoch),
     /// The proof ends a different epoch than the verifying committee's.
-    #[error("the proof ends epoch {found}, and the one of epoch {expected} is needed")]
+    #[error("the proof ends epoch {found}, but a proof for epoch {expected} is needed")]
     OtherEpoch {
         /// The epoch of the verifying committee.
         expected: Epoch,
@@ -48,18 +51,21 @@ pub enum BorderError {
     },
     /// The headers do not form a chain from a membership change through empty blocks to the
     /// certified block (H10).
-    #[error("the proof's headers do not lead from a change over empty blocks to the certified block")]
+    #[error(
+        "the proof's headers do not form a chain from a membership change, through empty blocks, to \
+        the certified block"
+    )]
     NoChain,
     /// The commit certificate is invalid.
-    #[error("no quorum of the committee that ends has signed COMMIT for the border")]
+    #[error("the epoch's final block lacks COMMIT votes from a quorum of the outgoing committee")]
     NotCommitted,
     /// The membership change is invalid.
-    #[error("the border's change is not valid: {0}")]
+    #[error("the membership change in the proof is invalid: {0}")]
     Change(#[from] ChangeError),
     /// Two valid proofs name different final blocks for the same epoch.
     #[error(
-        "epoch {epoch} has two borders, so more of its members' keys lie than can be outvoted; these signed both: {}. \
-         Ask the members which committee is theirs",
+        "epoch {epoch} has two different final blocks, so more of its members lied than the cluster \
+         tolerates; these signed both: {}. Ask the operators which committee is the real one",
         names(signers)
     )]
     TwoBorders {

@@ -215,7 +215,10 @@ fn read_steps<R: Read>(reader: &mut R, count: usize) -> Result<Vec<u8>> {
 pub fn bytes<R: Read>(reader: &mut R) -> Result<Vec<u8>> {
     let count = usize::try_from(u32::deserialize_reader(reader)?);
     // M1: never allocate memory for bytes that were not actually sent.
-    read_steps(reader, count.map_err(|_| Error::new(ErrorKind::InvalidData, "a length beyond memory"))?)
+    read_steps(
+        reader,
+        count.map_err(|_| Error::new(ErrorKind::InvalidData, "a length exceeds the addressable memory"))?,
+    )
 }
 
 /// Decodes an optional byte string in the same way as `bytes`.
@@ -231,7 +234,8 @@ pub fn maybe_bytes<R: Read>(reader: &mut R) -> Result<Option<Vec<u8>>> {
 /// # Errors
 /// Fails in the same cases as [`bytes`], and if the string is not UTF-8.
 pub fn text<R: Read>(reader: &mut R) -> Result<String> {
-    String::from_utf8(bytes(reader)?).map_err(|_| Error::new(ErrorKind::InvalidData, "a text is not UTF-8"))
+    String::from_utf8(bytes(reader)?)
+        .map_err(|_| Error::new(ErrorKind::InvalidData, "a string is not valid UTF-8"))
 }
 
 /// Decodes an optional string in the same way as `text`.
@@ -246,7 +250,7 @@ fn is_some<R: Read>(reader: &mut R) -> Result<bool> {
     match u8::deserialize_reader(reader)? {
         0 => Ok(false),
         1 => Ok(true),
-        _ => Err(Error::new(ErrorKind::InvalidData, "neither some nor none")),
+        _ => Err(Error::new(ErrorKind::InvalidData, "an option has an invalid tag")),
     }
 }
 

@@ -40,19 +40,21 @@ pub struct Change {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// The header's `control` field is absent or does not encode a membership change.
-    #[error("the block carries no change of the members")]
+    #[error("the block does not contain a membership change")]
     NoChange,
     /// The change would leave both the members and the mode unchanged.
-    #[error("nobody leaves, nobody comes, and the mode stays: there is nothing to change")]
+    #[error("there is nothing to change: no member is added or removed, and the mode stays the same")]
     Empty,
     /// The list of leaving replicas names a non-member or is not strictly ascending.
-    #[error("those who leave must be members of the present committee, each named once, in ascending order")]
+    #[error(
+        "the members to remove must belong to the current committee, and be listed once each in ascending order"
+    )]
     Strangers,
     /// The next committee is too small or too large for its mode.
     #[error(transparent)]
     Size(#[from] QuorumError),
     /// Too many replicas leave in one change.
-    #[error("{count} members would leave at once, and {most} may: make several changes, one after the other")]
+    #[error("{count} members would leave at once, but the limit is {most}: split this into several changes")]
     TooManyLeave {
         /// The number of replicas that would leave.
         count: usize,
@@ -60,7 +62,7 @@ pub enum ChangeError {
         most: usize,
     },
     /// Too many replicas join in one change.
-    #[error("{count} members would come at once, and {most} may: make several changes, one after the other")]
+    #[error("{count} members would join at once, but the limit is {most}: split this into several changes")]
     TooManyCome {
         /// The number of replicas that would join.
         count: usize,
@@ -70,7 +72,8 @@ pub enum ChangeError {
     /// A joining replica's key belongs to a current or former member, or appears twice in the
     /// change.
     #[error(
-        "the key {} is or was a member's, or is named twice: a newcomer needs the keys of a new home (`outvote init`)",
+        "the key {} belongs to a current or former member, or is listed twice: a joining replica needs \
+         new keys from `outvote init`",
         .0.to_hex()
     )]
     UsedKey(PublicKey),
@@ -79,17 +82,17 @@ pub enum ChangeError {
     #[error("the key {} is unusable: ask its owner for the one that `outvote init` printed", .0.to_hex())]
     UnusableKey(PublicKey),
     /// The change does not have exactly a quorum of approvals.
-    #[error("a change takes the approvals of exactly {0} different members, in ascending order")]
+    #[error("a change needs approvals from exactly {0} different members, in ascending order")]
     Approvals(usize),
     /// The change does not have exactly one consent from each joining replica.
-    #[error("a change takes the consent of each newcomer, in their order")]
+    #[error("a change needs the consent of each joining replica, in the order in which they are listed")]
     Consents,
     /// The signature of an approval or a consent is invalid.
-    #[error("an approval or a consent is not signed for this change and the present committee")]
+    #[error("an approval or a consent is not signed for this change and the current committee")]
     BadSignature,
     /// The block that carries the change is dated after the change's expiry, or also contains
     /// batches.
-    #[error("the block that carries the change is later than the change allows, or is not empty")]
+    #[error("the block that contains the change is past the change's deadline, or is not empty")]
     Misplaced,
 }
 

@@ -28,7 +28,7 @@ pub fn encode_into<T: BorshSerialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) {
     // Writing to a vector cannot fail, and our types enforce their length limits, so a failure here
     // is a bug.
     if value.serialize(bytes).is_err() {
-        unreachable!("a value of ours exceeds the lengths that its own type allows");
+        unreachable!("a value exceeds the length limits of its own type");
     }
 }
 

@@ -154,7 +154,7 @@ impl<const ROOM: usize> Gatherer<ROOM> {
         // Writing to a hasher cannot fail, and our types enforce their length limits, so a failure
         // here is a bug.
         if value.serialize(&mut gatherer).is_err() {
-            unreachable!("a value of ours exceeds the lengths that its own type allows");
+            unreachable!("a value exceeds the length limits of its own type");
         }
         gatherer.finish()
     }

@@ -130,7 +130,7 @@ pub enum Message {
     Reminder(Box<Reminder>),
 }
 
-const _: () = assert!(size_of::<Message>() <= 128, "more is not moved in place, but by a call");
+const _: () = assert!(size_of::<Message>() <= 128, "a larger message would need a memcpy call to move");
 
 impl Message {
     /// Returns true if this message always uses the priority connection, which bulk data never

@@ -32,15 +32,16 @@ pub struct Quorum {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuorumError {
     /// The committee has no members.
-    #[error("a committee has at least one replica")]
+    #[error("a committee needs at least one replica")]
     Empty,
     /// Fewer than four replicas cannot outvote a single liar.
     #[error(
-        "{0} replicas cannot outvote a liar: use at least 4, or, if you trust all of them, the federated mode (`--mode federated`)"
+        "{0} replicas cannot outvote a liar: use at least 4, or, if you trust all of them, the \
+         crash-tolerant mode (`--mode federated`)"
     )]
     TooFew(usize),
     /// The committee has more replicas than the wire format supports.
-    #[error("{0} replicas are more than the {MAX_REPLICAS} that one committee may have")]
+    #[error("{0} replicas exceed the limit of {MAX_REPLICAS} per committee")]
     TooMany(usize),
 }
 
@@ -154,14 +155,14 @@ impl fmt::Display for Quorum {
         let s = |count| if count == 1 { "" } else { "s" };
         match self.mode {
             Mode::Byzantine => {
-                write!(f, "{n} replicas outvote {} liar{}, {votes} decide, ", self.f(), s(self.f()))?
+                write!(f, "{n} replicas outvote {} liar{}, {votes} votes decide, ", self.f(), s(self.f()))?
             }
             Mode::Federated if n == 1 => return f.write_str("1 replica decides alone, and is believed"),
-            Mode::Federated => write!(f, "{n} replicas trust each other, {votes} decide, ")?,
+            Mode::Federated => write!(f, "{n} replicas trust each other, {votes} votes decide, ")?,
         }
         match self.away() {
-            0 => f.write_str("none may be away")?,
-            away => write!(f, "{away} may be away")?,
+            0 => f.write_str("none may be offline")?,
+            away => write!(f, "{away} may be offline")?,
         }
         match self.mode {
             Mode::Byzantine => Ok(()),

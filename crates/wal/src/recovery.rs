@@ -15,9 +15,7 @@ pub enum WalError {
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// A record has a valid checksum but cannot be decoded.
-    #[error(
-        "record {index} of the log cannot be read: {reason}. Was it written by a newer program? Use that one"
-    )]
+    #[error("cannot read record {index} of the log: {reason}. If a newer version wrote it, use that version")]
     Record {
         /// The record's index in the log.
         index: u64,
@@ -25,7 +23,7 @@ pub enum WalError {
         reason: String,
     },
     /// The voting state has a valid checksum but cannot be decoded.
-    #[error("promise {counter} of the log cannot be read: {reason}")]
+    #[error("cannot read voting state {counter} in the log: {reason}")]
     Promise {
         /// The voting state record's counter.
         counter: u64,
@@ -144,7 +142,7 @@ fn promise<D: Disk>(log: &Log<D>, records: &mut Vec<Record>) -> Result<(Voting, 
             Ok((voting, first_start))
         }
         Promises::Lost(_) => {
-            Ok((Voting::Observer { why: "the promises made with this key are lost from its disk" }, false))
+            Ok((Voting::Observer { why: "the persisted voting state for this key is lost" }, false))
         }
     }
 }

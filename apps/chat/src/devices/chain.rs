@@ -14,20 +14,20 @@ use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Broken {
     /// The response is about a different user.
-    #[error("the machines show the devices of somebody else")]
+    #[error("the replicas returned the device list of a different user")]
     OtherPerson,
     /// A list or an encryption key is older than one that the client has already seen. The replicas
     /// may be lagging, so retry.
-    #[error("the machines show older devices than they did before")]
+    #[error("the replicas returned an older device list than they did before")]
     Older,
     /// The list with this number has an invalid signature, or was signed for another chat.
-    #[error("the machines show a list of devices (number {0}) that nobody signed")]
+    #[error("the replicas returned a device list (number {0}) without a valid signature")]
     Unsigned(u32),
     /// The list with this number is not a permitted successor of the previous lists.
-    #[error("the machines show a list of devices (number {0}) that they had to refuse")]
+    #[error("the replicas returned a device list (number {0}) that breaks the chat's rules")]
     Refused(u32),
     /// An encryption key is not signed by one of this user's devices.
-    #[error("the machines show an encryption key that its device did not set")]
+    #[error("the replicas returned an encryption key that its device did not sign")]
     FalseKey,
 }
 

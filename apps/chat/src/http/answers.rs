@@ -41,8 +41,8 @@ const CATCH_UP_PATIENCE: Duration = Duration::from_secs(1);
 /// How long to wait for the other replicas' signatures.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-const FROM: &str = "the answer is of this block or a later one, counted as in receipts; without it, of \
-                    the last one that this replica has executed";
+const FROM: &str = "the earliest acceptable block for the response, numbered as in receipts; defaults to \
+    the last block that this replica has executed";
 
 fn described() -> Route {
     let signature = object(&[("replica", count()), ("sequence", count()), ("signature", hexadecimal())]);
@@ -52,7 +52,7 @@ fn described() -> Route {
         ("answer", hexadecimal()),
         ("signatures", list(signature)),
     ]);
-    Route::new("Answers or refuses a question, with the signatures of f + 1 replicas", signed)
+    Route::new("Runs a query, and returns the response or rejection signed by f + 1 replicas", signed)
 }
 
 pub(crate) fn about() -> Route {
@@ -80,12 +80,12 @@ pub(crate) async fn answer(
 ) -> Result<Response, ApiError> {
     let question = bytes(&query.question)?;
     if question.len() > MAX_QUESTION_BYTES {
-        return Err(ApiError::bad_input("the question exceeds 64 KiB", "shorten it"));
+        return Err(ApiError::bad_input("the query exceeds 64 KiB", "send a smaller query"));
     }
     let from = answers.reach(query.from.map(Sequence)).await?;
     let kept = timeout(PATIENCE, answers.signed(question, from)).await.map_err(|_| {
-        let message = "too few replicas have signed the same answer in time";
-        ApiError::unavailable(message, "ask another replica, or try again in a second")
+        let message = "too few replicas signed the same response in time";
+        ApiError::unavailable(message, "try another replica, or try again in a second")
     })??;
     Ok(json_response(answers.handle.falsified(&kept.answered).map_or(kept.json.clone(), |lie| json_of(&lie))))
 }
@@ -181,8 +181,11 @@ impl Answers {
         if reached.is_ok_and(|reached| reached.is_ok()) {
             return Ok(from);
         }
-        let message = format!("this replica has executed block {}, and not yet {from}", self.executed());
-        Err(ApiError::unavailable(message, "ask another replica"))
+        let message = format!(
+            "this replica has executed up to block {}, and has not reached block {from} yet",
+            self.executed()
+        );
+        Err(ApiError::unavailable(message, "try another replica"))
     }
 
     fn slots(&self) -> MutexGuard<'_, Slots> {

@@ -13,13 +13,13 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The OpenAPI description of the `question` parameter.
-pub(super) const QUESTION: &str = "the canonical bytes of a question in hexadecimal; what is for members, and outside demonstrations nearly \
-     everything, takes a signed one";
+pub(super) const QUESTION: &str = "the query's canonical bytes in hexadecimal; queries about private \
+    rooms must be signed, and so must nearly all others outside a demo";
 
 fn answers() -> Route {
-    let said = open_object(&[("kind", text())], "its kind says which fields follow");
+    let said = open_object(&[("kind", text())], "the `kind` field determines which other fields are present");
     let answer = object(&[("sequence", count()), ("answer", said)]);
-    Route::new("Answers a question from this replica's state", answer)
+    Route::new("Runs a query against this replica's state", answer)
 }
 
 pub(crate) fn about() -> Route {
@@ -31,7 +31,7 @@ pub(crate) fn about_long() -> Route {
 }
 
 pub(crate) fn about_rules() -> Route {
-    Route::new("Which rules the chat has", object(&[("version", count())]))
+    Route::new("The chat's rules version", object(&[("version", count())]))
 }
 
 /// The request's parameters: the encoded query in hexadecimal.
@@ -44,7 +44,7 @@ pub(crate) struct AskQuery {
 /// Decodes the hexadecimal `question` parameter.
 pub(super) fn bytes(question: &str) -> Result<Vec<u8>, ApiError> {
     hex::decode(question).map_err(|error| {
-        ApiError::bad_input(format!("question: {error}"), "the canonical bytes of a question in hexadecimal")
+        ApiError::bad_input(format!("question: {error}"), "send the query's canonical bytes in hexadecimal")
     })
 }
 

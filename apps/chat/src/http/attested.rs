@@ -71,8 +71,9 @@ fn attestations() -> Value {
 }
 
 fn about_profiles() -> Route {
-    let about = "The name and addresses of each member and of this node, signed by the machine itself. `text` is JSON. \
-         `key` signs the SHA-256 of \"outvote/attestation\" and `text`, as kind 15 in the clients' domain";
+    let about = "The name and addresses of each replica and of this node, each signed by that replica. `text` is \
+            JSON. `key` signs the SHA-256 of \"outvote/attestation\" and `text`, as kind 15 in the \
+            client signing domain";
     Route::new(about, attestations())
 }
 
@@ -105,8 +106,8 @@ fn about_changes() -> Route {
         ("consents", list(object(&[("key", hexadecimal()), ("signature", hexadecimal())]))),
     ]);
     let address = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
-    let about = "The open membership changes in canonical bytes, with the members' approvals, the newcomers' consents \
-         and the signed address announcements";
+    let about = "The pending membership changes in canonical bytes, with the members' approvals, the joining \
+            replicas' consents and the signed address announcements";
     Route::new(about, object(&[("changes", list(change)), ("addresses", list(address))]))
 }
 

@@ -42,9 +42,10 @@ pub(crate) fn about() -> Route {
         ("origin", object(&[("sequence", count()), ("time_us", count())])),
         ("handovers", list(hexadecimal())),
     ]);
-    let about = "The present committee: keys, pages, signing domains, and its canonical bytes. `borders` are the \
-                 proofs that lead to it from `first_committee`. `me` is 65535 at a machine that is no member. \
-                 Names, addresses, `me` and `standing` are not signed: /api/v1/profiles has the signed ones";
+    let about = "The current committee: keys, web addresses, signing domains and its canonical bytes. `borders` \
+            are the epoch change proofs that lead to it from `first_committee`. `me` is 65535 on a node \
+            that is not a member. Names, addresses, `me` and `standing` are not signed; /api/v1/profiles \
+            has the signed versions";
     Route::new(about, answer)
 }
 

@@ -25,9 +25,9 @@ const TOKEN_FILE: &str = "keys/http.token";
 /// The minimum length of the bearer token in bytes.
 const TOKEN_BYTES: usize = 32;
 /// The hint in an `invitation-needed` error, which explains how to get access.
-pub(super) const WAY_IN: &str = "open an invitation link. Programs sign their question for /api/v1/ask, or send `Authorization: \
-                                 Bearer` with a signed question for their rooms, or with the token in keys/http.token of this \
-                                 replica's home";
+pub(super) const WAY_IN: &str = "open an invitation link. Programs can send a signed query to \
+    /api/v1/ask, or an `Authorization: Bearer` header with either a signed query for their rooms or the \
+    token from keys/http.token in this replica's directory";
 
 /// Returns true if the chat requires an invitation. It also returns true if this replica cannot
 /// tell.
@@ -99,7 +99,14 @@ impl Door {
     pub(crate) fn new(handle: &NodeHandle) -> Self {
         let path = handle.home().join(TOKEN_FILE);
         let token = (!handle.committee().committee.demo).then(|| token(&path)).and_then(|token| {
-            token.inspect_err(|error| tracing::warn!("no token is taken: {}: {error}", path.display())).ok()
+            token
+                .inspect_err(|error| {
+                    tracing::warn!(
+                        "bearer tokens are disabled, because {} cannot be used: {error}",
+                        path.display()
+                    )
+                })
+                .ok()
         });
         Self { handle: handle.clone(), token: token.map(|token| Digest::of(token.as_bytes())) }
     }
@@ -115,7 +122,9 @@ fn token(path: &Path) -> io::Result<String> {
     }
     let token = outvote_node::text_file::read_small(path).map_err(io::Error::other)?.trim().to_string();
     let is_long = token.len() >= TOKEN_BYTES;
-    is_long.then_some(token).ok_or_else(|| io::Error::other("it is too short: delete it, and start again"))
+    is_long
+        .then_some(token)
+        .ok_or_else(|| io::Error::other("the token is too short; delete the file and restart the replica"))
 }
 
 /// G34: authenticates the caller by the `Authorization` header. Without that header the queries are
@@ -132,7 +141,7 @@ impl FromRequestParts<Door> for Inside {
         if inside.vouches && door.token != Some(Digest::of(shown.as_bytes())) {
             let is_question = |bytes: &Vec<u8>| ChatQuestion::decode(bytes).is_ok();
             let question = hex::decode(shown).ok().filter(is_question).ok_or_else(|| {
-                let message = "this is neither this replica's token nor a signed question";
+                let message = "the bearer token is neither this replica's token nor a signed query";
                 ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, WAY_IN)
             })?;
             reader_of(&door.handle, question).await?;
@@ -152,6 +161,9 @@ pub(super) async fn reader_of(
         (Ok(ChatQuestion::Signed { reader, .. }), ChatAnswer::MyRooms { rooms, others }) => {
             Ok((reader, rooms.into_iter().map(|room| room.room).chain(others).collect()))
         }
-        _ => Err(ApiError::bad_input("this question is about no rooms", "sign a question for your rooms")),
+        _ => Err(ApiError::bad_input(
+            "this query is not a query for a user's rooms",
+            "send a signed query for your rooms",
+        )),
     }
 }

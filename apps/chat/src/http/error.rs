@@ -19,8 +19,8 @@ pub(crate) async fn ask_bytes(
     question: Vec<u8>,
 ) -> Result<(Sequence, ChatAnswer), ApiError> {
     let Some((sequence, answer)) = handle.query(question).await else {
-        let hint = "ask another replica, or try again in a second";
-        return Err(ApiError::unavailable("this replica repairs its state or stops", hint));
+        let hint = "try another replica, or try again in a second";
+        return Err(ApiError::unavailable("this replica is repairing its state or shutting down", hint));
     };
     Ok((sequence, ChatAnswer::parse(&answer).map_err(from_chat)?))
 }
@@ -28,58 +28,74 @@ pub(crate) async fn ask_bytes(
 /// The HTTP status and the hint for each of the chat's error codes.
 const CODES: [(&str, StatusCode, &str); 26] = [
     ("invitation-needed", StatusCode::FORBIDDEN, super::door::WAY_IN),
-    ("signature-missing", StatusCode::FORBIDDEN, "sign the question, and hand it to /api/v1/ask"),
-    ("question-outdated", StatusCode::FORBIDDEN, "sign it again for the time that the message names"),
+    ("signature-missing", StatusCode::FORBIDDEN, "sign the query and send it to /api/v1/ask"),
+    (
+        "question-outdated",
+        StatusCode::FORBIDDEN,
+        "sign the query again with the time given in the error message",
+    ),
     ("not-allowed", StatusCode::FORBIDDEN, "ask an owner of the room"),
     ("muted", StatusCode::FORBIDDEN, "wait, or ask a moderator of the room"),
     ("banned", StatusCode::FORBIDDEN, "ask a moderator of the room"),
-    ("revoked", StatusCode::GONE, "ask whoever sent the invitation for a new one"),
-    ("last-owner", StatusCode::CONFLICT, "make somebody else an owner first"),
+    ("revoked", StatusCode::GONE, "ask the person who invited you for a new link"),
+    ("last-owner", StatusCode::CONFLICT, "make another member an owner first"),
     ("not-gone", StatusCode::CONFLICT, "ask the room's owner"),
-    ("room-is-sealed", StatusCode::CONFLICT, "open a room for more people"),
-    ("no-such-message", StatusCode::NOT_FOUND, "ask for the room's entries"),
-    ("no-such-file", StatusCode::NOT_FOUND, "ask for the message again: it may be gone"),
+    ("room-is-sealed", StatusCode::CONFLICT, "create a room if you need more people"),
+    ("no-such-message", StatusCode::NOT_FOUND, "fetch the room's entries to find valid indexes"),
+    ("no-such-file", StatusCode::NOT_FOUND, "fetch the message again, because it may have been deleted"),
     ("too-many", StatusCode::TOO_MANY_REQUESTS, "send less, or wait until tomorrow"),
     (
         "no-such-room",
         StatusCode::NOT_FOUND,
-        "see /api/v1/rooms for public rooms; what is for members takes a signed question to /api/v1/ask",
+        "/api/v1/rooms lists the public rooms; for a private room, send a signed query to /api/v1/ask",
     ),
     (
         "not-registered",
         StatusCode::NOT_FOUND,
-        "take a name first, by an invitation link or in a demonstration",
+        "register a name first; outside a demo, this requires an invitation link",
     ),
     (
         "not-a-member",
         StatusCode::FORBIDDEN,
-        "ask the room's owner for an invitation; members name their key as `reader`",
+        "ask the room's owner for an invitation; if you are a member, pass your key as `reader`",
     ),
-    ("not-the-owner", StatusCode::FORBIDDEN, "ask the room's owner, whom /api/v1/rooms names"),
-    ("room-exists", StatusCode::CONFLICT, "join the room, or take another name"),
-    ("name-taken", StatusCode::CONFLICT, "take another name"),
-    ("already-registered", StatusCode::CONFLICT, "go on under that name: another one needs another key"),
-    ("text-too-long", StatusCode::BAD_REQUEST, "send it in parts"),
-    ("text-empty", StatusCode::BAD_REQUEST, "say something"),
-    ("bad-name", StatusCode::BAD_REQUEST, "take a name of 1 to 64 bytes of UTF-8 without control characters"),
+    ("not-the-owner", StatusCode::FORBIDDEN, "ask the room's owner, who is listed in /api/v1/rooms"),
+    ("room-exists", StatusCode::CONFLICT, "join the room, or choose another name"),
+    ("name-taken", StatusCode::CONFLICT, "choose another name"),
+    (
+        "already-registered",
+        StatusCode::CONFLICT,
+        "keep the registered name, or use a new key to register another",
+    ),
+    ("text-too-long", StatusCode::BAD_REQUEST, "split the text into several messages"),
+    ("text-empty", StatusCode::BAD_REQUEST, "add some text to the message"),
+    (
+        "bad-name",
+        StatusCode::BAD_REQUEST,
+        "choose a name of 1 to 64 bytes of UTF-8 without control characters",
+    ),
     (
         "bad-operation",
         StatusCode::BAD_REQUEST,
-        "run matching versions; /openapi.json says what is served here",
+        "use a client of the same version as this replica; /openapi.json describes its API",
     ),
-    ("range-too-large", StatusCode::BAD_REQUEST, "ask for a smaller page"),
-    ("state-damaged", StatusCode::SERVICE_UNAVAILABLE, "ask another replica while this one repairs itself"),
+    ("range-too-large", StatusCode::BAD_REQUEST, "request a smaller page"),
+    (
+        "state-damaged",
+        StatusCode::SERVICE_UNAVAILABLE,
+        "use another replica while this one repairs its state",
+    ),
 ];
 
 /// The fallback for error codes that are not in `CODES`, such as those of a newer chat.
 const OTHER: (&str, StatusCode, &str) =
-    ("refused", StatusCode::BAD_REQUEST, "see the message; /openapi.json says what is served here");
+    ("refused", StatusCode::BAD_REQUEST, "see the error message; /openapi.json describes this replica's API");
 
 /// A compile-time check that every error code has a hint.
 const _: () = {
     let mut at = 0;
     while at < CODES.len() {
-        assert!(!CODES[at].2.is_empty(), "every code comes with a hint");
+        assert!(!CODES[at].2.is_empty(), "every error code must have a hint");
         at += 1;
     }
 };
@@ -92,7 +108,9 @@ fn from_chat(error: ChatError) -> ApiError {
             ApiError::new(status, code, message, hint)
         }
         // This should not happen, because the same program both encodes and decodes the response.
-        ChatError::Foreign(error) => ApiError::unavailable(error.to_string(), "run matching versions"),
+        ChatError::Foreign(error) => {
+            ApiError::unavailable(error.to_string(), "run the same version everywhere")
+        }
     }
 }
 
@@ -108,23 +126,31 @@ pub(crate) fn from_client(error: &ClientError) -> ApiError {
         ClientError::Refused { reason, .. } => {
             ApiError::new(StatusCode::BAD_REQUEST, "refused", reason.clone(), "see `outvote traitor --help`")
         }
-        other => ApiError::unavailable(other.to_string(), "try again, or ask another replica"),
+        other => ApiError::unavailable(other.to_string(), "try again, or use another replica"),
     }
 }
 
 /// Returns the error for a request that arrives after the replica's background tasks have stopped.
 pub(crate) fn stopping() -> ApiError {
-    ApiError::unavailable("this replica stops", "ask another replica")
+    ApiError::unavailable("this replica is shutting down", "use another replica")
 }
 
 /// Handles a request for an existing path with the wrong HTTP method.
 pub(crate) async fn wrong_method() -> ApiError {
     let hint = "see /openapi.json for the routes";
-    ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "this path takes another method", hint)
+    ApiError::new(
+        StatusCode::METHOD_NOT_ALLOWED,
+        "wrong-method",
+        "this path does not support this HTTP method",
+        hint,
+    )
 }
 
 /// Returns the error for a response of the wrong kind. It cannot occur unless one process runs two
 /// versions of the chat.
 pub(crate) fn unexpected() -> ApiError {
-    ApiError::unavailable("the chat answered another question", "run matching versions")
+    ApiError::unavailable(
+        "the chat returned an unexpected kind of response",
+        "run the same version everywhere",
+    )
 }

@@ -37,11 +37,13 @@ pub(crate) struct EventsQuery {
 }
 
 pub(crate) fn about() -> Route {
-    let about = "Server-sent events: `message` as in a page of messages, `status` and `evidence` as in /status, `room` where a room of yours \
-         has news that are for its members, and `alive` after a second without any";
+    let about = "Server-sent events: `message` has the format of a page of messages, `status` and `evidence` \
+            have the format of /status, `room` signals members-only activity in one of your rooms, and \
+            `alive` follows a second without events";
     Route::text(about, "text/event-stream").query("reader", super::rooms::READER, key()).query(
         "question",
-        "a signed question for your rooms, to hear of closed ones; outside demonstrations, of any",
+        "a signed query for your rooms; required for events from private rooms, and for all rooms \
+         outside a demo",
         text(),
     )
 }
@@ -78,8 +80,8 @@ pub(super) async fn stream_of(
         ApiError::new(
             StatusCode::TOO_MANY_REQUESTS,
             "busy",
-            "too many pages listen here",
-            "listen to another replica",
+            "too many event streams are open on this replica",
+            "connect to another replica",
         )
     })?;
     // Query the user's rooms only after subscribing, so that a concurrent join appears either in

@@ -72,25 +72,29 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Json<T> {
             return Err(ApiError::new(
                 status,
                 "not-json",
-                "the body is no JSON",
+                "the request body is not JSON",
                 "send content-type: application/json",
             ));
         }
         let bytes = Bytes::from_request(request, state).await.map_err(|error| {
-            ApiError::new(error.status(), "bad-body", error.body_text(), "a request has at most 1 MiB")
+            ApiError::new(error.status(), "bad-body", error.body_text(), "a request may have at most 1 MiB")
         })?;
         // Skip the byte order mark that some editors add to files.
         let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
         serde_json::from_slice(text).map(Self).map_err(|error| {
-            ApiError::bad_input(format!("the body is not what is expected: {error}"), "see /openapi.json")
+            ApiError::bad_input(
+                format!("the request body has the wrong format: {error}"),
+                "see /openapi.json",
+            )
         })
     }
 }
 
 /// Parses a public key from hexadecimal.
 pub(crate) fn key(text: &str) -> Result<PublicKey, ApiError> {
-    PublicKey::from_hex(text)
-        .ok_or_else(|| ApiError::bad_input("this is no key", "a key has 64 hexadecimal digits"))
+    PublicKey::from_hex(text).ok_or_else(|| {
+        ApiError::bad_input("this is not a valid public key", "a key has 64 hexadecimal digits")
+    })
 }
 
 /// Parses an optional public key from hexadecimal.

@@ -159,7 +159,7 @@ impl Gateway {
 
     async fn check(&self, request: &Request) -> Result<(), ApiError> {
         if request.body.operations.is_empty() {
-            return Err(ApiError::bad_input("the request has no operation", "put at least one into it"));
+            return Err(ApiError::bad_input("the request has no operation", "add at least one operation"));
         }
         let domain = Domain::clients(&self.committee().committee.cluster_id());
         let checks: Vec<Check> = request
@@ -181,8 +181,8 @@ impl Gateway {
 }
 
 fn bad_signature() -> ApiError {
-    let message = "a signature of the request does not hold";
-    let hint = "sign for this cluster's client_domain, see /api/v1/cluster";
+    let message = "the request has an invalid signature";
+    let hint = "sign with this cluster's client_domain, which /api/v1/cluster returns";
     ApiError::new(StatusCode::BAD_REQUEST, "bad-signature", message, hint)
 }
 
@@ -231,11 +231,11 @@ impl Turn {
     fn take(inner: &Arc<Inner>, session: PublicKey) -> Result<Self, ApiError> {
         let mut waiting = locked(&inner.waiting);
         if waiting.values().sum::<usize>() >= WAITING_MAX {
-            let hint = "try again in a second, or hand the request to another replica";
+            let hint = "try again in a second, or send the request to another replica";
             return Err(ApiError::new(
                 StatusCode::TOO_MANY_REQUESTS,
                 "busy",
-                "too many requests wait here",
+                "too many requests are pending on this replica",
                 hint,
             ));
         }

@@ -26,7 +26,9 @@ const LINES_AT_ONCE: usize = 256;
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 pub(crate) fn about() -> Route {
-    let about = "Server-sent events `heard`: lines `step time_us from to what`, as `outvote sim --trace` writes them, and `start-over`: `{by, in_s}` while one is announced, then `null`; demonstrations alone";
+    let about = "Server-sent events, in a demo only. `heard` has lines of the form `step time_us from to what`, \
+            like `outvote sim --trace`. `start-over` is `{by, in_s}` while a reset is scheduled, and \
+            `null` afterwards";
     Route::text(about, "text/event-stream")
 }
 
@@ -36,8 +38,13 @@ pub(crate) async fn heard(
     Asked(Nothing {}): Asked<Nothing>,
 ) -> Result<impl IntoResponse, ApiError> {
     let lines = handle.heard().ok_or_else(|| {
-        let hint = "start `outvote demo`, whose genesis allows it";
-        ApiError::new(StatusCode::FORBIDDEN, "not-a-demo", "this replica does not tell what it hears", hint)
+        let hint = "this works only in a demo; start one with `outvote demo`";
+        ApiError::new(
+            StatusCode::FORBIDDEN,
+            "not-a-demo",
+            "this replica does not publish a trace of its messages",
+            hint,
+        )
     })?;
     let heard = stream::unfold(lines, |mut lines| async {
         let text = next(&mut lines).await?;

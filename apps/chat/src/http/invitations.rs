@@ -10,7 +10,7 @@ use axum::extract::State;
 use outvote_node::schema::{self, count, object, one_of};
 use outvote_node::{ApiError, NodeHandle, Route};
 
-const KEY: &str = "the public half of the link's key, 64 hexadecimal digits";
+const KEY: &str = "the invitation link's public key, 64 hexadecimal digits";
 
 pub(crate) fn about() -> Route {
     let state = one_of(&["open", "used-up", "expired", "withdrawn", "unknown"]);

@@ -22,7 +22,8 @@ pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Resu
     let Some((first, guests)) = people.split_first() else { return Ok(()) };
     let committee = &first.0.committee().committee;
     let member = Home::new(home).keys().map_err(|error| error.to_string())?.consensus;
-    let opening = seat_opening(committee, &member, WallTime(0)).ok_or("this is no member's home")?;
+    let opening = seat_opening(committee, &member, WallTime(0))
+        .ok_or("this replica directory does not belong to a member of the committee")?;
     let own = Arc::new(Invitation::of_machine(committee.cluster_id(), &member).ticket);
     let redeeming = |name: &String| ChatOperation::RedeemTicket {
         name: name.clone(),
@@ -64,7 +65,7 @@ async fn does(
     loop {
         finished = match finished.outcome {
             Outcome::Committed(_) => return Ok(()),
-            Outcome::Rejected(why) => return Err(format!("{name} is not let in: {}", why.reason)),
+            Outcome::Rejected(why) => return Err(format!("cannot register {name}: {}", why.reason)),
             Outcome::Pending => client.ask_again(finished.ticket).await.map_err(|error| error.to_string())?,
         };
     }

@@ -48,17 +48,19 @@ const ENTRIES_MAX: u32 = 100;
 const ROOMS_AT_ONCE: usize = 32;
 
 pub(crate) fn about() -> Route {
-    let about = "Server-sent events that prove themselves: `statements` as in /api/v1/statements twice a second, `entries` of public \
-         rooms as in /api/v1/answers, and `evidence`; `room` is a hint to ask for news of a closed room of yours";
+    let about = "Verifiable server-sent events: `statements` as in /api/v1/statements twice a second, `entries` \
+            of public rooms as in /api/v1/answers, and `evidence`. `room` is a hint to query one of your \
+            private rooms for new entries";
     Route::text(about, "text/event-stream")
         .query(
             "question",
-            "a signed question for your rooms, to hear of closed ones; outside demonstrations, of any",
+            "a signed query for your rooms; required for events from private rooms, and for all rooms \
+             outside a demo",
             text(),
         )
         .query(
             "idle",
-            "if true, `statements` come only every 30 seconds, and for 3 seconds after any other event",
+            "if true, `statements` are sent only every 30 seconds, and for 3 seconds after any other event",
             flag(),
         )
 }

@@ -53,12 +53,14 @@ pub(crate) fn about() -> Route {
         ("time_us", up_to(u64::MAX)),
         ("signature", hexadecimal()),
     ]);
-    body["description"] = "`question` is a signed one for the rooms of this machine's owner. `wish` is the JSON text \
-        {\"approve\": CHANGE} or {\"replace\": {leave, consensus_key, link_key, address, http, name}}. The same device signs, as \
-        kind 16 in the clients' domain, the SHA-256 of \"outvote owner's wish\", this machine's consensus key, `config_digest`, \
-        `time_us` in 8 bytes (little-endian) and `wish`"
-        .into();
-    let about = "Has this machine propose a change of the members, or say yes to one; for its owner";
+    body["description"] =
+        "`question` is a signed query for the rooms of this replica's owner. `wish` is the JSON text \
+            {\"approve\": CHANGE} or {\"replace\": {leave, consensus_key, link_key, address, http, \
+            name}}. The same device signs, as kind 16 in the client signing domain, the SHA-256 of \
+            \"outvote owner's wish\", this replica's consensus key, `config_digest`, `time_us` in 8 \
+            bytes (little-endian) and `wish`"
+            .into();
+    let about = "Makes this replica propose or approve a membership change; only its owner may call this";
     Route::new(about, object(&[("change", hexadecimal())])).body(body)
 }
 
@@ -69,7 +71,8 @@ pub(crate) async fn wish(
 ) -> Result<axum::Json<Value>, ApiError> {
     let committee = &handle.committee().committee;
     let place = handle.place().and_then(|me| Some((me, committee.member(me)?.consensus_key)));
-    let (me, machine) = place.ok_or_else(|| refusal("no-member", "this machine is no member"))?;
+    let (me, machine) =
+        place.ok_or_else(|| refusal("no-member", "this replica is not a member of the committee"))?;
     // This also authenticates the device, because the chat rejects queries from revoked devices and
     // recovery codes.
     let (device, _) = reader_of(&handle, bytes(&signed.question)?).await?;
@@ -83,21 +86,21 @@ pub(crate) async fn wish(
     if !Verifier::default().verify_one(&check) {
         return Err(refusal(
             "bad-signature",
-            "the wish is not signed for this machine and its present committee",
+            "the request is not signed for this replica and its current committee",
         ));
     }
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     if now.abs_diff(Duration::from_micros(signed.time_us)) > GOOD_FOR {
         return Err(refusal(
             "outdated",
-            "the clocks of this machine and of your device differ by more than five minutes",
+            "the clocks of this replica and your device differ by more than five minutes",
         ));
     }
     check_owner(&handle, me, device).await?;
     // H2: replica IDs in the request refer to the committee for which it was signed, so reject it
     // if the committee has changed.
     if handle.committee().committee.epoch() != committee.epoch() {
-        return Err(refusal("outdated", "the members have changed meanwhile"));
+        return Err(refusal("outdated", "the committee has changed since the request was signed"));
     }
     let wanted = serde_json::from_str(&signed.wish)
         .map_err(|error| ApiError::bad_input(format!("wish: {error}"), "see /openapi.json"))?;
@@ -115,7 +118,10 @@ async fn check_owner(handle: &NodeHandle, me: ReplicaId, device: PublicKey) -> R
     if owner.is_some_and(|owner| owner.key == person) {
         Ok(())
     } else {
-        Err(refusal("not-the-owner", "only the person whom this machine's own link let in speaks for it"))
+        Err(refusal(
+            "not-the-owner",
+            "only this replica's owner, who joined through its owner link, may do this",
+        ))
     }
 }
 
@@ -142,11 +148,11 @@ fn fulfil(handle: &NodeHandle, wanted: Wanted) -> Result<Digest, ApiError> {
 fn fixed<const N: usize>(name: &str, digits: &str) -> Result<[u8; N], ApiError> {
     let mut bytes = [0; N];
     hex::decode_to_slice(digits, &mut bytes).map_err(|error| {
-        ApiError::bad_input(format!("{name}: {error}"), format!("give {} hexadecimal digits", 2 * N))
+        ApiError::bad_input(format!("{name}: {error}"), format!("use {} hexadecimal digits", 2 * N))
     })?;
     Ok(bytes)
 }
 
 fn refusal(code: &'static str, message: &'static str) -> ApiError {
-    ApiError::new(StatusCode::FORBIDDEN, code, message, "run `outvote committee` on the member's machine")
+    ApiError::new(StatusCode::FORBIDDEN, code, message, "run `outvote committee` on that replica's machine")
 }

@@ -50,10 +50,10 @@ pub(super) async fn open_seat(handle: &NodeHandle) {
             if is_by_invitation(handle).await {
                 match submit(&link, handle).await {
                     Ok(Outcome::Rejected(why)) if why.code == "too-many" => {
-                        return tracing::warn!("the owner's link does not work: {}", why.reason);
+                        return tracing::warn!("cannot activate the owner link: {}", why.reason);
                     }
                     Ok(Outcome::Committed(_)) => return,
-                    outcome => tracing::debug!(?outcome, "the owner's link waits"),
+                    outcome => tracing::debug!(?outcome, "the owner link is not active yet"),
                 }
             }
             tokio::time::sleep(pause).await;

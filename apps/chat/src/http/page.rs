@@ -21,7 +21,7 @@ const ASK_EACH_TIME: &str = "no-cache";
 const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
 
 pub(crate) fn about() -> Route {
-    Route::text("The page", "text/html")
+    Route::text("The web app", "text/html")
 }
 
 /// Serves a file of the web app. It is the fallback for every path that no other route matches.
@@ -103,9 +103,9 @@ fn with_charset(kind: &str) -> String {
 }
 
 fn not_built() -> ApiError {
-    let message = "this program was built without the page";
+    let message = "this program was built without the web app";
     ApiError::not_found(
         message,
-        "build apps/chat/web/ first, then the program; `outvote chat` works without it",
+        "build apps/chat/web/ first, then rebuild the program; `outvote chat` works without the web app",
     )
 }

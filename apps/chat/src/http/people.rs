@@ -18,7 +18,7 @@ fn identity_schema() -> Value {
 }
 
 pub(crate) fn about_identity() -> Route {
-    Route::new("Who has a key", identity_schema()).path_of("key", KEY, schema::key())
+    Route::new("Looks up a user by public key", identity_schema()).path_of("key", KEY, schema::key())
 }
 
 /// `GET /api/v1/identities/{key}`
@@ -27,8 +27,8 @@ pub(crate) async fn identity(inside: Inside, Segment(text): Segment) -> Result<J
 }
 
 pub(crate) fn about_name() -> Route {
-    Route::new("Who has a name", identity_schema())
-        .path("name", "the name, percent-encoded; `.` and `..` with %01 before them")
+    Route::new("Looks up a user by name", identity_schema())
+        .path("name", "the name, percent-encoded; prefix the names `.` and `..` with %01")
 }
 
 /// `GET /api/v1/names/{name}`
@@ -45,7 +45,7 @@ fn view(answer: ChatAnswer) -> Result<Json<IdentityView>, ApiError> {
 
 pub(crate) fn about_session() -> Route {
     let answer = object(&[("next_nonce", count())]);
-    Route::new("Where a session stands at this replica: the nonce that it executes next", answer).path_of(
+    Route::new("The next nonce that this replica will execute for a session", answer).path_of(
         "key",
         KEY,
         schema::key(),
@@ -58,7 +58,8 @@ pub(crate) async fn session(
     Segment(text): Segment,
 ) -> Result<Json<Value>, ApiError> {
     let next = handle.next_nonce(key(&text)?).await;
-    let next =
-        next.ok_or_else(|| ApiError::unavailable("this replica cannot say now", "ask another replica"))?;
+    let next = next.ok_or_else(|| {
+        ApiError::unavailable("this replica cannot look up the session right now", "try another replica")
+    })?;
     Ok(Json(json!({"next_nonce": next.0})))
 }

@@ -19,15 +19,18 @@ use outvote_types::{PublicKey, Sequence};
 use serde::Deserialize;
 use std::time::Duration;
 
-const QUESTION: &str = "in hexadecimal, a signed question for the entries among which the message stands; needed in \
-                        closed rooms, and outside demonstrations";
+const QUESTION: &str = "a signed query, in hexadecimal, for entries that include the message; required \
+    for private rooms, and for all rooms outside a demo";
 
 pub(crate) fn about() -> Route {
-    Route::new("The receipt of an operation by its place, which its message shows", receipt_schema())
-        .required_query("sequence", "the block that executed it", up_to(u64::MAX))
-        .required_query("position", "its place among that block's results", up_to(u32::MAX.into()))
-        .query("reader", READER, key())
-        .query("question", QUESTION, text())
+    Route::new(
+        "The receipt of an operation, by the block and position that its message lists",
+        receipt_schema(),
+    )
+    .required_query("sequence", "the block that executed it", up_to(u64::MAX))
+    .required_query("position", "its position in that block's results", up_to(u32::MAX.into()))
+    .query("reader", READER, key())
+    .query("question", QUESTION, text())
 }
 
 /// How long to wait for a receipt from a block that this replica has already executed. The other
@@ -64,13 +67,14 @@ pub(crate) async fn receipt(
     // do not conceal their messages.
     let is_for_anybody = !is_by_invitation(&handle).await;
     if !is_for_anybody && query.question.is_none() {
-        let hint = "add `question`: a signed one for the entries among which the message stands";
-        let message = "receipts are for the people of this chat";
+        let hint = "add `question`, a signed query for entries that include the message";
+        let message = "only users of this chat may fetch receipts";
         return Err(ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, hint));
     }
     let Some(block) = handle.origin().block(sequence) else {
-        let message = format!("block {sequence} was agreed on by a committee before this one");
-        let hint = "a receipt that somebody saved then holds, with that committee's file";
+        let message = format!("block {sequence} was committed by an earlier committee");
+        let hint = "a receipt that was saved at the time is still valid, and can be verified with that \
+                committee's file";
         return Err(ApiError::new(StatusCode::NOT_FOUND, "earlier-committee", message, hint));
     };
     let client = gateway.client().await?;
@@ -92,7 +96,8 @@ pub(crate) async fn receipt(
     }
     // Return the same error for a missing receipt as for one that the caller may not see.
     let message = format!("there is no receipt for position {} of block {}", query.position, query.sequence);
-    let hint = "take sequence and position from the message, or ask again in a moment; what is for members takes a signed `question`";
+    let hint = "use the message's sequence and position, or try again in a moment; a private room requires a \
+            signed `question`";
     Err(ApiError::new(StatusCode::NOT_FOUND, "no-receipt", message, hint))
 }
 
@@ -111,8 +116,8 @@ async fn shown_to_asker(
     let (Ok(ChatQuestion::Entries { room, .. }), (_, ChatAnswer::Entries { entries, .. })) =
         (room, ask_bytes(handle, question).await?)
     else {
-        let hint = "ask for the entries among which the message stands";
-        return Err(ApiError::bad_input("this question is about no entries", hint));
+        let hint = "send a query for entries that include the message";
+        return Err(ApiError::bad_input("this query is not a query for a room's entries", hint));
     };
     let entry = entries.into_iter().find(|entry| (entry.sequence, entry.position) == (sequence.0, position));
     Ok(entry.map(|entry| entry.payloads(&room)).unwrap_or_default())

@@ -25,13 +25,15 @@ const REJECTED_RECEIPT_PATIENCE: Duration = Duration::from_secs(1);
 pub(super) fn receipt_schema() -> Value {
     open_object(
         &[("format", text()), ("cluster", hexadecimal())],
-        "docs/reference/receipt.md says every field",
+        "docs/reference/receipt.md describes every field",
     )
 }
 
 pub(crate) fn about_submit() -> Route {
-    let said =
-        open_object(&[("kind", text())], "what came of an operation; its kind says which fields follow");
+    let said = open_object(
+        &[("kind", text())],
+        "the result of an operation; the `kind` field determines which other fields are present",
+    );
     let committed = object(&[
         ("outcome", one_of(&["committed"])),
         ("sequence", count()),
@@ -48,8 +50,7 @@ pub(crate) fn about_submit() -> Route {
     let pending = object(&[("outcome", one_of(&["pending"]))]);
     let mut request = bytes(MAX_REQUEST_BYTES);
     request["description"] = "the canonical bytes of a signed Request".into();
-    let about =
-        "Hands a signed request in, and answers with its outcome and the receipt of its first operation";
+    let about = "Submits a signed request, and returns its outcome and the receipt of its first operation";
     Route::new(about, json!({"oneOf": [committed, rejected, pending]})).body(object(&[("request", request)]))
 }
 
@@ -66,7 +67,10 @@ pub(crate) async fn submit(
     Json(submission): Json<Submission>,
 ) -> Result<axum::Json<Value>, ApiError> {
     let bytes = hex::decode(&submission.request).map_err(|error| {
-        ApiError::bad_input(format!("request: {error}"), "the canonical bytes of a Request in hexadecimal")
+        ApiError::bad_input(
+            format!("request: {error}"),
+            "send the canonical bytes of a Request in hexadecimal",
+        )
     })?;
     let request: Request = decode(&bytes).map_err(|error| {
         ApiError::bad_input(error.to_string(), "the canonical bytes of a Request in hexadecimal")
@@ -74,8 +78,8 @@ pub(crate) async fn submit(
     let operations = request.body.operations.iter().filter(|operation| !operation.query);
     let mut read = operations.filter_map(|operation| ChatOperation::decode(&operation.payload).ok());
     if read.any(|operation| operation.names_invitation()) {
-        let hint = "open the whole link to come in; names stand in blocks, for everybody";
-        return Err(ApiError::bad_input("a name in it is a part of an invitation link", hint));
+        let hint = "to join, open the whole link instead; names are stored in blocks that everyone can read";
+        return Err(ApiError::bad_input("a name in this request contains part of an invitation link", hint));
     }
     let said: Vec<Vec<u8>> =
         request.body.operations.iter().take(1).map(|first| first.payload.to_vec()).collect();

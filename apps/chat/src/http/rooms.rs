@@ -12,12 +12,12 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The OpenAPI description of the `room` path parameter.
-const ROOM: &str = "the room's name, percent-encoded; `.` and `..` with %01 before them";
+const ROOM: &str = "the room's name, percent-encoded; prefix the names `.` and `..` with %01";
 /// The OpenAPI description of the unauthenticated key parameter that older versions of the web app
 /// send.
 pub(super) const READER: &str =
-    "a key in hexadecimal, which proves nothing; what is for members is answered by /api/v1/ask";
-const LIMIT: &str = "at most so many; a page holds 500, which 0 and all above stand for, too";
+    "a public key in hexadecimal, which is not authenticated; use /api/v1/ask for private rooms";
+const LIMIT: &str = "the maximum number of results; 0 and values above 500 mean 500";
 
 fn room_schema() -> Value {
     object(&[
@@ -33,12 +33,15 @@ fn room_schema() -> Value {
 
 pub(crate) fn about_list() -> Route {
     let answer = object(&[("rooms", schema::list(room_schema())), ("next", maybe(text()))]);
-    Route::new("Public rooms by name. Outside demonstrations this and the other routes for rooms, names and identities take \
-         `Authorization: Bearer` with a signed question for your rooms in hexadecimal, or the token in keys/http.token of the \
-         replica's home", answer)
-        .query("as_key", READER, schema::key())
-        .query("after", "the `next` of the page before", text())
-        .query("limit", LIMIT, up_to(u32::MAX.into()))
+    Route::new(
+        "Public rooms, sorted by name. Outside a demo, this and the other routes for rooms, names and \
+            identities require `Authorization: Bearer` with either a signed query for your rooms in \
+            hexadecimal or the token from keys/http.token in the replica directory",
+        answer,
+    )
+    .query("as_key", READER, schema::key())
+    .query("after", "the `next` value of the previous page", text())
+    .query("limit", LIMIT, up_to(u32::MAX.into()))
 }
 
 /// The URL parameters for listing rooms.
@@ -61,11 +64,7 @@ pub(crate) async fn list(inside: Inside, Asked(query): Asked<RoomsQuery>) -> Res
 }
 
 pub(crate) fn about_one() -> Route {
-    Route::new("One room", room_schema()).path("room", ROOM).query(
-        "reader",
-        "makes no difference",
-        schema::key(),
-    )
+    Route::new("One room", room_schema()).path("room", ROOM).query("reader", "ignored", schema::key())
 }
 
 /// The URL parameters for fetching one room. `reader` has no effect, because this route shows
@@ -92,10 +91,10 @@ pub(crate) async fn one(
 pub(crate) fn about_members() -> Route {
     let member = object(&[("key", hexadecimal()), ("name", text()), ("since_us", count())]);
     let answer = object(&[("members", schema::list(member)), ("next", maybe(hexadecimal()))]);
-    Route::new("Who is in a room", answer)
+    Route::new("The members of a room", answer)
         .path("room", ROOM)
         .query("reader", READER, schema::key())
-        .query("after", "the `next` of the page before", schema::key())
+        .query("after", "the `next` value of the previous page", schema::key())
         .query("limit", LIMIT, up_to(u32::MAX.into()))
 }
 
@@ -129,8 +128,8 @@ pub(crate) fn about_messages() -> Route {
     let answer = object(&[("messages", schema::list(super::messages::schema())), ("next", count())]);
     Route::new("A page of messages, oldest first; `next` is the index of the room's next message", answer)
         .path("room", ROOM)
-        .query("before", "only messages before this index, the latest ones of them", up_to(u64::MAX))
-        .query("after", "only messages after this index, the first ones of them; -1 for the first", whole())
+        .query("before", "return the latest messages before this index", up_to(u64::MAX))
+        .query("after", "return the first messages after this index; -1 starts at the beginning", whole())
         .query("limit", LIMIT, up_to(u32::MAX.into()))
         .query("reader", READER, schema::key())
 }

@@ -36,10 +36,11 @@ pub(crate) fn about() -> Route {
     let answer = object(&[("starts_over", flag())]);
     let mut wish = object(&[("question", hexadecimal()), ("wait_s", up_to(WAIT_MAX_S))]);
     wish["required"] = json!([]);
-    wish["description"] = "An owner of the Lobby, if it has one, signs the question for its summary, \
-                           with the mark 9007199254740991. For `wait_s` seconds the pages announce it"
-        .into();
-    Route::new("Deletes a demonstration's chat and begins again", answer).body(wish)
+    wish["description"] =
+        "If the Lobby has owners, one of them must sign a query for its summary with the mark \
+            9007199254740991. The web app announces the reset for `wait_s` seconds"
+            .into();
+    Route::new("Deletes a demo's chat and starts a new one", answer).body(wish)
 }
 
 /// `POST /api/v1/start-over`: requests a reset, which the supervising `outvote demo` process
@@ -53,8 +54,8 @@ pub(crate) async fn start_over(
 ) -> Result<axum::Json<Value>, ApiError> {
     let folder = folder(&handle)?;
     if wish.wait_s > WAIT_MAX_S {
-        let hint = format!("give `wait_s` from 0 to {WAIT_MAX_S}");
-        return Err(ApiError::bad_input(format!("{} s is too long a wait", wish.wait_s), hint));
+        let hint = format!("set `wait_s` to a value from 0 to {WAIT_MAX_S}");
+        return Err(ApiError::bad_input(format!("a wait of {} s is too long", wish.wait_s), hint));
     }
     let wait = Duration::from_secs(wish.wait_s);
     let by = owner(&handle, wish).await?;
@@ -63,7 +64,7 @@ pub(crate) async fn start_over(
 }
 
 pub(crate) fn about_keep() -> Route {
-    let about = "Calls off the start over of a demonstration that is announced; anybody may";
+    let about = "Cancels the scheduled reset of a demo; anyone may call this";
     Route::new(about, object(&[("called_off", flag())])).body(object(&[]))
 }
 
@@ -81,14 +82,14 @@ pub(crate) async fn keep(
 /// Returns the directory that the demo's replicas share. Fails if this cluster is not a demo.
 fn folder(handle: &NodeHandle) -> Result<PathBuf, ApiError> {
     if !handle.committee().committee.demo {
-        let hint = "start `outvote demo`, whose chat is there to be deleted";
-        return Err(ApiError::new(StatusCode::FORBIDDEN, "not-a-demo", "this chat is kept", hint));
+        let hint = "only a demo can be reset; start one with `outvote demo`";
+        return Err(ApiError::new(StatusCode::FORBIDDEN, "not-a-demo", "this chat cannot be reset", hint));
     }
     Ok(demo_folder(handle.home()))
 }
 
 fn cannot_write(folder: &Path, error: &io::Error) -> ApiError {
-    let message = format!("{} cannot be written: {error}", folder.display());
+    let message = format!("cannot write {}: {error}", folder.display());
     let hint = "stop the demo and delete its directory (this deletes all of its messages, names and keys)";
     ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "cannot-write", message, hint)
 }

@@ -29,10 +29,10 @@ const UNDER_WAY_MAX: usize = 128;
 
 pub(crate) fn about() -> Route {
     let statement = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
-    let about = "What each replica that answers says of itself, under its own signature";
+    let about = "The signed status statement of each replica that responds";
     Route::new(about, object(&[("statements", list(statement))])).query(
         "challenge",
-        "16 random bytes in hexadecimal: statements that hold them are no older than your question",
+        "16 random bytes in hexadecimal; a statement that includes them was signed after your request",
         text(),
     )
 }

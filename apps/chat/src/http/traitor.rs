@@ -30,7 +30,7 @@ pub(crate) struct Wish {
 pub(crate) fn about(handle: &NodeHandle) -> Route {
     let last = handle.committee().committee.members.len().saturating_sub(1) as u64;
     let wish = object(&[("replica", up_to(last)), ("behaviour", behaviour())]);
-    Route::new("Makes a replica of a demonstration cluster lie, or stop lying", wish.clone()).body(wish)
+    Route::new("Makes a replica of a demo cluster lie, or stop lying", wish.clone()).body(wish)
 }
 
 /// `POST /api/v1/traitor`
@@ -40,11 +40,11 @@ pub(crate) async fn traitor(
 ) -> Result<axum::Json<Value>, ApiError> {
     let committee = &gateway.committee().committee;
     if !committee.demo {
-        let hint = "start `outvote demo`, whose genesis allows it";
+        let hint = "this works only in a demo; start one with `outvote demo`";
         return Err(ApiError::new(
             StatusCode::FORBIDDEN,
             "not-a-demo",
-            "no replica of this cluster may be told to lie",
+            "replicas of this cluster cannot be made to lie",
             hint,
         ));
     }
@@ -52,10 +52,10 @@ pub(crate) async fn traitor(
     if committee.member(replica).is_none() {
         let message =
             format!("there is no replica {replica}; the last one is {}", committee.members.len() - 1);
-        return Err(ApiError::bad_input(message, "replicas count from 0"));
+        return Err(ApiError::bad_input(message, "replicas are numbered from 0"));
     }
     if wish.behaviour.len() > MAX_BEHAVIOUR_BYTES {
-        return Err(ApiError::bad_input("no behaviour has so long a name", "see `outvote traitor --help`"));
+        return Err(ApiError::bad_input("the behaviour's name is too long", "see `outvote traitor --help`"));
     }
     check_name(&wish.behaviour)?;
     let client = gateway.client().await?;

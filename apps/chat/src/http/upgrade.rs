@@ -150,7 +150,7 @@ impl Gathering {
         }
         self.submitted = self.submitted.saturating_add(1);
         if let Err(error) = self.submit(handle).await {
-            tracing::debug!(%error, "the approval of newer rules waits");
+            tracing::debug!(%error, "the approval of a newer rules version is not committed yet");
         }
         let pause = self.pause;
         if pause > AGAIN_AFTER[0] {

@@ -147,7 +147,7 @@ impl FromStr for LogDay {
     fn from_str(text: &str) -> Result<Self, String> {
         match Self::read_iso(text) {
             Some((day, "")) => Ok(day),
-            _ => Err("write a day like 2026-12-14".into()),
+            _ => Err("use a date like 2026-12-14".into()),
         }
     }
 }

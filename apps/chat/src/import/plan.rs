@@ -65,7 +65,7 @@ impl Envelope {
         let operations = self.operations.iter().zip(0u32..).map(|(planned, index)| {
             let key = signer(&planned.nick).ok_or_else(|| planned.nick.clone())?;
             let payload = Blob::new(planned.operation.encode())
-                .unwrap_or_else(|| unreachable!("a text of 16 KiB fits an operation of 68 KiB"));
+                .unwrap_or_else(|| unreachable!("a text of 16 KiB fits into an operation of 68 KiB"));
             let mut operation = Operation { author: None, query: false, payload };
             operation.author = Some(sign_author(key, clients, session, nonce, index, &operation).into());
             Ok(operation)

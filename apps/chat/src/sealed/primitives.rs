@@ -14,7 +14,7 @@ pub const GCM_TAG_BYTES: usize = 16;
 #[must_use]
 pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
-    assert!(rand::fill(&mut bytes).is_ok(), "aws-lc ends the process rather than give no randomness");
+    assert!(rand::fill(&mut bytes).is_ok(), "aws-lc aborts the process if it cannot get random bytes");
     bytes
 }
 
@@ -36,7 +36,7 @@ pub fn expand<const N: usize>(key: &[u8; 32], info: &[u8]) -> [u8; N] {
     }
     let (key, mut bytes) = (hkdf::Prk::new_less_safe(hkdf::HKDF_SHA256, key), [0; N]);
     let filled = key.expand(&[info], Length(N)).and_then(|output| output.fill(&mut bytes));
-    assert!(filled.is_ok(), "HKDF gives up to 8160 bytes");
+    assert!(filled.is_ok(), "HKDF can output up to 8160 bytes");
     bytes
 }
 
@@ -48,7 +48,7 @@ pub fn derive(secret: &[u8], info: &[u8]) -> [u8; 32] {
 
 fn cipher(key: &[u8; 32]) -> aead::LessSafeKey {
     let Ok(key) = aead::UnboundKey::new(&aead::AES_256_GCM, key) else {
-        unreachable!("every 32 bytes are an AES-256 key");
+        unreachable!("any 32 bytes are a valid AES-256 key");
     };
     aead::LessSafeKey::new(key)
 }
@@ -58,7 +58,7 @@ fn cipher(key: &[u8; 32]) -> aead::LessSafeKey {
 pub fn encrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], mut plain: Vec<u8>) -> Vec<u8> {
     let nonce = aead::Nonce::assume_unique_for_key(nonce);
     let sealed = cipher(key).seal_in_place_append_tag(nonce, aead::Aad::from(data), &mut plain);
-    assert!(sealed.is_ok(), "AES-GCM takes up to 64 GiB");
+    assert!(sealed.is_ok(), "AES-GCM accepts up to 64 GiB");
     plain
 }
 
@@ -73,7 +73,7 @@ pub fn decrypt(key: &[u8; 32], nonce: [u8; 12], data: &[u8], encrypted: &[u8]) -
 
 fn x25519_key(secret: &[u8; 32]) -> agreement::PrivateKey {
     let Ok(key) = agreement::PrivateKey::from_private_key(&agreement::X25519, secret) else {
-        unreachable!("every 32 bytes are an X25519 secret");
+        unreachable!("any 32 bytes are a valid X25519 secret");
     };
     key
 }
@@ -82,7 +82,7 @@ fn x25519_key(secret: &[u8; 32]) -> agreement::PrivateKey {
 #[must_use]
 pub fn x25519_public(secret: &[u8; 32]) -> [u8; 32] {
     let Ok(public) = x25519_key(secret).compute_public_key() else {
-        unreachable!("every X25519 secret has a public half");
+        unreachable!("every X25519 secret has a public key");
     };
     std::array::from_fn(|at| public.as_ref()[at])
 }

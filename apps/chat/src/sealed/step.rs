@@ -19,7 +19,7 @@ pub type Chains = BTreeMap<PublicKey, Chain>;
 pub enum Stop {
     /// The response and the client's own data are from different points in time. Fetch these users'
     /// device lists and retry. This is normal, and needs no warning.
-    #[error("the machines were not equally far when they answered: try again")]
+    #[error("the replicas responded from different blocks: try again")]
     Behind(Vec<PublicKey>),
     /// No honest replica would send this response. Stop writing to the room and warn the user.
     #[error("{}", .0.in_words())]

@@ -20,6 +20,7 @@ mod openapi;
 mod page;
 #[cfg(feature = "routes")]
 mod page_routes;
+mod rejection_text;
 mod reports;
 mod room_lists;
 mod rules;

@@ -196,7 +196,7 @@ fn a_configuration_or_committee_that_is_no_text_is_named_with_its_line_and_kept(
         ["net/replica-0/config/config.toml", "net/replica-0/config/committee.toml", "net/committee.toml"];
     for (bad, words) in [
         (NO_TEXT, [", line 3: ", "UTF-8"]),
-        (long.as_bytes(), ["longer than the 1048576 bytes", "right file"]),
+        (long.as_bytes(), ["longer than the limit of 1048576 bytes", "right file"]),
     ] {
         for (file, name) in [(config, "config.toml"), (own, "committee.toml")] {
             let whole = fs::read(stage.path(file)).unwrap();

@@ -94,7 +94,7 @@ fn dates_that_run_ahead_are_explained() {
     says(&stage, "status", &["new messages are dated 20"]);
     let agree = "clocks: the clocks of replica 0 and 1 and 2 and 3 agree";
     says(&stage, "doctor", &["note  dates: new messages are dated 20", agree]);
-    running[0].says(&["WARN", "a date that lies ahead of the clocks"]);
+    running[0].says(&["WARN", "a timestamp in the future"]);
     let history = stage.done_at_last(&["chat", "history", "lobby", "--home", "net"]).err;
     assert!(history.contains("the dates run ahead of the clocks"), "{history}");
 }

@@ -13,7 +13,7 @@ const BELIEVED: &str = "a replica that lies is believed";
 #[test]
 fn three_replicas_go_on_without_one_and_part_by_one_lie() {
     let demo = Demo::start(&["--mode", "federated", "--replicas", "3"]);
-    let trust = format!("3 replicas trust each other, 2 decide, 1 may be away; {BELIEVED}");
+    let trust = format!("3 replicas trust each other, 2 votes decide, 1 may be offline; {BELIEVED}");
     assert!(demo.done(&["status"]).out.contains(&trust));
     let status = demo.json(&["status"]);
     let told = ["mode", "n", "f", "quorum"].map(|field| status[field].to_string());

@@ -48,7 +48,7 @@ fn a_folder_with_nothing_of_anybodys_is_empty() {
     assert!(used.code == 2 && used.err.contains("is not empty"), "{used:?}");
     symlink(stage.path("unplugged"), stage.path("lost")).unwrap();
     let lost = testnet(&stage, "lost");
-    assert!(lost.code == 1 && lost.err.contains("unplugged, which is not there"), "{lost:?}");
+    assert!(lost.code == 1 && lost.err.contains("unplugged, which does not exist"), "{lost:?}");
 }
 
 fn is_home(entry: &Result<fs::DirEntry, std::io::Error>) -> bool {
@@ -114,7 +114,7 @@ fn commands_in_messages_can_be_pasted_whatever_the_folder_is_called() {
         set_mode(&key, 0o644);
         let mut start = stage.command(&["start", "--home"]);
         let refused = ended(start.arg(&home).output().unwrap()).err;
-        let cure = &refused[refused.find("chmod 600").unwrap()..refused.find("`. Whoever").unwrap()];
+        let cure = &refused[refused.find("chmod 600").unwrap()..refused.find("`. Anyone").unwrap()];
         assert!(Command::new("bash").args(["-c", cure]).status().unwrap().success(), "{cure}");
         assert_eq!(fs::metadata(&key).unwrap().mode() & 0o777, 0o600, "{cure}");
     }
@@ -192,7 +192,7 @@ fn the_doctor_judges_a_replica_as_its_owner_also_when_root_asks() {
     let found = doctor("net/replica-0");
     assert!(found.contains("ok    replica-0: keys") && !found.contains("chown"), "{found}");
     let start = stage.start_and_fail("net/replica-0");
-    assert!(start.code == 2 && start.err.contains("run this as its owner"), "{start:?}");
+    assert!(start.code == 2 && start.err.contains("run the command as the owner"), "{start:?}");
 }
 
 #[test]

@@ -50,7 +50,7 @@ fn a_key_that_others_can_read_is_refused() {
     assert_says(&stage.start_and_fail("net/replica-0"), 2, &["consensus.key", "chmod 600"]);
     set_mode(&key, 0o600);
     fs::write(&key, "nonsense").unwrap();
-    assert_says(&stage.start_and_fail("net/replica-0"), 2, &["consensus.key", "no key file"]);
+    assert_says(&stage.start_and_fail("net/replica-0"), 2, &["consensus.key", "not a valid key file"]);
 }
 
 // Faults: F-O02

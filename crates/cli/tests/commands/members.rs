@@ -169,10 +169,10 @@ fn replace(stage: &Stage) -> Running {
     let code = new.says(&["Tell each approving operator this code"]).rsplit(' ').next().unwrap().to_string();
     new.stop();
     says(stage, "committee add eve.json --home demo/replica-0", 2, &["replace it first"]);
-    let picture = ["leaves:  replica 2", "eve's machine", &code, "3 decide", "destroy its disk"];
+    let picture = ["leaves:  replica 2", "eve's machine", &code, "3 votes decide", "destroy its disk"];
     let proposed = says(stage, "committee replace 2 eve.json --yes --home demo/replica-0", 0, &picture).out;
     let id = proposed.trim().rsplit(' ').next().unwrap();
-    says(stage, &format!("committee approve {id} --yes --home {NEW}"), 2, &["no member"]);
+    says(stage, &format!("committee approve {id} --yes --home {NEW}"), 2, &["not a member"]);
     comes_to_say(stage, "committee show --home demo", &[0], &[id, &code, "1 of the 3"]);
     for (member, result) in [(1, "2 of the 3"), (3, "is approved")] {
         let line = format!("committee approve {id} --yes --home demo/replica-{member}");

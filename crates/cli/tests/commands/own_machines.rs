@@ -228,15 +228,15 @@ fn a_member_that_leaves_and_comes_back_leaves_a_line_each_time_in_every_log() {
             lines.rfind(|line| line.contains(last) || line.contains(other))?.contains(last).then_some(())
         });
     };
-    let (away, back) = ("a member is away", "the member is back");
+    let (away, back) = ("a replica is offline", "the replica is back online");
     ben.stop();
     ends_with(&ada, away, back);
     ends_with(&cy, away, back);
-    ada.says(&["WARN", "no link", "peer=1"]);
+    ada.says(&["WARN", "cannot connect", "peer=1"]);
     let _ben = Running::start(&stage, "ben");
     ends_with(&ada, back, away);
     ends_with(&cy, back, away);
-    ends_with(&ada, "the link is back", "no link");
+    ends_with(&ada, "the connection is restored", "cannot connect");
 }
 
 /// The steps of the manual, and what the doctor says half-way.
@@ -262,7 +262,7 @@ fn a_member_with_a_new_port_is_not_just_blamed_on_a_firewall() {
         });
     };
     let _dee = restart("dee", dee);
-    ada.says(&["no link", "peer=3", "is this still its address"]);
+    ada.says(&["cannot connect", "peer=3", "the address is still correct"]);
     doctor_says(&[&format!("does not respond at {old}"), "If its address has changed"]);
     let _ben = restart("ben", ben);
     // The doctor suspects no firewall on its own machine. So Ada's file spells the old address in a

@@ -178,11 +178,11 @@ fn what_cannot_be_saved_or_gone_on_from_says_why_and_leaves_nothing() {
     changed[place] ^= 1;
     let newer = [b"outvote snapshot 9\n", &good[19..]].concat();
     for (bytes, words) in [
-        (&good[..good.len() - 1], "cut short"),
-        (&good[..500], "cut short"),
-        (&changed[..], "changed or damaged"),
+        (&good[..good.len() - 1], "truncated"),
+        (&good[..500], "truncated"),
+        (&changed[..], "modified or damaged"),
         (&newer[..], "newer program"),
-        (b"hello", "it is no snapshot"),
+        (b"hello", "it is not a snapshot"),
     ] {
         fs::write(stage.path("bad"), bytes).unwrap();
         let verified = stage.run(&["snapshot", "verify", "bad"]);
@@ -225,7 +225,7 @@ fn a_replica_that_lost_the_first_state_says_so_and_gets_it_back() {
     let running = others.map(|home| Running::start(&stage, home));
     let lost = Running::start(&stage, "net/replica-2");
     // With an empty state it would tell people that nobody is there.
-    lost.says(&["does not have the state with which its cluster began"]);
+    lost.says(&["lacks the snapshot from which its cluster started"]);
     chat_goes_on(&stage, "net", "ben");
     lost.stop();
     fs::remove_file(&database).unwrap();

@@ -22,7 +22,7 @@ fn they_name_each_other(stage: &Stage, dials: (&Running, &str), listens: (&Runni
         value(stage, &format!("{}/committee.toml", cluster_of(dials.1)), "link_key", id_of(listens.1));
     let peer = format!("peer={}", id_of(listens.1));
     dials.0.says(&["WARN", &peer, &shown, &format!("link_key {expected}"), "another cluster"]);
-    listens.0.says(&["WARN", "does not know the link key of this node", "another cluster"]);
+    listens.0.says(&["WARN", "does not recognise this node's link key", "another cluster"]);
 }
 
 fn cluster_of(home: &str) -> &str {
@@ -51,7 +51,7 @@ fn a_stranger_in_the_place_of(id: usize) {
     }
     chat_goes_on(&stage, "one", "ada");
     for one in ours.iter().chain([&stranger]) {
-        let refusals = one.said().matches("does not know the link key of this node").count();
+        let refusals = one.said().matches("does not recognise this node's link key").count();
         assert!(refusals <= 1, "said once, however often it comes back: {}", one.said());
     }
     drop(stranger);
@@ -99,7 +99,7 @@ fn a_member_with_another_committee_file_is_told_which_field_differs_and_is_welco
             let line = other.says(&["WARN", "peer=3", "another cluster", &quoted]);
             assert_eq!(line.matches('`').count(), 2, "that field alone differs: {line}");
         }
-        odd.says(&["WARN", "member 0 was turned away", "another cluster", &quoted]);
+        odd.says(&["WARN", "member 0 was rejected", "another cluster", &quoted]);
         drop(odd);
     }
     chat_goes_on(&stage, "net", "ada");
@@ -128,7 +128,7 @@ fn the_member_that_dials_says_which_field_differs_too() {
     let odd = Running::start(&stage, "net/replica-0");
     let other = Running::start(&stage, "net/replica-2");
     odd.says(&["WARN", "peer=2", "another cluster", "`checkpoint_interval`", "committee files"]);
-    other.says(&["WARN", "member 0 was turned away", "`checkpoint_interval`"]);
+    other.says(&["WARN", "member 0 was rejected", "`checkpoint_interval`"]);
 }
 
 // Faults: F-N17

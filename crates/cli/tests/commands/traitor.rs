@@ -37,11 +37,11 @@ fn a_second_liar_is_refused(demo: &Demo) {
         })
     };
     // Whoever is silent may be dead as well; who only lies is named with its cure.
-    let refused = refusal(["one liar too many", "if it was told to be mute, run `outvote traitor 1 honest`"]);
+    let refused = refusal(["one liar too many", "if you made it mute, run `outvote traitor 1 honest`"]);
     assert!(refused.code == 1 && refused.out.is_empty(), "{refused:?}");
     // Another lie of the same one is no second liar.
     demo.done_at_last(&["traitor", "1", "omit"]);
-    refusal(["told to lie", "`outvote traitor 1 honest` first"]);
+    refusal(["already lying", "`outvote traitor 1 honest` first"]);
     demo.done_at_last(&["traitor", "1", "honest"]);
     demo.all_are_there();
 }

@@ -12,7 +12,7 @@ pub(super) fn finish(open: &mut Open, verdicts: &[bool]) -> Result<Vouched, Reje
         items.iter().zip(verdicts).filter(|(_, verdict)| !**verdict && !planted::is_on(Bug::VerifySaysYes))
     {
         match item {
-            Item::Whole => return Err(Rejected::because("M6: a bad signature")),
+            Item::Whole => return Err(Rejected::because("M6: invalid signature")),
             Item::Change => return Err(Rejected::because(Rejected::INVALID_CHANGE)),
             Item::Part(part) => bad.push(*part),
         }
@@ -46,7 +46,7 @@ fn without(message: Option<Message>, bad: &[usize]) -> Vouched {
             let good = BoundedVec::truncated(good_parts(requests.into_inner(), bad).0);
             (!good.is_empty()).then_some(Message::Relay(good))
         }
-        other => unreachable!("only batches and relayed requests are parts, and this is {other:?}"),
+        other => unreachable!("expected a batch or relayed requests, found {other:?}"),
     };
     // M8: the protocol only sees verified messages. This is the point at which an untrusted message
     // becomes `Verified`.

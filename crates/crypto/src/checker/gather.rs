@@ -118,7 +118,7 @@ impl Gather<'_> {
     /// Like `signed`, but takes the body's precomputed digest.
     pub(super) fn signed_as<B: Signable>(&mut self, signed: &Signed<B>, digest: &Digest) -> Result<(), Stop> {
         let Signed { body, signature } = signed;
-        let key = self.keyring.key_of(body).ok_or(Stop::Because("M4: the signer is no member"))?;
+        let key = self.keyring.key_of(body).ok_or(Stop::Because("M4: the signer is not a member"))?;
         if self.speaker == Some(body.signer()) {
             return Ok(());
         }
@@ -133,7 +133,8 @@ impl Gather<'_> {
     /// Adds a certificate's signatures. If the certificate is malformed (`None`) or a signature is
     /// invalid, the whole message is rejected.
     pub(super) fn whole(&mut self, checks: Option<Vec<Check>>) -> Result<(), Stop> {
-        let checks = checks.ok_or(Stop::Because("Q4: no quorum of different members in order"))?;
+        let checks =
+            checks.ok_or(Stop::Because("Q4: the signers are not a sorted quorum of distinct members"))?;
         checks.into_iter().for_each(|check| self.push(check, Item::Whole));
         Ok(())
     }

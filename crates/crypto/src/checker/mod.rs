@@ -42,7 +42,7 @@ pub struct Rejected {
 
 impl Rejected {
     /// The reason given when a header's membership change is not allowed or lacks valid signatures.
-    pub const INVALID_CHANGE: &'static str = "H5: a change without its signatures, or with a used key";
+    pub const INVALID_CHANGE: &'static str = "H5: a membership change lacks signatures or reuses a key";
 
     /// Creates a rejection without evidence.
     #[must_use]
@@ -84,7 +84,9 @@ impl Pending {
     /// Returns the message, which is still unverified.
     #[must_use]
     pub fn message(&self) -> &Message {
-        self.0.message.as_ref().unwrap_or_else(|| unreachable!("it leaves with its verdicts"))
+        self.0.message.as_ref().unwrap_or_else(|| {
+            unreachable!("a message is finished only after all of its signatures are checked")
+        })
     }
 }
 
@@ -208,7 +210,7 @@ impl Checker {
     /// # Panics
     /// Panics unless there is exactly one verdict per signature.
     pub fn finish(&mut self, pending: Pending, verdicts: &[bool]) -> Result<Vouched, Rejected> {
-        assert_eq!(verdicts.len(), pending.count(), "one verdict for each check");
+        assert_eq!(verdicts.len(), pending.count(), "there is one result for each signature check");
         let Pending(mut open) = pending;
         self.known.insert_good(&open.names, verdicts);
         let outcome = finish::finish(&mut open, verdicts);

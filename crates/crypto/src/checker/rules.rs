@@ -60,7 +60,7 @@ pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Dig
     // bytes and the committee.
     if !is_header_allowed(&signed.body, gather.keyring.quorum(), gather.keyring.epoch()) {
         return Err(doomed(
-            "N8: a header that no rule allows",
+            "N8: the header is invalid",
             gather.keyring.check_digest(&signed.body, id, &signed.signature),
             Evidence::Header(Box::new(signed.clone())),
         ));
@@ -87,7 +87,7 @@ fn change(gather: &mut Gather<'_>, header: &Header) -> Result<(), Stop> {
 fn doomed(why: &'static str, check: Option<Check>, evidence: Evidence) -> Stop {
     match check {
         Some(check) => Stop::Doomed { why, evidence: Box::new(evidence), check: Box::new(check) },
-        None => Stop::Because("M4: the signer is no member"),
+        None => Stop::Because("M4: the signer is not a member"),
     }
 }
 
@@ -99,7 +99,10 @@ fn is_for(vote: &Vote, header: &SignedHeader, id: &Digest) -> bool {
 fn proposal(gather: &mut Gather<'_>, propose: &Propose) -> Result<(), Stop> {
     let id = header(gather, &propose.header)?;
     let vote = &propose.prepare;
-    require(vote.body.replica == propose.header.body.leader, "M4: the leader's own PREPARE is another's")?;
+    require(
+        vote.body.replica == propose.header.body.leader,
+        "M4: the leader's PREPARE is signed by another replica",
+    )?;
     require(is_for(&vote.body, &propose.header, &id), "N4: the leader's PREPARE is not for its header")?;
     data::named_batches(&propose.header.body, &propose.batches, true)?;
     gather.signed(vote)?;
@@ -114,13 +117,13 @@ fn prepare_vote(gather: &mut Gather<'_>, prepare: &Prepare) -> Result<(), Stop> 
     // leader.
     let id = header(gather, &prepare.header)?;
     let fits = is_for(&prepare.vote.body, &prepare.header, &id);
-    require(fits, "N4: the PREPARE is not for the header beside it")?;
+    require(fits, "N4: the PREPARE does not match the attached header")?;
     gather.signed(&prepare.vote)
 }
 
 fn commit_vote(gather: &mut Gather<'_>, vote: &Signed<Vote>) -> Result<(), Stop> {
-    require(vote.body.phase == Phase::Commit, "Q4: a COMMIT of the other phase")?;
-    require(vote.body.sequence.0 > 0, "Q4: a vote for genesis")?;
+    require(vote.body.phase == Phase::Commit, "Q4: the COMMIT has the wrong phase")?;
+    require(vote.body.sequence.0 > 0, "Q4: the vote is for the genesis block")?;
     gather.signed(vote)
 }
 
@@ -133,7 +136,7 @@ fn is_claimed(base: &Base, certificate: Option<&Certificate>, rank: Rank, id: &D
         None => rank == base.rank() && *id == base.id,
         Some(certificate) => certificate.rank() == rank && certificate.id == *id,
     };
-    require(holds, "V16: the certificate is not the claimed one")
+    require(holds, "V16: the certificate does not match the claim")
 }
 
 fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop> {
@@ -141,7 +144,7 @@ fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop>
     if !head.is_allowed() {
         let check = keyring.check_signed(&change.head);
         return Err(doomed(
-            "V16: a head that no rule allows",
+            "V16: the view change statement is invalid",
             check,
             Evidence::ViewChange(change.head.clone()),
         ));
@@ -149,7 +152,7 @@ fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop>
     // V16: the attached certificates are not covered by the head's signature, so a wrong one
     // rejects the message without incriminating anyone.
     let fits = change.timeout.view.next() == head.view;
-    require(fits, "V12: the suspicions are not of the view before")?;
+    require(fits, "V12: the timeout certificate is not for the previous view")?;
     is_claimed(gather.base, change.certificate.as_ref(), head.rank, &head.id)?;
     gather.signed(&change.head)?;
     gather.whole(keyring.checks_of_timeout(&change.timeout))?;
@@ -164,10 +167,10 @@ fn new_view(gather: &mut Gather<'_>, opening: &NewView) -> Result<(), Stop> {
     if !body.is_allowed(keyring.quorum()) {
         let check = keyring.check_signed(&opening.signed);
         let evidence = Evidence::NewView(Box::new(opening.signed.clone()));
-        return Err(doomed("V19: an opening that no rule allows", check, evidence));
+        return Err(doomed("V19: the NEWVIEW is invalid", check, evidence));
     }
     // V19: the certificate is valid and equals the maximum (rank, id) over the heads.
-    let (rank, id) = body.base().ok_or(Stop::Because("V19: an opening without heads"))?;
+    let (rank, id) = body.base().ok_or(Stop::Because("V19: the NEWVIEW has no view change statements"))?;
     is_claimed(gather.base, opening.certificate.as_ref(), rank, &id)?;
     gather.signed(&opening.signed)?;
     for head in body.heads.iter() {
@@ -181,19 +184,22 @@ fn new_view(gather: &mut Gather<'_>, opening: &NewView) -> Result<(), Stop> {
 
 fn leader_lives(gather: &mut Gather<'_>, heartbeat: &Signed<Heartbeat>) -> Result<(), Stop> {
     let leader = gather.keyring.quorum().leader(heartbeat.body.view);
-    require(heartbeat.body.replica == leader, "T3: a heartbeat of one that does not lead")?;
+    require(heartbeat.body.replica == leader, "T3: the heartbeat is not from the leader")?;
     gather.signed(heartbeat)
 }
 
 fn question(gather: &mut Gather<'_>, fetch: &Signed<Fetch>) -> Result<(), Stop> {
     if let Fetch::Range { first, last, .. } = &fetch.body {
-        require(first.0 > 0 && first <= last, "C5: a range that is none")?;
+        require(first.0 > 0 && first <= last, "C5: the requested range is invalid")?;
     }
     gather.signed(fetch)
 }
 
 fn words(gather: &mut Gather<'_>, reminder: &Reminder) -> Result<(), Stop> {
-    require(reminder.signer().is_some(), "D22: not the words of one member, each in its place")?;
+    require(
+        reminder.signer().is_some(),
+        "D22: the reminder's messages have different signers or the wrong kinds",
+    )?;
     for vote in [&reminder.prepare, &reminder.commit].into_iter().flatten() {
         gather.signed(vote)?;
     }
@@ -202,8 +208,12 @@ fn words(gather: &mut Gather<'_>, reminder: &Reminder) -> Result<(), Stop> {
 
 fn evidence(gather: &mut Gather<'_>, proof: &Evidence) -> Result<(), Stop> {
     let keyring = gather.keyring;
-    require(proof.charge(keyring.quorum(), keyring.epoch()).is_some(), "X2: evidence that proves nothing")?;
-    let checks = checks_of_evidence(keyring, proof).ok_or(Stop::Because("M4: the accused is no member"))?;
+    require(
+        proof.charge(keyring.quorum(), keyring.epoch()).is_some(),
+        "X2: the evidence does not prove misbehaviour",
+    )?;
+    let checks =
+        checks_of_evidence(keyring, proof).ok_or(Stop::Because("M4: the accused replica is not a member"))?;
     gather.whole(Some(checks))
 }
 

@@ -13,19 +13,19 @@ fn a_proposal_and_its_parts_fit_together() {
     let other = world.header(0, 1, Digest::ZERO, &[]);
     let mut wrong = good.clone();
     wrong.prepare = world.vote(Phase::Prepare, &good.header.body, 2);
-    assert!(why(checker.check(Message::Propose(Box::new(wrong)))).contains("another's"));
+    assert!(why(checker.check(Message::Propose(Box::new(wrong)))).contains("another replica"));
     let mut wrong = good.clone();
     wrong.prepare = world.vote(Phase::Prepare, &other.body, 0);
     assert!(why(checker.check(Message::Propose(Box::new(wrong)))).contains("not for its header"));
     let mut wrong = good.clone();
     wrong.batches = BoundedVec::new(vec![world.batch(vec![world.request(9, 2, b"b")])]).unwrap();
-    assert!(why(checker.check(Message::Propose(Box::new(wrong)))).contains("does not name"));
+    assert!(why(checker.check(Message::Propose(Box::new(wrong)))).contains("do not match the header"));
     let mut without = good;
     without.batches = BoundedVec::default();
     assert!(checker.check(Message::Propose(Box::new(without))).is_ok(), "batches may follow later");
     let vote = world.vote(Phase::Prepare, &other.body, 2);
     let echo = Prepare { vote, header: world.header(0, 1, world.committee.genesis_id(), &[]) };
-    assert!(why(checker.check(Message::Prepare(Box::new(echo)))).contains("header beside it"));
+    assert!(why(checker.check(Message::Prepare(Box::new(echo)))).contains("attached header"));
 }
 
 // D22: a reminder shows the words of one member, each in its place and under its own signature.
@@ -43,7 +43,7 @@ fn a_reminder_holds_the_words_of_one_member() {
     }
     let mut forged = good;
     forged.commit.as_mut().unwrap().signature.0[3] ^= 1;
-    assert!(why(check(forged)).contains("bad signature"));
+    assert!(why(check(forged)).contains("invalid signature"));
 }
 
 // Faults: F-M09, F-M18, F-R10, F-R11, F-R12
@@ -149,7 +149,10 @@ fn a_prepare_stands_beside_its_own_header_in_everything() {
     let echo = |vote| Message::Prepare(Box::new(Prepare { vote: world.sign(vote), header: header.clone() }));
     assert!(world.checker().check(echo(right)).is_ok());
     for vote in wrong {
-        assert!(why(world.checker().check(echo(vote))).contains("N4: the PREPARE is not for"), "{vote:?}");
+        assert!(
+            why(world.checker().check(echo(vote))).contains("N4: the PREPARE does not match"),
+            "{vote:?}"
+        );
     }
 }
 

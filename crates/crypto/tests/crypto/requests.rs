@@ -188,5 +188,5 @@ fn a_key_that_is_no_point_is_found_by_its_signature_alone() {
     let relay = Message::Relay(BoundedVec::new(vec![request.clone()]).unwrap());
     assert_eq!(world.checker().prepare(relay.clone()).unwrap().checks().len(), 2);
     assert!(world.checker().check(relay).unwrap().message.is_none());
-    assert!(world.checker().check_request(request).unwrap_err().why.contains("bad signature"));
+    assert!(world.checker().check_request(request).unwrap_err().why.contains("invalid signature"));
 }

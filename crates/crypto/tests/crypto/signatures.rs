@@ -47,7 +47,7 @@ fn a_signature_is_valid_in_no_other_cluster_epoch_or_kind() {
     let commit = Signed { body: Vote { phase: Phase::Commit, ..prepare.body }, signature: prepare.signature };
     assert!(world.checker().check(Message::Commit(commit)).is_err());
     let mut checker = world.checker();
-    assert!(why(checker.check(Message::Commit(prepare))).contains("other phase"));
+    assert!(why(checker.check(Message::Commit(prepare))).contains("wrong phase"));
 }
 
 // Faults: F-R08
@@ -58,10 +58,10 @@ fn the_index_in_the_body_decides_whose_key_counts() {
     let body = Suspect { view: View(0), replica: ReplicaId(1) };
     assert!(checker.check(Message::Suspect(world.sign_as(2, body))).is_err(), "M4: signed by another");
     let stranger = Suspect { view: View(0), replica: ReplicaId(4) };
-    assert!(why(checker.check(Message::Suspect(world.sign_as(0, stranger)))).contains("no member"));
+    assert!(why(checker.check(Message::Suspect(world.sign_as(0, stranger)))).contains("not a member"));
     let heartbeat =
         Heartbeat { view: View(0), proposed: Sequence(0), committed: Sequence(0), replica: ReplicaId(1) };
-    assert!(why(checker.check(Message::Heartbeat(world.sign(heartbeat)))).contains("does not lead"));
+    assert!(why(checker.check(Message::Heartbeat(world.sign(heartbeat)))).contains("not from the leader"));
 }
 
 // M7: a header comes back in each PREPARE. It is known by all of it, its signature included, and
@@ -80,12 +80,12 @@ fn a_header_that_comes_back_is_known_as_it_was_and_no_other() {
     let mut altered = header.clone();
     altered.body.time = WallTime(77);
     for bad in [&forged, &altered, &forged] {
-        assert!(why(checker.check(echo(bad, 1))).contains("bad signature"));
+        assert!(why(checker.check(echo(bad, 1))).contains("invalid signature"));
     }
     let later = world.header(0, 17, header.body.id(), &[]);
     let vote = world.vote(Phase::Prepare, &later.body, 2);
     let mixed = Message::Prepare(Box::new(Prepare { vote, header: header.clone() }));
-    assert!(why(checker.check(mixed)).contains("header beside it"));
+    assert!(why(checker.check(mixed)).contains("attached header"));
     // Others are known by now, and the first one's signature is remembered all the same.
     assert!(checker.check(echo(&later, 2)).is_ok());
     assert_eq!(checker.prepare(echo(&header, 3)).unwrap().checks().len(), 1);
@@ -93,7 +93,7 @@ fn a_header_that_comes_back_is_known_as_it_was_and_no_other() {
     let mut leader = world.checker();
     leader.remember_own(&propose);
     for _ in 0..2 {
-        assert!(why(leader.check(echo(&forged, 1))).contains("bad signature"));
+        assert!(why(leader.check(echo(&forged, 1))).contains("invalid signature"));
         // The vote was found good beside the forged header, so nothing at all is open.
         assert_eq!(leader.prepare(echo(&header, 1)).unwrap().checks().len(), 0);
         assert!(leader.check(echo(&later, 2)).is_ok());

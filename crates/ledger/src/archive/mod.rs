@@ -52,7 +52,7 @@ fn place(table: &'static str, bytes: &[u8]) -> Result<Sequence, ExecutionError> 
     let place = bytes.try_into().map(|bytes| Sequence(u64::from_be_bytes(bytes)));
     place.map_err(|_| ExecutionError::Archive {
         table,
-        reason: format!("a block's place has 8 bytes and not {}", bytes.len()),
+        reason: format!("a block location must have 8 bytes, but has {}", bytes.len()),
     })
 }
 

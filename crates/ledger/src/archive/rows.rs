@@ -59,7 +59,7 @@ pub(super) fn take(
 /// Returns a block's encoding and the number of its rows after the first.
 fn joined(now: &dyn ArchiveSnapshot, sequence: Sequence) -> Result<Option<(Vec<u8>, u32)>, ExecutionError> {
     let Some(mut bytes) = now.get(BLOCKS, &key(sequence))? else { return Ok(None) };
-    let more = bytes.first_chunk::<COUNT_BYTES>().ok_or_else(|| damaged("a block without its head"))?;
+    let more = bytes.first_chunk::<COUNT_BYTES>().ok_or_else(|| damaged("a block's header is missing"))?;
     let more = u32::from_le_bytes(*more);
     bytes.drain(..COUNT_BYTES);
     for number in 0..more {

@@ -195,7 +195,7 @@ impl Executor {
         }
         // Build the full Merkle tree, because each operation's client needs a proof.
         let (results, tree, alarms) = (run.results, Tree::new(run.leaves), run.alarms);
-        debug_assert_eq!(id, header.id(), "the identity is that of this block");
+        debug_assert_eq!(id, header.id(), "the executed block's ID belongs to this block");
         let (executed, is_checkpoint) = self.executed.next(id, &block.header, &self.config.parameters);
         self.executed = executed;
         self.store.end_block();

@@ -48,7 +48,7 @@ impl<A: Application> Sandbox<A> {
     #[must_use]
     pub fn new(application: A) -> Self {
         let Ok(Some(store)) = Store::open(Box::new(MemoryBackend::new()), HashMemo::default()) else {
-            unreachable!("an empty backend in memory opens");
+            unreachable!("an empty in-memory backend always opens");
         };
         let nobody = PublicKey::default();
         let context = Context {
@@ -122,7 +122,7 @@ impl<A: Application> Sandbox<A> {
                 }
                 done.answer
             }
-            Err(_) => unreachable!("a backend in memory does not fail"),
+            Err(_) => unreachable!("an in-memory backend never fails"),
         }
     }
 
@@ -133,7 +133,7 @@ impl<A: Application> Sandbox<A> {
     #[must_use]
     pub fn query(&self, question: &[u8]) -> Answer {
         let Ok(answer) = ask(&self.application, &self.store, question) else {
-            unreachable!("a backend in memory does not fail");
+            unreachable!("an in-memory backend never fails");
         };
         answer
     }

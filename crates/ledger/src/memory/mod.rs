@@ -132,7 +132,7 @@ impl MemoryBackend {
     /// first.
     fn refuse_during_commit(&self) -> Result<(), BackendError> {
         if self.asks_left.is_some() {
-            return Err(BackendError("it was asked for more than reading during a commit".into()));
+            return Err(BackendError("only reads are allowed during a commit".into()));
         }
         Ok(())
     }

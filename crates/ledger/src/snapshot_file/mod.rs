@@ -46,21 +46,22 @@ struct Part {
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
     /// The file is not a snapshot.
-    #[error("it is no snapshot: `outvote snapshot save` makes them")]
+    #[error("it is not a snapshot file: create one with `outvote snapshot save`")]
     Foreign,
     /// The file was written by a newer version of the program.
     #[error(
-        "it has format {found}, and this program reads format {SNAPSHOT_FORMAT}: use the newer program that wrote it"
+        "it has format {found}, but this program reads format {SNAPSHOT_FORMAT}: use the newer program \
+         that wrote it"
     )]
     Newer {
         /// The file's format version.
         found: u32,
     },
     /// The file is truncated.
-    #[error("it is cut short: copy it again from where it was saved")]
+    #[error("it is truncated: copy the original file again")]
     Cut,
     /// The file has been modified or corrupted.
-    #[error("it was changed or damaged ({what}): copy it again from where it was saved")]
+    #[error("it was modified or damaged ({what}): copy the original file again")]
     Damaged {
         /// A description of the problem.
         what: String,

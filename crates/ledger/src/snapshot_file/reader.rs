@@ -35,12 +35,12 @@ impl<R: Read> SnapshotReader<R> {
         read_format(&mut from)?;
         let head: SnapshotHead = match read(&mut from, HEAD_BYTES_MAX)? {
             Some(head) => head,
-            None => return Err(damaged("no head")),
+            None => return Err(damaged("the header is missing")),
         };
         if head.buckets.len() != STATE_BUCKETS
             || state_root(&head.buckets) != head.record.checkpoint.state_root
         {
-            return Err(damaged("buckets that are not those of the signed root"));
+            return Err(damaged("the buckets do not match the signed state root"));
         }
         Ok(Self { from, head, bucket: 0, last: Vec::new(), sums: vec![LtHash::default(); STATE_BUCKETS] })
     }
@@ -64,18 +64,18 @@ impl<R: Read> SnapshotReader<R> {
             self.end_buckets_before(STATE_BUCKETS)?;
             return match self.from.read(&mut [0])? {
                 0 => Ok(None),
-                _ => Err(damaged("bytes behind its end")),
+                _ => Err(damaged("there are extra bytes at the end")),
             };
         };
         if usize::from(bucket) < self.bucket || pairs.is_empty() {
-            return Err(damaged("parts out of order"));
+            return Err(damaged("the parts are out of order"));
         }
         self.end_buckets_before(bucket.into())?;
         let mut found = Vec::with_capacity(pairs.len());
         for (key, value) in pairs.into_inner() {
             let key = key.into_inner();
             if self.last >= key || !layout::is_digested(&key) || bucket_of(&key) != bucket {
-                return Err(damaged("a key that does not belong there"));
+                return Err(damaged("a key is in the wrong bucket"));
             }
             self.sums[self.bucket].add(&key, &value);
             self.last.clone_from(&key);
@@ -88,7 +88,7 @@ impl<R: Read> SnapshotReader<R> {
     fn end_buckets_before(&mut self, next: usize) -> Result<(), SnapshotError> {
         while self.bucket < next {
             if self.sums[self.bucket].digest() != self.head.buckets[self.bucket] {
-                return Err(damaged("a bucket that is not the signed one"));
+                return Err(damaged("a bucket does not match its signed digest"));
             }
             self.bucket += 1;
             self.last.clear();
@@ -136,7 +136,7 @@ fn read<T: BorshDeserialize>(from: &mut impl Read, bytes_max: u32) -> Result<Opt
         return Ok(None);
     }
     if length > bytes_max {
-        return Err(damaged("a part that is too long"));
+        return Err(damaged("a part is too long"));
     }
     let length = usize::try_from(length).unwrap_or(usize::MAX);
     let mut bytes = Vec::new();

@@ -24,7 +24,7 @@ pub fn write_snapshot(
         let (mut after, mut is_last) = (Blob::<MAX_KEY_BYTES>::default(), false);
         while !is_last {
             let Data::Bucket { pairs, last, .. } = state.chunk(bucket, &after)? else {
-                return Err(damaged("a chunk that is none"));
+                return Err(damaged("a chunk is invalid"));
             };
             is_last = last;
             if let Some((key, _)) = pairs.last() {
@@ -41,7 +41,7 @@ pub fn write_snapshot(
 /// Writes a length-prefixed value and returns the number of bytes written.
 fn write(to: &mut impl Write, value: &impl BorshSerialize) -> Result<u64, SnapshotError> {
     let bytes = encode(value);
-    let length = u32::try_from(bytes.len()).map_err(|_| damaged("a part beyond 4 GiB"))?;
+    let length = u32::try_from(bytes.len()).map_err(|_| damaged("a part exceeds 4 GiB"))?;
     to.write_all(&length.to_le_bytes())?;
     to.write_all(&bytes)?;
     Ok(4 + u64::from(length))

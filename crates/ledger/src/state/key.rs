@@ -31,7 +31,7 @@ enum Whole {
 
 // Keep a key within half a cache line, so that many can be compared per memory access.
 const _: () =
-    assert!(size_of::<Key>() <= 32, "there is no more to a key than its head, and where the rest is");
+    assert!(size_of::<Key>() <= 32, "a key consists only of its inline prefix and a pointer to the rest");
 
 impl Key {
     /// Creates a key by concatenating `parts`.

@@ -106,7 +106,7 @@ impl Assembly {
     /// and the complete piece must match the expected digest.
     pub(crate) fn take(&mut self, pairs: &[Pair], is_last: bool) -> Chunk {
         if pairs.is_empty() && !is_last {
-            return Chunk::Lie("a chunk without pairs that is not the last");
+            return Chunk::Lie("an empty chunk before the last one");
         }
         let mut is_through = is_last;
         for (key, value) in pairs {
@@ -114,7 +114,7 @@ impl Assembly {
                 return Chunk::Lie("keys out of order");
             }
             if !layout::is_digested(key) || bucket_of(key) != self.piece.bucket {
-                return Chunk::Lie("a key of another bucket");
+                return Chunk::Lie("a key from another bucket");
             }
             if self.piece.until.as_ref().is_some_and(|until| **until < **key) {
                 // The remaining pairs belong to the next part.
@@ -129,7 +129,7 @@ impl Assembly {
         if self.sum.digest() == self.piece.digest || planted::is_on(Bug::BucketUnchecked) {
             Chunk::Complete
         } else {
-            Chunk::Lie("a bucket with another digest")
+            Chunk::Lie("a bucket with the wrong digest")
         }
     }
 

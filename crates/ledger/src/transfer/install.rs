@@ -112,7 +112,7 @@ impl Executor {
         pairs: Vec<(Vec<u8>, Value)>,
         sum: LtHash,
     ) -> Result<(), ExecutionError> {
-        assert!(self.installing.is_some(), "a bucket is installed only under the mark of a transfer");
+        assert!(self.installing.is_some(), "a bucket can be installed only during a state transfer");
         self.refuse_if_stopped()?;
         let written = self.try_install_bucket(bucket, pairs);
         self.stop_on_error(written)?;

@@ -52,7 +52,7 @@ fn open(bench: &Bench) -> Result<Executor, ExecutionError> {
 fn assert_damaged(error: &ExecutionError, expected: &'static str) {
     assert_eq!(*error, ExecutionError::Damaged { what: expected });
     let text = error.to_string();
-    assert!(text.contains(expected) && text.contains("move data/state.redb away, and keep it"), "{text}");
+    assert!(text.contains(expected) && text.contains("move data/state.redb away and keep it"), "{text}");
 }
 
 // B4, E11
@@ -67,10 +67,10 @@ fn a_damaged_row_that_every_start_reads_is_named_and_nothing_is_changed() {
     };
     let bench = used();
     for (row, what) in [
-        (FORMAT, "the format's number"),
+        (FORMAT, "the format version"),
         (GENESIS, "the genesis"),
         (EXECUTED, "the executed block"),
-        (INSTALLING, "the mark of a state transfer"),
+        (INSTALLING, "the state transfer marker"),
         (SUMS, "a bucket's digest"),
     ] {
         let before = bench.backend.get(row).unwrap();
@@ -135,7 +135,7 @@ fn a_session_with_counts_that_nobody_writes_is_damaged_and_never_counted_on() {
 #[test]
 fn a_state_of_another_format_is_refused_with_the_cure_and_nothing_is_changed() {
     // Where an older one is taken away everywhere, nobody has the state any more.
-    let older = "on one replica after the other, move data/state.redb away";
+    let older = "move data/state.redb away on one replica at a time";
     for (format, cure) in [(4u32, "newer program"), (u32::MAX, "newer program"), (2, older)] {
         let bench = used();
         put(&bench.backend, FORMAT, Some(&encode(&format)));

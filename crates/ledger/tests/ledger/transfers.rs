@@ -78,13 +78,13 @@ fn each_kind_of_lie_is_named_at_once_and_the_honest_peers_suffice() {
     // C6, fault F-S21
     type Change = fn(&mut u16, &mut Vec<(Vec<u8>, Vec<u8>)>, &mut bool);
     let lies: [(&str, Change); 7] = [
-        ("a bucket with another digest", |_, pairs, _| pairs[0].1.push(1)),
-        ("a bucket with another digest", |_, pairs, _| drop(pairs.pop())),
-        ("a bucket with another digest", |_, pairs, _| pairs.clear()),
+        ("a bucket with the wrong digest", |_, pairs, _| pairs[0].1.push(1)),
+        ("a bucket with the wrong digest", |_, pairs, _| drop(pairs.pop())),
+        ("a bucket with the wrong digest", |_, pairs, _| pairs.clear()),
         ("keys out of order", |_, pairs, _| pairs.push(pairs[0].clone())),
-        ("a key of another bucket", |_, pairs, _| pairs[0].0.push(1)),
-        ("a key of another bucket", |_, pairs, _| pairs[0].0 = b"\x00mexecuted".to_vec()),
-        ("a chunk without pairs that is not the last", |_, pairs, last| {
+        ("a key from another bucket", |_, pairs, _| pairs[0].0.push(1)),
+        ("a key from another bucket", |_, pairs, _| pairs[0].0 = b"\x00mexecuted".to_vec()),
+        ("an empty chunk before the last one", |_, pairs, last| {
             pairs.clear();
             *last = false;
         }),

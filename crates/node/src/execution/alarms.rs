@@ -11,7 +11,7 @@ pub(crate) fn raise(sequence: Sequence, alarm: &Alarm) {
                 sequence = sequence.0,
                 position,
                 message,
-                "the application panicked; the operation was refused"
+                "the application panicked, so the operation was rejected"
             );
         }
         Alarm::NotDeterministic { position, what } => {

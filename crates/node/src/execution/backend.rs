@@ -32,7 +32,7 @@ const TURNS: u16 = 4;
 /// A checkpoint counts as large from this many state rows plus KiB of blocks. Smaller ones are
 /// written within milliseconds.
 const LONG_ROWS: usize = 4096;
-const LOST: &str = "an earlier commit broke off";
+const LOST: &str = "an earlier commit was interrupted";
 
 /// Returns how long this replica delays writing a large checkpoint. All replicas have the same data
 /// to write, but a client needs only `f + 1` replies and a block needs only a quorum of votes. It
@@ -245,7 +245,8 @@ impl Backend for RedbBackend {
     }
 
     fn is_marked(&self) -> Result<bool, BackendError> {
-        let store = self.store.writer().ok_or_else(|| failed("it was asked for its mark during a commit"))?;
+        let store =
+            self.store.writer().ok_or_else(|| failed("the state marker cannot be read during a commit"))?;
         store.is_marked().map_err(failed)
     }
 

@@ -25,7 +25,7 @@ pub(crate) enum CommitError<E> {
     #[error(transparent)]
     Failed(E),
     /// The commit thread has died and the writer is lost, so no further commits are possible.
-    #[error("the thread that commits broke off")]
+    #[error("the commit thread stopped unexpectedly")]
     BrokeOff,
 }
 

@@ -233,9 +233,10 @@ impl ExecutionThread {
                 Output::Digest { sequence, digest } => self.status.set_digest(sequence, digest),
                 Output::FetchBegins { checkpoint: Sequence(0), .. } => {
                     tracing::error!(
-                        "this replica does not have the state with which its cluster began, so it waits for the members' next \
-                         checkpoint. If they have none yet, stop it, delete its data/state.redb (which is still empty), and run \
-                         `outvote snapshot restore FILE`"
+                        "this replica lacks the snapshot from which its cluster started, so it is \
+                         waiting for the other replicas' next checkpoint. If they have none yet, stop \
+                         it, delete its data/state.redb (which is still empty), and run `outvote \
+                         snapshot restore FILE`"
                     );
                     self.status.set_repairing(true);
                 }
@@ -254,12 +255,12 @@ impl ExecutionThread {
     fn tell_ordering(&mut self, told: FromLedger) {
         match &told {
             FromLedger::StateInstalled { certificate, .. } => {
-                tracing::info!(checkpoint = certificate.sequence.0, "the state is installed");
+                tracing::info!(checkpoint = certificate.sequence.0, "installed the fetched state");
                 self.status.set_repairing(false);
             }
             FromLedger::StateKept { header } => {
                 let executed = header.as_ref().map_or(0, |header| header.body.sequence.0);
-                tracing::info!(executed, "no state is fetched; the own one goes on");
+                tracing::info!(executed, "state transfer cancelled; continuing from the local state");
                 self.status.set_repairing(false);
             }
             _ => {}

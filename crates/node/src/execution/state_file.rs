@@ -19,7 +19,7 @@ pub(crate) fn open_state(
 ) -> Result<StateStore, NodeError> {
     let path = folder.state_path();
     if !path.try_exists().unwrap_or(true) {
-        may_begin_anew("is not there")?;
+        may_begin_anew("is missing")?;
         return Ok(StateStore::open(path, options)?);
     }
     let error = match StateStore::open(&path, options) {
@@ -30,13 +30,16 @@ pub(crate) fn open_state(
         may_begin_anew(&format!("is damaged ({what})"))?;
     }
     let Some(aside) = folder.set_state_aside()? else {
-        tracing::error!("this is not the first time, and state.redb.damaged is still there: check the disk");
+        tracing::error!(
+            "the state database is damaged again, and state.redb.damaged from last time still exists: \
+                check the disk"
+        );
         return Err(error.into());
     };
     tracing::error!(
         %error,
         set_aside = %aside.display(),
-        "the state database is damaged; a new one is filled from the log, and from the other replicas where there are any"
+        "the state database is damaged; rebuilding it from the log and from any other replicas"
     );
     Ok(StateStore::open(path, options)?)
 }

@@ -62,7 +62,7 @@ impl IntoResponse for ApiError {
 /// Returns a 503 response with a `Retry-After` header, for a shared resource that is temporarily
 /// exhausted.
 pub(crate) fn busy(message: &str) -> Response {
-    let error = ApiError::unavailable(message, "try again in a few seconds, or at another replica");
+    let error = ApiError::unavailable(message, "try again in a few seconds, or use another replica");
     ([(header::RETRY_AFTER, RETRY_SECONDS)], error).into_response()
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn method_not_allowed() -> ApiError {
     ApiError::new(
         StatusCode::METHOD_NOT_ALLOWED,
         "method-not-allowed",
-        "this route does not take this method",
+        "this route does not support this HTTP method",
         "see /openapi.json for the routes",
     )
 }
@@ -88,14 +88,14 @@ pub(crate) async fn in_our_shape(response: Response) -> Response {
     }
     let (code, message, hint) = match status {
         StatusCode::PAYLOAD_TOO_LARGE => {
-            ("body-too-large", "the request's body is too long", "a signed request has at most 1 MiB")
+            ("body-too-large", "the request body is too large", "a signed request may have at most 1 MiB")
         }
         StatusCode::GATEWAY_TIMEOUT => {
-            ("timeout", "the answer took too long", "try again, or ask another replica")
+            ("timeout", "the request timed out", "try again, or use another replica")
         }
         StatusCode::NOT_FOUND => return super::no_such_route().into_response(),
         StatusCode::METHOD_NOT_ALLOWED => return method_not_allowed().into_response(),
-        _ => ("bad-request", "the request cannot be understood", "see /openapi.json for the routes"),
+        _ => ("bad-request", "the request is malformed", "see /openapi.json for the routes"),
     };
     let mut shaped = ApiError::new(status, code, message, hint).into_response();
     if let Some(allow) = response.headers().get(header::ALLOW) {

@@ -136,8 +136,9 @@ fn listed(entry: &str) -> Option<String> {
     let host = named(entry);
     if host.is_none() {
         tracing::warn!(
-            "network.http_hosts: {entry:?} is no host name that browsers send, and lets nobody in. Name each host alone, such as \
-             \"chat.example.org\", and one with other letters as browsers do: it begins with xn--"
+            "network.http_hosts: {entry:?} is not a host name that a browser would send, so it matches \
+             no request. Give only the host, such as \"chat.example.org\", and write international \
+             names in Punycode (xn--)"
         );
     }
     host
@@ -170,10 +171,10 @@ fn is_for_another_site(headers: &HeaderMap) -> bool {
 fn foreign_host(host: Option<&Authority>) -> ApiError {
     let (message, hint) = match host.map(Authority::host) {
         Some(name) => (
-            format!("this replica is not served under the name {name}"),
-            format!("open it by its address, or {}", add(name)),
+            format!("this replica does not accept requests for the host name {name}"),
+            format!("use its IP address, or {}", add(name)),
         ),
-        None => ("the request names no host".into(), "send one header `Host`, as browsers do".into()),
+        None => ("the request has no valid Host header".into(), "send exactly one `Host` header".into()),
     };
     ApiError::new(StatusCode::FORBIDDEN, "host-not-allowed", message, hint)
 }
@@ -181,12 +182,12 @@ fn foreign_host(host: Option<&Authority>) -> ApiError {
 fn foreign_origin(origin: Option<&Origin>) -> ApiError {
     let (message, hint) = match origin {
         Some(Origin { host, .. }) => (
-            format!("pages of {host} may not use this replica"),
-            format!("if it is your own proxy, {}", add(host)),
+            format!("cross-origin requests from {host} are not allowed"),
+            format!("if that is your own proxy, {}", add(host)),
         ),
         None => (
-            "pages of other sites may not use this replica".into(),
-            "open the replica's own page, or its proxy's".into(),
+            "cross-origin requests are not allowed".into(),
+            "open the web app from this replica or its proxy".into(),
         ),
     };
     ApiError::new(StatusCode::FORBIDDEN, "origin-not-allowed", message, hint)

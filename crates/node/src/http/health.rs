@@ -58,7 +58,9 @@ pub(crate) fn is_asked_for(request: &Request) -> bool {
 pub(crate) async fn first(request: Request, next: Next) -> Response {
     let is_for_health = request.extensions().get::<Caller>().is_some_and(|caller| caller.is_for_health);
     if is_for_health && !is_asked_for(&request) {
-        return error::busy("all places are taken, or all that your address may have");
+        return error::busy(
+            "the connection limit of this replica, or the limit for your address, is reached",
+        );
     }
     next.run(request).await
 }
@@ -69,7 +71,8 @@ pub(crate) async fn livez() -> &'static str {
 }
 
 pub(crate) fn about_readyz() -> Route {
-    let about = "The replica can serve: caught up, a quorum reachable, and waiting work commits; else 503";
+    let about = "Readiness check: succeeds if the replica is caught up, can reach a quorum and commits pending \
+            requests; otherwise returns 503";
     Route::text(about, "text/plain")
 }
 
@@ -79,11 +82,11 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
     let report = health.handle.report();
     if report.standing != "member" {
         let what = match report.standing {
-            "behind" => "this replica copies what it has missed before the members changed",
-            "newcomer" => "this node is no member yet",
-            _ => "this node is no member any more",
+            "behind" => "this replica is fetching the blocks that it missed before a membership change",
+            "newcomer" => "this node is not a member yet",
+            _ => "this node is no longer a member",
         };
-        return Err(ApiError::unavailable(what, "ask another replica"));
+        return Err(ApiError::unavailable(what, "use another replica"));
     }
     let (here, away): (Vec<_>, Vec<_>) = report.replicas.iter().partition(|replica| replica.reachable);
     // The replica's own entry is filled in by its first report, after its log has been recovered.
@@ -93,33 +96,39 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
     if here.len() < report.quorum {
         let away: Vec<String> = away.iter().map(|replica| replica.id.to_string()).collect();
         let message = format!(
-            "{} of {} replicas are reachable, {} are needed: nothing comes from replica {}",
+            "{} of {} replicas are reachable, but {} are needed: no messages from replica {}",
             here.len(),
             report.n,
             report.quorum,
             away.join(" and ")
         );
-        let cure = "start the others, or see `outvote doctor`; if this replica's address has changed, announce \
-             it with `outvote committee address HOST:PORT`";
+        let cure = "start the other replicas, or run `outvote doctor`; if this replica's address has changed, \
+                announce it with `outvote committee address HOST:PORT`";
         return Err(ApiError::unavailable(message, cure));
     }
     if me.repairing {
-        return Err(ApiError::unavailable("this replica repairs its state", "ask another replica meanwhile"));
+        return Err(ApiError::unavailable(
+            "this replica is repairing its state",
+            "use another replica in the meantime",
+        ));
     }
     if me.disk_stuck {
-        let message = "this replica's disk does not finish a write";
+        let message = "a disk write on this replica is stalled";
         return Err(ApiError::unavailable(
             message,
-            "check the disk or the volume under data/; ask another replica meanwhile",
+            "check the disk or volume that holds data/, and use another replica in the meantime",
         ));
     }
     if health.is_stuck.load(Ordering::Relaxed) {
-        return Err(ApiError::unavailable("work is waiting and nothing commits", "see `outvote doctor`"));
+        return Err(ApiError::unavailable(
+            "requests are pending, but no blocks are being committed",
+            "run `outvote doctor`",
+        ));
     }
     let most = agreed_checkpoint(&report);
     if me.committed < most {
         let message = format!("this replica is catching up: {} of at least {most} blocks", me.committed);
-        return Err(ApiError::unavailable(message, "try again soon, or ask another replica"));
+        return Err(ApiError::unavailable(message, "try again soon, or use another replica"));
     }
     Ok("ready\n")
 }

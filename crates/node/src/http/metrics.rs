@@ -65,34 +65,54 @@ fn of_the_cluster(registry: &mut Registry, report: &Report, quorum: Option<Quoru
     if let Some(quorum) = quorum {
         let mode = Info::new([("mode", report.mode)]);
         registry.register("committee", quorum.to_string(), mode);
-        registry.register("votes_needed", "Votes that decide", gauge(quorum.quorum() as u64));
-        registry.register("replicas_spare", "Replicas that may be away", gauge(quorum.away() as u64));
+        registry.register("votes_needed", "Votes needed for a quorum", gauge(quorum.quorum() as u64));
+        registry.register(
+            "replicas_spare",
+            "Replicas that can be offline without stopping the cluster",
+            gauge(quorum.away() as u64),
+        );
     }
-    registry.register("replicas", "Replicas of the committee", gauge(report.n as u64));
-    registry.register("faults_tolerated", "Liars that are outvoted", gauge(report.f as u64));
-    registry.register("replicas_reachable", "Replicas with a live link", gauge(reachable as u64));
-    registry.register("evidence", "Proofs of misbehaviour held", gauge(report.evidence.len() as u64));
-    let help = "How often a second process with another replica's keys was met";
+    registry.register("replicas", "Replicas in the committee", gauge(report.n as u64));
+    registry.register(
+        "faults_tolerated",
+        "Byzantine (lying) replicas that the cluster tolerates",
+        gauge(report.f as u64),
+    );
+    registry.register("replicas_reachable", "Replicas with a working connection", gauge(reachable as u64));
+    registry.register(
+        "evidence",
+        "Proofs of misbehaviour that this replica holds",
+        gauge(report.evidence.len() as u64),
+    );
+    let help = "Times that a second process using another replica's keys was detected";
     registry.register("duplicate_processes_met", help, counter(met));
-    registry.register("twins_met", "Duplicate processes as a gauge", gauge(met));
+    registry.register("twins_met", "Duplicate processes detected, as a gauge", gauge(met));
 }
 
 fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {
     registry.register("blocks_committed", "Committed blocks", counter(me.committed));
     registry.register("blocks_executed", "Executed blocks", counter(me.executed));
-    registry.register("view_changes", "Views entered since the start", counter(me.view_changes));
+    registry.register("view_changes", "View changes since this replica started", counter(me.view_changes));
     for (name, help, value) in [
-        ("view", "The view that this replica is in", me.view),
-        ("is_leader", "Whether this replica leads", u64::from(me.leader)),
+        ("view", "This replica's current view", me.view),
+        ("is_leader", "Whether this replica is the leader", u64::from(me.leader)),
         ("committed", "The latest committed block", me.committed),
         ("executed", "The latest executed block", me.executed),
         ("stable_checkpoint", "The latest stable checkpoint", me.stable_checkpoint),
-        ("requests_pending", "Requests waiting for their order", me.pending as u64),
-        ("views_entered", "View changes as a gauge", me.view_changes),
-        ("is_sitting_out", "Whether the restart rule forbids preparing", u64::from(me.sitting_out)),
+        ("requests_pending", "Requests waiting to be ordered", me.pending as u64),
+        ("views_entered", "View changes since this replica started, as a gauge", me.view_changes),
+        (
+            "is_sitting_out",
+            "Whether this replica abstains from PREPARE votes after a restart",
+            u64::from(me.sitting_out),
+        ),
         ("is_observer", "Whether this replica never votes", u64::from(me.observer)),
-        ("is_repairing", "Whether the state was outvoted and is repaired", u64::from(me.repairing)),
-        ("is_disk_stuck", "Whether a write to the disk does not come to its end", u64::from(me.disk_stuck)),
+        (
+            "is_repairing",
+            "Whether this replica is repairing a state that differs from the quorum's",
+            u64::from(me.repairing),
+        ),
+        ("is_disk_stuck", "Whether a disk write is stalled", u64::from(me.disk_stuck)),
     ] {
         registry.register(name, help, gauge(value));
     }
@@ -108,18 +128,18 @@ fn of_each(registry: &mut Registry, report: &Report) {
         }
         registry.register(name, help, family);
     };
-    gauges("replica_reachable", "Whether there is a live link to this replica", &|replica| {
+    gauges("replica_reachable", "Whether there is a working connection to this replica", &|replica| {
         u64::from(replica.reachable)
     });
-    gauges("replica_evidence", "Proofs held of this replica's misbehaviour", &|replica| {
+    gauges("replica_evidence", "Proofs of misbehaviour held against this replica", &|replica| {
         report.evidence.iter().filter(|evidence| evidence.accused == replica.id).count() as u64
     });
-    gauges("replica_twins_met", "Duplicate processes as a gauge", &|replica| replica.twins_met);
+    gauges("replica_twins_met", "Duplicate processes detected, as a gauge", &|replica| replica.twins_met);
     let met = Family::<[(&'static str, u16); 1], Counter>::default();
     for replica in &report.replicas {
         met.get_or_create(&[("replica", replica.id)]).inc_by(replica.twins_met);
     }
-    let help = "How often a second process with this replica's keys was met";
+    let help = "Times that a second process using this replica's keys was detected";
     registry.register("replica_duplicate_processes_met", help, met);
 }
 
@@ -134,15 +154,17 @@ fn votes_and_clocks(registry: &mut Registry, report: &Report) {
         }
         registry.register(name, help, family);
     };
-    gauges("replica_may_vote", "Whether this replica may vote, by its own word", &|replica| {
+    gauges("replica_may_vote", "Whether this replica reports that it may vote", &|replica| {
         replica.may_vote.map(|may_vote| f64::from(u8::from(may_vote)))
     });
     gauges(
         "replica_clock_ahead_seconds",
-        "How far this replica's clock is ahead of the majority's",
+        "How far this replica's clock is ahead of the majority's clocks",
         &|replica| replica.clock_ahead_us.map(|ahead_us| ahead_us as f64 / 1e6),
     );
-    gauges("replica_clock_wrong", "Whether that is more than the protocol allows: a vote less", &|replica| {
-        replica.clock_ahead_us.map(|_| f64::from(u8::from(replica.clock_wrong)))
-    });
+    gauges(
+        "replica_clock_wrong",
+        "Whether this replica's clock offset exceeds the protocol's limit, which costs the cluster its vote",
+        &|replica| replica.clock_ahead_us.map(|_| f64::from(u8::from(replica.clock_wrong))),
+    );
 }

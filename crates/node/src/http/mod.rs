@@ -79,14 +79,22 @@ pub(crate) fn router(
 /// Returns the routes that every node serves.
 fn own(handle: &NodeHandle, document: Arc<OnceLock<Value>>) -> AppRoutes {
     let health = AppRoutes::new()
-        .get("/livez", Route::text("The process lives", "text/plain"), health::livez)
+        .get(
+            "/livez",
+            Route::text("Liveness check: succeeds while the process runs", "text/plain"),
+            health::livez,
+        )
         .get("/readyz", health::about_readyz(), health::readyz)
         .with_state(health::Health::watch(handle));
     let reports = AppRoutes::new()
-        .get("/status", Route::new("The cluster as this replica sees it", report_schema::report()), status)
+        .get(
+            "/status",
+            Route::new("The cluster's status as this replica sees it", report_schema::report()),
+            status,
+        )
         .get("/metrics", Route::text("Prometheus metrics", metrics::MEDIA_TYPE), metrics::metrics)
         .with_state(handle.clone());
-    let about = Route::new("This document", schema::open_object(&[], "OpenAPI 3.1"));
+    let about = Route::new("This OpenAPI document", schema::open_object(&[], "OpenAPI 3.1"));
     let own = move || async move { Json(document.get().cloned().unwrap_or_default()) };
     health.merge(reports).merge(AppRoutes::new().get("/openapi.json", about, own))
 }
@@ -110,7 +118,7 @@ pub fn no_such_route() -> ApiError {
     ApiError::new(
         StatusCode::NOT_FOUND,
         "no-such-route",
-        "nothing is served here",
+        "this path does not exist",
         "see /openapi.json for the routes",
     )
 }

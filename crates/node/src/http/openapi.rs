@@ -101,7 +101,8 @@ pub(crate) fn document(routes: &[Documented]) -> Value {
         "paths": paths,
         "components": {
             "responses": {"Error": {
-                "description": "What is wrong, and how to mend it: `code` is for programs, the others are for people",
+                "description": "What failed and how to fix it: `code` is for programs, and the other fields are for \
+                        people",
                 "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}},
             }},
             "schemas": {"Error": error()},

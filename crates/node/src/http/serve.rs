@@ -63,7 +63,7 @@ pub(crate) async fn serve(listener: TcpListener, router: Router) {
             Err(error) => {
                 // Rate-limit the warning, because the error may persist for hours.
                 if failures.count(Instant::now(), &error.to_string().into()) {
-                    tracing::warn!(%error, "the HTTP side cannot accept connections for a while");
+                    tracing::warn!(%error, "the HTTP server temporarily cannot accept connections");
                 }
                 tokio::time::sleep(PAUSE).await;
             }
@@ -81,8 +81,9 @@ fn tell_of_plain_http(listener: &TcpListener) {
     {
         tracing::info!(
             %address,
-            "the page is served to other machines over plain HTTP: anybody on the way can change it, and take the keys of people who write \
-             there. Put a proxy with HTTPS before it, as docs/deploy.md shows"
+            "the web app is served to other machines over plain HTTP, so anyone on the network path can \
+             modify it and steal users' keys. Put an HTTPS proxy in front of it, as docs/deploy.md \
+             shows"
         );
     }
 }
@@ -131,7 +132,7 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
         .with_upgrades();
     tokio::select! {
         ended = served => if let Err(error) = ended {
-            tracing::debug!(%error, "a connection to the HTTP side ended");
+            tracing::debug!(%error, "an HTTP connection ended");
         },
         // B1: other clients need the budget that this connection's unread responses hold.
         () = gives_way.notified() => {}

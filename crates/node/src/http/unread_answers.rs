@@ -145,7 +145,7 @@ pub(crate) async fn hold(State(room): State<Room>, request: Request, next: Next)
     // A response that exceeds the per-address budget is charged that entire budget.
     let bytes = u32::try_from(length - SHORT_ANSWER_BYTES).unwrap_or(u32::MAX);
     let Some(taken) = room.take(&caller, bytes.min(UNREAD_FROM_ONE_ADDRESS_MAX)).await else {
-        return error::busy("too many answers wait to be read");
+        return error::busy("too many responses are waiting for clients to read them");
     };
     let taken = Arc::new(taken);
     let held = move |bytes| Bytes::from_owner(Held { bytes, _taken: Arc::clone(&taken) });

@@ -45,7 +45,7 @@ pub(crate) async fn take(State(room): State<Room>, request: Request, next: Next)
         Err(_) => ApiError::new(
             StatusCode::REQUEST_TIMEOUT,
             "timeout",
-            "the request's body did not come in time",
+            "the request body did not arrive in time",
             "send the whole body at once",
         )
         .into_response(),
@@ -65,7 +65,7 @@ async fn collect(mut body: Body, room: &Room) -> Result<(Vec<u8>, Option<Share>)
         let before = bytes.len().max(SHORT_BODY_BYTES);
         let more = (bytes.len() + data.len()).saturating_sub(before);
         if !held.as_mut().is_some_and(|held| held.grow(more)) {
-            return Err(error::busy("too many requests are being read"));
+            return Err(error::busy("too many requests are being received at once"));
         }
         bytes.extend_from_slice(&data);
     }
@@ -77,5 +77,6 @@ fn broken(error: &axum::Error) -> Response {
     if cause.is_some_and(<dyn std::error::Error>::is::<LengthLimitError>) {
         return StatusCode::PAYLOAD_TOO_LARGE.into_response();
     }
-    ApiError::bad_input("the request's body broke off", "send as many bytes as the head says").into_response()
+    ApiError::bad_input("the request body is incomplete", "send as many bytes as Content-Length announces")
+        .into_response()
 }

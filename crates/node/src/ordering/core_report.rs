@@ -125,8 +125,9 @@ fn renew_date(report: &mut Report, me: ReplicaId, committed: WallTime) -> bool {
     let dated_us = dated_ahead(report, me, committed);
     if dated_us.is_some() && report.dated_us.is_none() {
         tracing::warn!(
-            "new messages carry a date that lies ahead of the clocks, as these did once; the agreed time never goes back, and stands \
-             still until they get there (`outvote status` names the date)"
+            "new messages get a timestamp in the future, because the replicas' clocks were once ahead. \
+             The agreed time never goes back, so it stays there until the clocks catch up (`outvote \
+             status` shows the date)"
         );
     }
     std::mem::replace(&mut report.dated_us, dated_us) != dated_us

@@ -215,7 +215,7 @@ impl CoreThread {
                     let verdict = self.lies.switch(&behaviour);
                     if verdict.is_ok() {
                         let _ = self.outlets.gateway.send(GatewayJob::Behave(behaviour.clone()));
-                        tracing::warn!(behaviour, "this replica was told how to behave");
+                        tracing::warn!(behaviour, "this replica's demo behaviour was changed");
                         self.renew_report();
                     }
                     answer(verdict);
@@ -311,9 +311,10 @@ impl CoreThread {
             Some((writer, waits)) => tracing::error!(
                 file = writer.file(),
                 seconds = waits.as_secs(),
-                "the disk does not finish a write: until it does, this replica leads nothing, and what must be on the disk first is not said"
+                "a disk write is stalled: until it finishes, this replica does not lead, and holds back \
+                 messages that must be persisted first"
             ),
-            None => tracing::warn!("the disk has finished what it was at; this replica goes on"),
+            None => tracing::warn!("the stalled disk write has finished; this replica is resuming"),
         }
         let is_stuck = self.is_disk_stuck;
         self.report.status.change_entry(self.report.identity.me, |own| own.disk_stuck = is_stuck);

@@ -8,12 +8,12 @@ use outvote_types::ReplicaId;
 pub(crate) fn tell_of_member(peer: ReplicaId, presence: Presence) {
     match presence {
         Presence::Unlinked => {
-            tracing::warn!(%peer, "a member is away: it has stopped, or cannot be reached; see `outvote doctor`");
+            tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; run `outvote doctor`");
         }
         Presence::Silent => {
-            tracing::warn!(%peer, "a member is away: its link stands, but nothing comes; its machine may hang");
+            tracing::warn!(%peer, "a replica is unresponsive: it is connected but sends nothing, so its machine may be frozen");
         }
-        Presence::Back => tracing::info!(%peer, "the member is back"),
+        Presence::Back => tracing::info!(%peer, "the replica is back online"),
     }
 }
 
@@ -22,14 +22,15 @@ pub(crate) fn tell(note: &Note) {
     match note {
         Note::Ignored { from, why } => tracing::debug!(from = from.0, why, "message ignored"),
         Note::Suspected { view, reason } => {
-            tracing::info!(view = view.0, reason = %reason, "the leader is suspected");
+            tracing::info!(view = view.0, reason = %reason, "voting to replace the leader");
         }
         Note::Untimely { leader, time, received } if time > received => {
             let ahead_ms = time.since(*received) / 1000;
             tracing::warn!(
                 leader = leader.0,
                 ahead_ms,
-                "no vote for a block of this leader, whose clock is ahead of this machine's: set both clocks (NTP)"
+                "not voting for a block, because the leader's clock is ahead of this machine's: \
+                 synchronise both clocks with NTP"
             );
         }
         Note::Untimely { leader, time, received } => {
@@ -39,15 +40,16 @@ pub(crate) fn tell(note: &Note) {
             tracing::info!(leader = leader.0, behind_ms, "not voting for a block whose timestamp is too old");
         }
         Note::Entered { view, leader } => {
-            tracing::info!(view = view.0, leader = leader.0, "entered a view")
+            tracing::info!(view = view.0, leader = leader.0, "entered a new view")
         }
-        Note::Opened { view } => tracing::info!(view = view.0, "the view works"),
-        Note::VotesAgain { view } => tracing::info!(view = view.0, "votes again"),
+        Note::Opened { view } => tracing::info!(view = view.0, "the new view is active"),
+        Note::VotesAgain { view } => tracing::info!(view = view.0, "this replica is voting again"),
         Note::Diverged { sequence } => {
             tracing::error!(
                 sequence = sequence.0,
-                "this replica's state was outvoted: it stops answering and repairs itself. Is its program the others' version, and the \
-                 application deterministic?"
+                "this replica's state was outvoted, so it stops answering and repairs its state. Check \
+                 that it runs the same version as the others, and that the application is \
+                 deterministic"
             );
         }
         Note::Repaired { sequence } => {
@@ -59,8 +61,8 @@ pub(crate) fn tell(note: &Note) {
                 view,
                 sequence,
                 block,
-                "the log has lost the certificate of this replica's lock; until one of the others sends it, or a higher \
-                 one, this replica takes part in no change of leaders"
+                "the log has lost the certificate for this replica's locked block; this replica cannot \
+                 take part in view changes until a peer sends that certificate or a higher one"
             );
         }
         Note::BlockMissing { sequence, id } => {
@@ -68,12 +70,15 @@ pub(crate) fn tell(note: &Note) {
             tracing::warn!(
                 sequence = sequence.0,
                 block,
-                "nobody has sent this block so far, and nothing from there on is executed here before it comes. If that \
-                 lasts, start every replica that there is: one that has it sends it"
+                "no peer has sent this block yet, and execution is paused until it arrives. If this \
+                 persists, start all replicas so that one of them can send it"
             );
         }
         Note::Observer { why } => {
-            tracing::error!(why, "this replica follows but never votes with this key")
+            tracing::error!(
+                why,
+                "this replica is an observer: it follows the cluster, but never votes with this key"
+            )
         }
         #[allow(unreachable_patterns, reason = "new notes are for tests and traces")]
         _ => {}

@@ -36,7 +36,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 /// Builds the serving state for member 0 of a cluster's first committee.
 fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
     let Ok(lineage) = Lineage::new(committee.committee.clone()).map(Arc::new) else {
-        unreachable!("tests bring a sound committee of the first epoch");
+        unreachable!("tests provide a valid committee of the first epoch");
     };
     let board = Board::new(Arc::clone(&lineage), AddressBook::default());
     let identity = Identity { me: ReplicaId(0), committee, lineage, handovers: Handovers::default(), home };

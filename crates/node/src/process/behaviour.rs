@@ -26,7 +26,7 @@ mod honest {
 
     pub(crate) struct Lies;
 
-    #[allow(clippy::unused_self, reason = "the same shape as the liar's")]
+    #[allow(clippy::unused_self, reason = "matches the signature used with the demo feature")]
     impl Lies {
         pub(crate) fn new(_: &Identity, _: &Arc<dyn Scheme>) -> Self {
             Self
@@ -67,7 +67,7 @@ mod liar {
     use outvote_types::{Instant, ToClient};
     use std::sync::Arc;
 
-    const IMPOSSIBLE: &str = "this cluster's genesis does not say demo: its replicas cannot be told to lie";
+    const IMPOSSIBLE: &str = "this cluster is not a demo, so its replicas cannot be made to lie";
 
     pub(crate) struct Lies {
         /// `None` unless the genesis enables demo mode, so that other clusters' replicas can never

@@ -15,7 +15,8 @@ fn at(line: usize) -> String {
 pub enum NodeError {
     /// A file cannot be read.
     #[error(
-        "cannot read {path}: {source}. Create the home with `outvote init`, or name the right one with --home"
+        "cannot read {path}: {source}. Create the replica directory with `outvote init`, or pass the \
+         correct one with --home"
     )]
     Read {
         /// The path of the file.
@@ -25,7 +26,8 @@ pub enum NodeError {
     },
     /// A text file contains bytes that are not valid text.
     #[error(
-        "{path}, line {line}: there are bytes that are no text. Save the file as UTF-8, or put it back from a copy"
+        "{path}, line {line}: the text is not valid UTF-8. Save the file as UTF-8, or restore it from a \
+         backup"
     )]
     NotText {
         /// The path of the file.
@@ -34,9 +36,7 @@ pub enum NodeError {
         line: usize,
     },
     /// A file exceeds the size limit for its type.
-    #[error(
-        "{path} is longer than the {bytes_max} bytes that it may have: is it the right file? Put that in its place"
-    )]
+    #[error("{path} is longer than the limit of {bytes_max} bytes: replace it with the right file")]
     TooLong {
         /// The path of the file.
         path: PathBuf,
@@ -44,7 +44,7 @@ pub enum NodeError {
         bytes_max: u64,
     },
     /// A file or directory cannot be written.
-    #[error("cannot write {path}: {source}. Check the folder's permissions and the free space")]
+    #[error("cannot write {path}: {source}. Check the directory's permissions and the free space")]
     Write {
         /// The path of the file or directory.
         path: PathBuf,
@@ -70,13 +70,14 @@ pub enum NodeError {
         message: String,
     },
     /// A configuration that was built in code is invalid.
-    #[error("the configuration that this program gives its replica is wrong: {0}")]
+    #[error("the replica configuration that this program supplies is invalid: {0}")]
     Unsound(String),
     /// The program was built with `panic = "abort"`, so it could not survive a panic in the
     /// application.
     #[error(
-        "this program is built with panic = \"abort\": one operation on which the application panics would end all replicas, and again at \
-         each start. Take that line out of the profile in Cargo.toml"
+        "this program is built with panic = \"abort\", so one operation that makes the application panic \
+         would crash every replica, and again on each restart. Remove that setting from the profile \
+         in Cargo.toml"
     )]
     PanicsAbort,
     /// The committee file is invalid.
@@ -89,8 +90,9 @@ pub enum NodeError {
     },
     /// The committee file is missing or unreadable.
     #[error(
-        "cannot read {path}: {source}. Every member installs the file that `outvote committee create` made as config/committee.toml. \
-         To join a running cluster, copy that file from any member"
+        "cannot read {path}: {source}. Install the file from `outvote committee create` as \
+         config/committee.toml on every replica. To join a running cluster, copy that file from any \
+         member"
     )]
     NoCommittee {
         /// The path of the file.
@@ -103,8 +105,9 @@ pub enum NodeError {
     Key(#[from] outvote_crypto::KeyFileError),
     /// This replica's keys are not in the committee.
     #[error(
-        "the key {key} of this home is not in {committee}: install the committee file that names it, or have a member propose this machine with `outvote committee add`. \
-         A member whose machine was wiped puts its own keys/ back from a copy"
+        "this replica's key {key} is not in {committee}: install the committee file that lists it, or \
+         have a member propose this replica with `outvote committee add`. If this is a member whose \
+         disk was wiped, restore keys/ from a backup"
     )]
     NotAMember {
         /// The consensus key in hexadecimal.
@@ -123,8 +126,9 @@ pub enum NodeError {
     },
     /// This replica's consensus key is in the committee, but with a different link key.
     #[error(
-        "the link key {found} of this home is not the link_key {expected} that {committee} has for member {member}: restore \
-         keys/link.key from a backup. If it is lost, the members must replace this replica (`outvote committee replace`)"
+        "this replica's link key {found} does not match the link_key {expected} that {committee} lists \
+         for member {member}: restore keys/link.key from a backup. If it is lost, the members must \
+         replace this replica (`outvote committee replace`)"
     )]
     WrongLinkKey {
         /// The member that has this consensus key.
@@ -138,11 +142,12 @@ pub enum NodeError {
     },
     /// Earlier versions returned this for crash-tolerant ("federated") mode, which they did not
     /// support. This version supports both modes.
-    #[error("mode \"federated\" is not part of this version")]
+    #[error("this version does not support mode \"federated\"")]
     Federated,
     /// An address cannot be bound, usually because it is in use.
     #[error(
-        "cannot listen on {address}: {source}. Stop the program that holds it, or change `{key}` in config.toml"
+        "cannot listen on {address}: {source}. Stop the program that uses this address, or change \
+         `{key}` in config.toml"
     )]
     Listen {
         /// The address that could not be bound.
@@ -165,8 +170,9 @@ pub enum NodeError {
     /// other replicas, because an old copy of the log would permanently make this replica a
     /// non-voting observer (D18).
     #[error(
-        "the table {table} of the archive is damaged: {reason}. Move data/state.redb away, and keep it; the replica then fetches the \
-         state from the others, and needs data/log as it is. Where there are no others, put the latest copy of the whole data/ back"
+        "the block archive's table {table} is damaged: {reason}. Move data/state.redb away and keep it, \
+         but leave data/log unchanged; the replica will fetch the state from the others. If there are \
+         no other replicas, restore the whole data/ directory from the latest backup"
     )]
     Archive {
         /// The name of the corrupt table.
@@ -176,10 +182,12 @@ pub enum NodeError {
     },
     /// Another process that started earlier is voting with the same keys (D27).
     #[error(
-        "another process with the keys of this replica runs, and was started {earlier_s} seconds before this one; replica \
-         {shown_by} has its statement. This one ends, since two with one key count as a liar. If this is the one that is to run, stop the \
-         other one first and take its home, the later of the two; if nobody here started the other one, the keys were copied, and whoever has \
-         them can vote in its name: give this member a new home, with `outvote committee replace`"
+        "another process with the keys of this replica runs, and started {earlier_s} seconds before this \
+         one (reported by replica {shown_by}). This process is exiting, because two processes with \
+         one key count as a liar. To keep this one, stop the other first and use its replica \
+         directory, which is more recent. If you did not start the other process, the keys were \
+         copied and someone else can vote as this replica: replace it with `outvote committee \
+         replace`"
     )]
     RunsTwice {
         /// The replica that provided the proof.
@@ -191,18 +199,16 @@ pub enum NodeError {
     #[error(transparent)]
     Transport(#[from] outvote_transport::TransportError),
     /// The directory for a new replica is not empty.
-    #[error("{path} is not empty: `init` never overwrites keys. Choose another folder")]
+    #[error("{path} is not empty, and `init` never overwrites keys. Choose another directory")]
     HomeExists {
         /// The path of the directory.
         path: PathBuf,
     },
     /// The operating system's random number generator failed.
-    #[error("no random bytes from the system: {0}. Keys are never made without them")]
+    #[error("cannot generate keys, because the operating system provided no random bytes: {0}")]
     Randomness(String),
     /// The write-ahead log contains a record that this program cannot decode.
-    #[error(
-        "record {index} of the log cannot be read: {reason}. Was it written by a newer program? Use that one"
-    )]
+    #[error("cannot read record {index} of the log: {reason}. If a newer version wrote it, use that version")]
     Record {
         /// The index of the record.
         index: u64,
@@ -211,8 +217,9 @@ pub enum NodeError {
     },
     /// The latest persisted voting state in the log cannot be decoded.
     #[error(
-        "promise {counter} in the log cannot be read: {reason}. Was it written by a newer program? Use that one, and leave \
-         data/log as it is: without its promises this replica never votes again"
+        "cannot read voting state {counter} in the log: {reason}. If a newer version wrote it, use that \
+         version. Leave data/log unchanged, because this replica can never vote again without its \
+         voting state"
     )]
     Promise {
         /// The counter of the voting state record.
@@ -224,7 +231,9 @@ pub enum NodeError {
     #[error(transparent)]
     Size(outvote_types::QuorumError),
     /// One of the node's threads panicked, which indicates a bug in Outvote.
-    #[error("a thread panicked, so the node stops; please report the message above. A restart is safe")]
+    #[error(
+        "a thread panicked, so the replica is stopping; please report the message above. It is safe to restart"
+    )]
     Panicked,
     /// A thread could not be started.
     #[error("cannot start a thread: {0}. Raise the limit on processes (ulimit -u)")]

@@ -10,6 +10,6 @@ const NICENESS: i32 = 10;
 pub(crate) fn give_way() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
-        tracing::warn!(%error, "a thread that ought to give way runs like the others");
+        tracing::warn!(%error, "cannot lower the priority of a background thread");
     }
 }

@@ -202,17 +202,14 @@ impl NodeConfig {
         let rules: &[(bool, &str)] = &[
             (
                 (1..=outvote_types::limits::MAX_REQUESTS_PER_BATCH).contains(&self.batch.count_max),
-                "batch.count_max must lie between 1 and 4096",
+                "batch.count_max must be between 1 and 4096",
             ),
-            ((1..=4096).contains(&self.batch.growth), "batch.growth must lie between 1 and 4096"),
+            ((1..=4096).contains(&self.batch.growth), "batch.growth must be between 1 and 4096"),
             (
                 (1024..=outvote_types::limits::MAX_BATCH_BYTES).contains(&self.batch.bytes_max),
-                "batch.bytes_max must lie between 1024 and 4194304",
+                "batch.bytes_max must be between 1024 and 4194304",
             ),
-            (
-                (50..=10_000).contains(&self.timeouts.view_ms),
-                "timeouts.view_ms must lie between 50 and 10000",
-            ),
+            ((50..=10_000).contains(&self.timeouts.view_ms), "timeouts.view_ms must be between 50 and 10000"),
             (self.limits.client_connections > 0, "limits.client_connections must be at least 1"),
             (
                 self.limits.client_signatures_per_second >= 100,
@@ -221,15 +218,16 @@ impl NodeConfig {
             (self.limits.pool_requests >= 1024, "limits.pool_requests must be at least 1024"),
             (
                 (1..=4096).contains(&self.limits.database_cache_mib),
-                "limits.database_cache_mib must lie between 1 and 4096",
+                "limits.database_cache_mib must be between 1 and 4096",
             ),
             (
                 (1..=1024).contains(&self.limits.log_segment_mib),
-                "limits.log_segment_mib must lie between 1 and 1024",
+                "limits.log_segment_mib must be between 1 and 1024",
             ),
             (
                 self.batch.linger_us <= self.timeouts.view_ms * 500,
-                "batch.linger_us must be at most half of timeouts.view_ms, or a lingering leader looks dead",
+                "batch.linger_us must be at most half of timeouts.view_ms, or a leader that waits to \
+                 fill a batch appears to have failed",
             ),
         ];
         for (holds, message) in rules {

@@ -10,63 +10,77 @@ const TYPOS_MAX: usize = 3;
 /// The section, name and description of each key. Used for the generated file's comments and for
 /// spelling suggestions.
 const KEYS: &[(&str, &str, &str)] = &[
-    ("network", "listen", "Where replicas and clients connect (TLS 1.3, keys pinned)."),
+    ("network", "listen", "The address to which replicas and clients connect (TLS 1.3 with pinned keys)."),
     (
         "network",
         "http",
-        "The page, the API and the metrics. Plain HTTP: keep it on loopback or behind a proxy, best on \
-         this machine: any other address has 256 connections at most.",
+        "The address of the web app, API and metrics. This is plain HTTP, so keep it on loopback or \
+         behind a proxy, ideally on this machine, because any other address is limited to 256 \
+         connections.",
     ),
     (
         "network",
         "http_hosts",
-        "More host names under which the page may be reached, as behind a proxy, on any port; others are refused (DNS rebinding).",
+        "Additional host names to accept on any port, such as that of a proxy. Other names are rejected \
+         to prevent DNS rebinding.",
     ),
-    ("batch", "count_max", "Requests that make a batch: one round of votes for all of them."),
+    (
+        "batch",
+        "count_max",
+        "The number of requests in a full batch. One round of votes commits a whole batch.",
+    ),
     (
         "batch",
         "growth",
-        "Under load a batch may hold so many times count_max, so that a busy cluster votes less often; 1 for never.",
+        "Under load, a batch may grow to this multiple of count_max, so that a busy cluster votes less \
+         often. 1 disables growth.",
     ),
-    ("batch", "bytes_max", "Bytes in a batch at most."),
+    ("batch", "bytes_max", "The maximum size of a batch in bytes."),
     (
         "batch",
         "linger_us",
-        "How long a batch waits for more while others are under way; an idle cluster never waits.",
+        "How long a batch waits for more requests while other batches are in flight. An idle cluster \
+         never waits.",
     ),
-    ("timeouts", "view_ms", "How long a silent leader stays leader. It grows by itself while views fail."),
-    ("limits", "client_connections", "Client connections at most."),
+    (
+        "timeouts",
+        "view_ms",
+        "The view timeout: how long to wait for a silent leader before replacing it. It grows \
+            automatically while view changes fail.",
+    ),
+    ("limits", "client_connections", "The maximum number of client connections."),
     (
         "limits",
         "client_signatures_per_second",
-        "So many signatures, or a quarter as many signed answers, one client connection may bring in a second; beyond it reading \
-         pauses, so that a flood waits at its own door.",
+        "The rate limit per client connection, in signatures per second; a signed query response counts \
+         as four. Above the limit, the replica pauses reading from that connection.",
     ),
-    ("limits", "pool_requests", "Requests waiting for their order at most; more are refused early as busy."),
     (
         "limits",
-        "database_cache_mib",
-        "Cache of the state database: half of it takes what is written at a time.",
+        "pool_requests",
+        "The maximum number of requests waiting to be ordered. Further requests are rejected as busy.",
     ),
+    ("limits", "database_cache_mib", "The state database's cache size in MiB. Half of it buffers writes."),
     (
         "limits",
         "retain_blocks",
-        "Blocks kept for receipts and late followers; 0 keeps all. What peers may still need is kept in any case.",
+        "How many blocks to keep for receipts and for clients that catch up; 0 keeps all. Blocks that \
+         peers may still need are always kept.",
     ),
     (
         "limits",
         "log_segment_mib",
-        "The length of a file of the log, MiB; a file is deleted once a checkpoint covers all of it.",
+        "The size of each log file in MiB. A file is deleted once a checkpoint covers all of it.",
     ),
-    ("log", "level", "A filter such as info, or outvote_node=debug,warn."),
-    ("log", "format", "text or json."),
+    ("log", "level", "A log filter, such as info or outvote_node=debug,warn."),
+    ("log", "format", "The log format: text or json."),
 ];
 
 /// Renders `values`, which has one table per section, as a `config.toml` with comments.
 pub(super) fn commented(values: &Table) -> String {
     let mut text = String::from(
-        "# Local configuration of one replica. Every key is optional; these are the defaults. A variable in the\n\
-         # environment goes before its key: OUTVOTE_TIMEOUTS__VIEW_MS=800 before view_ms in [timeouts].\n",
+        "# Local configuration of one replica. Every key is optional; these are the defaults. An environment\n\
+         # variable overrides its key: OUTVOTE_TIMEOUTS__VIEW_MS=800 overrides view_ms in [timeouts].\n",
     );
     let mut current = "";
     for (section, key, reason) in KEYS {
@@ -80,7 +94,7 @@ pub(super) fn commented(values: &Table) -> String {
     }
     let agreed: Vec<&str> = PARAMETERS.iter().map(|(key, ..)| *key).collect();
     text.push_str(&format!(
-        "\n# Not here, because all members must agree on them, but in committee.toml, chosen when it is made:\n# {}.\n",
+        "\n# These settings must be the same on all replicas, so they are fixed when committee.toml is created:\n# {}.\n",
         agreed.join(", ")
     ));
     text

@@ -388,7 +388,9 @@ impl Copier {
         });
         if !was_different && self.is_shown(Shown::Different) {
             tracing::error!(
-                "the copied blocks lead to another state here than at the members: no consent is given for it. Is this program their version?"
+                "executing the fetched blocks produced a different state than on the members, so this \
+                 node does not consent to joining. Check that it runs the same version as the \
+                 members"
             );
         }
     }

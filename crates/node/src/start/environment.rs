@@ -23,7 +23,7 @@ pub(crate) fn settings() -> Result<Vec<(String, String)>, NodeError> {
     ours.map(|(variable, value)| match value.into_string() {
         Ok(value) => Ok((variable, value)),
         Err(_) => {
-            let message = "its value is no text (UTF-8): set it anew, or unset it".to_string();
+            let message = "its value is not valid UTF-8: set it again, or unset it".to_string();
             Err(NodeError::Environment { variable, message })
         }
     })

@@ -283,9 +283,12 @@ impl Epochs {
             ),
             Role::Newcomer => tracing::info!(
                 code = crate::serving::newcomer_code(&seat.own()),
-                "this machine is no member yet: a member must propose it with `outvote committee add` or `replace`"
+                "this machine is not a member yet: a member must propose it with `outvote committee add` \
+                 or `replace`"
             ),
-            _ => tracing::info!("the members have changed meanwhile: copies what it lacks"),
+            _ => tracing::info!(
+                "the committee changed while this replica was behind; fetching the missing blocks"
+            ),
         }
         let may_vote = log.may_vote();
         self.log = Some(log);

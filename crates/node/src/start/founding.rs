@@ -19,7 +19,9 @@ pub enum FoundingError {
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
     /// A replica directory already has a state.
-    #[error("{path} is there: if this replica has lost its state, stop it and move this file away first")]
+    #[error(
+        "{path} already exists: if this replica has lost its state, stop it and move this file away first"
+    )]
     Taken {
         /// The path of the existing state database.
         path: PathBuf,

@@ -186,8 +186,8 @@ impl Home {
     fn check_disk(&self) -> Result<(), NodeError> {
         match self.keys() {
             Err(NodeError::Key(KeyFileError::TooOpen { .. } | KeyFileError::Foreign { .. })) => {
-                let why = "this disk does not keep whose a file is and who may read it, and keys are to be secret: \
-                           choose a folder on another disk";
+                let why = "this file system does not support file owners and permissions, so it cannot protect \
+                        secret keys: choose a directory on another disk";
                 Err(NodeError::Write { path: self.root.clone(), source: io::Error::other(why) })
             }
             read => read.map(drop),
@@ -217,7 +217,8 @@ impl Home {
     pub fn load_committee(&self) -> Result<CommitteeFile, NodeError> {
         load_committee(&self.committee()).map_err(|error| match error {
             NodeError::NoCommittee { path, source } if self.root.join("committee.toml").is_file() => {
-                let why = format!("{source}; there is one in the folder above it: move it there");
+                let why =
+                    format!("{source}; there is a committee.toml in the parent directory, so move it here");
                 NodeError::NoCommittee { path, source: io::Error::new(source.kind(), why) }
             }
             other => other,

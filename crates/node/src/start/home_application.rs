@@ -62,7 +62,8 @@ impl Home {
         };
         if let Some(name) = application.filter(|name| !is_name(name)) {
             return Err(NodeError::Unsound(format!(
-                "{name:?} is no application_name: it takes 1 to {NAME_BYTES_MAX} bytes on one line, with no blank at either end"
+                "{name:?} is not a valid application_name: it must be one line of 1 to {NAME_BYTES_MAX} \
+                 bytes, without leading or trailing spaces"
             )));
         }
         let (Some(owner), wanted) = (self.application()?, application) else {
@@ -71,10 +72,11 @@ impl Home {
         if wanted == Some(&owner) {
             return Ok(());
         }
-        let other = wanted.map_or("one without a name".into(), |name| format!("`{name}`"));
+        let other = wanted.map_or("an unnamed application".into(), |name| format!("`{name}`"));
         let message = format!(
-            "this home belongs to the application `{owner}`, and this program runs {other}, which would take what it finds there for its own. \
-             Give each application a home of its own. If it is the same one after all, let its `application_name` say `{owner}`"
+            "this replica directory belongs to the application `{owner}`, but this program runs {other}, \
+             which would misread its data. Give each application its own directory. If it is the same \
+             application, make its `application_name` return `{owner}`"
         );
         Err(NodeError::Config { path: self.application_file(), line: 0, message })
     }

@@ -51,7 +51,7 @@ pub async fn liar_turn(home: &Path) -> Result<Option<File>, LiarRefusal> {
     // If the file system does not support locks, concurrent callers are not serialised.
     while matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
         if Instant::now() >= until {
-            let why = "somebody else is making a replica lie at this moment".into();
+            let why = "another request to make a replica lie is in progress".into();
             return Err(LiarRefusal { why, cure: "try again in a few seconds".into() });
         }
         tokio::time::sleep(TURN_TRIED_EVERY).await;
@@ -92,20 +92,22 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
         return None;
     }
     let (lying, away, voteless) = (those(Other::Lies), those(Other::Away), those(Other::Voteless));
-    let named = [(&lying, "told to lie"), (&away, "not answering"), (&voteless, "without a vote for good")];
+    let named =
+        [(&lying, "already lying"), (&away, "not answering"), (&voteless, "permanently unable to vote")];
     let named = named.iter().filter(|(ids, _)| !ids.is_empty());
     let named: Vec<String> =
         named.map(|(ids, what)| format!("{what}: replica {}", ids.join(" and "))).collect();
     let votes = if needed == 1 { "vote" } else { "votes" };
-    let beside = if is_believed { " beside its own" } else { "" };
+    let beside = if is_believed { " besides its own" } else { "" };
     let why = format!(
-        "replica {liar} would be one liar too many: it takes {needed} honest {votes}{beside} to agree on anything, and the others have \
-         {honest} ({})",
+        "replica {liar} would be one liar too many: the cluster needs {needed} honest {votes}{beside} to \
+         agree, but the other replicas have only {honest} ({})",
         named.join("; ")
     );
     let cure = if others.len() - voteless.len() < needed {
         format!(
-            "lost votes do not come back: to see another liar, stop the demo, delete its folder {} and start it again. This deletes all of its messages, names and keys",
+            "those replicas can never vote again: to try another liar, stop the demo, delete its \
+             directory {} and start it again. This deletes all of its messages, names and keys",
             demo_folder(home).display()
         )
     } else if let Some(id) = lying.first() {
@@ -113,7 +115,7 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     } else {
         let id = away.join(" and ");
         format!(
-            "wait until replica {id} answers; if it was told to be mute, run `outvote traitor {id} honest` first"
+            "wait until replica {id} answers; if you made it mute, run `outvote traitor {id} honest` first"
         )
     };
     Some(LiarRefusal { why, cure })

@@ -46,7 +46,7 @@ impl Logs {
             tracing::info!(
                 file = tail.file,
                 offset = tail.offset,
-                "an unfinished write at the log's end was dropped"
+                "dropped an unfinished write at the end of the log"
             );
         }
         Ok(log)
@@ -104,11 +104,12 @@ impl OpenLog {
     /// Recovers the records that go beyond the executed state, and logs any damage or loss.
     pub(super) fn recover(epoch: Epoch, log: Log<RealDisk>, executed: Executed) -> Result<Self, NodeError> {
         if let Promises::Lost(reason) = log.promises() {
-            tracing::error!(%reason, "the promises made with this key are lost: this replica follows and never votes");
+            tracing::error!(%reason, "the persisted voting state for this key is lost, so this replica follows the cluster \
+                    but never votes");
         }
         let (log, recovered, damages) = ReplicaLog::recover(log, executed)?;
         for damage in damages {
-            tracing::error!(%damage, "the log is damaged; what is missing and needed is fetched from peers");
+            tracing::error!(%damage, "the log is damaged; any missing data that is still needed will be fetched from peers");
         }
         Ok(Self { epoch, log, recovered })
     }

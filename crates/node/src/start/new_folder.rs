@@ -75,7 +75,7 @@ impl NewFolder {
         let lock = File::open(root).map_err(failed)?;
         // If the file system does not support locks, concurrent callers are not detected.
         if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
-            let busy = "another outvote is at work there: try again when it has ended";
+            let busy = "another outvote process is using this directory: try again when it has exited";
             return Err(failed(io::Error::new(ErrorKind::ResourceBusy, busy)));
         }
         let names = names_in(root).map_err(failed)?;
@@ -153,7 +153,7 @@ fn missing(root: &Path) -> io::Result<Vec<PathBuf>> {
             break;
         }
         if let Ok(target) = fs::read_link(place) {
-            let lost = format!("{} leads to {}, which is not there", place.display(), target.display());
+            let lost = format!("{} links to {}, which does not exist", place.display(), target.display());
             return Err(io::Error::new(ErrorKind::NotFound, lost));
         }
         found.push(place.into());

@@ -11,11 +11,13 @@ use outvote_types::{
 use std::collections::BTreeMap;
 
 /// Advice for the case that data is permanently lost.
-const LATEST_COPY: &str = "Put the latest copy of the whole folder data/ back. Or go on in a new folder from \
-                           your last snapshot, without what came after it (docs/members.md)";
+const LATEST_COPY: &str = "Restore the whole data/ directory from the latest backup. Alternatively, \
+    restore your last snapshot into a new directory, which loses everything after that snapshot \
+    (docs/members.md)";
 /// Advice for the case that the log has everything after the cluster's initial snapshot.
-const FIRST_STATE: &str = "The log has all that came after the state with which this cluster began: put that \
-                           back with `outvote snapshot restore`, or in your own program with `Snapshot::restore`";
+const FIRST_STATE: &str = "The log has every block since the snapshot from which this cluster started: \
+    restore that snapshot with `outvote snapshot restore`, or with `Snapshot::restore` in your own \
+    program";
 
 /// Checks that a lost state database can be rebuilt, which requires a log with every block from the
 /// first. `what` describes the damage to the old database.
@@ -28,7 +30,7 @@ pub(super) fn check_log(
     let cure = match (gap_in(from_nothing), origin == Origin::default()) {
         (None, true) => return Ok(()),
         (None, false) => FIRST_STATE.into(),
-        (Some(gap), _) => format!("The log cannot replace it: it {gap}. {LATEST_COPY}"),
+        (Some(gap), _) => format!("The state cannot be rebuilt, because the log {gap}. {LATEST_COPY}"),
     };
     Err(StorageError::OnlyCopy { file: folder.state_path().display().to_string(), what: what.into(), cure })
 }
@@ -44,7 +46,7 @@ pub(super) fn check_state(
         let (file, cure) = (folder.state_path().display().to_string(), FIRST_STATE.into());
         return Err(StorageError::OnlyCopy {
             file,
-            what: "lacks the state with which it began".into(),
+            what: "lacks the snapshot from which the cluster started".into(),
             cure,
         });
     }
@@ -98,11 +100,13 @@ fn is_proven(recovered: &Recovered, promise: &Promise) -> bool {
 /// predicate of a sentence about the log. Returns `None` if nothing is missing.
 fn gap_in(recovered: &Recovered) -> Option<String> {
     let Some(last) = last_promise(recovered) else {
-        return Some("has lost what its replica promised".into());
+        return Some("has lost this replica's voting state".into());
     };
     let ((executed, executed_id), end) = (recovered.executed, last.high_rank.sequence);
     if end < executed {
-        return Some(format!("ends at block {end}, and the state at block {executed}: one is an older copy"));
+        return Some(format!(
+            "ends at block {end}, but the state ends at block {executed}, so one of them is an older copy"
+        ));
     }
     if last.high_rank == Rank::default() {
         return None;
@@ -116,8 +120,8 @@ fn gap_in(recovered: &Recovered) -> Option<String> {
     while id != executed_id {
         let Some(header) = blocks.get(&id) else {
             let log = match lowest > end {
-                true => format!("lacks block {end}, the last one that was agreed on"),
-                false => format!("reaches back to block {lowest} alone"),
+                true => format!("lacks block {end}, the last committed block"),
+                false => format!("only goes back to block {lowest}"),
             };
             let is_any = executed > Sequence(0);
             return Some(if is_any { format!("{log}, and the state ends at block {executed}") } else { log });

@@ -175,7 +175,7 @@ impl Operator {
         match answers.iter().flatten().filter(|(news, key)| is_member(*key) && has_taken(news)).count() {
             0 => {
                 let why = answers.into_iter().find_map(Result::err);
-                Err(ChangeRefusal::Unheard(why.unwrap_or_else(|| "all have refused it".into())))
+                Err(ChangeRefusal::Unheard(why.unwrap_or_else(|| "every member rejected it".into())))
             }
             count => Ok(count),
         }

@@ -81,7 +81,7 @@ impl Roster {
         home.load_committee()?;
         let (given, path) = (Filed::read(&home.committee())?, home.root().join(PRESENT));
         let kept = path.exists().then(|| Filed::read(&path)).and_then(|read| {
-            read.map_err(|error| tracing::error!(%error, "the proofs of changes are asked for again")).ok()
+            read.map_err(|error| tracing::error!(%error, "cannot read the saved epoch change proofs; fetching them from peers again")).ok()
         });
         // Prefer the file that the operator installed if it has a later epoch or a different
         // history.

@@ -61,7 +61,7 @@ impl Ends {
     }
 
     fn on_failure(&self, error: NodeError) {
-        tracing::error!(%error, "the replica stops");
+        tracing::error!(%error, "the replica is stopping");
         self.end();
         let _ = self.failure.send(error);
     }
@@ -233,7 +233,11 @@ impl RunningNode {
     pub fn behave(&self, behaviour: &str) -> Result<(), String> {
         let (sender, verdict) = channel();
         let answer = Box::new(move |said: Result<(), String>| drop(sender.send(said)));
-        let core = self.ends.0.core().ok_or("no replica runs here: this node is no member, or is behind")?;
+        let core = self
+            .ends
+            .0
+            .core()
+            .ok_or("no replica is running: this node is not a member, or is still catching up")?;
         if !core.send(CoreEvent::Behave { behaviour: behaviour.into(), answer }) {
             return Err("the replica is stopping".into());
         }

@@ -210,7 +210,8 @@ impl Upkeep {
         (self.noted, self.noted_at) = (due, Some(Instant::now()));
         let notes = Notes::of(&seat.state.changes.known(), self.noted.1.clone());
         if let Err(error) = blocking(seat, move |seat| notes.save(&seat.home)).await {
-            tracing::warn!(%error, "open changes are asked of the others after a restart");
+            tracing::warn!(%error, "cannot save the pending membership changes; they will be fetched from peers after a \
+                    restart");
         }
     }
 }

@@ -45,7 +45,7 @@ fn a_misspelt_key_is_named_with_its_line_and_the_right_one() {
 // Faults: F-M14
 #[test]
 fn a_value_out_of_its_range_is_refused_with_the_range() {
-    assert!(refusal("[timeouts]\nview_ms = 1\n").contains("must lie between 50 and 10000"));
+    assert!(refusal("[timeouts]\nview_ms = 1\n").contains("must be between 50 and 10000"));
     assert!(refusal("[batch]\nlinger_us = 9000000\n").contains("at most half of timeouts.view_ms"));
     assert!(refusal("[limits]\nlog_segment_mib = 0\n").contains("between 1 and 1024"));
 }

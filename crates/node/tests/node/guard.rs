@@ -138,7 +138,7 @@ async fn a_name_is_served_if_no_stranger_can_have_it_and_health_is_told_under_an
     assert!(answer(&side, "GET /livez HTTP/1.0").await.ends_with("alive\n"));
     // No core runs behind this side, as in the first moments of a node.
     let ready = answer(&side, "GET /readyz HTTP/1.0").await;
-    assert!(ready.contains("this replica is starting") && !ready.contains("nothing comes"), "{ready}");
+    assert!(ready.contains("this replica is starting") && !ready.contains("no messages from"), "{ready}");
     // The target's own host goes before the header.
     assert!(answer(&side, "GET http://chat.example.org/status HTTP/1.1|Host: x").await.starts_with(IN));
     assert!(

@@ -66,7 +66,7 @@ async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
         let mut log = log_of(&home);
         let name = if is_promise {
             log.promise(&bad).expect("gathered");
-            "promise ".to_string()
+            "voting state ".to_string()
         } else {
             let position = log.append(REPLICAS_RECORD, &bad).expect("gathered");
             format!("record {} of the log", position.index)
@@ -75,9 +75,9 @@ async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
         drop(log);
         let spoilt = files_in(&folder);
         let text = cluster.start_replica(LAST).await.expect_err("not readable").to_string();
-        let words = [&*name, "cannot be read", "newer program"];
+        let words = [&*name, "cannot read", "newer version"];
         assert!(words.iter().all(|word| text.contains(word)), "{text}");
-        assert!(!is_promise || text.contains("leave data/log as it is"), "{text}");
+        assert!(!is_promise || text.contains("Leave data/log unchanged"), "{text}");
         assert!(files_in(&folder) == spoilt, "nothing was cut away: {text}");
         put_back(&folder, &whole);
     }
@@ -196,8 +196,8 @@ async fn a_damaged_archive_is_named_and_once_removed_is_fetched_from_the_others(
                 failure
             }
         };
-        let name = format!("table {named} of the archive is damaged");
-        for words in [&*name, "Move data/state.redb away, and keep it", "needs data/log as it is"] {
+        let name = format!("table {named} is damaged");
+        for words in [&*name, "Move data/state.redb away and keep it", "leave data/log unchanged"] {
             assert!(text.contains(words), "{table}: {text}");
         }
         count_up(&client).await;

@@ -127,6 +127,6 @@ async fn a_replica_that_is_alone_says_that_its_promises_are_lost_and_begins_noth
     counter.stop().await;
     fs::remove_dir_all(folder.path().join("data")).unwrap();
     let lost = Embedded::open(folder.path(), Counter::default()).await.unwrap_err();
-    assert!(lost.to_string().contains("has lost what its replica promised"), "{lost}");
-    assert!(lost.to_string().contains("nothing new was begun"), "{lost}");
+    assert!(lost.to_string().contains("has lost this replica's voting state"), "{lost}");
+    assert!(lost.to_string().contains("were left unchanged"), "{lost}");
 }

@@ -85,7 +85,7 @@ async fn a_name_fits_on_a_line_or_is_refused() {
         concat!("0123456789012345678901234567890123", "0123456789012345678901234567890"),
     ] {
         let refused = serve(&home, Some(name)).await.unwrap_err().to_string();
-        assert!(refused.contains("no application_name"), "{refused}");
+        assert!(refused.contains("not a valid application_name"), "{refused}");
     }
     assert_eq!(home.application().unwrap(), None);
 }

@@ -292,7 +292,7 @@ async fn readiness_and_metrics_tell_what_is_the_case() {
     .await;
     let answer = call(http, "GET /readyz", "").await;
     assert_eq!(verdict(&answer), (503, "unavailable".to_string()));
-    let words = "2 of 4 replicas are reachable, 3 are needed: nothing comes from replica 2 and 3";
+    let words = "2 of 4 replicas are reachable, but 3 are needed: no messages from replica 2 and 3";
     assert!(answer.contains(words), "{answer}");
     let metrics = call(http, "GET /metrics", "").await;
     assert!(metrics.contains("\noutvote_replica_reachable{replica=\"3\"} 0\n"), "{metrics}");
@@ -348,7 +348,7 @@ async fn a_replica_where_work_waits_and_nothing_commits_is_not_ready() {
         tokio::time::sleep(Duration::from_millis(500)).await;
     };
     assert_eq!(verdict(&answer), (503, "unavailable".to_string()));
-    assert!(answer.contains("work is waiting and nothing commits"), "{answer}");
+    assert!(answer.contains("no blocks are being committed"), "{answer}");
     assert!(call(http, "GET /livez", "").await.starts_with("HTTP/1.1 200"), "it need not be restarted");
     tell("honest");
     // What waited commits.

@@ -148,22 +148,22 @@ async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_ove
     copy(&data, &whole);
 
     let harms: [(&str, Harm, &[&str]); 9] = [
-        ("damaged", |data, _| rot(&state(data)), &["state.redb is damaged", "cannot replace it"]),
-        ("missing", |data, _| fs::remove_file(state(data)).unwrap(), &["state.redb is not there"]),
-        ("empty", |data, _| fs::write(state(data), "").unwrap(), &["data/log", "reaches back to block"]),
-        ("older", with_an_early_state, &["data/log", "reaches back to block", "the state ends at block"]),
+        ("damaged", |data, _| rot(&state(data)), &["state.redb is damaged", "cannot be rebuilt"]),
+        ("missing", |data, _| fs::remove_file(state(data)).unwrap(), &["state.redb is missing"]),
+        ("empty", |data, _| fs::write(state(data), "").unwrap(), &["data/log", "only goes back to block"]),
+        ("older", with_an_early_state, &["data/log", "only goes back to block", "the state ends at block"]),
         ("unreadable", in_which_nobody_can_read, &["cannot open", "state.redb"]),
         ("newer", a_later_program_wrote_it, &["has format 9", "newer program"]),
         ("its log older", with_an_early_log, &["data/log", "an older copy"]),
         (
             "its log missing",
             |data, _| fs::remove_dir_all(data.join("log")).unwrap(),
-            &["has lost what its replica promised"],
+            &["has lost this replica's voting state"],
         ),
         (
             "both damaged",
             |data, _| all_in(data).keys().for_each(|path| rot(path)),
-            &["state.redb is damaged", "cannot replace it"],
+            &["state.redb is damaged", "cannot be rebuilt"],
         ),
     ];
     for (what, harm, words) in harms {
@@ -177,7 +177,7 @@ async fn what_a_replica_has_lost_that_is_alone_is_named_and_nothing_is_begun_ove
             assert!(refused.contains(word), "{what}: {word}: {refused}");
         }
         if !["newer", "unreadable"].contains(&what) {
-            assert!(refused.contains("nothing new was begun") && refused.contains("latest"), "{refused}");
+            assert!(refused.contains("were left unchanged") && refused.contains("latest"), "{refused}");
         }
         for (path, bytes) in &left {
             // A database that is whole notes that it was opened.

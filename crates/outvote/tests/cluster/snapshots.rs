@@ -63,7 +63,7 @@ async fn an_application_of_ones_own_goes_on_from_what_was_saved() {
     // The log knows nothing of what was before, and the snapshot has it.
     fs::remove_file(new.join("data/state.redb")).unwrap();
     let refused = Embedded::open(&new, Counter::default()).await.unwrap_err().to_string();
-    assert!(refused.contains("Snapshot::restore") && refused.contains("nothing new was begun"), "{refused}");
+    assert!(refused.contains("Snapshot::restore") && refused.contains("were left unchanged"), "{refused}");
     read.restore(&Home::new(&new)).unwrap();
     let counter = Embedded::open(&new, Counter::default()).await.unwrap();
     assert_eq!(count_up(&counter.client().await.unwrap()).await, 5);

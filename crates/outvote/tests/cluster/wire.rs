@@ -278,7 +278,7 @@ fn whoever_tells_replicas_how_to_behave_takes_no_thread_of_theirs() {
         tokio::task::spawn_blocking(move || released.recv());
         assert_eq!(told_to_behave(&cluster, FIRST).await, "");
         let refusal = told_to_behave(&cluster, LAST).await;
-        assert!(refusal.contains("does not say demo"), "{refusal}");
+        assert!(refusal.contains("is not a demo"), "{refusal}");
         drop(release);
         cluster.stop().await;
     });

@@ -42,7 +42,7 @@ impl Replica {
         self.after_commit(view);
         debug_assert!(
             self.chain.committed > old_committed || self.chain.border.is_some(),
-            "a commit certificate above the tip moves the tip"
+            "a commit certificate above the tip must advance the tip"
         );
     }
 

@@ -76,7 +76,7 @@ impl Replica {
         let me = self.config.me;
         if charge.accused == me {
             // This key contradicted itself, so this replica's disk was lost or copied (D17).
-            return self.retire("D18 this key signed two things that exclude each other");
+            return self.retire("D18 this key signed two conflicting messages");
         }
         // X4: store and broadcast one piece of evidence per accused replica and rule.
         if self.charges.learn(charge.accused, charge.rule, &evidence) {

@@ -19,7 +19,7 @@ impl Replica {
         let body = &header.body;
         // N4, M8: the verifier has checked that the PREPARE matches its header, so the header need
         // not be hashed again.
-        debug_assert_eq!(id, body.id(), "a PREPARE for another header was vouched for");
+        debug_assert_eq!(id, body.id(), "a PREPARE was accepted with the wrong header");
         let rank = body.rank();
         if self.slots.get(rank).and_then(|slot| slot.first.as_ref()).is_some_and(|(first, _)| *first == id) {
             // The common case: a PREPARE repeats a header that is already known.

@@ -28,7 +28,7 @@ impl Replica {
         // V19: the attached certificate must match the highest head. The leader's signature does
         // not cover the attachment, so a wrong one is not evidence.
         if !claims(rank, id, new_view.certificate.as_ref(), &self.config.base) {
-            return self.ignore(from, "V19 an opening without its certificate");
+            return self.ignore(from, "V19 the NEWVIEW lacks its certificate");
         }
         if body.view > self.current.view {
             // V12: a valid NEWVIEW justifies entering its view.

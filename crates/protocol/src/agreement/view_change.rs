@@ -180,7 +180,7 @@ impl Replica {
             return self.convict(Evidence::ViewChange(change.head));
         }
         if change.timeout.view.next() != head.view {
-            return self.ignore(from, "V12 a head without the right to its view");
+            return self.ignore(from, "V12 the VIEWCHANGE lacks a timeout certificate for its view");
         }
         // The attached timeout certificate moves this replica to the new view, whoever leads it.
         self.on_timeout(change.timeout.clone());
@@ -189,7 +189,7 @@ impl Replica {
         }
         // V16: the attached certificate must match the lock that the head claims.
         if !is_backed(&head, &change, &self.config.base) {
-            return self.ignore(from, "V16 a head without its certificate");
+            return self.ignore(from, "V16 the VIEWCHANGE lacks its certificate");
         }
         let held = self.view_change.received.get(&head.replica).map(|held| &held.head.body);
         // V15: only a higher rank replaces a stored VIEWCHANGE. B2: keep one per sender.

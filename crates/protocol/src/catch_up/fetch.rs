@@ -19,7 +19,7 @@ impl Replica {
         }
         // M4: respond only to the request's signer, over that replica's own connection.
         if fetch.signer() != from {
-            return self.ignore(from, "M4 a fetch of somebody else");
+            return self.ignore(from, "M4 the fetch names a different sender");
         }
         // C10, B3: rate-limit each peer separately, so a flooding peer delays only itself.
         let now = self.now;
@@ -105,7 +105,7 @@ impl Replica {
         let id = block.header.body.id();
         // C10: drop responses that were not requested.
         if !self.catch_up.is_needed(&id) || block.header.body.sequence <= self.chain.committed {
-            return self.ignore(from, "C10 a block that was not asked for");
+            return self.ignore(from, "C10 the block was not requested");
         }
         self.on_missing_block(&id, from);
         if !self.chain.entries.contains_key(&id) {

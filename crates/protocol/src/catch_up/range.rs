@@ -197,7 +197,7 @@ impl Replica {
     pub(crate) fn on_range(&mut self, from: ReplicaId, blocks: Vec<Block>, certificate: Certificate) {
         // C10: drop responses that were not requested.
         if !self.awaits_range(from) {
-            return self.ignore(from, "C10 a range that was not asked for");
+            return self.ignore(from, "C10 the range was not requested");
         }
         let Some(segment) = self.leading_on(blocks) else {
             return self.on_range_end(from, certificate);
@@ -213,7 +213,7 @@ impl Replica {
             *id == certificate.id && block.header.body.sequence == certificate.sequence
         });
         if !is_covered || certificate.phase != Phase::Commit {
-            return self.ignore(from, "C8 a range without its certificate");
+            return self.ignore(from, "C8 the range lacks its certificate");
         }
         range.on_blocks();
         // C5: move on from a slow peer. A liar that sends a few blocks just before each timeout
@@ -239,7 +239,7 @@ impl Replica {
         let (weak, committed) = (self.quorum.weak(), self.chain.committed);
         let is_above = certificate.phase == Phase::Commit && certificate.sequence > committed;
         let Some(range) = self.catch_up.range.as_mut().filter(|_| is_above) else {
-            return self.ignore(from, "C5 a range that does not extend the chain");
+            return self.ignore(from, "C5 the range does not extend the chain");
         };
         // Discard a certificate that is already committed, or it would block further range
         // requests.

@@ -75,7 +75,7 @@ impl Replica {
         }
         if promise.epoch != self.config.committee.epoch() {
             // D19: voting state from another epoch says nothing about votes in this one.
-            return self.become_observer("D19 the promises on the disk are another committee's");
+            return self.become_observer("D19 the voting state on disk belongs to another committee");
         }
         if promise.high_rank == self.config.base.rank() || planted::is_on(Bug::LockLostAtRestart) {
             return;
@@ -93,7 +93,7 @@ impl Replica {
 
     fn apply_retirement(&mut self) {
         if self.own_statements.retired {
-            self.become_observer("D18 this disk was found to be an old copy before");
+            self.become_observer("D18 this disk was previously found to be an outdated copy");
         }
     }
 

@@ -140,7 +140,7 @@ impl Replica {
             self.may_vote() && !self.own_statements.shared && !planted::is_on(Bug::RollbackUnnoticed);
         if is_asked && self.shows_old_copy(message) {
             // D18: treat an old copy like a lost disk.
-            self.retire("D18 a peer shows a message of this key that its disk knows nothing of");
+            self.retire("D18 a peer has a message signed by this key that the disk has no record of");
         }
     }
 

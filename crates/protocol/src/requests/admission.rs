@@ -97,7 +97,7 @@ impl Replica {
                 && !request.body.operations.is_empty()
                 && request.body.nonce.0 > 0;
             if !sane || self.pool.offer(request, Source::Peer(from), self.now) == Admission::Full {
-                self.ignore(from, "P3 a relay beyond the reserved places");
+                self.ignore(from, "P3 the relayed requests exceed the sender's reserved capacity");
             }
         }
     }

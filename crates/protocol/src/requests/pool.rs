@@ -355,10 +355,13 @@ impl Pool {
     }
 
     pub(crate) fn assert_invariants(&self) {
-        assert!(self.unproposed.len() <= self.total, "free requests are among the waiting ones");
+        assert!(
+            self.unproposed.len() <= self.total,
+            "unreserved requests are a subset of the pending requests"
+        );
         assert!(
             self.unproposed.places() <= self.unproposed.len(),
-            "each place that is held has its free request"
+            "each occupied slot belongs to an unreserved request"
         );
     }
 }

@@ -198,7 +198,7 @@ fn a_frame_above_the_longest_message_is_dropped_unread() {
     let family = Family::of(4);
     let mut replica = one(&family, 1);
     let event = Event::Frame { from: replica_id(2), bytes: vec![0; MAX_MESSAGE_BYTES + 1] };
-    assert_eq!(ignored(&give(&mut replica, event)), vec!["M1: longer than a message may be"]);
+    assert_eq!(ignored(&give(&mut replica, event)), vec!["M1: the message exceeds the size limit"]);
 }
 
 // Faults: F-X15

@@ -35,7 +35,7 @@ impl<D: Disk> Log<D> {
             self.target = Some(target);
             return Ok(target);
         }
-        let what = "truncate the log, checkpoints should have done so";
+        let what = "checkpoints should have truncated the log";
         check_size("the log's list of segments", self.segments.len() + 1, SEGMENTS_MAX, what)?;
         let segment = self.segments.keys().next_back().copied().unwrap_or(0).max(self.kept.0 - 1) + 1;
         let header = SegmentHeader {
@@ -71,7 +71,7 @@ impl<D: Disk> Log<D> {
 
     pub(super) fn push_promise(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
         self.poison.check()?;
-        check_size("a promise", payload.len(), PROMISE_MAX_BYTES, "it must stay within one sector")?;
+        check_size("the voting state", payload.len(), PROMISE_MAX_BYTES, "it must fit into one sector")?;
         let counter = self.highest_promise + 1;
         let target = self.begin_group()?;
         self.lay_promise(target, &promise_record(counter, payload));

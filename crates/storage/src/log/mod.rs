@@ -148,7 +148,10 @@ impl<D: Disk> Log<D> {
     /// Buffers a record, which is durable after the next [`Log::sync`]. `kind` must be below
     /// [`FIRST_RESERVED_KIND`].
     pub fn append(&mut self, kind: u8, payload: &[u8]) -> Result<Position, StorageError> {
-        assert!(kind < FIRST_RESERVED_KIND, "kinds from {FIRST_RESERVED_KIND} on are the log's own");
+        assert!(
+            kind < FIRST_RESERVED_KIND,
+            "record kinds from {FIRST_RESERVED_KIND} upwards are reserved for the log"
+        );
         self.poison.check()?;
         check_size("a record", payload.len(), RECORD_MAX_BYTES, "split it")?;
         if self.pending_bytes() > 0 && self.pending_bytes() + payload.len() > self.options.group_max_bytes {
@@ -225,7 +228,7 @@ impl<D: Disk> Log<D> {
         if position.index <= self.kept.1 && !self.segments.keys().any(|number| *number < self.kept.0) {
             return self.sync();
         }
-        assert!(position.index < self.next_index, "a position of this log");
+        assert!(position.index < self.next_index, "the position belongs to this log");
         let kept = self.kept.max((position.segment, position.index));
         // Record the truncation before deleting files, so that an accidentally missing segment is
         // never mistaken for a deleted one. The current segment has the latest voting state.
@@ -257,7 +260,7 @@ impl<D: Disk> Log<D> {
             && position.segment == target.segment
         {
             let (kind, index, payload) = self.group.read(position.sector - target.start, position.offset);
-            assert!(index == position.index, "a position of this log leads to its record");
+            assert!(index == position.index, "a position in this log points to its record");
             return Ok(Record { position, kind, payload });
         }
         read_at(&self.disk, &self.seal, position)
@@ -331,5 +334,5 @@ fn check_size(what: &'static str, size: usize, max: usize, cure: &'static str) -
 
 const _: () = assert!(
     group::RECORD_HEADER_BYTES + 8 + PROMISE_MAX_BYTES <= sector::BODY_BYTES && FIRST_INDEX > 0,
-    "a promise fits into one sector"
+    "the voting state fits into one sector"
 );

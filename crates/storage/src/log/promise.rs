@@ -28,11 +28,11 @@ pub struct Promise {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LostDisk {
     /// The log contains no voting state at all.
-    #[error("the log holds no promise at all")]
+    #[error("the log contains no voting state")]
     NeverWritten,
     /// The log shows that a later voting state was completely written, but both its copies are
     /// lost.
-    #[error("promise {shown} was made, and the latest that can be read is {held}")]
+    #[error("voting state {shown} was written, but the latest readable one is {held}")]
     Damaged {
         /// The counter of the lost voting state.
         shown: u64,

@@ -38,7 +38,7 @@ pub(super) fn read_at(disk: &impl Disk, seal: &Seal, position: Position) -> Resu
             file: file_name(position.segment),
             offset: u64::from(position.sector) * SECTOR_BYTES as u64,
             what: format!("record {} cannot be read", position.index),
-            cure: "it is fetched from the other replicas",
+            cure: "it will be fetched from the other replicas",
         }),
     }
 }

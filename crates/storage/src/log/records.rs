@@ -35,7 +35,7 @@ impl fmt::Display for Damage {
             self.offset,
             end - 1
         )?;
-        formatter.write_str("cannot be read; they are fetched from the other replicas")
+        formatter.write_str("cannot be read; they will be fetched from the other replicas")
     }
 }
 

@@ -154,8 +154,8 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
         let sectors = u32::try_from(sectors).map_err(|_| StorageError::Damaged {
             file: name.clone(),
             offset: 0,
-            what: "it is longer than any segment".to_owned(),
-            cure: "move it away, and keep it; what it held is fetched from the other replicas",
+            what: "it exceeds the maximum segment size".to_owned(),
+            cure: "move it away and keep it; its contents will be fetched from the other replicas",
         })?;
         Ok(Self {
             disk,

@@ -59,8 +59,8 @@ impl Batch<'_> {
 }
 
 fn check(change: &Change<'_>) -> Result<(), StorageError> {
-    check_size("a key of the state", change.key.len(), KEY_MAX_BYTES)?;
-    check_size("a value of the state", change.value.map_or(0, <[u8]>::len), VALUE_MAX_BYTES)
+    check_size("a state key", change.key.len(), KEY_MAX_BYTES)?;
+    check_size("a state value", change.value.map_or(0, <[u8]>::len), VALUE_MAX_BYTES)
 }
 
 /// Atomically commits the changes that `add` puts into the batch.

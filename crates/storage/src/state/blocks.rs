@@ -27,7 +27,7 @@ const START: &[u8] = b"outvote state, blocks with checksums, 1\n";
 const LIBRARY_START: &[u8] = b"redb";
 /// The error message of [`SealedBlocks::open`] for a file without block checksums. `Guard`
 /// recognises it.
-pub(crate) const UNSEALED: &str = "a state without checksums of its blocks";
+pub(crate) const UNSEALED: &str = "a state file without block checksums";
 /// The prefix of the error message for a damaged block.
 pub(crate) const BLOCK_NAMED: &str = "block ";
 /// An upper bound on the size that redb allocates for a new file.
@@ -61,7 +61,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
         // A crash during initialisation can leave at most one incomplete header page.
         let is_blank = START.starts_with(&start) || start.iter().all(|byte| *byte == 0);
         if length > BLOCK as u64 || !is_blank {
-            return Err(damaged("it does not begin as a state does".to_owned()));
+            return Err(damaged("it does not have the header of a state file".to_owned()));
         }
         let mut page = vec![0; BLOCK];
         page[..START.len()].copy_from_slice(START);
@@ -86,7 +86,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
         let (seals, library) = pages.split_at(BLOCK);
         let is_barely_begun = !library.starts_with(LIBRARY_START) && seals.iter().all(|byte| *byte == 0);
         if !is_barely_begun && there < pages.len() {
-            return Err(damaged("it is cut short".to_owned()));
+            return Err(damaged("it is truncated".to_owned()));
         }
         Ok(is_barely_begun)
     }
@@ -103,7 +103,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
             {
                 let is_sealed = found == seal(number, content);
                 if number > 0 && !is_sealed {
-                    return Err(damaged(format!("{BLOCK_NAMED}{number} is not what was written")));
+                    return Err(damaged(format!("{BLOCK_NAMED}{number} has the wrong checksum")));
                 }
             }
         }
@@ -149,7 +149,7 @@ fn place_of_seal(block: u64) -> io::Result<u64> {
 
 fn place_of_page(page: u64) -> io::Result<u64> {
     let place = page.checked_mul(BLOCK as u64);
-    place.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "far behind the end"))
+    place.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the offset is out of range"))
 }
 
 /// Computes a block's checksum entry. It covers the block number, which detects misdirected writes.
@@ -205,7 +205,7 @@ impl<B: StorageBackend> StorageBackend for SealedBlocks<B> {
             return self.inner.write(place_of(0)? + offset, data);
         }
         if skipped > 0 || !data.len().is_multiple_of(BLOCK) {
-            return Err(io::Error::new(io::ErrorKind::InvalidInput, "the library writes whole pages"));
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, "redb writes whole pages"));
         }
         for (block, bytes) in runs(first, data.len()) {
             let content = &data[bytes];

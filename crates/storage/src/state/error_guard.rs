@@ -11,8 +11,8 @@ use crate::error::StorageError;
 
 /// The size of the checksum at the end of each stored value.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
-const CURE: &str = "move the file away, and keep it; the state is built again from the log and the other replicas. Where \
-                    there are none, put the latest copy of the whole data/ back";
+const CURE: &str = "move the file away and keep it; the state will be rebuilt from the log and the other \
+    replicas. If there are no other replicas, restore the whole data/ directory from the latest backup";
 
 /// The prefix of redb's error message for a file in a newer format.
 const LATER_FORMAT: &str = "Expected file format version";
@@ -80,7 +80,7 @@ impl Guard {
     ) -> Result<T, StorageError> {
         match catch_unwind(AssertUnwindSafe(call)) {
             Ok(result) => result.map_err(|error| self.keep(self.error(operation, error.into()))),
-            Err(_) => Err(self.keep(self.damaged("the database library gave up on it".to_owned()))),
+            Err(_) => Err(self.keep(self.damaged("the database library panicked while using it".to_owned()))),
         }
     }
 
@@ -109,7 +109,11 @@ impl Guard {
             redb::Error::Io(error) => StorageError::io(operation, &self.name, &error),
             redb::Error::PreviousIo | redb::Error::DatabaseClosed => {
                 self.first.get().cloned().unwrap_or_else(|| {
-                    StorageError::io(operation, &self.name, &std::io::Error::other("it failed before"))
+                    StorageError::io(
+                        operation,
+                        &self.name,
+                        &std::io::Error::other("an earlier operation failed"),
+                    )
                 })
             }
             redb::Error::DatabaseAlreadyOpen => {
@@ -153,6 +157,6 @@ pub(crate) fn checked(
             stored.truncate(length);
             Ok(stored)
         }
-        _ => Err(guard.damaged(format!("a value in table {table} is not what was written"))),
+        _ => Err(guard.damaged(format!("a value in table {table} has the wrong checksum"))),
     }
 }

@@ -212,7 +212,7 @@ impl StateStore {
     /// snapshots are unaffected.
     pub fn go_back(&mut self) -> Result<bool, StorageError> {
         let mut found = false;
-        self.change_marks("go back", |transaction| {
+        self.change_marks("roll back", |transaction| {
             let mark = transaction.list_persistent_savepoints()?.max();
             if let Some(mark) = mark {
                 let savepoint = transaction.get_persistent_savepoint(mark)?;

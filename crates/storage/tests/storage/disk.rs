@@ -265,7 +265,7 @@ fn a_real_disk_that_failed_gives_the_same_error_for_ever() {
     disk.write_at("a", 3, b"text").unwrap();
     disk.sync_data("a").unwrap();
     let error = disk.create("a").unwrap_err();
-    assert!(error.to_string().contains("exists already"), "{error}");
+    assert!(error.to_string().contains("already exists"), "{error}");
     let other = disk.reader();
     assert_eq!(disk.write_at("a", 0, b"more"), Err(error.clone()));
     assert_eq!(disk.sync_data("a"), Err(error.clone()));

@@ -213,7 +213,7 @@ fn a_file_that_is_no_database_is_refused_with_the_cure() {
     std::fs::write(&path, vec![b'x'; 100_000]).unwrap();
     let error = StateStore::open(&path, options()).unwrap_err();
     assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
-    assert!(error.to_string().contains("state.redb") && error.to_string().contains("built again"), "{error}");
+    assert!(error.to_string().contains("state.redb") && error.to_string().contains("rebuilt"), "{error}");
 }
 
 #[test]

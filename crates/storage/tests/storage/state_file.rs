@@ -87,7 +87,7 @@ fn a_rotten_block_is_found_when_it_is_read() {
         let _ = std::fs::remove_file(suspect(&path));
         // By name, before the library or a value's own checksum stumble over what is in it.
         if let Some(error) = found_in(&path, &format!("block {block}")) {
-            assert!(error.contains(&format!("block {block} is not what was written")), "{error}");
+            assert!(error.contains(&format!("block {block} has the wrong checksum")), "{error}");
             found += 1;
         }
     }
@@ -156,7 +156,7 @@ fn damage_that_was_seen_once_has_all_of_the_file_checked_at_the_next_opening() {
 fn a_value_that_was_written_wrong_is_damage_at_the_next_opening_too() {
     let folder = tempfile::tempdir().unwrap();
     let path = filled(folder.path());
-    std::fs::write(suspect(&path), "a value in table state is not what was written").unwrap();
+    std::fs::write(suspect(&path), "a value in table state has the wrong checksum").unwrap();
     for _ in 0..2 {
         let error = StateStore::open(&path, large()).unwrap_err();
         assert!(error.to_string().contains("a value in table state"), "{error}");
@@ -197,7 +197,7 @@ fn a_file_of_an_earlier_program_is_left_as_it_is_and_named() {
     let error = StateStore::open(&path, large()).unwrap_err();
     assert!(matches!(error, StorageError::OtherFormat { .. }), "{error}");
     let text = error.to_string();
-    assert!(text.contains("without checksums") && text.contains("filled again"), "{text}");
+    assert!(text.contains("without block checksums") && text.contains("rebuilt"), "{text}");
     assert_eq!(std::fs::read(&path).unwrap(), before);
 }
 

@@ -54,7 +54,7 @@ async fn what_does_not_answer_or_is_something_else_is_named() {
     let error = connect_client("127.0.0.1:1", public(1), &limits()).await.unwrap_err();
     assert!(matches!(error, TransportError::Unreachable { .. }), "{error}");
     let error = connect_client("no address", public(1), &limits()).await.unwrap_err();
-    assert!(error.to_string().contains("no address"), "{error}");
+    assert!(error.to_string().contains("not a valid address"), "{error}");
     // A listener that says nothing, and one that speaks something else.
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = silent.local_addr().unwrap().to_string();
@@ -111,7 +111,7 @@ async fn whoever_says_nothing_is_closed_at_the_handshake_deadline() {
     assert!(took >= Duration::from_millis(140), "{took:?}");
     // Half a record, too.
     until_closed(&address, &[22, 3, 1, 2, 0, 1]).await;
-    assert_eq!(member.sender.refusals(), (2, Some("no handshake in time".into())));
+    assert_eq!(member.sender.refusals(), (2, Some("the handshake timed out".into())));
 }
 
 // B3: a byte now and then is no better than none.
@@ -137,7 +137,7 @@ async fn whoever_sends_a_byte_at_a_time_is_closed_at_the_handshake_deadline() {
     let closed = tokio::time::timeout(PATIENCE, reader.read_to_end(&mut sink)).await;
     assert!(closed.is_ok() && started.elapsed() >= Duration::from_millis(390), "{:?}", started.elapsed());
     assert!(!dripping.is_finished(), "it would have gone on");
-    assert_eq!(member.sender.refusals(), (1, Some("no handshake in time".into())));
+    assert_eq!(member.sender.refusals(), (1, Some("the handshake timed out".into())));
     dripping.abort();
 }
 

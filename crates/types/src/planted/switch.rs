@@ -38,4 +38,4 @@ fn first() -> u16 {
     number
 }
 
-const _: () = assert!(Bug::ALL.len() < UNREAD as usize, "each mistake has a number");
+const _: () = assert!(Bug::ALL.len() < UNREAD as usize, "each injected bug has a number");

@@ -56,17 +56,17 @@ fn fewer_than_four_are_refused_and_told_which_mode_serves_them() {
 #[test]
 fn what_a_cluster_survives_is_said_by_its_mode() {
     let said = |mode, n| Quorum::of(mode, n).unwrap().to_string();
-    assert_eq!(said(Mode::Byzantine, 4), "4 replicas outvote 1 liar, 3 decide, 1 may be away");
-    assert_eq!(said(Mode::Byzantine, 6), "6 replicas outvote 1 liar, 4 decide, 2 may be away");
-    assert_eq!(said(Mode::Byzantine, 7), "7 replicas outvote 2 liars, 5 decide, 2 may be away");
+    assert_eq!(said(Mode::Byzantine, 4), "4 replicas outvote 1 liar, 3 votes decide, 1 may be offline");
+    assert_eq!(said(Mode::Byzantine, 6), "6 replicas outvote 1 liar, 4 votes decide, 2 may be offline");
+    assert_eq!(said(Mode::Byzantine, 7), "7 replicas outvote 2 liars, 5 votes decide, 2 may be offline");
     let believed = "a replica that lies is believed";
     assert_eq!(
         said(Mode::Federated, 3),
-        format!("3 replicas trust each other, 2 decide, 1 may be away; {believed}")
+        format!("3 replicas trust each other, 2 votes decide, 1 may be offline; {believed}")
     );
     assert_eq!(
         said(Mode::Federated, 2),
-        format!("2 replicas trust each other, 2 decide, none may be away; {believed}")
+        format!("2 replicas trust each other, 2 votes decide, none may be offline; {believed}")
     );
     assert_eq!(said(Mode::Federated, 1), "1 replica decides alone, and is believed");
     for n in 1..=MAX_REPLICAS {

@@ -237,7 +237,7 @@ fn wrong_key(round: &mut Round) -> Played<'_> {
         round.cluster.start_one(victim)?;
         let took = round.level().await?;
         match ended {
-            Some(status) if !status.success() && said.contains("the link key") => {
+            Some(status) if !status.success() && said.contains("link key") => {
                 Ok(format!("refused to start: {said}; itself again level after {took:.2?}"))
             }
             Some(status) => Err(RoundError::failed(format!("it ended with {status}: {said}"))),

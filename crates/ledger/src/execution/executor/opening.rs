@@ -39,7 +39,7 @@ impl Executor {
     ) -> Result<Self, ExecutionError> {
         check_identity(&mut *backend, &config)?;
         check_origin(&mut *backend, &config)?;
-        let installing = read(&*backend, layout::INSTALLING, "the mark of a state transfer")?;
+        let installing = read(&*backend, layout::INSTALLING, "the state transfer marker")?;
         let is_marked = go_back_to_checkpoint(&mut *backend, installing.is_some())?;
         let installed = backend.get(layout::INSTALLED)?;
         let mut executed = read_executed(&*backend, &config)?;
@@ -47,7 +47,7 @@ impl Executor {
             // Older versions did not record whether the replaced state was wrong. Assume that it
             // was, which loses nothing permanently.
             Some([]) => Some(executed.sequence),
-            _ => read(&*backend, layout::INSTALLED, "what a state transfer replaced")?.flatten(),
+            _ => read(&*backend, layout::INSTALLED, "the data replaced by a state transfer")?.flatten(),
         };
         if planted::is_on(Bug::CheckpointBytesForgotten) {
             executed.bytes = 0;
@@ -93,7 +93,7 @@ impl Executor {
 }
 
 fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<(), ExecutionError> {
-    let format: Option<u32> = read(backend, layout::FORMAT, "the format's number")?;
+    let format: Option<u32> = read(backend, layout::FORMAT, "the format version")?;
     let genesis: Option<Digest> = read(backend, layout::GENESIS, "the genesis")?;
     if let Some(found) = format.filter(|found| *found != FORMAT) {
         return Err(ExecutionError::NewerFormat { found, known: FORMAT });
@@ -120,7 +120,7 @@ fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<
 /// executed on the empty database. It is then marked as an interrupted state transfer, which
 /// accepts the first stable checkpoint.
 fn check_origin(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<(), ExecutionError> {
-    let stored: Option<Origin> = read(backend, layout::ORIGIN, "where its numbers begin")?;
+    let stored: Option<Origin> = read(backend, layout::ORIGIN, "the first block number")?;
     let is_used = backend.get(layout::EXECUTED)?.is_some() || backend.get(layout::INSTALLING)?.is_some();
     match stored {
         Some(found) if found != config.origin => {

@@ -55,7 +55,7 @@ impl Line {
             let (reader, writer, shown) =
                 connect_anybody(address, &limits).await.map_err(|error| error.to_string())?;
             if expected.is_some_and(|expected| expected != shown) {
-                return Err(format!("somebody else answers at {address}"));
+                return Err(format!("a different node answers at {address}"));
             }
             let mut connection = Connection { address: address.into(), reader, writer, shown };
             let answer = connection.ask(&frames).await?;
@@ -72,8 +72,9 @@ impl Connection {
         self.writer.send(frames).await.map_err(|error| error.to_string())?;
         loop {
             let frame = self.reader.next().await.map_err(|error| error.to_string())?;
-            let frame =
-                frame.ok_or_else(|| format!("{} has hung up, as an older program does", self.address))?;
+            let frame = frame.ok_or_else(|| {
+                format!("{} closed the connection, so it may run an older version", self.address)
+            })?;
             match decode(&frame).map_err(|error| error.to_string())? {
                 // Skip the messages that every client receives unsolicited.
                 ToClient::Welcome { .. } | ToClient::NotYet(_) => {}

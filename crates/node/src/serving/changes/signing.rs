@@ -55,11 +55,12 @@ pub enum ChangeRefusal {
     #[error(transparent)]
     Forbidden(#[from] ChangeError),
     /// This replica is not a member of the current committee.
-    #[error("this home is no member of the present committee: do this on a member's machine")]
+    #[error("this replica is not a member of the current committee: run the command on a member's machine")]
     NoMember,
     /// An address or name is not valid in a committee file.
     #[error(
-        "`{0}` cannot be used: an address is host:port, such as dee.example.org:4100, and a name one line of at most 64 bytes"
+        "`{0}` is invalid: an address must be host:port, such as dee.example.org:4100, and a name must \
+         be one line of at most 64 bytes"
     )]
     BadAddress(String),
     /// Another machine of the cluster has this address.
@@ -90,13 +91,16 @@ pub enum ChangeRefusal {
     #[error("this member has not approved the change")]
     NotApproved,
     /// This member has reached its limit of open changes.
-    #[error("{MAX_CHANGES_PER_MEMBER} changes that this member proposed are open: withdraw one first")]
+    #[error("this member already has {MAX_CHANGES_PER_MEMBER} open proposals: withdraw one first")]
     TooMany,
     /// This member announced another address too recently.
-    #[error("this member has announced an address a moment ago: try again in a few seconds")]
+    #[error("this member announced an address a moment ago: try again in a few seconds")]
     TooSoon,
     /// No member responded or accepted the message.
-    #[error("no member has answered or taken it ({0}): check that they run a program that knows changes")]
+    #[error(
+        "no member responded or accepted the message ({0}): check that they run a version that \
+        supports membership changes"
+    )]
     Unheard(String),
 }
 

@@ -96,12 +96,12 @@ impl Teller {
     ) -> Result<(News, PublicKey), String> {
         let messages = [ToReplica::Bring(Box::new(board.known().tidings(told))), ToReplica::AskNews { from }];
         let (ToClient::News(news), shown) = self.line.ask((address, None), &messages, PATIENCE).await? else {
-            return Err(format!("{address} answers something else than it was asked"));
+            return Err(format!("{address} sent an unexpected response"));
         };
         // Everything before an invalid item is kept. After a fork, the peer's later proofs are
         // invalid for this node.
         if board.take(&news.tidings).is_err() {
-            tracing::debug!(address, "news of changes with something that does not hold");
+            tracing::debug!(address, "ignoring an invalid item in membership gossip");
         }
         Ok((*news, shown))
     }

@@ -187,7 +187,8 @@ impl Gateway {
         let message = if busy {
             ToClient::Busy { session, nonce, retry_after_ms: RETRY_AFTER_MS }
         } else {
-            let reason = b"the nonce does not fit this session: ask where it stands".to_vec();
+            let reason =
+                b"the nonce is not valid for this session: look up the session's next nonce".to_vec();
             ToClient::Invalid { session, nonce, reason: outvote_types::Blob::new(reason).unwrap_or_default() }
         };
         let told: Vec<ConnectionId> =
