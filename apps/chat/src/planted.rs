@@ -26,3 +26,20 @@ pub(crate) fn is_on(rule: &str) -> bool {
 pub(crate) const fn is_on(_: &str) -> bool {
     false
 }
+
+/// Names a condition that a rule requires. Returns `holds`, or true if a test disabled the rule.
+pub(crate) fn requires(rule: &str, holds: bool) -> bool {
+    chooses(rule, holds, true)
+}
+
+/// Names a condition under which a rule grants a right. Returns `holds`, or false if a test
+/// disabled the rule.
+pub(crate) fn grants(rule: &str, holds: bool) -> bool {
+    chooses(rule, holds, false)
+}
+
+/// Names a rule that chooses between two values. Returns `correct`, or `wrong` if a test disabled
+/// the rule.
+pub(crate) fn chooses<T>(rule: &str, correct: T, wrong: T) -> T {
+    if is_on(rule) { wrong } else { correct }
+}

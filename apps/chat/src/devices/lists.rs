@@ -4,9 +4,12 @@
 //! other devices. A recovery override (a "vote" in the code) undoes that. It is a list signed by a
 //! recovery code or by two devices. Between two overrides, the one with the older keys wins, and a
 //! thief can only add keys that are newer than the owner's.
+//!
+//! `requires`, `grants` and `chooses` return their second argument. Their first argument names the
+//! check, so that a test can disable it and prove that it is needed.
 
 use super::{DeviceList, DeviceRefusal, Listed, NO_KEY};
-use crate::planted;
+use crate::planted::{chooses, grants, requires};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime};
 use std::collections::BTreeMap;
@@ -126,9 +129,8 @@ impl Known {
     /// been listed for seven days.
     fn was_listed_long_enough(&self, now: WallTime) -> bool {
         let until = self.struck.map_or(now, |struck| struck.time);
-        self.votes_at_once
-            || until.0.saturating_sub(self.since.0) >= VOTE_AFTER_US
-            || planted::is_on("list-seven-days")
+        let listed_for_us = until.0.saturating_sub(self.since.0);
+        self.votes_at_once || requires("list-seven-days", listed_for_us >= VOTE_AFTER_US)
     }
 }
 
@@ -143,13 +145,12 @@ impl Head {
     /// could revoke some of their own keys and save them for later.
     fn is_undone(&self, known: &Known, age: u32, now: WallTime) -> bool {
         let Some(struck) = known.struck else { return true };
-        let is_in_time =
-            now.0.saturating_sub(struck.time.0) < VOTE_KEPT_US || planted::is_on("list-ninety-days");
-        let counts = |vote: &&Vote| {
-            vote.list == struck.list || vote.list > struck.list && !planted::is_on("list-later-votes-count")
-        };
-        let loses = |vote: &Vote| age < vote.age || age == vote.age && planted::is_on("list-ties-lose");
-        is_in_time && (self.votes.iter().filter(counts).all(loses) || planted::is_on("list-older-wins"))
+        let is_older = |vote: &Vote| age <= vote.age && requires("list-ties-lose", age != vote.age);
+        let beats_revocation = self.votes.iter().filter(|vote| vote.list == struck.list).all(is_older);
+        let beats_later = self.votes.iter().filter(|vote| vote.list > struck.list).all(is_older);
+        let wins = beats_revocation && requires("list-later-votes-count", beats_later);
+        let revoked_for_us = now.0.saturating_sub(struck.time.0);
+        requires("list-ninety-days", revoked_for_us < VOTE_KEPT_US) && requires("list-older-wins", wins)
     }
 }
 
@@ -176,7 +177,7 @@ impl Lists {
         let is_enough = self.is_enough(signer, step.list);
         let vote = match step.second {
             Some(second) => Some(self.age_of_two(step, signer, &second)?),
-            None if signer.is_code && !planted::is_on("list-code-votes") => {
+            None if grants("list-code-votes", signer.is_code) => {
                 signer.was_listed_long_enough(step.time).then_some(signer.age)
             }
             None if is_enough => None,
@@ -201,14 +202,14 @@ impl Lists {
         if !list.is_sound() {
             return Err(DeviceRefusal::BadList);
         }
-        let follows = list.previous == self.head.id || planted::is_on("list-follows");
+        let follows = requires("list-follows", list.previous == self.head.id);
         if Some(list.number) != self.head.number.checked_add(1) || !follows {
             return Err(DeviceRefusal::ListChanged);
         }
         let is_same = |(listed, is_code): (&Listed, bool)| {
             self.keys.get(&listed.key).is_none_or(|known| {
-                (known.is_code == is_code || planted::is_on("list-keeps-kind"))
-                    && (listed.encryption_key == NO_KEY || planted::is_on("list-keeps-encryption-key"))
+                requires("list-keeps-kind", known.is_code == is_code)
+                    && requires("list-keeps-encryption-key", listed.encryption_key == NO_KEY)
             })
         };
         if list.keys().all(is_same) { Ok(()) } else { Err(DeviceRefusal::BadList) }
@@ -222,8 +223,8 @@ impl Lists {
         let brings_back = keys().flatten().any(|known| known.struck.is_some());
         let is_same =
             keys().count() == self.head.listed.len() && self.head.listed.iter().all(|key| list.has(key));
-        (signer.struck.is_none() || planted::is_on("list-struck-keys-wait"))
-            && (!brings_back || planted::is_on("list-returns-by-vote"))
+        requires("list-struck-keys-wait", signer.struck.is_none())
+            && requires("list-returns-by-vote", !brings_back)
             && !is_same
     }
 
@@ -246,16 +247,17 @@ impl Lists {
     /// A list that either device could have signed alone is not an override. Otherwise a thief
     /// could add a stolen phone's signature to the owner's next routine list.
     fn age_of_two(&self, step: Step<'_>, signer: &Known, second: &PublicKey) -> Result<u32, DeviceRefusal> {
-        let is_other = *second != step.signer || planted::is_on("list-two-devices");
+        let is_other = requires("list-two-devices", *second != step.signer);
         let second = self.keys.get(second).filter(|_| is_other).ok_or(DeviceRefusal::NoVote)?;
         for device in [signer, second] {
             self.check_ballot(step, device)?;
-            if self.is_enough(device, step.list) && !planted::is_on("list-both-asked") {
+            let needs_second = !self.is_enough(device, step.list);
+            if !requires("list-both-asked", needs_second) {
                 return Err(DeviceRefusal::NoVote);
             }
         }
         let (older, younger) = (signer.age.min(second.age), signer.age.max(second.age));
-        Ok(if planted::is_on("list-younger-counts") { older } else { younger })
+        Ok(chooses("list-younger-counts", younger, older))
     }
 
     /// G40: checks that an override of this age can undo the revocation of every revoked key that
@@ -279,7 +281,7 @@ impl Lists {
             }
         }
         for (listed, is_code) in list.keys() {
-            let votes_at_once = is_code && is_only_device && !planted::is_on("list-only-device");
+            let votes_at_once = grants("list-only-device", is_code && is_only_device);
             let new = || Known { is_code, votes_at_once, ..Known::new(listed, list.number, time, signer) };
             let known = self.keys.entry(listed.key).or_insert_with(new);
             // `check_form` has ensured that the next two updates cannot change an existing key.
