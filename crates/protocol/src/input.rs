@@ -1,12 +1,8 @@
 //! The state machine's inputs. Nothing else can affect a replica.
 
 use crate::output::Ticket;
-use alloc::boxed::Box;
 use alloc::vec::Vec;
-use outvote_types::{
-    CheckpointCertificate, Control, Digest, Message, Nonce, PublicKey, ReplicaId, Request, Sequence,
-    SignedHeader, Verified,
-};
+use outvote_types::{Control, Digest, FromLedger, Message, ReplicaId, Request, Verified};
 
 /// An event for the replica. The caller supplies the monotonic and wall-clock time with each one.
 #[derive(Clone, Debug)]
@@ -39,42 +35,10 @@ pub enum Input {
     },
     /// The writes with this ticket and all earlier tickets are durable.
     Durable(Ticket),
-    /// The application has executed a committed block. Clients have already been sent their
-    /// replies, if [`may_reply`](crate::Replica::may_reply) allows it (R1).
-    Executed {
-        /// The block's sequence number.
-        sequence: Sequence,
-        /// The state root after the block, if a checkpoint is due.
-        state_root: Option<Digest>,
-    },
-    /// An executed block contained requests that were rejected without using up their nonces, so
-    /// they may be ordered again (E6, E9).
-    PutOff {
-        /// The block's sequence number.
-        sequence: Sequence,
-        /// The requests, identified by session and nonce.
-        requests: Vec<(PublicKey, Nonce)>,
-    },
-    /// The state at a checkpoint is now durable, so the replica may vote for it.
-    CheckpointTaken {
-        /// The checkpoint's sequence number.
-        sequence: Sequence,
-        /// The state root at the checkpoint.
-        state_root: Digest,
-    },
-    /// A state fetched from peers is installed and durable, and execution continues from it.
-    StateInstalled {
-        /// The checkpoint certificate that proves the state.
-        certificate: CheckpointCertificate,
-        /// The header of the checkpoint's block.
-        header: Box<SignedHeader>,
-    },
-    /// A state transfer ended without installing a state, because no peer could send all of it or
-    /// the local state caught up. Execution continues from the local state.
-    StateKept {
-        /// The header of the last executed block, or `None` at genesis.
-        header: Option<Box<SignedHeader>>,
-    },
+    /// The ledger made progress. For an executed block, clients have already been sent their
+    /// replies, if [`may_reply`](crate::Replica::may_reply) allows it (R1). The caller sends
+    /// [`FromLedger::FetchState`] and [`FromLedger::Served`] to the peer, so they are ignored here.
+    Ledger(FromLedger),
     /// The process is shutting down cleanly, so the replica should notify its peers.
     Stopping,
     /// A disk write has been pending for too long, or has finally completed (D28).

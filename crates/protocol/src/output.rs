@@ -115,7 +115,7 @@ pub enum Output {
         fetch: Fetch,
     },
     /// Fetch and install the state of this stable checkpoint. Then report
-    /// [`crate::Input::StateInstalled`], or [`crate::Input::StateKept`] if the transfer fails.
+    /// `StateInstalled` through [`crate::Input::Ledger`], or `StateKept` if the transfer fails.
     FetchState {
         /// The certificate against which to verify the fetched state.
         certificate: CheckpointCertificate,

@@ -13,7 +13,7 @@ use crate::requests::{BatchSize, ExecutionBacklog, Pool, Refusals, Relays, Retur
 use crate::status::Status;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
-use outvote_types::{Instant, Message, Quorum, Rank, ReplicaId, Sequence, View, WallTime};
+use outvote_types::{FromLedger, Instant, Message, Quorum, Rank, ReplicaId, Sequence, View, WallTime};
 
 /// The consensus state machine of one replica.
 #[derive(Debug)]
@@ -92,13 +92,7 @@ impl Replica {
             Input::Change(control) => self.on_change(control.as_deref()),
             Input::InvalidChange { from } => self.on_invalid_change(from),
             Input::Durable(ticket) => self.disk.on_durable(ticket),
-            Input::Executed { sequence, state_root } => self.on_executed(sequence, state_root),
-            Input::PutOff { sequence, requests } => {
-                requests.iter().for_each(|name| self.pool.put_off(name, sequence));
-            }
-            Input::CheckpointTaken { sequence, state_root } => self.on_checkpoint_taken(sequence, state_root),
-            Input::StateInstalled { certificate, header } => self.on_state_installed(certificate, header),
-            Input::StateKept { header } => self.on_state_kept(header.as_deref()),
+            Input::Ledger(event) => self.on_ledger(event),
             Input::Link { peer, up } => self.on_link(peer, up),
             Input::Stopping => self.on_stopping(),
             Input::Disk { is_stuck } => self.on_disk(is_stuck),
@@ -107,6 +101,23 @@ impl Replica {
         self.settle();
         if cfg!(debug_assertions) {
             self.assert_invariants();
+        }
+    }
+
+    fn on_ledger(&mut self, event: FromLedger) {
+        match event {
+            FromLedger::Executed { sequence, state_root, .. } => self.on_executed(sequence, state_root),
+            FromLedger::PutOff { sequence, requests } => {
+                requests.iter().for_each(|name| self.pool.put_off(name, sequence));
+            }
+            FromLedger::CheckpointTaken { sequence, state_root } => {
+                self.on_checkpoint_taken(sequence, state_root)
+            }
+            FromLedger::StateInstalled { certificate, header } => {
+                self.on_state_installed(certificate, header)
+            }
+            FromLedger::StateKept { header } => self.on_state_kept(header.as_deref()),
+            FromLedger::FetchState { .. } | FromLedger::Served { .. } => {}
         }
     }
 

@@ -258,20 +258,9 @@ impl Replica {
     }
 
     fn on_ledger(&mut self, at: Moment, told: FromLedger, actions: &mut Vec<Action>) {
-        let input = match told {
-            FromLedger::Executed { sequence, state_root, .. } => Input::Executed { sequence, state_root },
-            FromLedger::PutOff { sequence, requests } => Input::PutOff { sequence, requests },
-            FromLedger::CheckpointTaken { sequence, state_root } => {
-                Input::CheckpointTaken { sequence, state_root }
-            }
-            FromLedger::StateInstalled { certificate, header } => {
-                self.fetches.clear();
-                Input::StateInstalled { certificate, header }
-            }
-            FromLedger::StateKept { header } => {
-                self.fetches.clear();
-                Input::StateKept { header }
-            }
+        match told {
+            FromLedger::Executed { .. } | FromLedger::PutOff { .. } | FromLedger::CheckpointTaken { .. } => {}
+            FromLedger::StateInstalled { .. } | FromLedger::StateKept { .. } => self.fetches.clear(),
             FromLedger::FetchState { to, fetch } => {
                 self.fetches.ask(to, fetch.clone());
                 return self.send_to(at, to, Draft::Fetch(fetch), actions);
@@ -284,8 +273,8 @@ impl Replica {
                 }
                 return self.send_to(at, to, Draft::Ready(Message::Data(data).into()), actions);
             }
-        };
-        self.feed(at, input, actions);
+        }
+        self.feed(at, Input::Ledger(told), actions);
     }
 
     fn on_frame(&mut self, at: Moment, from: ReplicaId, frame: Frame, actions: &mut Vec<Action>) {

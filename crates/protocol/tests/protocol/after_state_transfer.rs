@@ -6,7 +6,7 @@ use crate::checkpoints::states_asked_for;
 use crate::cluster::{Cluster, signed};
 use crate::stalls::blocks_asked;
 use outvote_protocol::{Input, Tunables};
-use outvote_types::{CheckpointVote, Digest, Message, ReplicaId, Sequence};
+use outvote_types::{CheckpointVote, Digest, FromLedger, Message, ReplicaId, Sequence};
 
 /// The state that replica 3 asked for is in place. As in a node, its checkpoint is told of after
 /// that. Says where it lies.
@@ -15,8 +15,8 @@ fn install(cluster: &mut Cluster) -> u64 {
     let (sequence, state_root) = (certificate.sequence, certificate.state_root);
     let header = cluster.nodes[0].archive[&sequence].block.header.clone();
     cluster.nodes[3].executed = (sequence, certificate.id);
-    cluster.input(3, Input::StateInstalled { certificate, header: header.into() });
-    cluster.input(3, Input::CheckpointTaken { sequence, state_root });
+    cluster.input(3, Input::Ledger(FromLedger::StateInstalled { certificate, header: header.into() }));
+    cluster.input(3, Input::Ledger(FromLedger::CheckpointTaken { sequence, state_root }));
     sequence.0
 }
 

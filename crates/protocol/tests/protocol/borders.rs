@@ -7,8 +7,8 @@ use outvote_protocol::{
     Entry, Found, Input, Output, Record, Recovered, Suspicion, Voting, closing, entry, may_vote,
 };
 use outvote_types::{
-    Base, BorderProof, BoundedVec, Change, Control, Epoch, Member, Message, PublicKey, ReplicaId, Sequence,
-    Signature, WallTime,
+    Base, BorderProof, BoundedVec, Change, Control, Epoch, FromLedger, Member, Message, PublicKey, ReplicaId,
+    Sequence, Signature, WallTime,
 };
 
 /// Signatures are blank here.
@@ -221,7 +221,7 @@ fn the_next_epoch_begins_on_the_border_once_a_quorum_has_spoken() {
         for i in 1..4 {
             assert!((1..i).all(|i| cluster.replica(i).status().entering && cluster.nodes[i].disk.len() == 1));
             cluster.start(i, true);
-            cluster.input(i, Input::CheckpointTaken { sequence, state_root });
+            cluster.input(i, Input::Ledger(FromLedger::CheckpointTaken { sequence, state_root }));
             cluster.connect();
             cluster.request(i, request(1, 2, b"after"));
             cluster.run_ms(3_000);

@@ -4,7 +4,8 @@
 use crate::cluster::{Cluster, request};
 use outvote_protocol::{Input, Note, Suspicion, Tunables};
 use outvote_types::{
-    BoundedVec, Certificate, Digest, Fetch, Message, Phase, Propose, ReplicaId, Sequence, Signature, View,
+    BoundedVec, Certificate, Digest, Epoch, Fetch, FromLedger, Message, Phase, Propose, ReplicaId, Sequence,
+    Signature, View,
 };
 
 // N9, C9, C10: a replica that gets no batches fetches them from those who echoed the header.
@@ -313,7 +314,7 @@ fn execute_slowly(cluster: &mut Cluster, mut done: usize) -> usize {
     while let Some(block) = cluster.nodes[3].commits.get(done) {
         let sequence = block.block.header.body.sequence;
         done += 1;
-        cluster.input(3, Input::Executed { sequence, state_root: None });
+        cluster.input(3, Input::Ledger(FromLedger::Executed { epoch: Epoch(0), sequence, state_root: None }));
         cluster.run_us(500);
         let waiting = cluster.nodes[3].commits.len() - done;
         assert!(waiting <= HANDED_MAX, "{waiting} blocks wait for execution");

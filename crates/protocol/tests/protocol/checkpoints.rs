@@ -5,8 +5,8 @@ use crate::catch_up::ranges_asked;
 use crate::cluster::{Cluster, request, signed};
 use outvote_protocol::{Input, Justification, Note, Output, Record, Tunables};
 use outvote_types::{
-    CheckpointCertificate, CheckpointVote, Data, Digest, Message, Parameters, Rank, ReplicaId, Sequence,
-    Status, View,
+    CheckpointCertificate, CheckpointVote, Data, Digest, FromLedger, Message, Parameters, Rank, ReplicaId,
+    Sequence, Status, View,
 };
 
 fn run(cluster: &mut Cluster, from: u64, to: u64) {
@@ -64,7 +64,7 @@ fn a_checkpoint_is_voted_for_once_it_is_durable_and_judged_before() {
     // Two of four are no quorum: it is waited for now, and no later block is.
     assert_eq!((cluster.committed(0) >= 12, cluster.replica(0).status().stable), (true, Sequence(8)));
     let root = Digest::of_parts(&[b"state", &12u64.to_le_bytes()]);
-    cluster.input(3, Input::CheckpointTaken { sequence: Sequence(12), state_root: root });
+    cluster.input(3, Input::Ledger(FromLedger::CheckpointTaken { sequence: Sequence(12), state_root: root }));
     cluster.run_ms(10);
     assert_eq!((votes(&cluster), cluster.replica(0).status().stable), (1, Sequence(12)));
 }
@@ -231,7 +231,7 @@ fn a_diverged_replica_repairs_itself() {
     assert!(!cluster.replica(3).may_reply(), "it answers nobody");
     cluster.nodes[3].lies_about_state = false;
     let header = cluster.nodes[0].archive[&certificate.sequence].block.header.clone();
-    cluster.input(3, Input::StateInstalled { certificate, header: header.into() });
+    cluster.input(3, Input::Ledger(FromLedger::StateInstalled { certificate, header: header.into() }));
     assert!(!cluster.replica(3).status().diverged && cluster.replica(3).may_reply());
     assert!(cluster.replica(3).status().high_rank >= lock, "the lock stays");
     assert!(cluster.nodes[3].notes.iter().any(|note| matches!(note, Note::Repaired { .. })));
@@ -268,7 +268,7 @@ fn a_laggard_beyond_retention_fetches_the_state() {
     let certificate = { asked }.next_back().unwrap();
     let header = cluster.nodes[0].archive[&certificate.sequence].block.header.clone();
     cluster.nodes[3].executed = (certificate.sequence, certificate.id);
-    cluster.input(3, Input::StateInstalled { certificate, header: header.into() });
+    cluster.input(3, Input::Ledger(FromLedger::StateInstalled { certificate, header: header.into() }));
     assert_eq!(cluster.replica(3).status().pending, 0);
     cluster.run_ms(3_000);
     assert_eq!(cluster.committed(3), cluster.committed(0));
@@ -301,7 +301,7 @@ fn a_transfer_goes_on_while_the_others_take_checkpoints() {
     let certificate = asked[0].clone();
     let header = cluster.nodes[0].archive[&certificate.sequence].block.header.clone();
     cluster.nodes[3].executed = (certificate.sequence, certificate.id);
-    cluster.input(3, Input::StateInstalled { certificate, header: header.into() });
+    cluster.input(3, Input::Ledger(FromLedger::StateInstalled { certificate, header: header.into() }));
     run(&mut cluster, 61, 70);
     assert_eq!(states_asked_for(&cluster).len(), 1);
     cluster.loses = Box::new(|_, _, _| false);
@@ -365,7 +365,7 @@ fn after_a_transfer_in_vain(last: u64) -> Cluster {
     let asked = cluster.nodes[3].others.iter().filter(is_no_repair).count();
     assert_eq!((states_asked_for(&cluster).len(), asked), (1, 1));
     cluster.nodes[3].executed = before;
-    cluster.input(3, Input::StateKept { header: Some(Box::new(header)) });
+    cluster.input(3, Input::Ledger(FromLedger::StateKept { header: Some(Box::new(header)) }));
     cluster
 }
 

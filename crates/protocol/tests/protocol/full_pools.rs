@@ -4,7 +4,7 @@
 use crate::cluster::{Cluster, envelope_of, first_of, request, request_of};
 use outvote_protocol::{Input, Output, Tunables};
 use outvote_types::limits::MAX_OPERATIONS_PER_REQUEST;
-use outvote_types::{PublicKey, Sequence};
+use outvote_types::{Epoch, FromLedger, PublicKey, Sequence};
 
 fn refusals(cluster: &Cluster, i: usize) -> Vec<(u8, u64, bool)> {
     let others = cluster.nodes[i].others.iter();
@@ -97,7 +97,7 @@ fn the_more_operations_a_request_has_the_sooner_it_finds_no_room() {
     cluster.run_ms(100);
     assert_eq!(cluster.ordered(0).len(), 99, "shorter ones have room");
     let sequence = Sequence(cluster.committed(0));
-    cluster.input(0, Input::Executed { sequence, state_root: None });
+    cluster.input(0, Input::Ledger(FromLedger::Executed { epoch: Epoch(0), sequence, state_root: None }));
     cluster.request(0, full(103));
     assert_eq!(refusals(&cluster, 0).len(), 4, "and so has everybody once that is executed");
     assert_eq!(cluster.all_suspicions(), vec![]);

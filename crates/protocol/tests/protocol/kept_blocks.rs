@@ -4,7 +4,9 @@ use crate::certificates::{certificate, opening_on, timeout};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, propose, request, vote};
 use crate::missing::alone;
 use outvote_protocol::{Input, Promise, Record, Tunables};
-use outvote_types::{BoundedVec, CheckpointCertificate, Data, Digest, Message, Phase, Rank, Sequence, View};
+use outvote_types::{
+    BoundedVec, CheckpointCertificate, Data, Digest, Epoch, FromLedger, Message, Phase, Rank, Sequence, View,
+};
 use std::iter::repeat_n;
 
 /// Whether a replica keeps a COMMIT for a slot for which nobody has voted yet.
@@ -71,7 +73,14 @@ fn blocks_that_wait_for_execution_are_bounded_by_their_bytes() {
     let handed = (96u64 << 20).div_ceil(bytes);
     assert_eq!(cluster.committed(3), handed);
     for executed in 1..=30 {
-        cluster.input(3, Input::Executed { sequence: Sequence(executed), state_root: None });
+        cluster.input(
+            3,
+            Input::Ledger(FromLedger::Executed {
+                epoch: Epoch(0),
+                sequence: Sequence(executed),
+                state_root: None,
+            }),
+        );
         assert!(cluster.committed(3) - executed <= handed, "{executed} are executed");
     }
     assert_eq!(cluster.committed(3), 30);
@@ -92,7 +101,14 @@ fn many_blocks_that_wait_for_execution_go_on_together() {
     let mut times = 0;
     for executed in 1..=2_000 {
         let before = cluster.committed(3);
-        cluster.input(3, Input::Executed { sequence: Sequence(executed), state_root: None });
+        cluster.input(
+            3,
+            Input::Ledger(FromLedger::Executed {
+                epoch: Epoch(0),
+                sequence: Sequence(executed),
+                state_root: None,
+            }),
+        );
         times += u64::from(cluster.committed(3) > before);
     }
     assert_eq!(cluster.committed(3), 2_000);
@@ -115,7 +131,10 @@ fn blocks_above_a_state_from_long_ago_are_agreed_on_again() {
     let header = blocks[0].header.clone();
     let (id, votes) = (header.body.id(), agreed(1).votes);
     let checkpoint = CheckpointCertificate { sequence: Sequence(1), id, state_root: Digest::ZERO, votes };
-    cluster.input(3, Input::StateInstalled { certificate: checkpoint, header: header.into() });
+    cluster.input(
+        3,
+        Input::Ledger(FromLedger::StateInstalled { certificate: checkpoint, header: header.into() }),
+    );
     for (first, last) in [(2, 65), (66, 129)] {
         let missed = blocks[first - 1..last].iter().map(|block| (**block).clone());
         let blocks = BoundedVec::truncated(missed.collect());

@@ -4,7 +4,7 @@
 use crate::cluster::{Cluster, EPOCH_US, block, first_of, propose, request, request_of, session};
 use crate::rule_abiding_liars::led_by_the_test;
 use outvote_protocol::{Input, Suspicion, Tunables};
-use outvote_types::Message;
+use outvote_types::{FromLedger, Message};
 
 // N2: slots are not filled with more than a window's work, or the leader would be suspected for
 // what it leaves waiting (V3).
@@ -316,7 +316,9 @@ fn a_request_that_was_put_off_is_ordered_again() {
     let sequence = headers.find(|header| header.requests() > 0).unwrap().sequence;
     let put_off = |cluster: &mut Cluster| {
         let requests = vec![(early.body.session, early.body.nonce)];
-        (0..4).for_each(|i| cluster.input(i, Input::PutOff { sequence, requests: requests.clone() }));
+        (0..4).for_each(|i| {
+            cluster.input(i, Input::Ledger(FromLedger::PutOff { sequence, requests: requests.clone() }))
+        });
     };
     put_off(&mut cluster);
     assert_eq!(order(&mut cluster), 2);

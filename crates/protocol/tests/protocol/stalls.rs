@@ -7,7 +7,9 @@ use crate::checkpoints::{fetching_a_state, states_asked_for};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, first_of, prepare, propose, request};
 use crate::missing::{alone, asked_last};
 use outvote_protocol::{Input, Output, Record, Tunables};
-use outvote_types::{BoundedVec, Data, Digest, Fetch, Message, Phase, ReplicaId, Sequence};
+use outvote_types::{
+    BoundedVec, Data, Digest, Epoch, Fetch, FromLedger, Message, Phase, ReplicaId, Sequence,
+};
 use std::cell::RefCell;
 use std::iter::repeat_n;
 use std::rc::Rc;
@@ -159,7 +161,7 @@ fn liars_beside_one_that_gave_up_its_blocks_keep_no_laggard_from_those_of_the_ot
     };
     assert_eq!(say_gone(&mut cluster), 1);
     let header = cluster.nodes[6].executed_header.clone().map(Box::new);
-    cluster.input(6, Input::StateKept { header });
+    cluster.input(6, Input::Ledger(FromLedger::StateKept { header }));
     assert_eq!(say_gone(&mut cluster), 1);
     cluster.loses = Box::new(|_, _, _| false);
     cluster.run_ms(3_000);
@@ -219,7 +221,7 @@ fn a_liar_that_drips_old_blocks_keeps_no_laggard_from_a_later_state() {
     cluster.nodes[2].drips = true;
     cluster.run_ms(2_500);
     let header = cluster.nodes[3].executed_header.clone().map(Box::new);
-    cluster.input(3, Input::StateKept { header });
+    cluster.input(3, Input::Ledger(FromLedger::StateKept { header }));
     cluster.run_ms(9_000);
     assert_eq!(states_asked_for(&cluster).len(), 1, "it is the blocks' turn");
     cluster.run_ms(3_000);
@@ -269,7 +271,10 @@ fn ordered_beside_a_slow_executor(block_takes_ms: u64) -> u64 {
         {
             let sequence = next.block.header.body.sequence;
             done += 1;
-            cluster.input(2, Input::Executed { sequence, state_root: None });
+            cluster.input(
+                2,
+                Input::Ledger(FromLedger::Executed { epoch: Epoch(0), sequence, state_root: None }),
+            );
         }
     }
     assert_eq!(cluster.all_suspicions(), vec![]);

@@ -16,8 +16,8 @@ use making::{committee, sign};
 use outvote_crypto::Checker;
 use outvote_protocol::{Draft, Input, Note, Output, Recipients, Record, Replica, Ticket, Tunables};
 use outvote_types::{
-    BoundedVec, Committee, Data, Digest, Fetch, Instant, Message, Mode, Ordered, Parameters, ReplicaId,
-    Request, Sequence, SignedHeader, WallTime,
+    BoundedVec, Committee, Data, Digest, Epoch, Fetch, FromLedger, Instant, Message, Mode, Ordered,
+    Parameters, ReplicaId, Request, Sequence, SignedHeader, WallTime,
 };
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -230,9 +230,13 @@ impl Cluster {
                 root = Digest::of(b"another state");
             }
             let state_root = is_checkpoint.then_some(root);
-            inbox.push_back(Input::Executed { sequence, state_root });
+            inbox.push_back(Input::Ledger(FromLedger::Executed { epoch: Epoch(0), sequence, state_root }));
             if node.saves {
-                inbox.extend(state_root.map(|state_root| Input::CheckpointTaken { sequence, state_root }));
+                inbox.extend(
+                    state_root.map(|state_root| {
+                        Input::Ledger(FromLedger::CheckpointTaken { sequence, state_root })
+                    }),
+                );
             }
         }
     }
