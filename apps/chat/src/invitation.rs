@@ -4,6 +4,7 @@
 //! parts. The web app has the same code in `apps/chat/web/src/lib/chat/invitation.ts`.
 
 use crate::names::is_name;
+use crate::percent::percent_decoded;
 use crate::terminal::is_unseen;
 use outvote_crypto::KeyPair;
 use outvote_types::{Digest, PublicKey};
@@ -206,7 +207,7 @@ fn split_letters(text: &str) -> (&str, &str) {
 /// Undoes percent-encoding, Markdown escapes and typographic substitutions. Each line break becomes
 /// one space, together with a `=` before it and the quotation marks or indentation after it.
 fn normalise(text: &str) -> String {
-    let decoded = (0..ENCODINGS_MAX).fold(text.to_string(), |text, _| percent_decoded(&text));
+    let decoded = percent_decoded(text, ENCODINGS_MAX);
     let mut normal = String::with_capacity(decoded.len());
     for sign in decoded.chars() {
         match sign {
@@ -221,17 +222,4 @@ fn normalise(text: &str) -> String {
         }
     }
     normal
-}
-
-/// Replaces escapes such as `%23`, and leaves any other `%` as it is.
-fn percent_decoded(text: &str) -> String {
-    let mut parts = text.split('%');
-    let mut bytes = Vec::from(parts.next().unwrap_or_default());
-    for part in parts {
-        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].into_iter().chain(part.bytes().skip(2))),
-            None => bytes.extend("%".bytes().chain(part.bytes())),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }

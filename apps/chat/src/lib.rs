@@ -43,6 +43,7 @@ mod chat;
 pub mod devices;
 pub mod import;
 mod invitation;
+mod percent;
 #[cfg(not(feature = "planted-bugs"))]
 mod planted;
 #[cfg(feature = "planted-bugs")]

@@ -4,6 +4,7 @@
 //! percent escapes. None of these can be part of a code, so the text is reduced to its words.
 
 use crate::invitation::LETTERS;
+use crate::percent::percent_decoded;
 use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
@@ -16,26 +17,7 @@ pub(super) type Letters = Zeroizing<Vec<u8>>;
 /// Returns the text in lower case, with full-width characters and percent escapes replaced.
 pub(super) fn normalized(text: &str) -> Zeroizing<String> {
     // A link that passed through a redirector is escaped twice.
-    let unescaped = unescaped(&unescaped(text.as_bytes()));
-    Zeroizing::new(String::from_utf8_lossy(&unescaped).nfkc().flat_map(char::to_lowercase).collect())
-}
-
-fn unescaped(mut rest: &[u8]) -> Zeroizing<Vec<u8>> {
-    let digit = |byte: Option<&u8>| u8::try_from(char::from(*byte?).to_digit(16)?).ok();
-    let mut bytes = Zeroizing::new(Vec::with_capacity(rest.len()));
-    while let Some((&first, after)) = rest.split_first() {
-        match (first, digit(after.first()), digit(after.get(1))) {
-            (b'%', Some(high), Some(low)) => {
-                bytes.push(high * 16 + low);
-                rest = &after[2..];
-            }
-            _ => {
-                bytes.push(first);
-                rest = after;
-            }
-        }
-    }
-    bytes
+    Zeroizing::new(percent_decoded(text, 2).nfkc().flat_map(char::to_lowercase).collect())
 }
 
 /// Splits normalized text into its runs of letters and digits.
