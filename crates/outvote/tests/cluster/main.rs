@@ -30,4 +30,5 @@ mod snapshots;
 mod states;
 mod stream;
 mod tenure;
+mod typed;
 mod wire;

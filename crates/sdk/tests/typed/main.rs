@@ -1,0 +1,9 @@
+//! The typed layer without a cluster. `crates/outvote/tests/cluster/typed.rs` tests it with one.
+#![allow(clippy::unwrap_used, reason = "tests")]
+
+mod support;
+
+mod codec;
+mod keys;
+mod state_machine;
+mod tables;

@@ -1,0 +1,147 @@
+//! Tables behave like ordered maps, and read lazily.
+
+use crate::support::{ADA, Script, check, ordered_query, rejection, run};
+use outvote_sdk::prelude::*;
+use proptest::prelude::*;
+use std::collections::{BTreeMap, HashSet};
+use std::ops::Bound;
+
+const NUMBERS: Table<i16, u8> = Table::new("numbers");
+
+fn bounds() -> impl Strategy<Value = Bound<i16>> {
+    prop_oneof![
+        Just(Bound::Unbounded),
+        (-40..40i16).prop_map(Bound::Included),
+        (-40..40i16).prop_map(Bound::Excluded)
+    ]
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn a_range_yields_the_same_entries_as_a_map_from_both_ends(
+        writes in prop::collection::vec((-40..40i16, any::<Option<u8>>()), 0..200),
+        range in (bounds(), bounds()),
+        directions in prop::collection::vec(any::<bool>(), 82),
+    ) {
+        check(move |state| {
+            // Neighbouring tables must stay out of the results.
+            Table::<u8, u8>::new("number").insert(state, &255, &1);
+            Table::<u8, u8>::new("numbers\x01").insert(state, &0, &1);
+            let mut model = BTreeMap::new();
+            for (key, value) in &writes {
+                match value {
+                    Some(value) => NUMBERS.insert(state, key, value),
+                    None => NUMBERS.remove(state, key),
+                }
+                model.insert(*key, *value);
+                assert_eq!((NUMBERS.get(state, key), NUMBERS.contains_key(state, key)), (*value, value.is_some()));
+            }
+            let all = model.iter().filter_map(|(key, value)| Some((*key, (*value)?)));
+            assert!(NUMBERS.iter(state).eq(all.clone()));
+            let mut expected = all.filter(|(key, _)| std::ops::RangeBounds::contains(&range, key));
+            let mut found = NUMBERS.range(state, range);
+            for is_back in &directions {
+                match is_back {
+                    true => assert_eq!(found.next_back(), expected.next_back()),
+                    false => assert_eq!(found.next(), expected.next()),
+                }
+            }
+        });
+    }
+}
+
+#[test]
+fn prefixes_match_whole_components_or_the_start_of_a_string() {
+    const POSTS: Table<(String, u8, u8), u8> = Table::new("posts");
+    const NAMES: Table<String, u8> = Table::new("names");
+    fn values<K>(entries: impl Iterator<Item = (K, u8)>) -> Vec<u8> {
+        entries.map(|(_, value)| value).collect()
+    }
+    check(|state| {
+        for (value, key) in (0..).zip([("a", 0, 0), ("ab", 1, 0), ("ab", 255, 255), ("abc", 0, 0)]) {
+            POSTS.insert(state, &key, &value);
+            NAMES.insert(state, key.0, &value);
+        }
+        assert_eq!(values(POSTS.prefix(state, "ab")), [1, 2]);
+        assert_eq!(values(POSTS.prefix(state, &"ab".to_owned()).rev()), [2, 1]);
+        assert_eq!(values(POSTS.prefix(state, &("ab", 255))), [2]);
+        assert_eq!(values(POSTS.range(state, ("ab", 2, 0)..)), [2, 3]);
+        assert_eq!(values(NAMES.prefix(state, "ab")), [2, 3]);
+        assert_eq!(values(NAMES.range(state, "a"..="ab")), [0, 2]);
+        assert_eq!(POSTS.iter(state).last(), Some((("abc".into(), 0, 0), 3)));
+    });
+}
+
+#[test]
+fn an_ordered_query_is_charged_only_for_the_entries_that_it_takes() {
+    let mut sandbox = TypedSandbox::new(Script(
+        |_, state: &mut StateWriter<'_>| (0..5_000).for_each(|key| NUMBERS.insert(state, &key, &1)),
+        |more: u8, state: &StateReader<'_>| {
+            NUMBERS.iter(state).rev().take(4_100 + usize::from(more)).count() as u64
+        },
+    ));
+    sandbox.execute(ADA, 0).unwrap();
+    // The budget is 4,100 entries.
+    assert_eq!(ordered_query(&mut sandbox, &[0]), sandbox.untyped().query(&[0]));
+    assert_eq!(rejection(&ordered_query(&mut sandbox, &[1])).0, "reads-too-much");
+    assert_eq!(sandbox.query(1), Ok(4_101));
+}
+
+#[test]
+fn iterating_over_the_largest_values_stays_within_the_range_limit() {
+    const FILES: Table<u8, String> = Table::new("files");
+    let mut sandbox = TypedSandbox::new(Script(
+        |key, state: &mut StateWriter<'_>| FILES.insert(state, &key, &"x".repeat((1 << 20) - 3)),
+        |_, state: &StateReader<'_>| FILES.iter(state).count() as u64,
+    ));
+    (0..22).for_each(|key| sandbox.execute(ADA, key).unwrap());
+    assert_eq!(sandbox.query(0), Ok(22));
+}
+
+#[test]
+fn data_that_does_not_fit_its_type_is_rejected_with_the_name_of_the_table() {
+    let after_insert = |read: fn(&mut StateWriter<'_>)| {
+        run(move |state| {
+            NUMBERS.insert(state, &1, &1);
+            read(state);
+        })
+    };
+    let value = after_insert(|state| assert_eq!(Table::<i16, u64>::new("numbers").get(state, &1), None));
+    let expected = "a value in table `numbers` cannot be read, because it does not match its declared type";
+    assert_eq!(rejection(&value), ("unreadable-table", expected));
+    let key = after_insert(|state| assert_eq!(Table::<u8, u8>::new("numbers").iter(state).count(), 0));
+    assert!(rejection(&key).1.starts_with("a key in table `numbers`"));
+    let units = run(|state| Table::<(), Vec<()>>::new("units").insert(state, &(), &vec![()]));
+    let expected =
+        "a value cannot be stored in table `units`, because it contains a collection of zero-sized items";
+    assert_eq!(rejection(&units), ("unwritable-table", expected));
+}
+
+#[test]
+fn storing_a_hash_set_is_deterministic() {
+    check(|state| Table::<(), HashSet<u8>>::new("members").insert(state, &(), &(0..100).collect()));
+}
+
+#[test]
+#[should_panic(expected = "the write to key \"members\\x00\"")]
+fn depending_on_the_order_of_a_hash_set_is_reported_with_the_name_of_the_table() {
+    run(|state| {
+        let members: HashSet<u8> = (0..100).collect();
+        Table::<(), Vec<u8>>::new("members").insert(state, &(), &members.into_iter().collect());
+    });
+}
+
+#[test]
+fn tables_allocate_no_more_than_access_by_bytes() {
+    check(|state| {
+        NUMBERS.insert(state, &1, &1);
+        let mut count = |work: fn(&mut StateWriter<'_>)| {
+            allocation_counter::measure(|| (0..100).for_each(|_| work(state))).count_total
+        };
+        let bytes = count(|state| state.put(b"raw", &state.get(b"numbers\0\x80\x01").unwrap()));
+        let typed = count(|state| NUMBERS.insert(state, &2, &NUMBERS.get(state, &1).unwrap()));
+        assert!(typed <= bytes, "{typed} allocations against {bytes}");
+    });
+}
