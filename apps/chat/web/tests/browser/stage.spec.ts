@@ -207,7 +207,7 @@ test('on a phone the tour fits its sheet, and leads through the game to the door
   await page.getByText('Build on it').click();
   await button(page, 'Copy the whole program').click();
   await expect(button(page, 'Copied')).toBeVisible();
-  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain('Cluster::start(4, || Notes)');
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain('Cluster::start(4, || Notes.into_application())');
   await page.getByText('See what it costs').click();
   await expect(page.locator('.door[open]')).toHaveText(/^See what it costs.*etcd, three that trust each other\s*\d/);
   await expectAccessible(page);

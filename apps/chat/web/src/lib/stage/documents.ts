@@ -62,7 +62,7 @@ export function readDocuments(read: (path: string) => string): Documents {
   return {
     manual: `${repository}/blob/main/docs`,
     program: program.replace(/^#\[rustfmt.*\n/m, ''),
-    excerpt: found(/^impl Application[^]*?^\}/m.exec(program)?.[0], 'the application of notes.rs'),
+    excerpt: found(/^impl StateMachine[^]*?^\}/m.exec(program)?.[0], 'the application of notes.rs'),
     writes: barsOf(performance, 'writes a second'),
     latency: barsOf(performance, 'p50 / p99 one in flight'),
   };
