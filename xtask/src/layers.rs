@@ -146,10 +146,10 @@ pub(crate) const TABLE: &[Row] = &[
         must_not_reach: &[SIM],
     },
     // It measures replicas as processes of their own, from outside: through the client, and as
-    // attackers through bare links.
+    // attackers through bare links. Only the library benchmark runs replicas in its own process.
     Row {
         name: BENCH,
-        may_name: &[SDK, CLIENT, TRANSPORT, CHAOS, CRYPTO, TYPES, KV],
+        may_name: &[OUTVOTE, CLIENT, TRANSPORT, CHAOS, CRYPTO, TYPES, KV],
         may_use: None,
         must_not_reach: &[SIM],
     },

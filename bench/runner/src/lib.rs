@@ -7,7 +7,8 @@
 //! `limit` estimates the machine's maximum throughput, and `measurements` combines these. `pages`
 //! measures the chat as web app users see it, and `signing` the cost of signed responses.
 //! `document` and `svg` help generate result pages. `attack` measures performance under attack, and
-//! `growth` measures scaling.
+//! `growth` measures scaling. `library` measures the cost of automatic batching and of the typed
+//! layer, with replicas in its own process.
 
 mod error;
 
@@ -30,6 +31,7 @@ pub mod svg;
 
 pub mod attack;
 pub mod growth;
+pub mod library;
 
 pub use costs::{
     Breakdown, Call, Cost, Deed, Kind, Usage, calls_of, cpu_seconds_of_stat, kib_of_status, kind_of, kinds_of,

@@ -4,5 +4,6 @@
 mod attack_figures;
 mod growth_page;
 mod kinds;
+mod library;
 mod pieces;
 mod timeline;

@@ -7,6 +7,7 @@ use crate::output::{Output, note};
 use clap::{Args, ValueEnum};
 use outvote::KeyPair;
 use outvote_bench::cluster::{Cluster, ClusterFiles};
+use outvote_bench::library;
 use outvote_bench::load::ReadCall;
 use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, ReadsPlan, Signatures};
 use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
@@ -43,7 +44,8 @@ const SECONDS_MAX: u64 = 86_400;
      \x20        outvote bench --kill-leader 5       (time from killing the leader to the next commit)\n\
      \x20        outvote bench --readers 64          (reads; add --clients for concurrent writes)\n\
      \x20        outvote bench --idle 30             (resource usage of an idle cluster)\n\
-     \x20        outvote bench --pages 500           (time until 500 browsers see a chat message)")]
+     \x20        outvote bench --library             (automatic batching and the typed layer)\n\
+    \x20        outvote bench --pages 500           (time until 500 browsers see a chat message)")]
 pub(crate) struct Bench {
     /// The size of each operation in bytes.
     #[arg(long, default_value_t = 256)]
@@ -139,6 +141,11 @@ pub(crate) struct Bench {
     /// With --readers: has each response signed separately, so that it can be passed on as a proof.
     #[arg(long, requires = "readers")]
     proofs: bool,
+    /// Measures the library instead: automatic batching against batching by hand, and the typed
+    /// layer against bytes, in this many rounds of 13 seconds (7 if no number is given). Other
+    /// settings are ignored.
+    #[arg(long, value_name = "ROUNDS", num_args = 0..=1, default_missing_value = "7", conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers"], value_parser = clap::value_parser!(u16).range(1..))]
+    library: Option<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -169,8 +176,20 @@ pub(super) fn failure_of(error: BenchError) -> Failure {
     }
 }
 
+fn measure_library(rounds: usize, output: Output) -> Result<(), Failure> {
+    let runtime = wide_runtime()?;
+    let clusters = library::Clusters::start().map_err(failure_of)?;
+    let measuring = library::measure(&clusters, library::Plan::with_rounds(rounds), &note);
+    let report = runtime.block_on(unless_stopped(async { measuring.await.map_err(failure_of) }));
+    clusters.stop();
+    output.print(&report?, library::LibraryReport::to_text)
+}
+
 impl Bench {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
+        if let Some(rounds) = self.library {
+            return measure_library(rounds.into(), output);
+        }
         let options = self.options();
         options.check().map_err(failure_of)?;
         // A single client gets a single-threaded runtime, as in the other commands. More threads
