@@ -1,16 +1,40 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { defineConfig } from '@playwright/test';
 
-/** Where the gate reads what became of each test. */
+/** The file from which `cargo xtask check` reads the test results. */
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
-/** The system's browser; elsewhere the one that Playwright brings. */
+/** The system's Chromium. Without one, Playwright uses its own. */
 const executablePath = process.env['PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH'] ?? ['/usr/bin/chromium'].find(existsSync);
+
+/** Chromium reads only the last `--disable-features`, so this list replaces Playwright's own. */
+const DISABLED_FEATURES = [
+  // A response that a test fakes has no source address, so this check would block the page.
+  'LocalNetworkAccessChecks',
+  // Every window would load the address bar's hidden pop-ups in a renderer process of their own,
+  // which costs more CPU time than most tests do.
+  'WebUIOmniboxPopup',
+  'WebUIOmniboxAimPopup',
+  'WebUIOmniboxFullPopup',
+  'PreloadTopChromeWebUI',
+  // Browser services that the web app does not use, and that would start with every profile.
+  'AimEnabled',
+  'LensOverlay',
+  'MediaRouter',
+  'NetworkTimeServiceQuerying',
+  'OptimizationHints',
+  'PreconnectToSearch',
+  'Translate',
+];
+
+const sizeOf = (name: string) => statSync(`tests/browser/${name}`).size;
 
 export default defineConfig({
   testDir: 'tests/browser',
-  // A project has workers of its own. So each file gets a fresh chat, in which no name is taken.
+  // Projects never share a worker, so each file gets a fresh chat in which no name is taken. The
+  // largest files start first, so that neither worker is idle for long at the end.
   projects: readdirSync('tests/browser')
     .filter((name) => name.endsWith('.spec.ts'))
+    .sort((one, other) => sizeOf(other) - sizeOf(one))
     .map((name) => ({ testMatch: `**/${name}` })),
   // Each has four replicas and some pages, which keep a core busy.
   workers: 2,
@@ -38,8 +62,7 @@ export default defineConfig({
         '--disable-background-networking',
         '--disable-component-update',
         '--disable-sync',
-        // What a test answers in a replica's place comes from no address that the browser knows.
-        '--disable-features=LocalNetworkAccessChecks',
+        `--disable-features=${DISABLED_FEATURES.join(',')}`,
       ],
     },
   },
