@@ -1,7 +1,7 @@
 //! Builds all test programs with one Cargo command and then runs them directly, so that programs
 //! that mostly wait can share the CPU with others.
 
-use crate::process::{Finished, cargo, run, run_with};
+use crate::process::{Finished, cargo, run_with};
 use crate::tree::Tree;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, VecDeque};
@@ -12,6 +12,8 @@ use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 
+/// Turns off optimisation for the code of most test programs.
+const RUSTC_WRAPPER: &str = "xtask/scripts/rustc-wrapper";
 /// How long each program took when it last ran, below the target folder.
 const TIMES: &str = "xtask-times.json";
 /// What a program is given that nobody has run here yet, seconds.
@@ -52,7 +54,10 @@ pub(crate) struct Played {
 pub(crate) fn build(tree: &Tree, selection: &[&str]) -> Result<Vec<Program>, String> {
     let messages = ["--no-run", "--message-format", "json-render-diagnostics"];
     let arguments = [&["test", "--workspace", "--release"], &messages[..], selection].concat();
-    match run(tree.root(), &cargo(), &arguments) {
+    // A wrapper that the developer has configured, such as sccache, takes precedence.
+    let wrapper = std::env::var("RUSTC_WRAPPER");
+    let wrapper = wrapper.unwrap_or_else(|_| tree.path(RUSTC_WRAPPER).to_string_lossy().into_owned());
+    match run_with(tree.root(), &cargo(), &arguments, &[("RUSTC_WRAPPER", &wrapper)]) {
         Ok(finished) if finished.success => Ok(programs_in(&finished.stdout)),
         Ok(finished) => Err(format!("the tests cannot be built\n{}", finished.stderr)),
         Err(error) => Err(format!("cargo cannot be started: {error}")),

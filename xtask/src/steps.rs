@@ -75,14 +75,14 @@ pub(crate) const ALL: &[Step] = &[
         &["build"],
     ),
     working("docs", "documentation of everything: warnings are errors, examples run", docs::run, &["clippy"]),
-    working("mistakes", "planted mistakes that are caught within seconds", mistakes::run, &["docs"]),
+    working("mistakes", "planted mistakes that are caught within seconds", mistakes::run, &["clippy"]),
     // Its replicas and pages keep real time. Beside compilers they stand still for seconds, and
     // then rightly replace leaders and call machines away.
     working(
         "browser",
         "the page in a real browser, at the real program",
         page::tests,
-        &["page", "tests", "mistakes"],
+        &["page", "tests", "docs", "mistakes"],
     ),
     working("measuring", "tests that measure, with nothing beside them", tests::measuring, &["browser"]),
 ];
