@@ -100,7 +100,7 @@ fn sibling_executable() -> Result<PathBuf, Failure> {
 /// Returns the command that starts `outvote-laboratory`. Under `cargo run` it is rebuilt first, so
 /// that it matches its sources.
 fn program(sibling_executable: PathBuf) -> Result<Command, Failure> {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name("laboratory");
+    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testing/laboratory");
     let cargo = std::env::var_os("CARGO");
     if sibling_executable.is_file() && (cargo.is_none() || !sources.is_dir()) {
         return Ok(Command::new(sibling_executable));
