@@ -62,7 +62,7 @@ fn init_never_overwrites_a_home() {
     let arguments = ["init", "--home", "ada", "--address", "127.0.0.1:4100"];
     assert_eq!(stage.run(&arguments).code, 0);
     let key = fs::read(stage.path("ada/keys/consensus.key")).unwrap();
-    assert_usage(&stage, &arguments, &["ada", "not empty"]);
+    assert_usage(&stage, &arguments, &["ada", "already a replica directory"]);
     assert_eq!(fs::read(stage.path("ada/keys/consensus.key")).unwrap(), key);
 }
 
