@@ -138,7 +138,7 @@ fn four_homes_of_four_people_make_a_cluster_that_chats_and_proves_what_was_said(
     done(&stage, &["chat", "send", "lobby", "who is missing?", "--home", "ben"]);
     let table = done(&stage, &["status", "--home", "cy"]);
     let row = table.lines().find(|line| line.starts_with("0 ")).unwrap();
-    assert_eq!(row.split_whitespace().take(3).collect::<Vec<_>>(), ["0", "away", "-"], "{table}");
+    assert_eq!(row.split_whitespace().take(3).collect::<Vec<_>>(), ["0", "offline", "-"], "{table}");
     // They are no demonstration: nobody can make one of them lie.
     let refused = stage.run(&["traitor", "1", "mute", "--home", "ben"]);
     assert!(refused.code == 2 && refused.err.contains("demo"), "{refused:?}");
