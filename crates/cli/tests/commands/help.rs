@@ -44,6 +44,9 @@ fn an_alias_selects_the_same_command_as_its_original_name() {
         ["traitor", "misbehave"],
         ["committee mode", "committee set-mode"],
         ["committee address", "committee set-address"],
+        ["chat seal", "chat encrypt"],
+        ["chat digits", "chat safety-number"],
+        ["chat go-on", "chat recreate"],
         ["kv cas", "kv compare-and-set"],
     ] {
         let [original, alias] =
