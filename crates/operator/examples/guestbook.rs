@@ -13,29 +13,37 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "an example prints its results")]
 
 use clap::Parser;
-use outvote::{
-    Answer, AppRoutes, Application, Client, Context, KeyPair, NodeHandle, Outcome, Route, StateReader,
-    StateWriter,
-};
+use outvote::codec::Codec as _;
+use outvote::prelude::*;
+use outvote::{Answer, AppRoutes, KeyPair, NodeHandle, Route};
 use outvote_operator::Program;
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+const ENTRIES: Table<u64, String> = Table::new("entries");
+
 struct Guestbook;
 
-impl Application for Guestbook {
-    fn apply(&self, _: &Context, entry: &[u8], state: &mut StateWriter<'_>) -> Answer {
-        state.put(b"latest", entry);
-        Answer::done(Vec::new())
+impl StateMachine for Guestbook {
+    type Command = String;
+    type Output = u64;
+    type Query = ();
+    type Response = Option<String>;
+    type Error = String;
+
+    fn apply(&self, _: &Context, text: String, state: &mut StateWriter<'_>) -> Result<u64, String> {
+        let number = ENTRIES.iter(state).next_back().map_or(1, |(last, _)| last + 1);
+        ENTRIES.insert(state, &number, &text);
+        Ok(number)
     }
 
-    fn query(&self, _: &[u8], state: &StateReader<'_>) -> Answer {
-        Answer::done(state.get(b"latest").map(|entry| entry.to_vec()).unwrap_or_default())
+    fn query(&self, (): (), state: &StateReader<'_>) -> Result<Option<String>, String> {
+        Ok(ENTRIES.iter(state).next_back().map(|(_, text)| text))
     }
 
-    fn application_name(&self) -> Option<&str> {
+    fn name(&self) -> Option<&str> {
         Some("guestbook")
     }
 }
@@ -63,7 +71,9 @@ async fn main() -> ExitCode {
 
 pub(crate) async fn run(arguments: Arguments) -> ExitCode {
     match arguments {
-        Arguments::Operator(command) => Program::new("guestbook", || Guestbook).routes(routes).run(command),
+        Arguments::Operator(command) => {
+            Program::new("guestbook", || Guestbook.into_application()).routes(routes).run(command)
+        }
         Arguments::Sign { text, committee } => match sign(text, &committee).await {
             Ok(()) => ExitCode::SUCCESS,
             Err(error) => {
@@ -76,28 +86,19 @@ pub(crate) async fn run(arguments: Arguments) -> ExitCode {
 
 async fn sign(text: String, committee: &Path) -> Result<(), Box<dyn Error>> {
     let (committee, key) = (outvote::load_committee(committee)?, Arc::new(KeyPair::generate()?));
-    let client = Client::builder(committee).identity(key).connect().await?;
-    let mut finished = client.submit_bytes(text).await?;
-    loop {
-        match finished.outcome {
-            Outcome::Committed(committed) => {
-                println!("The entry is in block {}.", committed.sequence);
-                return Ok(());
-            }
-            Outcome::Rejected(rejected) => return Err(rejected.reason.into()),
-            Outcome::Pending => finished = client.ask_again(finished.ticket).await?,
-        }
-    }
+    let guestbook = Client::builder(committee).identity(key).connect().await?.typed::<Guestbook>();
+    println!("You wrote entry {}.", guestbook.execute(text).await?);
+    Ok(())
 }
 
 /// Serves `GET /latest`. The response comes from one replica, so its reader trusts that replica.
 fn routes(node: &NodeHandle) -> AppRoutes {
     let node = node.clone();
-    let latest = || async move {
-        match node.query(Vec::new()).await {
-            Some((_, Answer::Done(entry))) => String::from_utf8_lossy(&entry).into_owned(),
-            _ => "The guestbook is unavailable.".into(),
-        }
-    };
-    AppRoutes::new().get("/latest", Route::text("The latest entry", "text/plain"), latest)
+    let handler = || async move { latest(&node).await.unwrap_or_else(|| "No entry is available.".into()) };
+    AppRoutes::new().get("/latest", Route::text("The latest entry", "text/plain"), handler)
+}
+
+async fn latest(node: &NodeHandle) -> Option<String> {
+    let (_, Answer::Done(bytes)) = node.query(().to_bytes().ok()?).await? else { return None };
+    Guestbook::decode_response(&bytes).ok()?
 }

@@ -112,8 +112,8 @@ fn adapted(command: clap::Command, name: &str, home: &'static str) -> clap::Comm
         let [help, long_help] = [argument.get_help(), argument.get_long_help()].map(rename);
         let argument = argument.help(help).long_help(long_help);
         match argument.get_long() {
-            // Only the `outvote` program has rules versions and a command that makes replicas lie.
-            Some("rules" | "demo") => argument.hide(true),
+            // Only the `outvote` program has a command that makes replicas lie.
+            Some("demo") => argument.hide(true),
             _ if argument.get_default_values() == [DEFAULT_HOME] => argument.default_value(home),
             _ => argument,
         }

@@ -34,9 +34,7 @@ pub trait Hooks: Send + Sync {
     }
 
     /// Returns the newest rules version with which this program can start a cluster.
-    fn newest_rules(&self) -> u16 {
-        1
-    }
+    fn newest_rules(&self) -> u16;
 
     /// Returns the invitation that `start` prints, if there is one. `own` is the running replica.
     fn owner_invitation<'a>(

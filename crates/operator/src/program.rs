@@ -39,7 +39,8 @@ impl Program {
     /// Describes a program with one application.
     ///
     /// `name` is the command that users type. Messages use it, as in "run `my-chat doctor`".
-    /// `application` creates the application for each replica that a command opens.
+    /// `application` creates your application. Commands call it for each replica that they open,
+    /// and to read its [rules version](Application::newest_rules), with which a new cluster starts.
     #[must_use]
     pub fn new<A: Application>(
         name: &'static str,
@@ -115,6 +116,10 @@ impl Hooks for ProgramHooks {
     fn open_node(&self, home: Home) -> Result<Node, Failure> {
         let (config, routes) = (NodeConfig::load(&home.config())?, Arc::clone(&self.routes));
         Ok(Node::with_boxed(home, config, (self.application)()).routes(move |handle| routes(handle)))
+    }
+
+    fn newest_rules(&self) -> u16 {
+        (self.application)().newest_rules().unwrap_or(1).max(1)
     }
 
     fn application(&self, _: &Home, _: Option<&str>) -> Result<Box<dyn Application>, Failure> {

@@ -83,7 +83,7 @@ fn a_custom_application_is_set_up_and_started() {
     let mut start = guestbook(directory, "start --with-parent");
     let mut replica = start.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
     wait_until("the replica serves HTTP", || http_get(http, "/livez").is_ok());
-    assert!(run(directory, "sign Hello", 0).0.contains("is in block"));
+    assert!(run(directory, "sign Hello", 0).0.contains("You wrote entry 1."));
     wait_until("the route shows the entry", || http_get(http, "/latest").unwrap().ends_with("Hello"));
     let status: Value = serde_json::from_str(&run(directory, "status --output json", 0).0).unwrap();
     assert_eq!(status["replicas"][0]["reachable"], true, "{status}");

@@ -38,8 +38,8 @@ pub struct Create {
     /// The fault tolerance mode of the cluster.
     #[arg(long, value_enum, default_value_t = ModeOption::Byzantine)]
     mode: ModeOption,
-    /// The rules version with which the chat starts. Defaults to the newest version that all
-    /// replicas support. With 1, older programs can read the file.
+    /// The version of the application's rules with which the cluster starts. Defaults to the newest
+    /// version that all replicas support. With 1, older programs can read the file.
     #[arg(long, value_name = "N")]
     rules: Option<NonZeroU16>,
     /// Starts the cluster from this snapshot, keeping all of its data.
@@ -132,7 +132,7 @@ fn initial_rules(wanted: Option<NonZeroU16>, identities: &[PublicIdentity]) -> R
     }
 }
 
-/// Warns about replicas with an older program. One such replica keeps the whole chat on older rules
+/// Warns about replicas with an older program. One such replica keeps the whole cluster on older rules
 /// until all replicas have approved newer ones.
 fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
     let newest = identities.iter().map(PublicIdentity::newest_rules).fold(own_rules, u16::max);
@@ -141,7 +141,7 @@ fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
     {
         note(&format!(
             "warning: replica {id} ({}) runs an older program, so the cluster starts with an older \
-             rules version. It switches once all replicas are running and support the newer one. To \
+             rules version. It can switch once all replicas support the newer one. To \
              start with the newer version, upgrade that replica, and create this file again with the \
              output of `outvote init --again --address {0}`",
             identity.address
