@@ -12,11 +12,11 @@
 </script>
 
 {#if phase.kind === 'starting'}
-  <main class="alone" aria-busy="true"><span class="sr">The machines are asked.</span></main>
+  <main class="alone" aria-busy="true"><span class="sr">Connecting …</span></main>
 {:else if phase.kind === 'failed'}
   <main class="alone">
-    <h1>This machine does not answer as it should</h1>
-    <p>{escapeName(phase.why)}. The pages of the other machines may still work.</p>
+    <h1>The chat could not be loaded</h1>
+    <p>Reason: {escapeName(phase.why)}. Try again, or open the chat at another machine’s address.</p>
     <button class="btn main" onclick={() => startup.start()}>Try again</button>
   </main>
 {:else if phase.kind === 'waiting'}

@@ -11,32 +11,34 @@
 </script>
 
 <main class="alone" role="alert">
-  <h1>These are not the machines that you know</h1>
+  <h1>This chat’s identity has changed</h1>
   {#if isFork}
     <p>
-      The machines of this chat have changed, and this one tells of other changes than this browser knows. Somebody may have the
-      keys of former machines.
+      This server’s record of which machines joined and left the chat differs from the record that your browser saved. Somebody
+      may be using the keys of former machines to impersonate the chat.
     </p>
-    <p>Nothing is read or sent until you decide. Ask a member for the name that <code>outvote committee show</code> prints.</p>
+    <p>
+      No messages are loaded or sent until you decide. Ask a machine’s owner to run <code>outvote committee show</code>, and
+      compare the ID that it prints with the one under Details.
+    </p>
   {:else}
     <p>
-      On your first visit this browser wrote down which machines keep the chat at this address. Now other ones answer. If you
-      started the chat anew, that is the reason. If not, somebody may want you to believe machines of their own.
+      Different machines now run the chat at this address than on your first visit. That is expected if the chat was set up again
+      from scratch. Otherwise, somebody may be impersonating it.
     </p>
     <p>
-      Nothing is read or sent until you decide. To be sure, ask another member for the name of the chat: <code>
-        outvote status
-      </code> prints it.
+      No messages are loaded or sent until you decide. Ask a machine’s owner to run <code>outvote status</code>, and compare the
+      ID that it prints with the one under Details.
     </p>
   {/if}
   <details>
     <summary>Details</summary>
     <dl>
-      <dt>Known</dt>
+      <dt>Before</dt>
       <dd><code>{toHex(isFork ? change.pinned.digest : change.pinned.cluster)}</code>, {change.pinned.n} machines</dd>
       <dt>Now</dt>
       <dd><code>{toHex(isFork ? change.shown.digest : change.shown.cluster)}</code>, {change.shown.n} machines</dd>
     </dl>
   </details>
-  <button class="btn main" onclick={onaccept}>I know these machines</button>
+  <button class="btn main" onclick={onaccept}>Trust these machines</button>
 </main>

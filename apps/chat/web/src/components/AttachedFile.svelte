@@ -23,7 +23,7 @@
     {#if upload.isStuck}
       <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadTrouble {upload} /></div>
     {:else if ready === null}
-      <div class="t12 dim">Getting ready</div>
+      <div class="t12 dim">Preparing</div>
     {:else if sent >= ready.size}
       <div class="t12 dim">{sizeOf(ready.size)}, ready to be sent</div>
     {:else}

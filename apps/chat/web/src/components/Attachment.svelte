@@ -51,14 +51,14 @@
     onclick={onopen}
   >
     {#await source then data}{#if data !== null}<img src={data} alt="" />{/if}{:catch}<span class="t12 dim">
-        Not to be had now
+        Picture unavailable
       </span>{/await}
   </button>
 {:else}
   <button class="paper" tabindex={isStop ? 0 : -1} onclick={save}>
     <Icon name="file" /><span class="grow">
       <span class="cut"><bdi>{name}</bdi></span><br /><span class="t12 dim">
-        {trouble === '' ? `${sizeOf(file.size)}, save` : trouble}
+        {trouble === '' ? `${sizeOf(file.size)} · Download` : trouble}
       </span>
     </span>
   </button>

@@ -15,6 +15,6 @@
 <Choice
   icon="block"
   words="{isBlocked ? 'Unblock' : 'Block'} {name}"
-  about="{isBlocked ? 'Shows' : 'Hides'} {name}’s messages. {name} is not told."
+  about="{isBlocked ? 'Shows' : 'Hides'} {name}’s messages. {name} is not notified."
   onclick={change}
 />

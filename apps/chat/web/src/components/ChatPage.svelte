@@ -105,8 +105,8 @@
     <later.parts.Entrance />
   {:else if later.hasFailed}
     <main class="alone">
-      <h1>This part of the page has not come</h1>
-      <p>Load the page anew once you are online.</p>
+      <h1>This screen could not be loaded</h1>
+      <p>Check your connection and reload the page.</p>
     </main>
   {/if}
 {:else if chat.isOutside && chat.arrival.invitation === null && !chat.arrival.isEntering}
@@ -136,10 +136,10 @@
     <later.parts.Dialogs />
   {:else if later.hasFailed && isWaiting}
     <Dialog
-      title="This part of the page has not come"
+      title="This screen could not be loaded"
       onclose={() => (view.close(), ([view.isAskingMachines, view.dialog] = [false, null]))}
     >
-      <p>Load the page anew once you are online. What you wrote is kept.</p>
+      <p>Check your connection and reload the page. Your draft is saved.</p>
     </Dialog>
   {/if}
 {/if}

@@ -213,7 +213,7 @@
   {#if writing.reply !== null || writing.editing !== null}
     <div class="tray">
       <div class={['grow quote', { cut: writing.editing === null }]}>
-        {#if writing.editing !== null}<b>Edit your message.</b> Others can still see the first text by pressing “edited”.{:else if reply?.kind === 'message'}<b>
+        {#if writing.editing !== null}<b>Edit your message.</b> Others can still see the original by pressing “edited”.{:else if reply?.kind === 'message'}<b>
             <bdi>{chat.people.shown(reply.key, reply.author)}</bdi>
           </b>
           {reply.isDeleted ? 'A deleted message' : (reply.text || reply.file?.name)?.slice(0, 160)}{:else}An earlier message{/if}
@@ -221,7 +221,7 @@
       <button
         type="button"
         class="icon"
-        aria-label={writing.editing === null ? 'Do not answer it' : 'Leave it as it is'}
+        aria-label={writing.editing === null ? 'Cancel reply' : 'Cancel editing'}
         onclick={() => writing.cancel()}
       >
         <Icon name="x" />
@@ -235,7 +235,7 @@
       <later.parts.EmojiPicker onpick={insert} />
     </div>{/if}
   {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">
-      {sizeOf(bytes)} are too many for one message: send it in parts.
+      This message is too long ({sizeOf(bytes)}). Send it in parts.
     </div>{/if}
   {#if chat.version > 1 && writing.editing === null}
     <input class="sr" type="file" multiple tabindex="-1" aria-hidden="true" bind:this={picker} onchange={choose} />

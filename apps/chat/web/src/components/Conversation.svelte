@@ -44,8 +44,8 @@
       : info.direct !== null
         ? 'Only the two of you, and whoever runs the machines, can read this'
         : info.access === 'public'
-          ? 'Everybody here can read and write'
-          : `${plural(info.members, 'person', 'people')}, by invitation`,
+          ? 'Public room'
+          : `${plural(info.members, 'person', 'people')}, private room`,
   );
   let canSend = $derived(silenced === null && !room.isClosed);
   /** A user who loses access keeps the text field, with its focus and draft, but cannot send. */
@@ -109,7 +109,7 @@
     {/if}
     {#if silenced !== null}
       <p class="silenced" role="status">
-        {silenced.change === 5 ? 'You were put out of this room' : 'You were stopped from writing here'}{until(silenced.untilUs)}.
+        {silenced.change === 5 ? 'You are banned from this room' : 'You are muted in this room'}{until(silenced.untilUs)}.
       </p>
     {:else if room.isClosed && (room.isLost || hasComposer)}
       <p class="silenced" role="status">

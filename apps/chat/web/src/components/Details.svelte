@@ -43,8 +43,8 @@
     const tags = [
       key === me && 'you',
       blocked.has(key) && 'blocked',
-      bannedUntilUs / 1_000 > clusterNowMs() && `put out${until(bannedUntilUs)}`,
-      mutedUntilUs / 1_000 > clusterNowMs() ? `cannot write${until(mutedUntilUs)}` : isGroup && role !== 'member' && role,
+      bannedUntilUs / 1_000 > clusterNowMs() && `banned${until(bannedUntilUs)}`,
+      mutedUntilUs / 1_000 > clusterNowMs() ? `muted${until(mutedUntilUs)}` : isGroup && role !== 'member' && role,
     ];
     return tags.filter(Boolean).join(', ');
   }
@@ -76,10 +76,10 @@
       <h2><bdi>{title}</bdi></h2>
       <p class="t13 dim">
         {info?.access === 'public'
-          ? 'Everybody here can read and write.'
+          ? 'Public room. Everybody in this chat can read and write.'
           : info?.direct
-            ? 'Only the two of you write here.'
-            : 'Only people who were invited write here.'}
+            ? 'Direct messages between the two of you.'
+            : 'Private room. Only invited people can join.'}
       </p>
       {#if chat.version >= 4 && isGroup && (info?.role === 'owner' || info?.role === 'moderator')}
         <button class="link t13 rename" onclick={() => (view.dialog = { kind: 'rename', room: room.name })}>
@@ -104,7 +104,7 @@
           {/each}
         </div>
         {#if notices.permission === 'granted'}
-          <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />With a sound, in all rooms</label>
+          <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />Play a sound (all rooms)</label>
         {/if}
         {#if notices.level(info) !== 'never'}
           <p class="t13 dim help"><NoticesHelp /></p>
@@ -145,11 +145,11 @@
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
     <JumpTo room={room.name} onjump={() => isAlone && view.close()} />
     <ul class="rows">
-      <Choice icon="save" words={saving || 'Save the room as a folder'} disabled={saving !== ''} onclick={save} />
+      <Choice icon="save" words={saving || 'Export messages and files'} disabled={saving !== ''} onclick={save} />
       {#if isGroup && own !== undefined}
         <Choice icon="leave" words="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
         {#if chat.version > 1 && people.every(({ role }) => role !== 'owner')}
-          <Choice icon="plus" words="Look after the room" onclick={() => change({ kind: 'claim-room', room: room.name })} />
+          <Choice icon="plus" words="Become the room’s owner" onclick={() => change({ kind: 'claim-room', room: room.name })} />
         {/if}
       {:else if info?.access === 'public' && members.isKnown}
         <Choice icon="plus" words="Join the room" onclick={() => change({ kind: 'join', room: room.name })} />

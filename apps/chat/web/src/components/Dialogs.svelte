@@ -105,16 +105,16 @@
   {:else if dialog?.kind === 'react'}
     <Dialog title="Your reaction"><EmojiPicker onpick={pick} /></Dialog>
   {:else if dialog?.kind === 'first-text'}
-    <Dialog title="The first text">
+    <Dialog title="Original message">
       <div>
-        {#if item?.kind === 'message'}<MessageText text={item.isDeleted ? 'It was deleted.' : item.firstText} />{/if}
+        {#if item?.kind === 'message'}<MessageText text={item.isDeleted ? 'This message was deleted.' : item.firstText} />{/if}
       </div>
     </Dialog>
   {:else if dialog?.kind === 'picture' && room !== undefined}
     {#await loadViewer() then { default: PictureViewer }}
       <PictureViewer {room} index={dialog.index} />
     {:catch}
-      <Dialog title="Picture"><p>The page could not load all of itself. Load it anew.</p></Dialog>
+      <Dialog title="Picture"><p>The picture viewer could not be loaded. Check your connection and reload the page.</p></Dialog>
     {/await}
   {/if}
 {/key}

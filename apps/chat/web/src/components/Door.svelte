@@ -14,7 +14,7 @@
   <p class="lead" role="status">{escapeName(arrival.trouble) || (isKnown ? '' : 'Open the link that a friend sent you.')}</p>
   {#if isKnown}<KeepingHint />{/if}
   <div class="ways">
-    <button class="btn" onclick={() => (devices.way = 'device')}>I have another device</button>
-    <button class="btn" onclick={() => (devices.way = 'code')}>I lost everything</button>
+    <button class="btn" onclick={() => (devices.way = 'device')}>Link this device</button>
+    <button class="btn" onclick={() => (devices.way = 'code')}>Use a recovery code</button>
   </div>
 </Hello>

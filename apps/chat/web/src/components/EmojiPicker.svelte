@@ -16,7 +16,7 @@
     {#each found as { symbol, word } (symbol)}
       <button type="button" aria-label={word} title={word} onclick={() => onpick(symbol)}>{symbol}</button>
     {:else}
-      <span class="t13 dim">Nothing with this word. Type or paste any emoji.</span>
+      <span class="t13 dim">No emoji found. You can also type or paste any emoji.</span>
     {/each}
   </div>
 </div>

@@ -48,10 +48,10 @@
 {#if room.error !== ''}
   <div class="empty" role="alert">
     {#if room.isClosed}
-      <h2>No room “<bdi>{escapeName(room.name)}</bdi>” is open to you</h2>
+      <h2>The room “<bdi>{escapeName(room.name)}</bdi>” is private or does not exist</h2>
       <p>Look for it in the list, or ask for an invitation.</p>
     {:else}
-      <h2>Nothing can be read now</h2>
+      <h2>Messages could not be loaded</h2>
       <p>{escapeName(sentence(room.error))}</p>
     {/if}
   </div>
@@ -59,19 +59,19 @@
   <div class="empty">
     <h2>Hello, <bdi>{escapeName(chat.name ?? '')}</bdi></h2>
     {#if direct}
-      <p>Nothing is written here yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
+      <p>No messages yet. Say hello to <bdi>{escapeName(direct.name)}</bdi>.</p>
     {:else}
       <p>
         {(info?.floor ?? 0) > 0
-          ? 'You read what is written from now on. Say hello.'
-          : 'Nobody has written here yet. Say hello, or bring somebody along.'}
+          ? 'You will see messages sent from now on. Say hello.'
+          : 'Nobody has written here yet. Say hello, or invite a friend.'}
       </p>
       {#if hasLink}
         <button class="btn" onclick={copyInvitation}>
           <Icon name={isCopied ? 'check' : 'copy'} />{isCopied ? 'Copied' : 'Copy the invitation'}
         </button>
         {#if isLocalLink}<p class="t13">
-            It works on this machine alone. <button class="link" onclick={invite}>What to do</button>
+            The link only works on this computer. <button class="link" onclick={invite}>What to do</button>
           </p>{/if}
       {/if}
     {/if}

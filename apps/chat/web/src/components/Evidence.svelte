@@ -22,7 +22,7 @@
     (ids ?? ['', '']).map((hash, at) => ({
       hash,
       isLine: at === 0,
-      title: at === 0 ? 'One story' : 'Another story',
+      title: at === 0 ? 'First version' : 'Second version',
       ...(told?.[at] ?? { to: '', what: '' }),
     })),
   );
@@ -45,7 +45,7 @@
   }
 </script>
 
-<Dialog title="{liar} signed both">
+<Dialog title="{liar} signed two conflicting versions">
   <ul class="votes two">
     {#each stories.toSorted((a, b) => Number(b.isLine) - Number(a.isLine)) as { hash, isLine, title, to, what } (hash)}
       {@const kind = isLine ? 's' : 'x'}
@@ -60,9 +60,9 @@
     {/each}
   </ul>
   <p>
-    Both are for the same place in the chat, and both carry the signature of {within(liar)}. An honest machine never does that, so
-    the two together prove the lie to anybody.
+    Both versions claim the same position in the chat’s history, and {within(liar)} signed both. An honest machine never does that,
+    so anybody can check that it lied.
   </p>
-  <p>All others keep this proof. {liar} never leads again.</p>
+  <p>The other machines keep this proof, and will never choose {within(liar)} as their leader again.</p>
   <div class="ends"><button class="btn main" onclick={save}>Save the evidence</button></div>
 </Dialog>

@@ -29,17 +29,17 @@
       <p>
         {isPublic
           ? 'Whoever opens this link can pick a name, and read and write here.'
-          : 'Here they find the room, once you let them in.'}
+          : 'This link opens the room for people whom you have invited by name.'}
       </p>
     </LinkBox>
   {:else if info?.role !== 'owner' && info?.role !== 'moderator'}
     <p>
-      Only those who look after this room can invite{isPublic ? ' new people' : ''}{hosts.length === 0
+      Only this room’s owners and moderators can invite{isPublic ? ' new people' : ''}{hosts.length === 0
         ? ''
         : `: ask ${[...new Set(hosts)].join(' or ')}`}.
     </p>
     {#if isPublic}
-      <LinkBox url={roomUrl}><p>This link leads here whoever is in the chat already.</p></LinkBox>
+      <LinkBox url={roomUrl}><p>People who are already in the chat can open this room with this link.</p></LinkBox>
     {/if}
   {:else}
     <InviteByLink {room} {chat} />

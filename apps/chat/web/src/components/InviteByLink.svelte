@@ -47,12 +47,12 @@
 
   function titleOf({ label, by, came }: IssuedInvitation): string {
     const guests = came.map(({ name }) => escapeName(name)).join(', ');
-    return escapeName(label) || guests || (by === chat.me ? 'Your link' : `By ${chat.people.shown(by) || 'another one'}`);
+    return escapeName(label) || guests || (by === chat.me ? 'Your link' : `By ${chat.people.shown(by) || 'somebody else'}`);
   }
 
   function stateOf({ came, uses, untilUs, isOpen }: IssuedInvitation): string {
     const last = came.at(-1)?.timeUs ?? 0;
-    return `${came.length} of ${plural(uses, 'person', 'people')} came, ${isOpen ? `until ${lastDay(untilUs)}` : dayName(last).replace('Today', 'today')}`;
+    return `${came.length} of ${plural(uses, 'person', 'people')} joined, ${isOpen ? `until ${lastDay(untilUs)}` : dayName(last).replace('Today', 'today')}`;
   }
 </script>
 
@@ -94,7 +94,7 @@
         class="field"
         id="label"
         bind:value={label}
-        placeholder={isSealed ? 'A note for yourself' : 'A note for those who look after this room'}
+        placeholder={isSealed ? 'A note for yourself' : 'A note for this room’s owners and moderators'}
         maxlength="64"
         autocomplete="off"
       />
@@ -105,17 +105,17 @@
       <button class="btn main">Make the link</button>
     </div>
   </form>
-  <InviteByName {room} {hasHistory} label="Or let somebody in by name" />
+  <InviteByName {room} {hasHistory} label="Or invite somebody by name" />
 {:else}
   <LinkBox url={links.shown?.url ?? ''} ongive={() => links.give()}>
     {#if isSealed}
       <p>
         Whoever opens this link can write in this room, and read {terms.hasHistory
-          ? 'all that you can read'
-          : 'what comes from now on'}.
+          ? 'all messages that you can read'
+          : 'new messages'}.
       </p>
     {:else}
-      <p>Whoever opens this link can read and write in this room and in the open ones.</p>
+      <p>Whoever opens this link can read and write in this room and in all public rooms.</p>
     {/if}
     <p class="t13 dim terms">
       For up to {plural(terms.uses, 'person', 'people')}, until {deadline(terms.untilUs)}.

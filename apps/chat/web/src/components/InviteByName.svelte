@@ -5,7 +5,11 @@
 
   const chat = getChat();
 
-  let { room, label = 'Who may come in?', hasHistory = false }: { room: string; label?: string; hasHistory?: boolean } = $props();
+  let {
+    room,
+    label = 'Who do you want to invite?',
+    hasHistory = false,
+  }: { room: string; label?: string; hasHistory?: boolean } = $props();
   let who = $state('');
   let [trouble, done] = $state(['', '']);
 

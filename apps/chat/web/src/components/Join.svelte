@@ -29,7 +29,7 @@
 <Dialog title={arrival.isSeat ? 'Is this your machine?' : `Join ${room}?`} onclose={decline}>
   <p>
     {#if arrival.isSeat}
-      This link is for its owner, and works once. Everybody here will see that the machine is yours.
+      This link is for the machine’s owner, and works only once. Everybody here will see that the machine is yours.
     {:else}
       {#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.
     {/if}

@@ -23,7 +23,7 @@
   let info = $derived(chat.rooms.info(room));
   /** Returns a reason not to make this person the room's owner, or `''` if there is none. */
   const doubtOf = ({ key, mutedUntilUs }: Person) =>
-    blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'stopped from writing' : '';
+    blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'muted' : '';
   let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me, (person) => doubtOf(person) !== '') : []);
   let heir = $derived((heirs.find(({ key }) => key === picked) ?? heirs[0])?.key);
   let after = $derived.by(() => {
@@ -47,7 +47,7 @@
   <form onsubmit={submit} style:display="contents">
     {#if heirs.length > 0}
       <fieldset>
-        <legend>Who looks after it then?</legend>
+        <legend>Choose the room’s new owner</legend>
         <div class="rows long">
           {#each heirs as person (person.key)}
             {@const { key, name } = person}

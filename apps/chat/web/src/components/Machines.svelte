@@ -47,8 +47,8 @@
 
   let title = $derived(
     agreeing === committee.n
-      ? `${capital(committee.n)} machine${committee.n === 1 ? ' keeps' : 's keep'} this chat`
-      : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are here' : 'agree'}`,
+      ? `${capital(committee.n)} machine${committee.n === 1 ? ' runs' : 's run'} this chat`
+      : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are online' : 'agree'}`,
   );
   let about = $derived.by(() => {
     const { n, quorum } = committee;
@@ -56,11 +56,11 @@
       return bears(committee);
     }
     if (agreeing > quorum) {
-      return 'That is more than enough, so the chat goes on.';
+      return 'That is more than enough, so the chat keeps working.';
     }
     return agreeing === quorum
-      ? 'That is enough, so the chat goes on. If one more went, new lines would wait.'
-      : `New lines wait until ${number(quorum)} agree. What was written stays.`;
+      ? 'That is enough for the chat to work. If one more fails, new messages will have to wait.'
+      : `New messages wait until ${number(quorum)} machines agree. Earlier messages are safe.`;
   });
 
   async function ask(id: number, behaviour: string) {
@@ -128,8 +128,8 @@
         <span class="grow t13">{cluster.nameOf(replica.id)}<small class="t12 dim">{whoBroke(chat, replica)}</small></span>
         <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(chat, replica, side)}</span>
         {#if lost.includes(replica)}{:else if committee.demo && isLying(replica)}
-          <button class="link t13" aria-label="Mend it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
-            Mend it
+          <button class="link t13" aria-label="Fix it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
+            Fix it
           </button>
         {:else if committee.demo}
           <button
@@ -173,15 +173,17 @@
     </p>{/each}
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
   {#each lost as { id } (id)}<p class="t13 about">
-      {cluster.nameOf(id)} told two stories, and has lost its vote for good.
+      {cluster.nameOf(id)} signed two conflicting versions, and has permanently lost its vote.
     </p>{/each}
   {#if answer !== '' || lost.length > 0}<StartOver />{/if}
   {#if cluster.status?.clocks_agree === false}<p class="t13 about">
-      The clocks of the machines differ, and no majority agrees on the time. {isHost ? 'Have all of them set by NTP.' : ''}
+      The clocks of the machines differ, and no majority agrees on the time. {isHost
+        ? 'Turn on automatic time (NTP) on every machine.'
+        : ''}
     </p>{/if}
   {#if cluster.datedUs !== null}<p class="t13 about">
-      New messages are dated {fullDate(cluster.datedUs)}, because the machines’ clocks once showed that. Their order is right. The
-      dates are, too, once the clocks get there.
+      New messages are dated {fullDate(cluster.datedUs)}, because the machines’ clocks were once set that far ahead. Messages are
+      still in the right order, and their dates will be correct again after that time.
     </p>{/if}
   {#if isAlone && isHost}<p class="t13 about">
       This page can reach only one machine. That machine cannot invent messages, and you would be told if it withheld any.
@@ -193,10 +195,9 @@
         {@const lag = cluster.lag(replica)}
         <dt>{cluster.nameOf(replica.id)}</dt>
         <dd data-facts={replica.id}>
-          {replica.leader ? 'leads, ' : ''}view {replica.view}, {lag === 0 ? 'up to date' : `${lag} behind`}{replica.behaviour ===
-          ''
-            ? ''
-            : `, ${escapeName(replica.behaviour)}`}
+          {replica.leader ? 'leader, ' : ''}view {replica.view}, {lag === 0
+            ? 'up to date'
+            : `${lag} behind`}{replica.behaviour === '' ? '' : `, ${escapeName(replica.behaviour)}`}
           {#each cluster.caught[replica.id] ?? [] as why (why)}<br /><span class="bad">Caught: {escapeName(why)}.</span>{/each}
         </dd>
       {/each}

@@ -70,7 +70,7 @@
     {#if isNew && (isOwn || isInCharge)}
       <li>
         {#if isAsking}
-          <span class="grow">It is taken away for good, for everybody.</span><button
+          <span class="grow">Delete for everyone? You cannot undo this.</span><button
             class="btn small"
             onclick={() => then(() => remove(chat, room, item))}
           >

@@ -113,9 +113,9 @@
             : `Deleted by ${escapeName(message.deletedBy)}`}
       </p>
     {:else if message.isUnknown && room.lines.at(message.index)?.entry.locked !== undefined}
-      <p class="gone">Opens as soon as somebody who has read it is online.</p>
+      <p class="gone">Waiting for this message. It appears when somebody who has read it is online.</p>
     {:else if message.isUnknown}
-      <p class="gone">Needs a newer version of this page.</p>
+      <p class="gone">This message needs a newer version of the app.</p>
     {:else}
       {#if message.file !== null}<Attachment
           {room}
@@ -135,7 +135,7 @@
           {#if message.isEdited}<button
               class="edited"
               tabindex={isActive ? 0 : -1}
-              aria-label="Edited. Show the first text"
+              aria-label="Edited. Show the original"
               onclick={() => (view.dialog = { kind: 'first-text', room: room.name, index: message.index })}
             >
               edited
@@ -181,7 +181,7 @@
         <div class="by">
           <button class="who" tabindex={isActive ? 0 : -1} onclick={meet}>
             {#if nick === undefined}<b><bdi>{shown}</bdi></b>{:else}<bdi>{escapeName(nick)}</bdi>
-              <span class="t12 dim">brought in by <b><bdi>{shown}</bdi></b></span>{/if}
+              <span class="t12 dim">imported by <b><bdi>{shown}</bdi></b></span>{/if}
           </button><time datetime={machineTime(item.timeUs)}>
             {item.saidUs === null ? clock(item.timeUs) : saidTime(item.saidUs)}
           </time>

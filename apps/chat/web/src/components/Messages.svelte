@@ -373,12 +373,12 @@
     <span class="btn small">Checking for edits and reactions: {Math.floor(100 * room.history.progress)}%</span>
   </div>
 {:else if isNewEarlier && room.isLoaded}
-  <div class="jump up"><button class="btn small" onclick={() => go(room.firstNew ?? 0)}>To the first new one</button></div>
+  <div class="jump up"><button class="btn small" onclick={() => go(room.firstNew ?? 0)}>Go to first unread</button></div>
 {/if}
 {#if !viewport.isAtEnd && items.length > 0}
   <div class="jump">
     <button class="btn small" onclick={toEnd}>
-      <Icon name="down" small />{news > 0 ? plural(Math.min(news, 999), 'new', 'new') : 'To the newest'}
+      <Icon name="down" small />{news > 0 ? plural(Math.min(news, 999), 'new', 'new') : 'Go to latest'}
     </button>
   </div>
 {/if}

@@ -49,14 +49,14 @@
         <input type="radio" name="access" value="invite-only" bind:group={access} /><span>
           <b>Only people I invite</b><small>
             {chat.version >= SEALING_RULES
-              ? 'Nobody else can read it, or find it.'
-              : 'Only they see it in their list of rooms. Whoever runs a machine can read along.'}
+              ? 'A private, end-to-end encrypted room. Nobody else can read or find it.'
+              : 'Only they see it in their list of rooms. It is not encrypted, so whoever runs a machine can read it.'}
           </small>
         </span>
       </label>
       <label>
         <input type="radio" name="access" value="public" bind:group={access} /><span>
-          <b>Everybody here</b><small>It stands in the list of rooms for all.</small>
+          <b>Everybody here</b><small>A public room. Everybody in this chat can find and read it.</small>
         </span>
       </label>
     </fieldset>

@@ -25,8 +25,8 @@
   const REASONS: Record<string, string> = {
     'not-a-member': 'you are no longer in this room',
     'no-such-room': 'there is no such room any more',
-    muted: 'you may not write here for now',
-    banned: 'you may not write here for now',
+    muted: 'a moderator has muted or banned you in this room',
+    banned: 'a moderator has muted or banned you in this room',
   };
   let why = $derived(
     one.state.kind === 'rejected'
@@ -67,15 +67,15 @@
         <button class="link" onclick={() => (view.dialog = { kind: 'refusal', nonce })}>Proof</button>
       {/if}
     {:else if isOffline}
-      <Icon name="clock" small />Leaves when you are back online
+      <Icon name="clock" small />Will be sent when you are back online
     {:else if trust?.isEnough === false}
-      <Icon name="clock" small />Waiting for a {ordinal(chat.committee.quorum)} machine. It will be sent once.
+      <Icon name="clock" small />Waiting for a {ordinal(chat.committee.quorum)} machine. No need to send it again.
       <button class="link" onclick={dismiss}>Cancel</button>
     {:else if one.state.kind === 'unproven'}
-      <Icon name="clock" small />One machine says so, and cannot prove it. The others are asked.
+      <Icon name="clock" small />Not confirmed yet. Checking with the other machines.
       <button class="link" onclick={dismiss}>Cancel</button>
     {:else if one.state.kind === 'pending'}
-      <Icon name="clock" small />On its way. It will be sent once. <button class="link" onclick={dismiss}>Cancel</button>
+      <Icon name="clock" small />Still sending. No need to send it again. <button class="link" onclick={dismiss}>Cancel</button>
     {/if}
   </div>
 </li>

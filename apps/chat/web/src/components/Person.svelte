@@ -27,14 +27,14 @@
   let { room, key }: { room: string; key: string } = $props();
   const members = untrack(() => new Members(chat, room));
   const ROLES: readonly [Role, string, string][] = [
-    ['member', 'Member', 'Reads and writes.'],
-    ['moderator', 'Moderator', 'Also invites, deletes messages, and stops members.'],
-    ['owner', 'Owner', 'Can do all that you can. You cannot undo it.'],
+    ['member', 'Member', 'Can read and send messages.'],
+    ['moderator', 'Moderator', 'Can also invite people, delete messages, and mute or remove members.'],
+    ['owner', 'Owner', 'Can do everything that you can. You cannot undo this.'],
   ];
   /** The durations offered for a mute (`stop`) and a ban (`out`), in hours. */
   const LENGTHS = {
-    stop: { 'An hour': 1, 'A day': 24, 'Until I allow it': Infinity },
-    out: { 'A day': 24, 'A week': 7 * 24, 'Until I allow it': Infinity },
+    stop: { 'An hour': 1, 'A day': 24, 'Until I undo it': Infinity },
+    out: { 'A day': 24, 'A week': 7 * 24, 'Until I undo it': Infinity },
   };
 
   let step = $state<'first' | 'role' | 'stop' | 'out' | 'history' | 'without'>('first');
@@ -64,18 +64,22 @@
     {
       first: name,
       role: `${name}’s role`,
-      stop: `Stop ${name} from writing?`,
-      out: `Put ${name} out of the room?`,
+      stop: `Mute ${name} in this room?`,
+      out: `Remove ${name} from the room?`,
       history: `Share earlier messages with ${name}?`,
       without: `Continue without ${name}?`,
     }[step],
   );
   let about = $derived.by(() => {
     if (person === undefined || isOut) {
-      return person ? `Is out of this room${until(person.bannedUntilUs)}.` : members.isKnown ? 'Is not in this room now.' : '';
+      return person
+        ? `Is banned from this room${until(person.bannedUntilUs)}.`
+        : members.isKnown
+          ? 'Is not in this room now.'
+          : '';
     }
-    const roles = { owner: 'Looks after this room.', moderator: 'Is a moderator of this room.', member: 'Is in this room.' };
-    return isStopped ? `Cannot write here${until(person.mutedUntilUs)}.` : roles[info?.direct ? 'member' : person.role];
+    const roles = { owner: 'Is an owner of this room.', moderator: 'Is a moderator of this room.', member: 'Is in this room.' };
+    return isStopped ? `Is muted here${until(person.mutedUntilUs)}.` : roles[info?.direct ? 'member' : person.role];
   });
 
   function ask(next: typeof step) {
@@ -146,7 +150,7 @@
         <h3 class="t13">As {own === 'owner' ? 'an owner' : 'a moderator'} of <bdi>{titleByName(chat, room)}</bdi></h3>
         <ul class="rows">
           {#if isOut}
-            <Choice icon="people" words="Let {name} come back" onclick={() => restrict('ban', 0)} />
+            <Choice icon="people" words="Unban {name}" onclick={() => restrict('ban', 0)} />
           {:else}
             {#if hasRoles && own === 'owner'}<Choice
                 icon="people"
@@ -155,11 +159,11 @@
                 onclick={() => ask('role')}
               />{/if}
             {#if isStopped}
-              <Choice icon="pen" words="Let {name} write again" onclick={() => restrict('mute', 0)} />
+              <Choice icon="pen" words="Unmute {name}" onclick={() => restrict('mute', 0)} />
             {:else if hasRoles}
-              <Choice icon="hush" words="Stop {name} from writing" asks onclick={() => ask('stop')} />
+              <Choice icon="hush" words="Mute {name} in this room" asks onclick={() => ask('stop')} />
             {/if}
-            <Choice icon="leave" words="Put {name} out of the room" asks onclick={() => ask('out')} />
+            <Choice icon="leave" words="Remove {name} from the room" asks onclick={() => ask('out')} />
           {/if}
         </ul>
       </div>
@@ -184,19 +188,23 @@
             <label><input class="sr" type="radio" name="length" {value} bind:group={hours} />{words}</label>
           {/each}
         </fieldset>
-        <p>{name} {step === 'stop' ? 'can still read' : 'cannot join or write before'}. Everybody here sees that you did it.</p>
+        <p>
+          {name}
+          {step === 'stop' ? 'can still read, but cannot write' : 'cannot rejoin or write until then'}. Everybody here sees that
+          you did it.
+        </p>
       {:else}
         <p>
           {name} gets no new messages from here. Only a new invitation brings {name} back.
           <!-- The removed person may know the invitation links. -->
-          {#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room end, too.{/if}{/await}
+          {#await new Links(room, chat).isOpen() then isOpen}{#if isOpen}All invitation links to this room will stop working, too.{/if}{/await}
         </p>
       {/if}
       <div class="ends">
         <button type="button" class="btn" onclick={() => ask('first')}>Cancel</button>
         <button class="btn main" disabled={isBusy}>
           <span class="cut">
-            {{ role: 'Save', stop: `Stop ${name}`, out: `Put ${name} out`, history: 'Share', without: 'Open the new room' }[step]}
+            {{ role: 'Save', stop: `Mute ${name}`, out: `Remove ${name}`, history: 'Share', without: 'Open the new room' }[step]}
           </span>
         </button>
       </div>

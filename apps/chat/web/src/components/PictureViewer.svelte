@@ -139,7 +139,7 @@
     try {
       saveBytes(await chat.attachments.bytes(room.name, key, file), fileName(file.name, file.media), file.media);
     } catch {
-      trouble = 'Not saved: no machine has it now.';
+      trouble = 'Not saved: the picture could not be loaded. Try again later.';
     }
   }
 
@@ -214,7 +214,7 @@
           onload={loaded}
         />
       {:catch}
-        <p class="dim">No machine has this picture now.</p>
+        <p class="dim">This picture could not be loaded. Try again later.</p>
       {/await}
     </div>
   {/if}

@@ -24,12 +24,12 @@
     if (code === undefined) {
       return 'None yet';
     }
-    const since = `On paper since ${dayName(code.sinceUs).replace('Today', 'today')}`;
+    const since = `Created ${dayName(code.sinceUs).replace('Today', 'today')}`;
     if (code.label === '') {
-      return `${since}. An older version made it: make a new one, which lying machines cannot misdirect`;
+      return `${since}. Please make a new one: this code is from an older version, and lying machines could link it to the wrong account`;
     }
     const isYoung = !wasListedLongEnough(code, chat.source.nowUs);
-    return isYoung ? `${since}. Protects against a thief from ${fullDate(code.sinceUs + VOTE_AFTER_US)}` : since;
+    return isYoung ? `${since}. Protects you if a device is stolen, starting ${fullDate(code.sinceUs + VOTE_AFTER_US)}` : since;
   });
   let isSigningOut = $state(false);
 
@@ -52,9 +52,9 @@
     </div>
   </div>
   {#if !key.isLasting}
-    <p>This window forgets your name when you close it.</p>
+    <p>This window cannot store your account, so you lose it when you close the window.</p>
   {:else if !chat.hasDevices}
-    <p>If you clear the data of this page, your name is gone.</p>
+    <p>If you clear this site’s data in your browser, you lose your account.</p>
   {:else if forgetful(navigator) !== null}
     <p class="t13"><SafariHint /></p>
   {/if}
@@ -87,9 +87,9 @@
       <dt>This device</dt>
       <dd>
         {#if chat.device !== chat.me}<code>{chat.device.match(/.{8}/g)?.join(' ')}</code><br />{/if}
-        Its key is kept in this browser, for this address, and proofs name it as the author of what you write here.
-        {#if key.isExtractable}This browser cannot lock the key away: it lies in the data of this page.{/if}
-        {#if chat.hasDevices}<br /><button class="link" onclick={becomeAnother}>Use it for another name of yours</button>{/if}
+        This device’s key is stored in this browser, for this address only. It signs the messages that you send from here.
+        {#if key.isExtractable}This browser has no protected key storage, so the key is stored with the site’s ordinary data.{/if}
+        {#if chat.hasDevices}<br /><button class="link" onclick={becomeAnother}>Switch to another account of yours</button>{/if}
       </dd>
     </dl>
   </details>

@@ -33,7 +33,7 @@
           />{/if}
       </blockquote>
       {#if !isOwn || item.isEdited}<figcaption class="t12 dim">
-          By <bdi>{author}</bdi>{item.isEdited ? '. This is the first text: it was edited later.' : ''}
+          By <bdi>{author}</bdi>{item.isEdited ? '. This is the original text, which was edited later.' : ''}
         </figcaption>{/if}
     </figure>
   {/if}
@@ -43,29 +43,29 @@
       receipt={check.receipt}
       person={line?.entry.key ?? ''}
       line={{ room: room.name, index }}
-      about={worthOf(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your line' : 'this line')}
+      about={worthOf(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your message' : 'this message')}
       secret={line?.entry.secret}
       hint={line?.entry.secret === undefined
         ? 'The proof shows who wrote it, and when. Everybody in this room can save it.'
         : 'The proof shows who wrote what, and when. Anybody who gets the saved file can read this one message, but no others.'}
     >
       {#snippet more()}
-        <dt>Place</dt>
-        <dd>line {line?.entry.position} of its block, number {index} in its room</dd>
+        <dt>Position</dt>
+        <dd>message {index} in this room, entry {line?.entry.position} in its block</dd>
       {/snippet}
     </Signatures>
   {:else if check?.kind === 'absent' && check.isEarlier}
     <p>
-      Other machines kept the chat when this was written. A proof that was saved then still holds, with the committee’s file of
-      that time.
+      Different machines ran the chat when this message was sent. A proof saved back then is still valid, and can be checked with
+      the list of machines (the committee file) from that time.
     </p>
   {:else if check?.kind === 'absent'}
     <p>
-      Your browser has checked that the machines signed this line. {item?.kind === 'message' && item.isDeleted
-        ? 'A deleted line has no proof to save.'
-        : 'No machine gives a proof to save now. Try again in a moment.'}
+      Your browser has checked that the machines signed this message. {item?.kind === 'message' && item.isDeleted
+        ? 'A deleted message has no proof to save.'
+        : 'The proof could not be downloaded. Try again in a moment.'}
     </p>
   {:else}
-    <p>The machines are asked for their signatures.</p>
+    <p>Loading the signatures …</p>
   {/if}
 </Dialog>

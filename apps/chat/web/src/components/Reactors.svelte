@@ -31,7 +31,7 @@
     {#if isMine}
       <li>
         <Face name={chat.name ?? ''} size="s" /><span class="grow">You</span>
-        <button class="btn small" onclick={change}>Take back</button>
+        <button class="btn small" onclick={change}>Remove yours</button>
       </li>
     {/if}
     {#each others.slice(0, MOST_NAMED) as key (key)}

@@ -12,7 +12,7 @@
   let one = $derived(chat.sender.waiting.find((sending) => sending.nonce === nonce));
   let state = $derived(one?.state.kind === 'rejected' ? one.state : null);
   let title = $derived(
-    `Refused by ${number(state?.verdict.committers.length ?? 3)} of ${number((state?.verdict ?? chat).committee.n)}`,
+    `Rejected by ${number(state?.verdict.committers.length ?? 3)} of ${number((state?.verdict ?? chat).committee.n)} machines`,
   );
 </script>
 
@@ -22,9 +22,9 @@
     <Signatures
       verdict={state.verdict}
       receipt={state.receipt}
-      about="These signatures prove that this was refused, and why{chat.committee.mode === 'federated'
+      about="These signatures prove that your message was rejected, and why{chat.committee.mode === 'federated'
         ? ''
-        : ': no single machine did that'}."
+        : '. No machine could decide that alone'}."
     />
   {/if}
 </Dialog>

@@ -36,7 +36,10 @@
 
   function pick(symbol: string) {
     isPicking = false;
-    trouble = new TextEncoder().encode(symbol).length > MOST_SIGN_BYTES ? 'This emoji has too many parts. Pick another one.' : '';
+    trouble =
+      new TextEncoder().encode(symbol).length > MOST_SIGN_BYTES
+        ? 'This emoji cannot be used as a room picture. Pick another one.'
+        : '';
     if (trouble === '') {
       [sign, signs] = [symbol, offered(symbol)];
     }

@@ -24,7 +24,7 @@
   let isAuthorInCharge = $derived(info?.moderators.includes(item.key) === true);
   let title = $derived.by(() => {
     if (recipients.length === 0) {
-      return isAuthorInCharge ? `A report would reach ${name}` : 'A report would reach nobody';
+      return isAuthorInCharge ? `A report would only reach ${name}` : 'Nobody can receive a report';
     }
     return isDone ? 'Reported' : `Report to ${named(recipients)}`;
   });
@@ -33,7 +33,7 @@
 
   function named(keys: readonly string[]): string {
     const names = keys.map((key) => chat.people.shown(key));
-    return keys.length > MOST_NAMED || names.includes('') ? 'those who look after the room' : list(names);
+    return keys.length > MOST_NAMED || names.includes('') ? 'the room’s moderators' : list(names);
   }
 
   async function send(event: SubmitEvent) {
@@ -47,7 +47,7 @@
 <Dialog {title} step={String(isDone)}>
   <p class="quote cut"><b><bdi>{name}</bdi></b> {item.text || item.file?.name || 'Deleted'}</p>
   {#if recipients.length === 0}
-    <p>Nobody {isAuthorInCharge ? `but ${name}` : ''} looks after this room. You can do this instead:</p>
+    <p>Nobody {isAuthorInCharge ? `but ${name}` : ''} moderates this room. You can do this instead:</p>
     <ul class="rows">
       <BlockChoice key={item.key} {name} />
       {#if info?.role}
@@ -55,7 +55,7 @@
       {/if}
     </ul>
   {:else if isDone}
-    <p role="status">Your report went to {named(told ?? [])}. {name} is not told.</p>
+    <p role="status">Your report went to {named(told ?? [])}. {name} is not notified.</p>
     <ul class="rows"><BlockChoice key={item.key} {name} /></ul>
   {:else}
     <form onsubmit={send} style:display="contents">
@@ -64,7 +64,7 @@
         <textarea class="field" id="why" rows="2" bind:value={why} maxlength="500" data-first></textarea>
       </div>
       <p class="t13 dim" role="status">
-        {told === null ? `They see your name. ${name} is not told.` : 'That did not work. Try again in a moment.'}
+        {told === null ? `They see your name. ${name} is not notified.` : 'That did not work. Try again in a moment.'}
       </p>
       <div class="ends">
         <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>

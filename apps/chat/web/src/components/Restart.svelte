@@ -15,15 +15,15 @@
   <!-- The countdown is hidden from screen readers, which would announce it every second. -->
   <span>
     <b>
-      <bdi>{escapeName(demo.restart.by) || 'Somebody'}</bdi> starts over<span aria-hidden="true">
+      <bdi>{escapeName(demo.restart.by) || 'Somebody'}</bdi> resets the demo<span aria-hidden="true">
         &nbsp;in {demo.restart.inS} s
       </span>.
     </b>
-    {trouble === '' ? 'All lines and rooms go, for everybody.' : `${escapeName(trouble)}.`}
+    {trouble === '' ? 'All messages and rooms will be deleted for everybody.' : `${escapeName(trouble)}.`}
   </span>
   <button class="link" onclick={async () => (trouble = await keepChat(chat))}>Keep them</button>
 {:else}
-  The machines begin again …
+  The demo is restarting …
 {/if}
 
 <style>

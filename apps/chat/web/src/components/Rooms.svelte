@@ -46,7 +46,7 @@
       return 'Not sent';
     }
     if (room.latest === null) {
-      return isEmpty(room) ? 'No messages to show' : room.access === 'public' ? 'Open to everybody here' : 'By invitation';
+      return isEmpty(room) ? 'No messages to show' : room.access === 'public' ? 'Public room' : 'Private room';
     }
     if (room.latest.isHidden) {
       return 'A deleted message';

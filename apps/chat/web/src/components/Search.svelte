@@ -44,7 +44,7 @@
       .filter((room) => fits(shownTitle(chat, room)))
       .slice(0, MOST_ROOMS_FOUND)
       .map((room): Hit => {
-        const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Only the two of you';
+        const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Direct message';
         return {
           id: `room ${room.name}`,
           group: 'Rooms and people',
@@ -106,11 +106,11 @@
       return [
         {
           id: 'other',
-          group: 'Elsewhere',
+          group: 'Go to',
           name: '',
           kind: 'room',
           text: 'Follow this link',
-          about: 'To a room, or in by an invitation',
+          about: 'Opens a room or an invitation',
           go: () => chat.open(place),
         },
       ];
@@ -120,11 +120,11 @@
       : [
           {
             id: 'other',
-            group: 'Elsewhere',
+            group: 'Go to',
             name,
             kind: 'room',
             text: `Open the room “${escapeName(name)}”`,
-            about: 'If there is one, and it is open to you',
+            about: 'If it exists and you have access',
             go: () => chat.open(name),
           },
         ];
@@ -262,7 +262,7 @@
         {!isSearching
           ? 'Type at least two characters to search messages.'
           : reached === '' && locked === 0
-            ? 'Nothing with these words.'
+            ? 'No messages found.'
             : 'No results yet.'}
       {/if}
       {#if locked > 0}

@@ -60,8 +60,8 @@
     // A receipt holds only the required number of signatures, because more would prove nothing
     // more.
     'not needed': 'M1 1h8v8H1zM2.2 2.2v5.6h5.6V2.2z',
-    'told two stories': 'M5 .3 10 9.5H0z',
-    'signed both stories': 'M5 .3 10 9.5H0z',
+    lied: 'M5 .3 10 9.5H0z',
+    'signed two versions': 'M5 .3 10 9.5H0z',
     'has lost its vote': 'M5 .3 10 9.5H0z',
   };
 
@@ -78,7 +78,7 @@
       return 'has lost its vote';
     }
     // Signatures that a replica made before it lied remain valid.
-    return lied !== here ? (hasSigned ? 'signed' : 'not needed') : hasSigned ? 'signed both stories' : 'told two stories';
+    return lied !== here ? (hasSigned ? 'signed' : 'not needed') : hasSigned ? 'signed two versions' : 'lied';
   }
 
   function seeVotes() {
@@ -115,19 +115,19 @@
     {@render more?.()}
     {#if verdict.ordered !== verdict.sequence}
       <dt>Ordered</dt>
-      <dd>in block {verdict.ordered}, and held until an earlier line of its author came</dd>
+      <dd>in block {verdict.ordered}, then held until the sender’s previous message arrived</dd>
     {/if}
     <dt>Block</dt>
     <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
     <dt>Proposed by</dt>
     <dd>{within(chat.cluster.nameOf(placeNow(verdict.leader)))}, in view {verdict.view}</dd>
-    <dt>Key of the author</dt>
+    <dt>Sender’s key</dt>
     <dd><code>{grouped(verdict.author)}</code></dd>
     <dt>Name</dt>
     <dd>
       {author !== ''
-        ? `${escapeName(author)}, as at least ${number(committee.weak)} machines say`
-        : 'no part of the proof, and too few machines confirm it now'}
+        ? `${escapeName(author)}, confirmed by at least ${number(committee.weak)} machines`
+        : 'unknown: the proof contains no name, and too few machines confirm it right now'}
     </dd>
   </dl>
 </details>

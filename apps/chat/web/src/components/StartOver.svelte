@@ -33,7 +33,7 @@
       class="btn small"
       onclick={async () => (trouble = await tellReplica(chat, replica.id, 'honest'))}
     >
-      Mend {within(cluster.nameOf(replica.id))}
+      Fix {within(cluster.nameOf(replica.id))}
     </button>{/each}
   {#if isLost && owner === null}
     <button class="btn small" disabled={demo.restart !== null} onclick={async () => (trouble = await startOver(chat))}>
@@ -41,9 +41,9 @@
     </button>
   {:else if isLost}
     <span class="t13">
-      Only a new beginning brings a lost vote back. <bdi>
+      A machine only gets its vote back if the demo is reset. <bdi>
         {escapeName(chat.people.nameOf(owner ?? '') || 'The owner of the Lobby')}
-      </bdi> can start over.
+      </bdi> can do that.
     </span>
   {/if}
 </div>

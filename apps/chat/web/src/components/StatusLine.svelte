@@ -55,38 +55,38 @@
   {#if demo.restart !== null && later.parts !== null}
     <later.parts.Restart />
   {:else if chat.following.fork !== null}
-    <span class="desk">The machines tell of two different changes, and this page follows neither.</span>
+    <span class="desk">The machines contradict each other about which of them run the chat. Neither version is trusted.</span>
     <span class="phone">The machines contradict each other.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if chat.following.hasLeft}
-    <span>This page’s machine has left the chat.</span>
+    <span>The machine at this address has left the chat.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
   {:else if shown?.trust.words === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
-    <span class="desk">No machine can prove now what is new. Lines may be missing.</span>
-    <span class="phone">New lines may be missing.</span>
+    <span class="desk">The latest messages cannot be verified right now, so some may be missing.</span>
+    <span class="phone">New messages may be missing.</span>
   {:else if shown?.isOwnSilent === true && cluster.serving !== null && (isDemo || chat.ownMachine === cluster.serving)}
     <span class="desk">
-      {cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} does not answer. You read through {other} now, and nothing
-      is missing.
+      {cluster.nameOf(cluster.me)}{isDemo ? ', which served this page,' : ''} is not responding. You are now connected to {other},
+      and no messages are missing.
     </span>
-    <span class="phone">You read through {other} now.</span>
+    <span class="phone">Now connected to {other}.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if shown !== null && lying > chat.committee.f}
-    <span class="desk">{shown.trust.spoken}. What you read here may differ elsewhere.</span>
-    <span class="phone">{shown.trust.short}: what you read may differ elsewhere.</span>
+    <span class="desk">{shown.trust.spoken}. Other people may see different messages.</span>
+    <span class="phone">{shown.trust.short}: others may see different messages.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if cluster.noticed !== null}
-    <span class="desk">One machine told two stories, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
+    <span class="desk">One machine sent conflicting versions of a message, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
     <span class="phone">One machine lied, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
     {#if chat.hasStage}
-      <button class="link" onclick={() => view.open('stage', 'lies')}>See it slowly</button>
+      <button class="link" onclick={() => view.open('stage', 'lies')}>Watch the replay</button>
     {:else}
       <button class="link" onclick={showEvidence}>See both signatures</button>
     {/if}
   {:else if caught !== undefined}
-    <span>{cluster.nameOf(Number(caught[0]))} showed something wrong. The others set it right.</span>
+    <span>{cluster.nameOf(Number(caught[0]))} sent false data. The other machines corrected it.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if cluster.unattributed.length > 0}
     <span>A server sent false data, which was ignored.</span>
@@ -95,13 +95,13 @@
     <later.parts.Copied />
   {:else if demo.news !== null}
     <span>{demo.news}</span>
-    <button class="link" onclick={() => view.open('stage', 'news')}>See it slowly</button>
+    <button class="link" onclick={() => view.open('stage', 'news')}>Watch the replay</button>
   {:else if first !== null}
     <span class="desk">
-      {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your line, {first.tookMs} ms after you sent it.
+      {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your message, {first.tookMs} ms after you sent it.
     </span>
     <span class="phone">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed in {first.tookMs} ms.</span>
-    {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>See it slowly</button>{/if}
+    {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>Watch the replay</button>{/if}
   {:else if !isDemo && later.parts !== null}
     <later.parts.Asked>{@render calm()}</later.parts.Asked>
   {:else}
@@ -114,8 +114,8 @@
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
   {:else if chat.agreed !== null && notices.isUndecided && !notices.isRefused}
-    <span class="desk">Get a notification when somebody answers?</span>
-    <span class="phone">Get a notification of answers?</span>
+    <span class="desk">Get a notification when somebody replies?</span>
+    <span class="phone">Get notified of replies?</span>
     <button class="link wide" onclick={() => notices.allow()}>Yes</button>
     <button class="link wide" onclick={() => notices.decline()}>No</button>
   {:else if !isDemo && chat.sealed.canSeal(room.name) && later.parts !== null}

@@ -30,7 +30,7 @@
     {#if one.isStuck}
       <UploadTrouble upload={one} /> <button class="link" onclick={() => room.writing.detach(one)}>Remove</button>
     {:else}
-      <Icon name="clock" small />{ready === null ? 'Getting ready' : `${sizeOf(one.sent)} of ${sizeOf(ready.size)}`}
+      <Icon name="clock" small />{ready === null ? 'Preparing' : `${sizeOf(one.sent)} of ${sizeOf(ready.size)}`}
       <button class="link" onclick={() => room.writing.detach(one)}>Cancel</button>
     {/if}
   </div>

@@ -9,6 +9,6 @@
 {#if upload.trouble !== ''}
   Not sent: {escapeName(upload.trouble)}.
 {:else}
-  Not sent yet: it may tell the place where it was taken, and this browser cannot take that out.
-  <button type="button" class="link" onclick={() => upload.allow()}>Use it as it is</button>
+  Not sent yet: the picture may contain the location where it was taken, and this browser cannot remove that.
+  <button type="button" class="link" onclick={() => upload.allow()}>Use it anyway</button>
 {/if}

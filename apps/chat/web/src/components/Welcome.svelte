@@ -110,7 +110,7 @@
 
 <Hello>
   {#if isGuest && isSeat}
-    <h1 aria-live="polite">Your machine lets you in</h1>
+    <h1 aria-live="polite">Join as this machine’s owner</h1>
   {:else if isGuest}
     <div class="pair">
       {#if inviter !== ''}<Face name={chat.people.nameOf(chat.arrival.inviter)} size="l" />{/if}
@@ -124,7 +124,9 @@
     <div
       class="tell"
       role="img"
-      aria-label={isTrusting ? 'All machines say: at 7.' : 'Three machines say: at 7. One says: at 9, and is outvoted.'}
+      aria-label={isTrusting
+        ? 'All machines show the same message: “at 7”.'
+        : 'Three machines show the message “at 7”. One shows “at 9”, and is outvoted.'}
     >
       {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
         <figure class:no={said === 'at 9'}>
@@ -152,7 +154,7 @@
   {/if}
   {#if chat.arrival.trouble !== '' || (chat.isAnew && !isGuest)}
     <p class="invited" role="status">
-      {escapeName(chat.arrival.trouble) || 'The demonstration was begun again, with an empty chat. Take your name anew.'}
+      {escapeName(chat.arrival.trouble) || 'The demo was reset, and the chat is empty. Pick your name again.'}
     </p>
   {/if}
   <KeepingHint />
@@ -178,12 +180,12 @@
   </form>
   <p class="answer" id="about-name" role="status">
     {#if taken !== '' && !isSame}
-      <span class="said">There is a <bdi>{escapeName(taken)}</bdi> already. Is that you?</span>
+      <span class="said">The name <bdi>{escapeName(taken)}</bdi> is taken. Is that you?</span>
     {:else if taken !== ''}
-      Then go on in the browser where you took the name: only it can write as <bdi>{escapeName(taken)}</bdi>.
+      Then use the browser in which you first picked the name. Only that browser can write as <bdi>{escapeName(taken)}</bdi>.
       {#if others.length > 0}
         <span class="dim">
-          If it was this one, you came by another address:
+          If it was this browser, you used another address:
           {#each others as { url }, at (url)}{at === 0 ? '' : ', '}<a class="link" href="{url}/{location.hash}">
               {new URL(url).host}
             </a>{/each}.
@@ -192,7 +194,7 @@
     {:else if trouble !== ''}
       {escapeName(trouble)}
     {:else if isBusy && (sending?.state.kind === 'pending' || sending?.state.kind === 'unproven')}
-      Waiting for the other machines. Your name is taken as soon as enough of them are here.
+      Waiting for the other machines. You will join as soon as enough of them are online.
     {:else if !isBusy}
       <span class="dim">Pick a name. It cannot be changed later.</span>
     {/if}
@@ -203,7 +205,7 @@
           Yes, that is me
         </button>{/if}
       {#if free !== ''}<button class="btn" onclick={() => take(free)}>
-          <span class="cut">{isSame ? 'Here' : 'No,'} I am <bdi>{escapeName(free)}</bdi></span>
+          <span class="cut">{isSame ? 'Join as' : 'No, I am'} <bdi>{escapeName(free)}</bdi></span>
         </button>{/if}
     </div>
   {/if}
@@ -225,8 +227,8 @@
         Been here before, or at another address of this chat?
       {/if}
       <br />
-      <button class="link" onclick={() => (chat.devices.way = 'device')}>I have another device</button>
-      <button class="link" onclick={() => (chat.devices.way = 'code')}>I lost everything</button>
+      <button class="link" onclick={() => (chat.devices.way = 'device')}>Link this device</button>
+      <button class="link" onclick={() => (chat.devices.way = 'code')}>Use a recovery code</button>
     </small>
   {/if}
 </Hello>

@@ -6,6 +6,7 @@
 
 import { toHex } from './bytes.ts';
 import type { Json } from './json.ts';
+import { describeRejection } from './rejections.ts';
 import { type OnLie, type Origin, type Replicas, Unreachable } from './replicas.ts';
 import type { Statements } from './statements.ts';
 import { checkAnswer, convicted, provenBlock, readAnswer, type SignedAnswer } from './verify/answer.ts';
@@ -24,7 +25,7 @@ export class Refused extends Error {
 function done({ bytes }: SignedAnswer): Uint8Array {
   const answer = readAnswer(bytes);
   if ('refused' in answer) {
-    throw new Refused(answer.refused);
+    throw new Refused({ code: answer.refused.code, message: describeRejection(answer.refused) });
   }
   return answer.done;
 }
@@ -68,16 +69,16 @@ export class Asker {
       const block = this.#judge(signed, origin, from);
       if (block === null) {
         others.push(signed);
-        throw new Unreachable('the answer is not proven');
+        throw new Unreachable('the response could not be verified');
       }
       return block < (await markAtStart) ? attempt(origin) : signed;
     };
     const proven = await this.#replicas.first(attempt, hedgeMs).catch(() => {
       // The error messages of individual replicas are unsigned, so they are not shown.
-      throw new Unreachable('too few machines answer to prove anything');
+      throw new Unreachable('too few machines are responding. Try again later');
     });
     for (const { replica, sequence } of others.flatMap((other) => convicted(other, proven, this.#committee))) {
-      this.#onLie(replica, `its own signature stands under another answer than the proven one, for block ${sequence}`, true);
+      this.#onLie(replica, `it signed a response that contradicts the verified one, for block ${sequence}`, true);
     }
     return done(proven);
   }
@@ -110,7 +111,7 @@ export class Asker {
     if (block === null || block < from) {
       this.#onLie(
         origin.id,
-        block === null ? 'it sent an answer that the machines have not signed' : 'it sent an old answer as a new one',
+        block === null ? 'it sent a response that the machines have not signed' : 'it passed off an old response as a new one',
       );
       this.#replicas.mark(origin, false);
       return null;

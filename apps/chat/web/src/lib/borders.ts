@@ -23,7 +23,7 @@ export async function provenIn(description: Json): Promise<Committee> {
   const proofs = (Array.isArray(borders) ? borders : []).map((one) => readBorder(bytesOf(String(one))));
   const proven = await followBorders(fromHex(String(field(description, 'first_committee'))) ?? shown.bytes, proofs);
   if (!areEqual(proven.digest, shown.digest)) {
-    throw new CommitteeError('the replica’s proofs do not lead to its committee');
+    throw new CommitteeError('the server could not prove which machines run the chat');
   }
   return proven;
 }

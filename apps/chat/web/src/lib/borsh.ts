@@ -30,7 +30,7 @@ export class Writer {
   /** Writes a fixed-size byte array, without a length prefix. */
   fixed(bytes: Uint8Array, length: number): this {
     if (bytes.length !== length) {
-      throw new BorshError(`${length} bytes belong here, not ${bytes.length}`);
+      throw new BorshError(`expected ${length} bytes, got ${bytes.length}`);
     }
     this.#parts.push(bytes.slice());
     return this;
@@ -98,7 +98,7 @@ export class Reader {
   bool(): boolean {
     const value = this.u8();
     if (value > 1) {
-      throw new BorshError(`${value} is no boolean`);
+      throw new BorshError(`${value} is not a boolean`);
     }
     return value === 1;
   }

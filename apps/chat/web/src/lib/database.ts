@@ -56,7 +56,7 @@ export function isLasting(): Promise<boolean> {
 function result<T>(asked: IDBRequest<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     asked.onsuccess = () => resolve(asked.result);
-    asked.onerror = () => reject(asked.error ?? new Error('the browser refused to read its data'));
+    asked.onerror = () => reject(asked.error ?? new Error('the browser could not read its saved data. Restart the browser'));
   });
 }
 
@@ -112,7 +112,8 @@ export async function transact<T>(
     const transaction = database.transaction(stores, mode, { durability: stores.includes('keys') ? 'strict' : 'default' });
     const done = new Promise<void>((resolve, reject) => {
       transaction.oncomplete = () => resolve();
-      transaction.onabort = () => reject(transaction.error ?? new Error('the browser could not keep the data'));
+      transaction.onabort = () =>
+        reject(transaction.error ?? new Error('the browser could not save the data. Check that your device has free space'));
     });
     try {
       const [value] = await Promise.all([body((name) => transaction.objectStore(name), result), done]);

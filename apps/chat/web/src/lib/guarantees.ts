@@ -6,19 +6,19 @@ import { capital, number } from './words.ts';
 /** Returns a text that describes which failures this committee tolerates. */
 export function bears({ mode, n, f, quorum }: Sizes): string {
   if (mode === 'byzantine') {
-    return `${capital(quorum)} equal votes decide. ${capital(f)} of the ${number(n)} may fail or lie.`;
+    return `${capital(quorum)} machines must agree on each message. The chat keeps working if ${number(f)} of the ${number(n)} ${f === 1 ? 'fails or lies' : 'fail or lie'}.`;
   }
   if (n === 1) {
-    return 'It decides alone. If it lies, it is believed.';
+    return 'One machine decides alone. If it lies, it is believed.';
   }
-  const away = n === quorum ? 'None may be away.' : `${capital(n - quorum)} may be away.`;
-  return `They trust each other, and ${number(quorum)} decide. ${away} One that lies is believed.`;
+  const away = n === quorum ? 'All must be online.' : `${capital(n - quorum)} may be offline.`;
+  return `The machines trust each other, and ${number(quorum)} must agree on each message. ${away} A machine that lies is believed.`;
 }
 
 /** Returns a text that describes what this many signatures on a message guarantee. */
-export function worthOf({ mode }: Sizes, signers: number, line: 'your line' | 'this line'): string {
+export function worthOf({ mode }: Sizes, signers: number, line: 'your message' | 'this message'): string {
   const signed = `${capital(signers)} machine${signers === 1 ? '' : 's'} signed ${line}`;
   return mode === 'byzantine'
     ? `${signed}, so no single one can change it.`
-    : `${signed}. That holds if you trust every machine here: one that lies can write in anybody’s name.`;
+    : `${signed}. You must trust every machine in this chat, because one that lies can write in anybody’s name.`;
 }

@@ -14,7 +14,8 @@ export function happenings(before: Status, now: Status, nameOf: NameOf = replica
   const leader = ({ replicas }: Status) => replicas.find((replica) => replica.leader)?.id;
   const [old, next] = [leader(before), leader(now)];
   const isNew = now.view > before.view && old !== undefined && next !== undefined && old !== next;
-  const text = () => `Most machines gave up on ${within(nameOf(old ?? 0))}, so ${within(nameOf(next ?? 0))} leads now.`;
+  const text = () =>
+    `The machines chose ${within(nameOf(next ?? 0))} as their new leader, replacing ${within(nameOf(old ?? 0))}.`;
   const changed = now.replicas.flatMap((replica) => {
     const earlier = before.replicas.find(({ id }) => id === replica.id);
     return earlier === undefined ? [] : changes(earlier, replica, nameOf(replica.id));
@@ -24,14 +25,14 @@ export function happenings(before: Status, now: Status, nameOf: NameOf = replica
 
 function changes(before: ReplicaStatus, now: ReplicaStatus, name: string): Happening[] {
   const found: [boolean, string, string][] = [
-    [before.reachable !== now.reachable, 'link', now.reachable ? 'is back' : 'does not answer any more'],
+    [before.reachable !== now.reachable, 'link', now.reachable ? 'is back online' : 'stopped responding'],
     [isLying(now) && before.behaviour !== now.behaviour, 'behaviour', `was told to lie: ${now.behaviour}`],
-    [isLying(before) && now.behaviour === 'honest', 'behaviour', 'keeps to the rules again'],
-    [!before.observer && now.observer, 'vote', 'has lost its vote for good'],
+    [isLying(before) && now.behaviour === 'honest', 'behaviour', 'is honest again'],
+    [!before.observer && now.observer, 'vote', 'has permanently lost its vote'],
     [
       before.repairing !== now.repairing,
       'data',
-      now.repairing ? 'had other data than the rest, and fetches theirs' : 'has the same data as the others again',
+      now.repairing ? 'had different data from the others, and is repairing it' : 'has the same data as the others again',
     ],
   ];
   const so = found.filter(([isSo]) => isSo);

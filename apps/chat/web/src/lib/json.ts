@@ -34,13 +34,13 @@ class Parser {
     const value = this.#value(0);
     this.#space();
     if (this.#at !== this.#text.length) {
-      this.#fail('more text behind the value');
+      this.#fail('unexpected text after the value');
     }
     return value;
   }
 
   #fail(why: string): never {
-    throw new JsonError(`no JSON at character ${this.#at}: ${why}`);
+    throw new JsonError(`invalid JSON at character ${this.#at}: ${why}`);
   }
 
   #space(): void {

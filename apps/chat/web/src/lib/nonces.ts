@@ -24,7 +24,7 @@ export function signedNonce(replicas: Replicas, committee: Committee, session: s
           }
         }
       }
-      throw new Error('too few members signed the same nonce');
+      throw new Error('too few machines confirmed your last request. Try again');
     })
     .catch(() => null);
 }

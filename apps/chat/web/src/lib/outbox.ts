@@ -136,7 +136,7 @@ export class Outbox {
       }
       const nonce = freeNonce(now.next, now.entries, nowMs);
       if (nonce === null) {
-        throw new Error('too many of your messages wait already');
+        throw new Error('too many of your messages are waiting to be sent. Try again later');
       }
       const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload, letter };
       outbox.put(entry, [this.#session, nonce]);

@@ -26,7 +26,7 @@ export function committeeIn(cluster: Json): Committee {
   const text = field(cluster, 'committee');
   const bytes = typeof text === 'string' ? fromHex(text) : null;
   if (bytes === null) {
-    throw new CommitteeError('the replica shows no committee');
+    throw new CommitteeError('the server did not say which machines run the chat');
   }
   const committee = decodeCommittee(bytes);
   const said: [string, Uint8Array][] = [
@@ -36,7 +36,7 @@ export function committeeIn(cluster: Json): Committee {
   ];
   const wrong = said.find(([name, value]) => field(cluster, name) !== undefined && field(cluster, name) !== toHex(value));
   if (wrong !== undefined) {
-    throw new CommitteeError(`the replica's ${wrong[0]} does not belong to its committee`);
+    throw new CommitteeError(`the server’s ${wrong[0]} does not match its list of machines`);
   }
   return committee;
 }
@@ -47,7 +47,7 @@ export function committeeIn(cluster: Json): Committee {
  */
 export function checkPin(cluster: Json, store: Store, shown = committeeIn(cluster)): PinCheck {
   if (shown.epoch !== BigInt(shown.past.length)) {
-    throw new CommitteeError('the replica shows a later committee without its proofs');
+    throw new CommitteeError('the server claims that the machines have changed, but sent no proof');
   }
   const shownHex = String(field(cluster, 'committee'));
   const pinnedHex = store.getItem(COMMITTEE);
@@ -60,7 +60,9 @@ export function checkPin(cluster: Json, store: Store, shown = committeeIn(cluste
   }
   const bytes = fromHex(pinnedHex);
   if (bytes === null) {
-    throw new CommitteeError('what this browser pinned earlier is damaged; clear this site’s data to start over');
+    throw new CommitteeError(
+      'this browser’s saved list of machines is damaged. Clearing this site’s data fixes that, but also signs you out',
+    );
   }
   const pinned = decodeCommittee(bytes);
   if (shown.past.some(({ committee }) => areEqual(committee.digest, pinned.digest))) {

@@ -41,12 +41,12 @@ export class Receipts {
         try {
           const verdict = await verifyReceipt(receipt, this.#committee);
           if (!isReceiptOf(entry, verdict)) {
-            throw new ReceiptError('it proves something else');
+            throw new ReceiptError('the proof is for a different message');
           }
           return { kind: 'checked', verdict, receipt };
         } catch (error) {
           if (error instanceof ReceiptError) {
-            this.#onLie(origin.id, `asked for the proof of a line of ${entry.room}, it sent what is none: ${error.message}`);
+            this.#onLie(origin.id, `it sent an invalid proof for a message in ${entry.room}: ${error.message}`);
           }
           throw error;
         }

@@ -80,16 +80,16 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, patienceMs: 
     status = response.status;
     text = await textOf(response);
   } catch {
-    throw new Unreachable(`${new URL(url).host} does not answer`);
+    throw new Unreachable(`${new URL(url).host} is not responding`);
   }
   if (text === null) {
-    throw new Unreachable('the answer is too long');
+    throw new Unreachable('the server’s response is too long');
   }
   let json: Json;
   try {
     json = parseJson(text);
   } catch (error) {
-    throw new Unreachable(error instanceof JsonError ? error.message : 'the answer is no JSON');
+    throw new Unreachable(error instanceof JsonError ? error.message : 'the server’s response is not valid JSON');
   }
   if (status >= 200 && status < 300) {
     return json;

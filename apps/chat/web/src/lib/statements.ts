@@ -148,11 +148,11 @@ export class Statements {
         break;
       }
       if (statement === 'forged') {
-        this.#onLie(from.id, 'it spoke in the name of another machine, without its signature');
+        this.#onLie(from.id, 'it sent a status report for another machine, without that machine’s signature');
         break;
       }
       if (statement !== 'unreadable' && challenge !== undefined && statement.challenge !== challenge.hex) {
-        this.#onLie(from.id, 'asked how the machines are now, it sent what they said earlier');
+        this.#onLie(from.id, 'it passed off an old status report as a new one');
         break;
       }
       const signedMs = statement === 'unreadable' ? null : this.#keep(statement, challenge);

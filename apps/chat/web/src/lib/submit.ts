@@ -5,12 +5,12 @@
 
 import { areEqual, toHex } from './bytes.ts';
 import type { Json } from './json.ts';
+import { describeRejection } from './rejections.ts';
 import { field, HEDGE_MS, type Origin, Refusal, type Replicas } from './replicas.ts';
 import type { SignedRequest } from './request.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
 import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
-import { unblanked } from './words.ts';
 
 /** How long to wait for a request's outcome before reporting it as pending. */
 export const PATIENCE_MS = 12_000;
@@ -37,7 +37,7 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
   const claimed = field(json, 'outcome');
   const receipt = field(json, 'receipt');
   if (claimed !== 'committed' && claimed !== 'rejected') {
-    return { pending: 'the replicas have not agreed yet' };
+    return { pending: 'the machines have not agreed yet' };
   }
   if (receipt === undefined || receipt === null) {
     // The proof may take longer than the agreement, so this is not a lie. It is unsigned, though.
@@ -48,7 +48,7 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
     // H21: ignore replies from an earlier committee, because former members could invent an
     // outcome.
     if (verdict.answeredIn < committee.epoch) {
-      return { pending: 'the present members have not answered yet' };
+      return { pending: 'the current machines have not responded yet' };
     }
     const isItsNonce = areEqual(verdict.session, session) && verdict.nonce === request.nonce;
     const isIt = areEqual(verdict.request, request.digest);
@@ -74,23 +74,23 @@ function isEnd({ kind, answer }: VerifiedReceipt): boolean {
 }
 
 function displaced(verdict: VerifiedReceipt, receipt: Json): Outcome {
-  const reason = 'another request of yours took its turn; send it again';
+  const reason = 'it clashed with something else that you sent. Send it again';
   return { kind: 'rejected', code: 'nonce-reused', reason, verdict, receipt };
 }
 
 function proven(verdict: VerifiedReceipt, receipt: Json): Heard {
   if (verdict.kind === 'held') {
-    return { pending: 'it waits for an earlier one of yours' };
+    return { pending: 'it is waiting for an earlier message of yours' };
   }
   if (verdict.kind === 'duplicate') {
-    return { pending: 'it was executed before; its proof has not arrived' };
+    return { pending: 'it was already delivered, but its proof has not arrived' };
   }
   if (verdict.kind !== 'nonce-reused' && !isEnd(verdict)) {
-    return { pending: 'there was no room for it' };
+    return { pending: 'the machines are busy' };
   }
   if ('refused' in verdict.answer) {
-    const { code, message } = verdict.answer.refused;
-    return { proven: { kind: 'rejected', code, reason: unblanked(message), verdict, receipt } };
+    const { refused } = verdict.answer;
+    return { proven: { kind: 'rejected', code: refused.code, reason: describeRejection(refused), verdict, receipt } };
   }
   return { proven: verdict.kind === 'applied' ? { kind: 'agreed', verdict, receipt } : displaced(verdict, receipt) };
 }
@@ -104,7 +104,7 @@ export async function submit(
   patienceMs = PATIENCE_MS,
 ): Promise<Report> {
   const liars: Report['liars'] = [];
-  let last: Outcome = { kind: 'pending', why: 'no replica answered in time' };
+  let last: Outcome = { kind: 'pending', why: 'no machine responded in time' };
   let finish: (outcome: Outcome) => void = () => undefined;
   const finished = new Promise<Outcome>((resolve) => {
     finish = resolve;

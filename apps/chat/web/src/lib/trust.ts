@@ -47,8 +47,8 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
   const on = (side: Side) => sides.filter((other) => other === side).length;
   const [lying, agreeing] = [on('lies'), on('agrees')];
   if (agreeing >= n) {
-    const spoken = n === 1 ? 'The machine is here' : `All ${number(n)} machines agree`;
-    return { words: n === 1 ? 'Here' : 'All agree', short: '', spoken, isEnough: true };
+    const spoken = n === 1 ? 'The machine is online' : `All ${number(n)} machines agree`;
+    return { words: n === 1 ? 'Online' : 'All agree', short: '', spoken, isEnough: true };
   }
   const liars = `${lying} ${lying === 1 ? 'machine lies' : 'machines lie'}`;
   const spokenLiars = `${capital(lying)} ${lying === 1 ? 'machine lies and is' : 'machines lie and are'}`;
@@ -59,19 +59,19 @@ export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Tr
     return {
       words: liars,
       short: 'Careful',
-      spoken: `${spokenLiars} too many to be outvoted. New lines may wait, or the chat may split`,
+      spoken: `${spokenLiars} too many to be outvoted. New messages may be delayed, or the chat may split`,
       isEnough: false,
     };
   }
   if (agreeing < quorum) {
-    const spoken = `${capital(agreeing)} of ${number(n)} machines agree. New lines wait for a ${ordinal(quorum)}`;
-    return { words: `Waiting for a ${ordinal(quorum)}`, short: 'Waits', spoken, isEnough: false };
+    const spoken = `${capital(agreeing)} of ${number(n)} machines agree. New messages wait for a ${ordinal(quorum)} machine`;
+    return { words: `Waiting for a ${ordinal(quorum)} machine`, short: 'Waiting', spoken, isEnough: false };
   }
   if (lying > 0) {
     return { words: `${liars}, outvoted`, short: 'Outvoted', spoken: `${spokenLiars} outvoted`, isEnough: true };
   }
-  const isAbout = on('away') > 0 ? 'here' : 'vote';
-  const spoken = `${capital(agreeing)} of ${number(n)} machines ${isAbout === 'here' ? 'are here' : 'vote'}, all is well`;
+  const isAbout = on('away') > 0 ? 'online' : 'voting';
+  const spoken = `${capital(agreeing)} of ${number(n)} machines are ${isAbout}, which is enough`;
   return { words: `${agreeing} of ${n} ${isAbout}`, short: `${agreeing} of ${n}`, spoken, isEnough: true };
 }
 

@@ -40,24 +40,9 @@ export function list(names: readonly (string | number)[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
-/** Rewords the rejection of a concealed operation, in which replicas replace each name with "…". */
-export function unblanked(refusal: string): string {
-  return refusal
-    .replace(/the (room|name) "…"/g, 'this $1')
-    .replace('the key …', 'this person')
-    .replace('a room "…"', 'such a room')
-    .replace('no room "…"', 'no such room');
-}
-
 /**
  * Turns a replica's message into a capitalised sentence with a full stop. Empty text stays empty.
  */
 export function sentence(text: string): string {
   return text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
-}
-
-/** Returns the warning that the replicas' operators can read unencrypted messages. */
-export function readAlong(machines = 4): string {
-  const them = machines === 1 ? 'the machine' : `one of the ${number(machines)} machines`;
-  return `Not encrypted yet: whoever runs ${them} can read along.`;
 }

@@ -81,7 +81,7 @@ export function zip(files: readonly ZipEntry[]): Uint8Array[] {
   }
   const length = directory.reduce((sum, part) => sum + part.length, 0);
   if (at + length >= 2 ** 32) {
-    throw new Error('the room has more than 4 GB: save it with `outvote chat export`');
+    throw new Error('the room is larger than 4 GB. Export it in a terminal with `outvote chat export`');
   }
   return [...parts, ...directory, ...end(files.length, length, at)];
 }

@@ -118,19 +118,9 @@ export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Pe
   return chat.version === 1 && key === room?.owner ? 'owner' : role;
 }
 
-/**
- * Replacement texts for rejections whose original wording is too long or is meant for the command
- * line.
- */
-const REASONS: Record<string, string> = {
-  'last-owner': 'Name another owner first.',
-  'room-exists': 'There is a room with this name already.',
-  'bad-name': 'This is no name: it is too long, or has signs that nobody sees.',
-};
-
 /** Returns a sentence that explains why a request failed, or `''` if it did not fail. */
 export function whyNot(end: SendingState): string {
-  return end.kind === 'rejected' ? (REASONS[end.code] ?? sentence(end.reason)) : end.kind === 'unsent' ? sentence(end.why) : '';
+  return end.kind === 'rejected' ? sentence(end.reason) : end.kind === 'unsent' ? sentence(end.why) : '';
 }
 
 /** Submits an operation other than a message. Returns an error message, or `''` on success. */

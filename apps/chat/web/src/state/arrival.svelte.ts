@@ -51,7 +51,7 @@ export class Arrival {
     [this.invitation, this.inviter, this.room] = [readInvitation(text), '', ''];
     [this.isAsking, this.trouble, this.isSealed, this.isSeat, this.#claims] = [false, '', false, false, claimsOf(text)];
     if (this.invitation === null) {
-      this.end('This invitation is not whole: ask whoever sent it for the whole link.');
+      this.end('This invitation link is incomplete: ask whoever sent it for the whole link.');
     }
     return this.invitation !== null;
   }
@@ -76,7 +76,7 @@ export class Arrival {
     }
     const isForHere = await keeps(description, invitation.cluster);
     if (!isForHere && this.invitation === invitation) {
-      this.end('This invitation is for another chat than the one at this address: ask whoever sent it for a new one.');
+      this.end('This invitation is for a different chat: ask whoever sent it for a new one.');
     }
     if (this.invitation !== invitation) {
       return;

@@ -21,9 +21,9 @@ function whyTooMany(chat: Chat, replica: number): string {
   }
   const { n, f, quorum } = chat.committee;
   const does = cluster.isLost(first)
-    ? 'has lost its vote for good'
-    : `${first.behaviour === 'mute' ? 'is silent' : 'lies'} already`;
-  const bearable = `${capital(f)} that ${f === 1 ? 'fails or lies is' : 'fail or lie are'} the most that ${number(n)} can bear`;
+    ? 'has permanently lost its vote'
+    : `is already ${first.behaviour === 'mute' ? 'silent' : 'lying'}`;
+  const bearable = `${capital(n)} machines can tolerate only ${number(f)} that ${f === 1 ? 'fails or lies' : 'fail or lie'}`;
   return n - 1 - others.length < quorum ? `${bearable}, and ${within(cluster.nameOf(first.id))} ${does}` : '';
 }
 
@@ -43,7 +43,7 @@ export async function tellReplica(chat: Chat, replica: number, behaviour: string
   }
   const deadline = Date.now() + PATIENCE_MS;
   const { replicas } = chat;
-  let why = 'No machine answers';
+  let why = 'No machine responded. Check that the demo is still running';
   while (Date.now() < deadline) {
     for (const origin of replicas.order()) {
       try {

@@ -28,7 +28,7 @@ const REFUSALS = new Map([
 /** Returns a message for the user that explains why their replica did not sign. */
 export function whyNotSigned(error: unknown): string {
   const advice = error instanceof Refusal ? REFUSALS.get(error.code) : undefined;
-  return `Your machine did not sign. ${advice ?? 'Check that it is running, and try again.'}`;
+  return `Your machine did not approve the change. ${advice ?? 'Check that it is running, and try again.'}`;
 }
 
 /**

@@ -255,7 +255,7 @@ export class Cluster {
     }
     this.evidence = [...this.evidence, evidence];
     if (this.status !== null && !this.#accusedBefore.includes(accused)) {
-      const text = `${this.nameOf(accused)} was caught: it signed two different things for one place, and that proves the lie.`;
+      const text = `${this.nameOf(accused)} was caught lying: it signed two conflicting versions of the chat’s history.`;
       this.#tell([{ about: `evidence ${accused}`, text }]);
       this.noticed = { accused, id };
     }
@@ -281,7 +281,7 @@ export class Cluster {
     this.#troubleTimer = undefined;
     this.#awayFromMs.clear();
     this.told.clear();
-    this.#tell([{ about: 'members', text: 'The machines that keep the chat have changed.' }]);
+    this.#tell([{ about: 'members', text: 'The machines that run the chat have changed.' }]);
   }
 
   catchLiar(replica: number, why: string, isSigned = false): void {

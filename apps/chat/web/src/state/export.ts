@@ -25,7 +25,7 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
   const room = chat.rooms.copyOf(name);
   await room.refresh();
   if (room.error !== '' || !(await room.reach(0))) {
-    throw new Error('nothing was saved: the machines did not show all messages. Try again');
+    throw new Error('nothing was saved: some messages could not be loaded. Try again');
   }
   const { items } = room;
   const messages = items.filter((item) => item.kind === 'message');

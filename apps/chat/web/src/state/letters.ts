@@ -89,7 +89,7 @@ export class Letters {
       sending.letter = await this.#outbox.addLetter(written.room, payload, sealer.isUrgent(written), Date.now());
     }).then(
       () => this.#send(written.room),
-      () => this.#post.finish(sending, { kind: 'unsent', why: 'this browser could not keep it' }),
+      () => this.#post.finish(sending, { kind: 'unsent', why: 'this browser could not save the message' }),
     );
     return true;
   }
@@ -144,7 +144,7 @@ export class Letters {
     this.#looks.delete(name);
     const isCurrent = isFresh || (await this.#sealer?.isCurrent(written).catch(() => undefined));
     if (isCurrent === undefined) {
-      return { outcome: { kind: 'pending', why: 'no replica answered in time' }, liars: [] } satisfies Report;
+      return { outcome: { kind: 'pending', why: 'no machine responded in time' }, liars: [] } satisfies Report;
     }
     if (isCurrent || written === null) {
       return handIn();
@@ -183,7 +183,7 @@ export class Letters {
       const { waiting } = await this.#outbox.letters().catch(() => ({ waiting: [] }));
       for (const sending of this.#post.waiting()) {
         if (sending.state.kind === 'sending' && waiting.some((one) => one.id === sending.letter && one.room === room)) {
-          sending.state = { kind: 'pending', why: 'no replica answered in time' };
+          sending.state = { kind: 'pending', why: 'no machine responded in time' };
         }
       }
     }

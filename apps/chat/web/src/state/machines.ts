@@ -17,11 +17,11 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): 
     case 'agrees':
       return 'agrees';
     case 'lies':
-      return replica.observer ? 'lied, votes no more' : 'lies';
+      return replica.observer ? 'lied, lost its vote' : 'lying';
     case 'away':
-      return sinceUs === null ? 'away' : `away since ${dayName(sinceUs).replace('Today', clock(sinceUs))}`;
+      return sinceUs === null ? 'offline' : `offline since ${dayName(sinceUs).replace('Today', clock(sinceUs))}`;
     case 'voteless':
-      return 'votes no more';
+      return 'lost its vote';
     case 'clock':
       return `clock ${Math.round(Math.abs(behindUs) / 100_000) / 10} s ${behindUs > 0 ? 'behind' : 'ahead'}`;
   }
@@ -38,9 +38,9 @@ export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<OpenChang
   const gone = leave.map((id) => within(cluster.nameOf(id))).join(' and ');
   const others = come.map(({ name }) => (name === '' ? 'a new machine' : `${escapeName(name)}’s machine`)).join(' and ');
   if (gone === '') {
-    return others === '' ? 'Change how far the machines trust each other' : `Let ${others} in`;
+    return others === '' ? 'Change how far the machines trust each other' : `Add ${others}`;
   }
-  return others === '' ? `Go on without ${gone}` : `Replace ${gone} with ${others}`;
+  return others === '' ? `Continue without ${gone}` : `Replace ${gone} with ${others}`;
 }
 
 /**

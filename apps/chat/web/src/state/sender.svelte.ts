@@ -175,7 +175,7 @@ export class Sender {
     const name = 'room' in operation ? operation.room : 'name' in operation ? operation.name : '';
     const reserved = this.#numbering.then(() => {
       if (isPart(name)) {
-        throw new Error('this is a part of an invitation link, and no name');
+        throw new Error('this looks like part of an invitation link. Enter a name instead');
       }
       return author === null ? this.#reserve(sending, payload) : this.#signWithAuthor(sending, payload, author);
     });
@@ -316,7 +316,7 @@ export class Sender {
     sending.isAsking = false;
     sending.askedAtMs = Date.now();
     for (const liar of liars) {
-      this.#cluster.catchLiar(liar.replica, `it answered a request of yours without a proof that holds: ${liar.why}`);
+      this.#cluster.catchLiar(liar.replica, `it answered your request with an invalid proof: ${liar.why}`);
     }
     if (outcome.kind === 'rejected' && (await this.#letters.takeBack(sending, outcome.code))) {
       await (outcome.code === 'nonce-reused' ? this.#findNonce() : undefined);

@@ -30,7 +30,7 @@ async function describedBefore(isWanted: () => boolean): Promise<Json> {
   const others = new Replicas(isWanted() ? reachableFrom(home(), originsIn(before)).filter(({ url }) => url !== home()) : []);
   return others.first(async (origin) => {
     if (field(await others.getFrom(origin, CLUSTER), 'committee') !== field(before, 'committee')) {
-      throw new Error('it has another committee');
+      throw new Error('it belongs to a different set of machines');
     }
     return before;
   });

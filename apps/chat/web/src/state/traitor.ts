@@ -12,7 +12,7 @@ const NOTICE_S = 20;
  * success.
  */
 async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {
-  let why = 'No machine answers';
+  let why = 'No machine responded. Check that the demo is still running';
   for (const origin of replicas.order()) {
     try {
       await replicas.post(origin, path, body, 5_000);

@@ -56,7 +56,7 @@ export class Upload {
 
   async #run(chat: Chat, room: string, file: File): Promise<Ready | null> {
     const { prepare } = await import('../lib/pictures/prepare.ts').catch(() => {
-      throw new Error('the page could not load all of itself. Load it anew');
+      throw new Error('part of the app could not be loaded. Reload the page');
     });
     const plain = await prepare(file);
     if (plain.mayTellPlace && !this.isStopped) {

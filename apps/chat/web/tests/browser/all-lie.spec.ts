@@ -86,7 +86,7 @@ test('all replicas together cannot write in a member’s name, or pass a strange
     await createRoom(vera, 'Attic', 'invite-only');
     await vera.getByRole('button', { name: 'Invite', exact: true }).click();
     await vera.getByRole('button', { name: /^(Change|Make another link)$/ }).click();
-    await vera.getByLabel('Or let somebody in by name').fill('ben');
+    await vera.getByLabel('Or invite somebody by name').fill('ben');
     await vera.keyboard.press('Enter');
     await expect(vera.getByRole('dialog')).toContainText('ben can read and write here now.');
     await vera.keyboard.press('Escape');
@@ -125,7 +125,7 @@ test('all replicas together cannot read a room: members make its keys and encryp
     await dan.chat('create', 'Cellar', '--invite-only');
     await dan.chat('invite', 'Cellar', 'eli');
     await dan.chat('invite', 'Cellar', 'Wanda');
-    await row(page, 'Closed room').click();
+    await row(page, 'Private room').click();
     await post(page, 'secret one');
     replicas.stopLying();
     expect(rotations(replicas)).not.toEqual([]);

@@ -46,7 +46,7 @@ test('from nothing to a first message: one name, one key, and the cursor where o
   await expect(texts(page)).toHaveText('Hello, anybody here?');
   expect(Date.now() - from).toBeLessThan(10_000);
   await expect(page.getByRole('button', { name: 'Sent' })).toBeVisible();
-  await expect(page.locator('.slot')).toContainText(/^(Four|Three) machines agreed on your line, \d+ ms after you sent it\./);
+  await expect(page.locator('.slot')).toContainText(/^(Four|Three) machines agreed on your message, \d+ ms after you sent it\./);
   expect(await page.evaluate(() => (window as unknown as { shift: number }).shift)).toBeLessThanOrEqual(0.02);
 });
 
@@ -55,7 +55,7 @@ test('a taken name offers a free one', async ({ person, page, demo }) => {
   await openPage(page, demo.url(1));
   await page.keyboard.type('unique');
   await page.keyboard.press('Enter');
-  await expect(page.locator('.answer')).toContainText('There is a unique already. Is that you?');
+  await expect(page.locator('.answer')).toContainText('The name unique is taken. Is that you?');
   await page.getByRole('button', { name: 'unique2' }).click();
   await expect(page.getByRole('button', { name: 'Your profile, unique2' })).toBeVisible();
 });
@@ -71,7 +71,7 @@ test('a message is agreed, checked in the browser, and its saved receipt holds f
   await expect(dialog).toContainText('Three machines signed');
   await expect(dialog.locator('[data-vote=signed]')).toHaveCount(3);
   await dialog.getByText('Details').click();
-  await expect(dialog).toContainText('ada, as at least two machines say');
+  await expect(dialog).toContainText('ada, confirmed by at least two machines');
   const [download] = await Promise.all([
     page.waitForEvent('download'),
     page.getByRole('button', { name: 'Save the proof' }).click(),
@@ -105,15 +105,15 @@ test('a replica that stands still is away, and agrees again once it goes on', as
   expect(follower?.pid ?? 0).toBeGreaterThan(1);
   const machines = await openMachines(page);
   await expect(machines.locator('[data-side=agrees]')).toHaveCount(4);
-  await expect(machines.locator('dd', { hasText: 'leads' })).toHaveCount(1);
+  await expect(machines.locator('dd', { hasText: 'leader, view' })).toHaveCount(1);
   process.kill(follower?.pid ?? Number.NaN, 'SIGSTOP');
   try {
     for (const text of ['one', 'two', 'three']) {
       await post(page, text);
     }
     // The system keeps its connections, and nothing comes over them.
-    await expect(marker(page, follower?.id)).toContainText('away');
-    await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
+    await expect(marker(page, follower?.id)).toContainText('offline');
+    await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   } finally {
     process.kill(follower?.pid ?? Number.NaN, 'SIGCONT');
   }
@@ -149,13 +149,13 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   await post(owner, 'only us');
   for (const room of ['cellar', new URL(owner.url()).hash.slice(1)]) {
     await openRoom(guest, room);
-    await expect(guest.locator('main')).toContainText(`No room “${room}” is open to you`);
+    await expect(guest.locator('main')).toContainText(`The room “${room}” is private or does not exist`);
   }
   await expect(composer(guest)).toHaveCount(0);
   await owner.getByRole('button', { name: 'Invite', exact: true }).click();
   await owner.getByRole('button', { name: 'Change' }).click();
   await owner.getByText('Everything').click();
-  await owner.getByLabel('Or let somebody in by name').fill('Guest');
+  await owner.getByLabel('Or invite somebody by name').fill('Guest');
   await owner.keyboard.press('Enter');
   await expect(owner.getByRole('dialog')).toContainText('guest can read and write here now.');
   await owner.keyboard.press('Escape');
@@ -167,8 +167,8 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   await guest.route(messages, (route) => route.abort());
   await title(owner).click();
   await owner.locator('.people').getByRole('button', { name: 'guest' }).click();
-  await owner.getByRole('button', { name: 'Put guest out of the room' }).click();
-  await owner.getByRole('dialog', { name: 'Put guest out of the room?' }).getByRole('button', { name: 'Put guest out' }).click();
+  await owner.getByRole('button', { name: 'Remove guest from the room' }).click();
+  await owner.getByRole('dialog', { name: 'Remove guest from the room?' }).getByRole('button', { name: 'Remove guest' }).click();
   await expect(owner.locator('.people .face')).toHaveCount(1);
   await write(guest, 'for the sealed room');
   await expect(guest.locator('li[data-state=pending]')).toBeVisible();
@@ -187,19 +187,19 @@ test('a closed room reads like none, an invitation by name opens it, and who is 
   await guest.route(/submit/, (route) => route.abort());
   await write(guest, 'one more thing');
   await owner.locator('.by').getByRole('button', { name: 'guest' }).click();
-  await owner.getByRole('button', { name: 'Stop guest from writing' }).click();
-  await owner.getByRole('button', { name: 'Stop guest', exact: true }).click();
+  await owner.getByRole('button', { name: 'Mute guest in this room' }).click();
+  await owner.getByRole('button', { name: 'Mute guest', exact: true }).click();
   await expect(guest.locator('.silenced')).toBeVisible();
   await guest.unroute(/submit/);
   const refused = guest.locator('li[data-state=rejected]');
-  await expect(refused).toContainText('Not sent: you may not write here for now.');
+  await expect(refused).toContainText('Not sent: a moderator has muted or banned you in this room.');
   // Nothing that was refused is lost when the page is loaded anew, until it is dismissed.
   await guest.reload();
   await expect(refused).toContainText('one more thing');
   await refused.getByRole('button', { name: 'Edit' }).click();
   await expectAnswers(guest);
   await owner.locator('.by').getByRole('button', { name: 'guest' }).click();
-  await owner.getByRole('button', { name: 'Let guest write again' }).click();
+  await owner.getByRole('button', { name: 'Unmute guest' }).click();
   await expect(composer(guest)).toHaveValue('one more thing');
 });
 
@@ -254,7 +254,9 @@ test('a replica told to lie is outvoted, the evidence opens, and the chat goes o
   }
   await expect(machines).toContainText(`Machine ${traitor} was caught`);
   await evidence.click();
-  await expect(page.getByRole('dialog', { name: `Machine ${traitor} signed both` })).toContainText('All others keep this proof.');
+  await expect(page.getByRole('dialog', { name: `Machine ${traitor} signed two conflicting versions` })).toContainText(
+    'The other machines keep this proof',
+  );
   const ids = await page.locator('dialog code').allTextContents();
   expect(ids.every((id) => /^[0-9a-f]{8}$/.test(id)) && ids[0] !== ids[1]).toBe(true);
   await page.keyboard.press('Escape');
@@ -290,12 +292,12 @@ for (const [what, signal] of [
       for (const page of [orphan, friend]) {
         await expect(texts(page)).toHaveText(['before', 'it is gone', 'and I am still here']);
       }
-      await expect(orphan.locator('.slot')).toContainText('You read through');
+      await expect(orphan.locator('.slot')).toContainText('now connected to');
       if (signal === 'SIGSTOP') {
         process.kill(leader.pid, 'SIGCONT');
       }
       demo.signal('SIGCONT');
-      await expect(orphan.locator('.slot')).not.toContainText('You read through');
+      await expect(orphan.locator('.slot')).not.toContainText('now connected to');
     } finally {
       await demo.stop();
     }
@@ -322,7 +324,7 @@ test('when a chat goes on with other replicas, its people go along, and what wai
     await expect(texts(page)).toHaveText(['before', 'on the way', 'after']);
     await lines(page, 'before').click();
     await page.keyboard.press('p');
-    await expect(page.getByRole('dialog')).toContainText('Other machines kept the chat when this was written.');
+    await expect(page.getByRole('dialog')).toContainText('Different machines ran the chat when this message was sent.');
   } finally {
     await page.close();
     await next?.stop();

@@ -67,7 +67,7 @@ test('an answer quotes, a reaction is counted, and both are seen by all', async 
   // What takes the quote away stands above what sends it.
   const right = (name: string) =>
     other.getByRole('button', { name, exact: true }).evaluate((button) => button.getBoundingClientRect().right);
-  expect((await right('Send')) - (await right('Do not answer it'))).toBeLessThan(10);
+  expect((await right('Send')) - (await right('Cancel reply'))).toBeLessThan(10);
   await other.keyboard.type('me');
   await other.keyboard.press('Enter');
   const quote = lines(page, 'me').locator('.quote');
@@ -92,7 +92,7 @@ test('another text stays behind “edited”, and what was deleted is gone', asy
   await composer(page).press('Enter');
   await expect(lines(other, 'at seven')).toContainText('edited');
   await lines(other, 'at seven').hover();
-  await other.getByRole('button', { name: 'Edited. Show the first text' }).click();
+  await other.getByRole('button', { name: 'Edited. Show the original' }).click();
   await expect(other.getByRole('dialog')).toContainText('at sevn');
   await other.keyboard.press('Escape');
   // So it stands in the list of rooms, also at the next visit.
@@ -130,7 +130,7 @@ test('what is deleted leaves the list of rooms and the search, at once and while
   await other.goto(`${gateways.url(1)}/#elsewhere`);
   await expect(other.locator('.room-row', { hasText: 'Lobby' })).toBeVisible();
   await expectFound(0);
-  await expect(other.getByRole('dialog')).toContainText('Nothing with these words.');
+  await expect(other.getByRole('dialog')).toContainText('No messages found.');
   await expect(other.locator('body')).not.toContainText('1111');
 });
 
@@ -197,7 +197,7 @@ test('a picture is scaled, sent in pieces, and seen by all; a file is saved', as
   ]);
   expect(download.suggestedFilename()).toBe('notes.txt');
   await chooser.setInputFiles({ name: 'large.bin', mimeType: 'application/octet-stream', buffer: Buffer.alloc(1_100_000) });
-  await expect(page.locator('.tray')).toContainText('Not sent: 1.1 MB are too many');
+  await expect(page.locator('.tray')).toContainText('Not sent: the file is too large (1.1 MB)');
   await composer(page).fill('it is too large');
   await composer(page).press('Enter');
   await expect(lines(other, 'it is too large')).toBeVisible();
@@ -277,7 +277,7 @@ test('people whose names look alike are told apart, and a new one is offered ano
   await openPage(late, gateways.url(2));
   await late.getByRole('textbox', { name: 'Your name' }).fill('  Gr\u0430ce ');
   await late.keyboard.press('Enter');
-  await expect(late.locator('.answer')).toContainText('There is a grace already. Is that you?');
+  await expect(late.locator('.answer')).toContainText('The name grace is taken. Is that you?');
   await late.getByRole('button', { name: 'Yes, that is me' }).click();
   await expect(late.locator('.answer').getByRole('link')).toHaveCount(3);
   await late.getByRole('button', { name: 'grace2' }).click();
@@ -293,7 +293,7 @@ test('a room is saved as a folder, with its files and a receipt for each message
   await title(page).click();
   const [download] = await Promise.all([
     page.waitForEvent('download'),
-    page.getByRole('button', { name: 'Save the room as a folder' }).click(),
+    page.getByRole('button', { name: 'Export messages and files' }).click(),
   ]);
   expect(download.suggestedFilename()).toBe('Lobby.zip');
   const chunks: Buffer[] = [];

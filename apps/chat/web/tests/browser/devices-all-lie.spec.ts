@@ -72,11 +72,11 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
   const [toOld, toNew] = [await LyingReplicas.inFrontOf(demo, old), await LyingReplicas.inFrontOf(demo, added)];
   const answer = async (code: string) => {
     await added.goto(`${demo.url(1)}/#device=${code}).`);
-    await expect(added.getByText('so you may lose that name for good')).toBeVisible();
+    await expect(added.getByText('so you may lose that account permanently')).toBeVisible();
     await press(added, 'I am Linda');
   };
   await press(old, /^Your profile/);
-  await press(old, 'Add a device');
+  await press(old, 'Link a new device');
   let code = await signsOn(old, 12);
 
   // The new device is told of another person, another old device, another name or an older program.
@@ -85,10 +85,10 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
   for (const lie of [{ person: INTRUDER.device }, { by: INTRUDER.device }, { name: 'Eve' }, { untilUs: 1 }]) {
     lieAboutOffers(toNew, (offer) => ((truth = offer), lie));
     await added.getByRole('textbox').fill('x');
-    await press(added, 'Go on');
+    await press(added, 'Continue');
     await expect(added.getByRole('status')).toContainText('twelve letters');
     await added.getByRole('textbox').fill(code);
-    await press(added, 'Go on');
+    await press(added, 'Continue');
     await expect(added.getByRole('status')).toContainText('older version of Outvote: upgrade it');
     toNew.stopLying();
   }
@@ -98,8 +98,8 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
     answer === null || answer.label === COMMITMENT_LABEL ? {} : { answer: { ...answer, encryptionKey: INTRUDER.encryptionKey } },
   );
   await answer(code);
-  await expect(old.getByRole('alert')).toContainText('The answer was forged');
-  await expect(added.getByRole('status')).toContainText('Your other device did not say yes.');
+  await expect(old.getByRole('alert')).toContainText('The new device’s response was forged');
+  await expect(added.getByRole('status')).toContainText('Your other device did not approve the link.');
   toOld.stopLying();
 
   // The replicas invent an answer that looks like an older program's.
@@ -121,7 +121,7 @@ test('all replicas together cannot forge a link', async ({ person, demo }) => {
   await old.getByRole('dialog').getByRole('button', { name: 'No', exact: true }).click();
   toOld.stopLying();
 
-  await press(old, 'Add a device');
+  await press(old, 'Link a new device');
   await answer(await signsOn(old, 12));
   expect(await signsOn(old, 6)).toBe(await signsOn(added, 6));
   // The new device has revealed its keys, so a second nonce could be chosen to fit.
@@ -179,11 +179,11 @@ test('recovery refuses a copied key and asks before it removes a device, and the
   const page = await person(2, 'Lender');
   const recover = async (code: string) => {
     await page.getByRole('textbox', { name: 'Recovery code' }).fill(code);
-    await press(page, 'Get my name back');
+    await press(page, 'Recover my account');
   };
   await page.setViewportSize({ width: 390, height: 844 });
   await page.goto(`${demo.url(2)}/#device=`);
-  await press(page, 'I lost everything');
+  await press(page, 'Use a recovery code');
   // Every replica says that the code is Copier's, as if they all hid the list of its true owner.
   const copied = newRecoveryCode();
   await owner(demo.url(2), 'Copier', async () => ({ ...(await listedCode(copied, INTRUDER.device)), label: '' }));

@@ -48,7 +48,7 @@ async function offer(page: Page): Promise<string> {
   if (!(await dialog(page, 'Your profile').isVisible())) {
     await press(page, /^Your profile/);
   }
-  await press(page, 'Add a device');
+  await press(page, 'Link a new device');
   return signsOn(page, 12);
 }
 
@@ -62,18 +62,18 @@ async function confirm(old: Page, added: Page): Promise<void> {
 
 async function recover(page: Page, code: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Recovery code' }).fill(code);
-  await press(page, 'Get my name back');
+  await press(page, 'Recover my account');
 }
 
 test('a stranger stays outside, a machine lets its owner in once, and a friend comes by a link', async ({ cluster, visit }) => {
   const [seat = ''] = cluster.links;
   const mira = await visit(seat);
-  await expect(heading(mira)).toHaveText('Your machine lets you in');
-  await expect(mira.locator('.hint')).toContainText('This link works only once. In a private window, your name is lost');
+  await expect(heading(mira)).toHaveText('Join as this machine’s owner');
+  await expect(mira.locator('.hint')).toContainText('This link works only once. In a private window, you lose your account');
   await look(mira, 'owner');
   await register(mira, 'Mira');
   await expect(title(mira)).toHaveText('Lobby');
-  await expect(mira.getByRole('button', { name: 'Keep a code' })).toBeVisible();
+  await expect(mira.getByRole('button', { name: 'Get a recovery code' })).toBeVisible();
   await post(mira, 'anybody here?');
 
   const stranger = await visit(`${cluster.url(1)}/#lobby`, PHONE);
@@ -89,19 +89,19 @@ test('a stranger stays outside, a machine lets its owner in once, and a friend c
   const otherTab = await ola.context().newPage();
   await openPage(otherTab, cluster.url(0));
   await expect(heading(ola)).toHaveText('Mira invites you to Lobby');
-  await expect(ola.locator('.hint')).toContainText('Safari forgets your name');
+  await expect(ola.locator('.hint')).toContainText('Safari signs you out');
   await look(ola, 'guest-phone');
   await ola.getByRole('textbox', { name: 'Your name' }).fill('Mira');
   await ola.keyboard.press('Enter');
   await expect(ola.getByRole('button', { name: 'No, I am Mira2' })).toBeVisible();
   await look(ola, 'taken-phone');
   await press(ola, 'Yes, that is me');
-  await expect(heading(ola)).toHaveText('Bring your name to this device');
+  await expect(heading(ola)).toHaveText('Link this device to your account');
   await press(ola, 'Back');
   await register(ola, 'Ola');
   await expect(lines(ola, 'anybody here?')).toBeVisible();
   // Safari forgets, so the code is offered before the first message.
-  await expect(ola.locator('.slot')).toContainText('If this device is lost, so is your name.');
+  await expect(ola.locator('.slot')).toContainText('If you lose this device, you lose your account.');
   await look(ola, 'keep-code-phone');
   await expect(otherTab.getByRole('button', { name: 'Your profile, Ola' })).toBeVisible();
   // The other tab stays: a request that it left behind would wait for the next visit.
@@ -143,20 +143,20 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
 
   // The owner says no to the first who answers.
   const phone = await visit(cluster.url(1), PHONE);
-  await press(phone, 'I have another device');
+  await press(phone, 'Link this device');
   const field = phone.getByRole('textbox', { name: 'Code from your other device' });
   await field.fill('k7qm 2xwd 9htv');
-  await press(phone, 'Go on');
+  await press(phone, 'Continue');
   await expect(phone.getByRole('status')).toContainText('This code is wrong or has expired');
   await look(phone, 'use-name-phone');
   const refused = await offer(laptop);
   await look(laptop, 'add-device');
   await field.fill(refused.toUpperCase());
-  await press(phone, 'Go on');
-  await expect(dialog(laptop, 'Is this your new phone?')).toContainText('Safari on an iPhone wants to be Mira, too.');
+  await press(phone, 'Continue');
+  await expect(dialog(laptop, 'Is this your new phone?')).toContainText('Safari on an iPhone wants to sign in as Mira.');
   await look(laptop, 'old-digits');
   await laptop.getByRole('dialog').getByRole('button', { name: 'No', exact: true }).click();
-  await expect(phone.getByRole('status')).toContainText('Your other device did not say yes.');
+  await expect(phone.getByRole('status')).toContainText('Your other device did not approve the link.');
 
   // As the QR code leads there. The number outlives a reload.
   await phone.goto(`${cluster.url(1)}/#device=${await offer(laptop)}`);
@@ -165,9 +165,9 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await phone.reload();
   await confirm(laptop, phone);
   await expect(row(phone)).toBeVisible();
-  await expect(phone.locator('.told', { hasText: 'You are Mira' })).toContainText('Safari forgets your name');
+  await expect(phone.locator('.told', { hasText: 'linked to your account, Mira' })).toContainText('Safari signs you out');
   await look(phone, 'device-done-phone');
-  await expect(rowsOfDevices(laptop)).toContainText(['This device', 'Safari on an iPhone', 'Add a device']);
+  await expect(rowsOfDevices(laptop)).toContainText(['This device', 'Safari on an iPhone', 'Link a new device']);
   await look(laptop, 'profile');
   await laptop.keyboard.press('Escape');
   // Draft, read mark and wish came along, and the notebook that brought them is no room.
@@ -186,7 +186,7 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await expect(composer(laptop)).toHaveValue('');
   await lines(kim, 'from the phone').click();
   await kim.keyboard.press('p');
-  await expect(kim.getByRole('dialog')).toContainText('Mira, as at least two machines say');
+  await expect(kim.getByRole('dialog')).toContainText('Mira, confirmed by at least two machines');
   await kim.keyboard.press('Escape');
 
   // The phone lets in a browser that has a name, in two tabs.
@@ -194,7 +194,7 @@ test('a second device joins by a code, and a lost one is struck off', async ({ c
   await openPage(otherTab, cluster.url(0));
   await phone.goBack();
   await kim.goto(`${cluster.url(0)}/#device=${await offer(phone)}`);
-  await expect(heading(kim)).toHaveText('Be Mira here, instead of Kim?');
+  await expect(heading(kim)).toHaveText('Switch from Kim to Mira?');
   await look(kim, 'other-name');
   await press(kim, 'I am Mira');
   await confirm(phone, kim);
@@ -228,12 +228,12 @@ test('the recovery code brings all back, also on other machines, and is never us
   await post(phone, 'a year ago');
   await phone.setViewportSize(PHONE.viewport);
   await phone.reload();
-  await press(phone, 'Keep a code');
+  await press(phone, 'Get a recovery code');
   const code = await signsOn(phone, 28);
   await look(phone, 'recovery-phone');
   await press(phone, 'I have written it down');
   await expect(phone.getByRole('dialog')).toBeHidden();
-  await expect(phone.locator('.slot')).not.toContainText('If this device is lost');
+  await expect(phone.locator('.slot')).not.toContainText('If you lose this device');
   expect(await phone.evaluate(() => JSON.stringify([localStorage, sessionStorage]))).not.toContain(code);
   const [context, address] = [phone.context(), phone.url()];
   await phone.close();
@@ -241,7 +241,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   // A recovery that is cut off leaves the code's secret for a day.
   const cut = await visit(cluster.url(3), TABLET);
   await cut.route(/submit/, (route) => route.abort());
-  await press(cut, 'I lost everything');
+  await press(cut, 'Use a recovery code');
   await recover(cut, code);
   await expect.poll(() => keptSecrets(cut)).toBe(1);
   await cut.clock.setFixedTime(Date.now() + 25 * 3_600_000);
@@ -250,7 +250,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   await cut.context().close();
 
   const laptop = await visit(cluster.url(2));
-  await press(laptop, 'I lost everything');
+  await press(laptop, 'Use a recovery code');
   await recover(laptop, code.slice(1));
   await expect(laptop.getByRole('status')).toHaveText('That is not your code. Compare it with your paper.');
   await look(laptop, 'lost');
@@ -264,7 +264,9 @@ test('the recovery code brings all back, also on other machines, and is never us
   // The phone turns up again.
   const found = await context.newPage();
   await openPage(found, address);
-  await expect(dialog(found, 'Your recovery code was used')).toContainText('With it, Chrome on Linux became Mira, today at');
+  await expect(dialog(found, 'Your recovery code was used')).toContainText(
+    'The code was used to sign in Chrome on Linux as Mira, today at',
+  );
   await look(found, 'code-used');
   await press(found, 'It was me');
   await expect(composer(found)).toBeVisible();
@@ -275,20 +277,20 @@ test('the recovery code brings all back, also on other machines, and is never us
   await post(laptop, 'on other machines');
   await expect(lines(laptop, 'a year ago')).toBeVisible();
   const finder = await visit(cluster.url(3), TABLET);
-  await press(finder, 'I lost everything');
+  await press(finder, 'Use a recovery code');
   await recover(finder, code);
   await expect(finder.locator('.told')).toContainText('Welcome back, Mira.');
-  await expect(dialog(laptop, 'Your recovery code was used')).toContainText('Safari on an iPad became Mira');
+  await expect(dialog(laptop, 'Your recovery code was used')).toContainText('sign in Safari on an iPad as Mira');
   await press(laptop, 'Not me, remove it');
   await expect(dialog(laptop, 'Safari on an iPad is removed')).toContainText('But the code works until');
   await look(laptop, 'code-stop');
   await expect(heading(finder)).toHaveText('This device was removed');
   await laptop.getByLabel('Do you have the code, too?').fill(code);
-  await press(laptop, 'End it');
-  await expect(laptop.getByRole('dialog')).toContainText('The code works no more.');
-  await press(finder, 'I have my recovery code');
+  await press(laptop, 'Disable code');
+  await expect(laptop.getByRole('dialog')).toContainText('The code no longer works.');
+  await press(finder, 'Use a recovery code');
   await recover(finder, code);
-  await expect(finder.getByRole('status')).toContainText('This code was removed, and works no more.');
+  await expect(finder.getByRole('status')).toContainText('This code was removed and no longer works.');
   await laptop.reload();
   await press(laptop, /^Your profile/);
   await expect(dialog(laptop, 'Your profile')).toContainText('None yet');

@@ -61,11 +61,11 @@ test('when its own replica dies the page says so, goes on with another one, and 
   await write(other, 'seen elsewhere');
   await expect(lines(page, 'seen elsewhere')).toBeVisible();
   await expect(page.locator('.slot')).toContainText(
-    /does not answer\. You read through machine [123] now, and nothing\s+is missing\./,
+    /is\s+not\s+responding\.\s+You\s+are\s+now\s+connected\s+to\s+machine\s+[123],\s+and\s+no\s+messages\s+are\s+missing\./,
   );
-  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
+  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   await gateways.startOne(0);
-  await expect(page.locator('.slot')).not.toContainText('does not answer');
+  await expect(page.locator('.slot')).not.toContainText('is not responding');
   await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
   await post(page, 'home again');
   await expect(texts(page)).toHaveText(['before', 'after', 'seen elsewhere', 'home again']);
@@ -133,7 +133,7 @@ test('what was written while nobody answers is pending, is asked again by itself
   await register(page, 'ada');
   await gateways.stop();
   await write(page, 'anybody there?');
-  await expect(page.locator('li[data-state=pending]')).toContainText('Leaves when you are back online');
+  await expect(page.locator('li[data-state=pending]')).toContainText('Will be sent when you are back online');
   await gateways.start();
   await expect(lines(page, 'anybody there?').locator('[data-check=checked]')).toBeVisible();
   await expect(waiting(page)).toHaveCount(0);
@@ -377,7 +377,7 @@ test('a replica that hangs is left within two seconds, is not called honest, and
   await post(other, 'during');
   await expect(lines(page, 'during')).toBeVisible();
   expect(Date.now() - from, 'the other one is read soon').toBeLessThan(4_000);
-  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
+  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   await post(page, 'after');
   expect(new Set((await words.jsonValue()).map((line) => /Offline/.test(line)))).toEqual(new Set([false]));
 });

@@ -43,7 +43,7 @@ test('the page saves the folder that `chat export` writes, with nothing of what 
   await title(page).click();
   const [download] = await Promise.all([
     page.waitForEvent('download'),
-    page.getByRole('button', { name: 'Save the room as a folder' }).click(),
+    page.getByRole('button', { name: 'Export messages and files' }).click(),
   ]);
   const archive = readFileSync(await download.path());
   const saved = unzip(archive);

@@ -78,9 +78,9 @@ test('a forged receipt for a message of one’s own is not believed', async ({ p
     lie.isSilent = true;
   });
   await write(page, 'is this agreed?');
-  await expect(waiting(page)).toContainText('cannot prove it');
+  await expect(waiting(page)).toContainText('Not confirmed yet');
   await expect(page.getByRole('button', { name: 'Sent' })).toHaveCount(0);
-  await expectCaught(page, 0, 'without a proof that holds');
+  await expectCaught(page, 0, 'with an invalid proof');
 });
 
 // Faults: F-R20
@@ -98,7 +98,7 @@ test('when one gateway forges, the proof comes from another one and the liar is 
   await expectAnswers(page);
   await expect(checked(page)).toHaveCount(1);
   await expect(page.locator('[data-facts="1"]')).not.toContainText('Caught');
-  await expect(page.locator('.slot')).toContainText('showed something wrong. The others set it right.');
+  await expect(page.locator('.slot')).toContainText('sent false data. The other machines corrected it.');
 });
 
 /** Somebody says this in the lobby, and no stream tells of it. */
@@ -136,7 +136,7 @@ test('a text that a replica changed gives way to the one that is proven', async 
   await hearLiarFirst(page);
   await expect(texts(page)).toHaveText('pay Bob');
   await expect(page.locator('.log')).not.toContainText('Eve');
-  await expectCaught(page, 0, 'its own signature stands under another answer');
+  await expectCaught(page, 0, 'it signed a response that contradicts the verified one');
   await expect(page.locator('[data-facts="1"]')).not.toContainText('Caught');
 });
 
@@ -190,7 +190,7 @@ test('absurd numbers that a member signs of itself scare nobody', async ({ page 
   await post(page, 'two');
   await expect(texts(page)).toHaveText(['one', 'two']);
   await expect(page.locator('.chip')).toHaveAttribute('title', 'All four machines agree');
-  await expect((await openMachines(page)).locator('[data-facts="1"]')).toContainText('leads, view 5, up to date');
+  await expect((await openMachines(page)).locator('[data-facts="1"]')).toContainText('leader, view 5, up to date');
 });
 
 test('another committee at a known address is an alarm, and nothing is sent to it', async ({ page }) => {
@@ -202,10 +202,10 @@ test('another committee at a known address is an alarm, and nothing is sent to i
   const asked: string[] = [];
   page.on('request', (request) => asked.push(new URL(request.url()).pathname));
   await page.goto(gateways.url(0));
-  await expect(page.getByRole('alert')).toContainText('These are not the machines that you know');
+  await expect(page.getByRole('alert')).toContainText('This chat’s identity has changed');
   // If one replica takes its time, the others are asked the same.
   expect(new Set(asked.filter((path) => path.startsWith('/api/')))).toEqual(new Set(['/api/v1/cluster']));
-  await page.getByRole('button', { name: 'I know these machines' }).click();
+  await page.getByRole('button', { name: 'Trust these machines' }).click();
   await expect(page.getByRole('textbox', { name: 'Your name' })).toBeVisible();
 });
 
@@ -214,8 +214,8 @@ test('a page that is open while its demonstration is started over asks about the
   await gateways.stop();
   gateways = new Gateways(makeCluster('started over'), gateways.port);
   await gateways.start();
-  await expect(page.getByRole('alert')).toContainText('These are not the machines that you know');
-  await page.getByRole('button', { name: 'I know these machines' }).click();
+  await expect(page.getByRole('alert')).toContainText('This chat’s identity has changed');
+  await page.getByRole('button', { name: 'Trust these machines' }).click();
   await register(page, 'ada');
 });
 
@@ -223,7 +223,7 @@ test('a replica whose description contradicts its committee is not used', async 
   const lie = gateways.lies[0] ?? {};
   lie.cluster = (json) => ({ ...json, cluster: 'ab'.repeat(32) });
   await page.goto(gateways.url(0));
-  await expect(page.locator('main')).toContainText('does not belong to its committee');
+  await expect(page.locator('main')).toContainText('does not match its list of machines');
 });
 
 /** Gateway 0 claims that these members are at addresses that lead to itself. */
@@ -276,7 +276,7 @@ test('an honest member is not blamed for what is sent from an address that it di
   );
   await ada(page);
   await expect(page.locator('.slot')).toContainText('A server sent false data, which was ignored.');
-  await expect((await openMachines(page)).locator('[data-address]')).toContainText('it spoke in the name of another machine');
+  await expect((await openMachines(page)).locator('[data-address]')).toContainText('it sent a status report for another machine');
   await expectNobodyCaught(page);
 });
 
@@ -302,13 +302,13 @@ test('an invented change shows no approval but its inventor’s, and a phone’s
   await page.setViewportSize({ width: 390, height: 780 });
   await ada(page);
   await page.evaluate(() => (location.hash = ''));
-  const look = page.locator('.rooms').getByRole('button', { name: 'Look', exact: true });
+  const look = page.locator('.rooms').getByRole('button', { name: 'Review', exact: true });
   await expect(look).toBeVisible();
   const folder = process.env['OUTVOTE_PICTURES'];
   await (folder === undefined ? undefined : page.screenshot({ path: `${folder}/asked-on-a-phone.png` }));
   await look.click();
   await expect(page.getByRole('dialog').locator('[data-vote=yes]')).toHaveText(/Machine 1/);
-  await expect(page.getByRole('dialog')).toContainText('will lose their name');
+  await expect(page.getByRole('dialog')).toContainText('will lose their account');
   await page.keyboard.press('Escape');
   await expect(page.locator('body')).not.toContainText('fake');
 });

@@ -30,11 +30,13 @@ test('the page names who could read a room of before, and who could change the p
   await jonas.act({ kind: 'invite', room: 'Book club', member: person });
   await jonas.act({ kind: 'set-role', room: 'Book club', person, role: 'owner' });
   await noor.locator('.room-row', { hasText: 'Book club' }).click();
-  await expect(noor.locator('.slot')).toContainText(/Mira, .* could read this room, too: their machines keep it\./);
+  await expect(noor.locator('.slot')).toContainText(
+    /Mira, .* could read this room, too: it\s+is\s+stored\s+unencrypted\s+on\s+their\s+machines\./,
+  );
   await expect(noor.locator('.slot')).not.toContainText('Jonas');
   await look('seal');
-  await noor.getByRole('button', { name: 'Seal it' }).click();
-  await expect(lines(noor, 'Noor sealed this room.')).toBeVisible();
+  await noor.getByRole('button', { name: 'Encrypt it' }).click();
+  await expect(lines(noor, 'Noor turned on end-to-end encryption.')).toBeVisible();
   await expect(noor.locator('.title p')).toHaveText('End-to-end encrypted');
   await post(noor, 'a cake for Mira');
   await title(noor).click();

@@ -94,12 +94,14 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await openPage(stranger, first);
   await expect(stranger.locator('.invited')).toHaveText('This invitation was withdrawn: ask whoever sent it for a new one.');
   await openPage(stranger, link.slice(0, link.lastIndexOf('-') - 9));
-  await expect(stranger.locator('.invited')).toHaveText('This invitation is not whole: ask whoever sent it for the whole link.');
+  await expect(stranger.locator('.invited')).toHaveText(
+    'This invitation link is incomplete: ask whoever sent it for the whole link.',
+  );
 
   await host.getByRole('button', { name: 'Invite', exact: true }).click();
   const used = dialog.getByRole('listitem');
   await expect(used).toContainText('For Ola and Kim');
-  await expect(used).toContainText('2 of 2 people came, today');
+  await expect(used).toContainText('2 of 2 people joined, today');
   expect(await complaints(host)).toEqual([]);
 
   // Who is put out is told, and takes the links along.
@@ -107,9 +109,9 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
   await host.keyboard.press('Escape');
   await title(host).click();
   await host.locator('.people').getByRole('button', { name: 'Kim' }).click();
-  await host.getByRole('button', { name: 'Put Kim out of the room' }).click();
-  await expect(dialog).toContainText('All invitation links to this room end, too');
-  await host.getByRole('button', { name: 'Put Kim out', exact: true }).click();
+  await host.getByRole('button', { name: 'Remove Kim from the room' }).click();
+  await expect(dialog).toContainText('All invitation links to this room will stop working, too');
+  await host.getByRole('button', { name: 'Remove Kim', exact: true }).click();
   await expect(kim.getByText(`You are no longer in “${ROOM}”.`)).toBeVisible();
   await expect(title(kim)).toHaveText(ROOM);
 });
@@ -154,7 +156,7 @@ test('a link names who made it, and is withdrawn by a press after it was given a
   // It is the same one as long as it works.
   await open();
   await expect(field).toHaveValue(link);
-  await expect(dialog.getByRole('listitem')).toContainText('0 of 5 people came, until ');
+  await expect(dialog.getByRole('listitem')).toContainText('0 of 5 people joined, until ');
   await dialog.getByRole('button', { name: /^Withdraw/ }).click();
   await expect(field).not.toHaveValue(link);
   await expect(field).toHaveValue(/#[0-9a-z]{154}-[0-9a-z]+\.[0-9a-z]+$/);

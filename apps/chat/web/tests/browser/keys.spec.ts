@@ -105,9 +105,7 @@ test('who comes back to an earlier demonstration is who they were there', async 
   await visit(first);
   await register(page, 'ada');
   await visit(second);
-  await expect(page.locator('.invited')).toHaveText(
-    'The demonstration was begun again, with an empty chat. Take your name anew.',
-  );
+  await expect(page.locator('.invited')).toHaveText('The demo was reset, and the chat is empty. Pick your name again.');
   await visit(first);
   await expect(page.getByRole('button', { name: 'Your profile, ada' })).toBeVisible();
   await expect(title(page)).toHaveText('Lobby');
@@ -132,7 +130,9 @@ test('a window that keeps nothing says so, and the chat works while it is open',
     };
   });
   await openPage(page, gateways.url(0));
-  await expect(page.locator('.hello')).toContainText('This window cannot store anything, so closing it loses your name.');
+  await expect(page.locator('.hello')).toContainText(
+    'This window cannot store anything, so you lose your account when you close it.',
+  );
   await register(page, 'ada');
   await write(page, 'hello');
   await expect(lines(page, 'hello').locator('[data-check=checked]')).toBeVisible();
@@ -196,7 +196,7 @@ test('Safari is told of the home screen, whose icon opens the address with which
   const userAgent = 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 Version/18.1 Safari/604.1';
   const page = await (await browser.newContext({ userAgent })).newPage();
   await openPage(page, `${gateways.url(0)}/#attic`);
-  await expect(page.locator('.hint')).toContainText('Safari forgets your name if you stay away for a week.');
+  await expect(page.locator('.hint')).toContainText('Safari signs you out and deletes your key if you do not visit for a week.');
   const { errors, manifest } = await (await page.context().newCDPSession(page)).send('Page.getAppManifest');
   expect([errors, manifest.display, manifest.startUrl]).toEqual([[], 'kStandalone', page.url()]);
 });

@@ -121,12 +121,12 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
       )
       .toBe(true);
     const noor = await visit(`http://127.0.0.1:${port}`);
-    await expect(noor.getByRole('heading')).toHaveText('This machine waits to be let in');
+    await expect(noor.getByRole('heading')).toHaveText('This machine is waiting for approval');
     const code = (await noor.locator('.signs').textContent()) ?? '';
     expect(code).toMatch(/^[0-9a-z]{12}$/);
 
     await look(mira, 'replace-none');
-    await mira.getByLabel('What the first step printed').fill(part);
+    await mira.getByLabel('Output of the first step').fill(part);
     await expect(dialog(mira).locator('.signs')).toHaveText(code);
     await look(mira, 'replace');
     await Promise.all([expectNoOtherUse(mira, cluster.url(1)), press(mira, 'Yes, the same code')]);
@@ -136,7 +136,7 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     // This browser sleeps through the change.
     const address = tove.url();
     for (const page of [tove, jonas]) {
-      await page.getByRole('button', { name: 'Look', exact: true }).click(SLOWLY);
+      await page.getByRole('button', { name: 'Review', exact: true }).click(SLOWLY);
       await expect(dialog(page).locator('.signs')).toHaveText(code);
       await press(page, 'Yes, the same code');
       if (page === tove) {
@@ -150,7 +150,7 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     await look(mira, 'replaced');
     await expect(dialog(jonas)).toContainText('took over', SLOWLY);
     await Promise.all([mira, jonas].map((page) => page.keyboard.press('Escape')));
-    await expect(noor.getByRole('heading')).not.toHaveText('This machine waits to be let in', SLOWLY);
+    await expect(noor.getByRole('heading')).not.toHaveText('This machine is waiting for approval', SLOWLY);
 
     await expect(composer(jonas)).toHaveValue('half a sentence');
     await post(jonas, 'after the change');

@@ -49,7 +49,7 @@ test('people report, block, stop and leave, each after a question that says who 
   }
 
   await report(ola, 'Buy my old bikes');
-  await expectDialog(ola, 'A report would reach Kim');
+  await expectDialog(ola, 'A report would only reach Kim');
   await press(ola, /^Block Kim/);
   await expect(lines(ola).first()).toContainText('Hidden: you blocked Kim.');
   await ola.reload();
@@ -67,7 +67,7 @@ test('people report, block, stop and leave, each after a question that says who 
   await expectDialog(ola, 'Report to Noor');
   await ola.getByLabel('What is wrong?').fill('this is spam');
   await press(ola, 'Send report');
-  await expect(dialog(ola)).toContainText('Your report went to Noor. Kim is not told.');
+  await expect(dialog(ola)).toContainText('Your report went to Noor. Kim is not notified.');
   await ola.keyboard.press('Escape');
   await noor.locator('.room-row b', { hasText: 'Ola' }).click();
   await expect(texts(noor)).toHaveText('reports message 0 of Garden, by Kim: "Buy my old bikes"\nthis is spam');
@@ -75,14 +75,14 @@ test('people report, block, stop and leave, each after a question that says who 
   await expect(lines(noor, 'Buy my old bikes')).toBeFocused();
 
   await meet(kim, 'Ola');
-  await press(kim, 'Stop Ola from writing');
-  await expectDialog(kim, 'Stop Ola from writing?');
+  await press(kim, 'Mute Ola in this room');
+  await expectDialog(kim, 'Mute Ola in this room?');
   await expect(composer(ola)).toBeVisible();
-  await dialog(kim).getByText('Until I allow it').click();
-  await press(kim, 'Stop Ola');
-  await expect(ola.locator('.silenced')).toHaveText('You were stopped from writing here.');
+  await dialog(kim).getByText('Until I undo it').click();
+  await press(kim, 'Mute Ola');
+  await expect(ola.locator('.silenced')).toHaveText('You are muted in this room.');
   await meet(kim, 'Ola');
-  await press(kim, 'Let Ola write again');
+  await press(kim, 'Unmute Ola');
   await expect(composer(ola)).toBeVisible();
   await expect(kim.locator('.room-row b', { hasText: 'Ola' })).toHaveCount(0);
 
@@ -208,8 +208,8 @@ test('a sentence stays in its room through an invitation, a reload and a removal
   await guest.keyboard.type('Between us: ');
   await title(host).click();
   await host.locator('.people').getByRole('button', { name: 'Ben' }).click();
-  await press(host, /^(Put|Remove) Ben/);
-  await press(host, /^(Put|Remove) Ben/);
+  await press(host, /^Remove Ben/);
+  await press(host, /^Remove Ben/);
   await expect(guest.locator('.silenced')).toContainText('You are no longer in “Family”.');
   await guest.keyboard.type('it is serious\n');
   await expect(title(guest)).toHaveText('Family');
@@ -262,12 +262,12 @@ test('notifications are offered after a message, come through a service worker, 
   await expect(page.locator('.slot')).not.toContainText('notification');
   await post(page, 'Anybody?');
   await post(page, 'Jonas?');
-  await expect(page.locator('.slot')).toContainText('Get a notification when somebody answers?');
+  await expect(page.locator('.slot')).toContainText('Get a notification when somebody replies?');
   await page.getByRole('button', { name: 'Yes' }).click();
   await expect(page.locator('.slot')).not.toContainText('notification');
   await page.getByRole('button', { name: 'Invite', exact: true }).click();
   await press(page, 'Change');
-  await page.getByLabel('Or let somebody in by name').fill('Jonas');
+  await page.getByLabel('Or invite somebody by name').fill('Jonas');
   await page.keyboard.press('Enter');
   await friend.locator('.room-row', { hasText: 'Hut' }).click();
   await page.keyboard.press('Escape');

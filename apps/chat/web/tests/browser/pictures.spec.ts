@@ -88,12 +88,12 @@ test('no piece of a photo that may tell its place leaves before the visitor says
   page.on('request', (request) => submitted.push(request.postData() ?? ''));
   const hasLeft = () => submitted.some((body) => body.includes(Buffer.from(PLACE).toString('hex')));
   await add(page, 'IMG_0042.HEIC', HEIC);
-  await expect(page.getByRole('alert')).toContainText('it may tell the place where it was taken');
+  await expect(page.getByRole('alert')).toContainText('the picture may contain the location where it was taken');
   await composer(page).fill('words alone');
   await composer(page).press('Enter');
   await expect(lines(page, 'words alone')).toBeVisible();
   expect(hasLeft()).toBe(false);
-  await page.getByRole('button', { name: 'Use it as it is' }).click();
+  await page.getByRole('button', { name: 'Use it anyway' }).click();
   await composer(page).press('Enter');
   await expect(lines(page, 'IMG_0042.HEIC')).toBeVisible();
   expect(hasLeft()).toBe(true);

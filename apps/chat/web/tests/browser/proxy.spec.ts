@@ -11,8 +11,8 @@ import { Busy, type Filter, type Proxies, truthful } from '../support/proxy.ts';
 import { Questions } from '../support/questions.ts';
 import { answerBytes } from '../support/signed.ts';
 
-const FALSE = /fake|Deleted|used up|machines lie|machine lies|Waiting for a|New lines wait/;
-const UNSIGNED = 'it sent an answer that the machines have not signed';
+const FALSE = /fake|Deleted|used up|machines lie|machine lies|Waiting for a|New messages wait/;
+const UNSIGNED = 'it sent a response that the machines have not signed';
 
 let friend: Page;
 let room: string;
@@ -103,7 +103,7 @@ test('two honest machines are called neither liars nor away', async ({ page, pro
     told((one) => [{ ...one, body: one.body.replace(hex('honest'), hex('forger')) }]),
   );
   proxies.send(0, 'evidence', ['{"accused":2,"proof":"0100"}']);
-  await expectCaught(page, 0, 'it spoke in the name of another machine');
+  await expectCaught(page, 0, 'it sent a status report for another machine');
   const machines = await openMachines(page);
   for (const id of [1, 2, 3]) {
     await expect(machines.locator(`[data-replica="${id}"]`)).toHaveAttribute('data-side', 'agrees');
@@ -120,8 +120,8 @@ test('a picture that stands still, with signs of life, is left, also when the pa
   await expect(texts(page)).toHaveText('true one');
   await post(friend, 'true two');
   await expect(texts(page)).toHaveText(['true one', 'true two']);
-  await expect(page.locator('.slot')).toContainText('You read through');
-  await expectCaught(page, 0, 'it sent what they said earlier');
+  await expect(page.locator('.slot')).toContainText('now connected to');
+  await expectCaught(page, 0, 'it passed off an old status report');
   await page.reload();
   await expect(texts(page)).toHaveText(['true one', 'true two']);
 });
@@ -151,10 +151,10 @@ test('a machine that has lost its network is left, and nothing is said to wait',
     throw new Busy();
   });
   await post(friend, 'true two');
-  await expect(page.locator('.slot')).toContainText('You read through');
+  await expect(page.locator('.slot')).toContainText('now connected to');
   await post(page, 'true three');
   await expect(texts(page)).toHaveText(['true one', 'true two', 'true three']);
-  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are here, all is well');
+  await expect(page.locator('.chip')).toHaveAccessibleName('Three of four machines are online, which is enough');
   await expect(await openMachines(page)).not.toContainText('Caught');
   proxies.filter = truthful;
   await expect(page.locator('.chip')).toHaveAccessibleName('All four machines agree');
@@ -184,7 +184,7 @@ test('one machine that the page reaches is enough, and cannot keep lines back un
   proxies.filter = (passing) =>
     passing.route === 'live entries' ? [] : passing.route === 'entries' ? Promise.reject(new Busy()) : alone(passing);
   await post(friend, 'true three');
-  await expect(page.locator('.slot')).toContainText('Lines may be missing.');
+  await expect(page.locator('.slot')).toContainText('so some may be missing.');
   proxies.filter = alone;
   await expect(texts(page).last()).toHaveText('true three');
   await expect(page.locator('.slot')).not.toContainText('missing');
@@ -201,7 +201,7 @@ test('a real replica that signs false answers is convicted by its own signature'
   await expect.poll(async () => (await demo.replicas())[0]?.behaviour).toBe('corrupt-answers');
   // Now one does lie, and pages say so.
   expectNothingFalse = () => undefined;
-  await reloadUntilCaught(page, 'its own signature stands under another answer', () =>
+  await reloadUntilCaught(page, 'it signed a response that contradicts the verified one', () =>
     expect(texts(page)).toHaveText('true one'),
   );
 });

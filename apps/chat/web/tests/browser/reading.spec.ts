@@ -126,7 +126,7 @@ test('a hundred thousand messages are read without a click, and only what is in 
     };
   });
   await findOnReturn(page, messages);
-  await expect(page.getByRole('button', { name: 'To the first new one' })).toBeVisible();
+  await expect(page.getByRole('button', { name: 'Go to first unread' })).toBeVisible();
   await expect(lines(page, `line ${count - 1}`)).toBeVisible();
   let top = count;
   const seen = async () => Number((await texts(page).first().textContent())?.slice('line '.length));
@@ -362,7 +362,7 @@ test('rooms, people and what was read are found, and a message that was found is
   await expect(title(page)).toHaveText('attic');
   await expect(page.locator('li[data-index="48"]')).toBeFocused();
   await search(page, 'nothing like this');
-  await expect(page.getByRole('dialog')).toContainText('Nothing with these words.');
+  await expect(page.getByRole('dialog')).toContainText('No messages found.');
   // One that is opened before the browser has told that the last was closed stays open.
   await page.locator('dialog').evaluate(async (dialog: HTMLDialogElement) => {
     const told = new Promise((resolve) => dialog.addEventListener('close', resolve));

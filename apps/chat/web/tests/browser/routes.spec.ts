@@ -125,16 +125,16 @@ async function tour(page: Page, friend: Page, link: string, round: number): Prom
   await title(page).click();
   await expect(page.locator('.people')).toContainText('true friend');
   await openRoom(page, 'nowhere');
-  await expect(page.locator('main')).toContainText('No room “nowhere” is open to you');
+  await expect(page.locator('main')).toContainText('The room “nowhere” is private or does not exist');
   await page.locator('.room-row', { hasText: 'true cellar' }).click();
   await page.getByRole('button', { name: 'Invite', exact: true }).first().click();
   await expect(dialog.getByRole('textbox', { name: 'Link' })).toHaveValue(/#/);
   await dialog.getByRole('button', { name: 'Change' }).click();
   // Replicas are only asked for a name that no verified roster contains.
-  await page.getByLabel('Or let somebody in by name').fill('true stranger');
+  await page.getByLabel('Or invite somebody by name').fill('true stranger');
   await page.keyboard.press('Enter');
   await expect(dialog).toContainText('Nobody here is called “true stranger”.');
-  await page.getByLabel('Or let somebody in by name').fill('TRUE FRIEND');
+  await page.getByLabel('Or invite somebody by name').fill('TRUE FRIEND');
   await page.keyboard.press('Enter');
   await expect(dialog).toContainText('true friend can read and write here now.');
   await page.keyboard.press('Escape');
@@ -153,7 +153,7 @@ test('no lie on any route is ever shown, and the liar alone is named', async ({ 
   const link = `${proxies.url(0)}/${new URL(await field.inputValue()).hash}`;
   await friend.keyboard.press('Escape');
   await createRoom(friend, 'true room');
-  const expectNothingFalse = await forbid(page, /fake|Deleted|used up|machines? lies?|No room “true/);
+  const expectNothingFalse = await forbid(page, /fake|Deleted|used up|machines? lies?|The room “true/);
   const liar = new Liar(proxies);
   await page.setViewportSize({ width: 1_280, height: 1_400 });
   await openPage(page, proxies.url(0));

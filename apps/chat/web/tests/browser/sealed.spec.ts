@@ -33,7 +33,7 @@ async function inviteByName(page: Page, name: string, reads = 'New messages'): P
   await press(page, 'Invite');
   await press(page, /^(Change|Make another link)$/);
   await dialog(page).getByText(reads).click();
-  await dialog(page).getByLabel('Or let somebody in by name').fill(name);
+  await dialog(page).getByLabel('Or invite somebody by name').fill(name);
   await page.keyboard.press('Enter');
   await expect(dialog(page)).toContainText(`${name} can read and write here now.`);
   await page.keyboard.press('Escape');
@@ -42,9 +42,9 @@ async function inviteByName(page: Page, name: string, reads = 'New messages'): P
 async function putOut(page: Page, name: string): Promise<void> {
   await title(page).click();
   await page.locator('.people').getByRole('button', { name }).click();
-  await press(page, `Put ${name} out of the room`);
+  await press(page, `Remove ${name} from the room`);
   await dialog(page).locator('.btn.main').click();
-  await expect(lines(page, `put ${name} out`)).toBeVisible();
+  await expect(lines(page, `removed ${name} from the room`)).toBeVisible();
   await press(page, 'Close details');
 }
 
@@ -65,14 +65,14 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
   await createRoom(mira, 'Quince harvest', 'invite-only');
   await post(mira, 'the ladder is in the shed');
   await press(mira, 'Invite');
-  await expect(dialog(mira)).toContainText('read what comes from now on');
+  await expect(dialog(mira)).toContainText('read new messages');
   await expect(dialog(mira).getByRole('textbox', { name: 'Link' })).toHaveValue(/#/);
   await press(mira, 'Change');
   await dialog(mira).getByText('Everything').click();
   await dialog(mira).getByLabel('What is it for?').fill('for the neighbours');
   await expectFine(mira, 'invite-change');
   await press(mira, 'Make the link');
-  await expect(dialog(mira)).toContainText('read all that you can read');
+  await expect(dialog(mira)).toContainText('read all messages that you can read');
   const link = await dialog(mira).getByRole('textbox', { name: 'Link' }).inputValue();
   await mira.keyboard.press('Escape');
 
@@ -127,12 +127,12 @@ test('two browsers talk as ever, one without WebCrypto, and no replica’s folde
     await expect(page.locator('.people')).toContainText('Only they can read this room.');
     await expect(page.locator('.readers')).toContainText('Messages and files are end-to-end encrypted.');
     await expect(page.locator('body')).not.toContainText(/\bkeys?\b|seal/i);
-    await press(page, 'Check who reads');
+    await press(page, 'View safety number');
     digits.push(await page.locator('.digits [aria-hidden]').textContent());
   }
   expect(digits).toEqual([expect.stringMatching(/^\d{5}( \d{5}){3}$/), digits[0]]);
   await expectFine(mira, 'digits');
-  const [saved] = await Promise.all([mira.waitForEvent('download'), press(mira, 'Save the room as a folder')]);
+  const [saved] = await Promise.all([mira.waitForEvent('download'), press(mira, 'Export messages and files')]);
   const archive = readFileSync(await saved.path());
   expect(['ripe already', '"secret": "', 'receipts/', picture].filter((part) => !archive.includes(part))).toEqual([]);
 
@@ -168,7 +168,7 @@ test('what waited in a tunnel leaves once and in order, and never for somebody w
   await expect(lines(tab, 'here I am')).toHaveCount(2);
   await ben.context().setOffline(true);
   await write(ben, 'tunnel 2');
-  await expect(waiting(ben).last()).toContainText(/tunnel 2\s+Leaves when you are back online/);
+  await expect(waiting(ben).last()).toContainText(/tunnel 2\s+Will be sent when you are back online/);
   await write(tab, 'tunnel 3');
   await expect(waiting(tab).last()).toContainText('tunnel 3');
   await putOut(ada, 'Eve');
@@ -207,8 +207,8 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   await post(kim, 'chapter nine');
   await title(kim).click();
   await expect(kim.locator('.readers')).toContainText('could read this room, too');
-  await press(kim, 'Seal the room');
-  await expect(lines(kim, 'Kim sealed this room. From here on, only its people can read.')).toBeVisible();
+  await press(kim, 'Turn on end-to-end encryption');
+  await expect(lines(kim, 'Kim turned on end-to-end encryption. Only this room’s members can read new messages.')).toBeVisible();
   await expectFine(kim, 'sealed');
   await press(kim, 'Close details');
   await row(ola, 'Book club').click();
@@ -230,7 +230,7 @@ test('an owner seals a room of before; when all replicas add a reader, people go
   await expect(kim.getByRole('alert')).toContainText('The machines are trying to add somebody whom none of you invited.');
   await expect(composer(kim)).toHaveCount(0);
   await expectFine(kim, 'reader');
-  await press(kim, 'Go on in a new room');
+  await press(kim, 'Continue in a new room');
   await expect(composer(kim)).toHaveValue('chapter eleven');
   await composer(kim).press('Enter');
   await expect(row(ola, 'Book club (2)')).toContainText('Kim: chapter eleven');

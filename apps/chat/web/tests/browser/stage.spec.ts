@@ -89,7 +89,7 @@ test('a line is replayed in a frame, and a leader’s death plays although nobod
   await expect(says(page)).toContainText(/Three said “next”: machine\s\d leads\./);
   await expect(page.locator('.now-line')).toContainText(/Machine \d is away/);
   await expect(other.locator('.slot')).toContainText(/Machine \d (stopped answering|was too slow)\./);
-  await button(other, 'See it slowly').click();
+  await button(other, 'Watch the replay').click();
   await expect(head(other)).toContainText('Replay');
   await expectNow(page, /Machine\s\d leads now\./);
   await atNow(page, async () => {
@@ -113,7 +113,7 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await demo.startOver();
   const page = await person(0, 'Mira');
   await post(page, 'Hello.');
-  await button(page, 'See it slowly').click();
+  await button(page, 'Watch the replay').click();
   await expect(head(page)).toContainText('Replay');
   await expectNow(page, 'All four keep the same line.');
 
@@ -144,7 +144,7 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   const other = await person(1, 'Nora');
   // Only who owns the Lobby may delete what all have written.
   await openStage(other);
-  await expect(other.locator('.try')).toContainText('Mira can start over.');
+  await expect(other.locator('.try')).toContainText('Mira can do that.');
   await expect(button(other, 'Start over')).toHaveCount(0);
   // The test takes the time that it needs, and then does not wait.
   const waits = [60, 1];
@@ -154,11 +154,11 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
     return route.continue({ postData: { ...wish, wait_s: waits.shift() } });
   });
   await press(page, 'Start over');
-  await expect(other.locator('.slot')).toContainText(/Mira starts over\sin \d+ s\. All lines and rooms go/);
+  await expect(other.locator('.slot')).toContainText(/Mira resets the demo\sin \d+ s\. All messages and rooms will be deleted/);
   await other.setViewportSize(PHONE);
   await expectAccessible(other);
   await button(other, 'Keep them').click();
-  await expect(page.locator('.slot')).not.toContainText('starts over');
+  await expect(page.locator('.slot')).not.toContainText('resets the demo');
   await post(page, 'Still here.');
 
   await press(page, 'Start over');

@@ -116,7 +116,7 @@ await page.reload();
 await page.locator(`li[data-index="${MESSAGES - 1}"]`).waitFor();
 await measure(browser, page, 'Scrolling up while earlier messages come', () => scroll(page, WAY_UP));
 // All of them are in the page from here on.
-await page.getByRole('button', { name: 'To the first new one' }).click();
+await page.getByRole('button', { name: 'Go to first unread' }).click();
 await page.locator('li[data-index="0"]').waitFor({ timeout: 300_000 });
 await measure(browser, page, `Scrolling through ${MESSAGES} messages`, () => scroll(page, WAY_DOWN));
 await page.locator('.chip').click();

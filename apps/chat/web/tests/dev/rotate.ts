@@ -54,8 +54,8 @@ try {
   await host.act({ kind: 'leave', room: ROOM });
   await openRoom(page, ROOM);
   await title(page).click();
-  await page.getByRole('button', { name: 'Seal the room' }).click();
-  await lines(page, 'sealed this room').waitFor();
+  await page.getByRole('button', { name: 'Turn on end-to-end encryption' }).click();
+  await lines(page, 'turned on end-to-end encryption').waitFor();
   await page.getByRole('button', { name: 'Close details' }).click();
   const rounds: [number, number][] = [];
   for (const [round, guest] of guests.slice(0, ROUNDS).entries()) {

@@ -54,21 +54,21 @@ for (const [what, answer] of Object.entries(UNSIGNED)) {
   test(`an answer ${what} is not believed, and who sent it is named`, async () => {
     const { asker, caught } = page(answer, honest);
     assert.deepEqual(await asker.ask(question), truth.done);
-    assert.deepEqual(caught, ['0: it sent an answer that the machines have not signed']);
+    assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
   });
 }
 
 test('a member that signs another answer for the same block is convicted, whoever hands it on', async () => {
   const { asker, caught } = page(signAnswer(cluster, question, lie, 7, [3]), honest);
   await asker.ask(question);
-  assert.match(caught[1] ?? '', /^3: its own signature stands under another answer .* block 7$/);
+  assert.match(caught[1] ?? '', /^3: it signed a response that contradicts the verified one, for block 7$/);
 });
 
 test('an answer that was true once is not believed, also while the page opens', async () => {
   const { asker, asked, caught } = page(signAnswer(cluster, question, lie, 6), honest);
   assert.deepEqual(await asker.ask(question), truth.done);
   assert.deepEqual(asked, ['0 from 0', '0 from 7', '1 from 7']);
-  assert.deepEqual(caught, ['0: it sent an old answer as a new one']);
+  assert.deepEqual(caught, ['0: it passed off an old response as a new one']);
 });
 
 test('a liar’s own signature for a later block makes no old answer new', async () => {
@@ -120,6 +120,6 @@ test('a member whose older program does not know a question is not convicted by 
   ]) {
     const { asker, caught } = page(handedOn, proven);
     await asker.ask(question).catch(() => undefined);
-    assert.deepEqual(caught, ['0: it sent an answer that the machines have not signed']);
+    assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
   }
 });

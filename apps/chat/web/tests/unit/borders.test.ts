@@ -49,10 +49,10 @@ test('a browser follows from any committee on the way, and never by a name alone
     assert.deepEqual(checkPin(description, store, proven), { kind: 'pinned', committee: proven, isNew: false });
     assert.equal(store.getItem(COMMITTEE), description.committee);
     assert.deepEqual(clientDomain, proven.clientDomain);
-    assert.throws(() => checkPin(description, storeWith(bytes)), /without its proofs/);
+    assert.throws(() => checkPin(description, storeWith(bytes)), /sent no proof/);
   }
   await assert.rejects(provenIn({ committee: description.committee }), CommitteeError);
-  await assert.rejects(provenIn({ ...description, borders: description.borders.slice(0, -1) }), /do not lead/);
+  await assert.rejects(provenIn({ ...description, borders: description.borders.slice(0, -1) }), /could not prove which machines/);
 });
 
 // H20

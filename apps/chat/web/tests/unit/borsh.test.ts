@@ -43,7 +43,7 @@ test('numbers that do not fit are refused', () => {
 test('lengths beyond their bound, early ends, odd booleans, bad UTF-8 and trailing bytes are refused', () => {
   assert.throws(() => new Reader(Uint8Array.of(255, 255, 255, 255)).blob(16), /exceeds its bound/);
   assert.throws(() => new Reader(Uint8Array.of(4, 0, 0, 0, 1)).blob(16), /too early/);
-  assert.throws(() => new Reader(Uint8Array.of(2)).bool(), /no boolean/);
+  assert.throws(() => new Reader(Uint8Array.of(2)).bool(), /not a boolean/);
   assert.throws(() => new Reader(Uint8Array.of(1, 0, 0, 0, 0xff)).string(4), /not UTF-8/);
   assert.throws(() => new Reader(Uint8Array.of(1)).end(), /too many/);
 });

@@ -19,7 +19,6 @@ import { asBefore, letInBy, nextList, overrideList, suspects, withoutUse } from 
 import type { SignedOperation } from '../../src/lib/devices/signed.ts';
 import { DAY_US } from '../../src/lib/devices/votes.ts';
 import { pairOf } from '../../src/lib/sealed/hpke.ts';
-import { unblanked } from '../../src/lib/words.ts';
 import { CheckedLists } from '../../src/state/devices/lists.ts';
 
 type Chain = { name: string; answers: string[]; outcome: string; number: number; keys: object[]; code_uses: object[] };
@@ -218,11 +217,6 @@ test('a machine’s question counts only if it is the one that the event names',
   assert.ok(isVouched(vouched(question), question));
   assert.ok(!isVouched(vouched(question, 9), question));
   assert.ok(!isVouched(vouched(encodeQuestion({ kind: 'entries', room: 'attic', after: 3, before: 5, limit: 1 })), question));
-});
-
-test('a refusal that names nothing still reads as a sentence', () => {
-  assert.equal(unblanked('the key … is no member of the room "…"'), 'this person is no member of this room');
-  assert.equal(unblanked('there is no room "attic"'), 'there is no room "attic"');
 });
 
 test('an imported line shows its nick beside its author, if that could be a name', () => {

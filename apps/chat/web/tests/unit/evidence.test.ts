@@ -103,7 +103,7 @@ test('what does not contradict itself proves nothing', async () => {
 test('what the accused did not sign proves nothing', async () => {
   assert.equal((await checkEvidence(votes(vote('a'), vote('b'), 1), committee)).kind, 'unproven');
   const other = await checkEvidence(votes(vote('a'), vote('b')), makeCluster('other').committee);
-  assert.deepEqual(other, { kind: 'unproven', why: 'a signature in it does not hold' });
+  assert.deepEqual(other, { kind: 'unproven', why: 'one of its signatures is invalid' });
 });
 
 test('bytes that are no evidence prove nothing, and other kinds are said to be unchecked', async () => {

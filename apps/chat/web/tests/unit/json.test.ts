@@ -27,7 +27,7 @@ test('names of the prototype are names like others', () => {
 // Faults: F-M12
 test('what is no JSON is refused', () => {
   for (const text of ['', '{', '[1,]', '{"a"}', '01', '+1', '1 2', '"', '"\n"', 'tru', '{a:1}', "'a'", '[1', '\u00a01', '"\\']) {
-    assert.throws(() => parseJson(text), /no JSON/, text);
+    assert.throws(() => parseJson(text), /invalid JSON/, text);
   }
 });
 

@@ -63,8 +63,8 @@ test('replicas cannot make a direct room or the room of a link with a title a pl
   const sealed = visit();
   assert.deepEqual([sealed.mustBeSealed(directRoom(alice, bob)), sealed.mustBeSealed('lobby')], [true, false]);
   const redeem = (title: string, maker = bob) => sealed.redeeming(signer, 'plans', { inviter: bob, title, maker });
-  await assert.rejects(redeem('Plans'), /do not show the private room/);
-  await assert.rejects(redeem('Plans', ''), /do not show the private room/);
+  await assert.rejects(redeem('Plans'), /private room for this invitation could not be loaded/);
+  await assert.rejects(redeem('Plans', ''), /private room for this invitation could not be loaded/);
   assert.deepEqual(await redeem(''), { previous: NO_ID });
   // A link that is over still leads whoever came by it.
   sealed.marks.set('plans');

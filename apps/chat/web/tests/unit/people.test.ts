@@ -46,9 +46,9 @@ test('a room says who stopped whom, and until when if that has an end', () => {
   const timeUs = new Date(2026, 0, 5, 10).getTime() * 1_000;
   const note = (untilUs: number) =>
     noteOf({ kind: 'change', change: 4, index: 0, author: 'Mira', key: '', name: 'Sam', person: '', timeUs, untilUs });
-  assert.match(note(timeUs + HOUR_US), /^Mira stopped Sam from writing until 11:00/);
+  assert.match(note(timeUs + HOUR_US), /^Mira muted Sam until 11:00/);
   assert.match(note(timeUs + 24 * HOUR_US - 1), /until .+ at /);
-  assert.equal(note(NO_END_US), 'Mira stopped Sam from writing');
+  assert.equal(note(NO_END_US), 'Mira muted Sam');
 });
 
 test('a machine is "yours" for who runs it, and not for its guests', () => {

@@ -264,9 +264,9 @@ test('the committee of the first visit is pinned, and another one is an alarm un
 test('a replica whose words about its committee contradict it is refused', () => {
   const wrong = 'ab'.repeat(32);
   for (const name of ['cluster', 'client_domain', 'replica_domain']) {
-    assert.throws(() => committeeIn(shown(cluster, { [name]: wrong })), /does not belong/);
+    assert.throws(() => committeeIn(shown(cluster, { [name]: wrong })), /does not match/);
   }
-  assert.throws(() => committeeIn(parseJson('{}')), /no committee/);
+  assert.throws(() => committeeIn(parseJson('{}')), /did not say which machines/);
   assert.throws(() => committeeIn(parseJson(`{"committee":"${toHex(cluster.bytes)}00"}`)), /too many/);
   assert.throws(() => makeCluster('small', 3), /too few/);
 });

@@ -34,14 +34,18 @@ const told = (changes: Record<number, Partial<ReplicaStatus>>) => {
 
 test('the chip says in a few words how many agree', () => {
   assert.deepEqual(told({}), ['All agree', '', true]);
-  assert.deepEqual(told({ 2: { reachable: false } }), ['3 of 4 here', '3 of 4', true]);
-  assert.deepEqual(told({ 2: { behaviour: 'mute' } }), ['3 of 4 here', '3 of 4', true]);
+  assert.deepEqual(told({ 2: { reachable: false } }), ['3 of 4 online', '3 of 4', true]);
+  assert.deepEqual(told({ 2: { behaviour: 'mute' } }), ['3 of 4 online', '3 of 4', true]);
   assert.deepEqual(told({ 2: { behaviour: 'equivocate' } }), ['1 machine lies, outvoted', 'Outvoted', true]);
-  assert.deepEqual(told({ 1: { reachable: false }, 2: { reachable: false } }), ['Waiting for a third', 'Waits', false]);
-  assert.deepEqual(told({ 1: { reachable: false }, 2: { behaviour: 'slow' } }), ['Waiting for a third', 'Waits', false]);
+  assert.deepEqual(told({ 1: { reachable: false }, 2: { reachable: false } }), ['Waiting for a third machine', 'Waiting', false]);
+  assert.deepEqual(told({ 1: { reachable: false }, 2: { behaviour: 'slow' } }), [
+    'Waiting for a third machine',
+    'Waiting',
+    false,
+  ]);
   assert.deepEqual(told({ 1: { behaviour: 'slow' }, 2: { behaviour: 'slow' } }), ['2 machines lie', 'Careful', false]);
   const seven = { mode: 'byzantine', n: 7, f: 2, quorum: 5 } as const;
-  assert.equal(trust(all().map(sideOf), seven).words, 'Waiting for a fifth');
+  assert.equal(trust(all().map(sideOf), seven).words, 'Waiting for a fifth machine');
 });
 
 test('outside a demonstration the chip stands only while something is wrong for its reader', () => {
@@ -60,16 +64,25 @@ test('where machines trust each other, nobody promises that a liar is outvoted',
   const sizes = (n: number) => ({ mode: 'federated', n, f: 0, quorum: Math.floor(n / 2) + 1 }) as const;
   const some = (n: number, changes: Record<number, Partial<ReplicaStatus>>) =>
     trust(all(changes).slice(0, n).map(sideOf), sizes(n));
-  assert.deepEqual([some(3, {}).words, some(1, {}).words], ['All agree', 'Here']);
-  assert.equal(some(3, { 1: { reachable: false } }).words, '2 of 3 here');
-  assert.equal(some(3, { 0: { reachable: false }, 1: { reachable: false } }).words, 'Waiting for a second');
+  assert.deepEqual([some(3, {}).words, some(1, {}).words], ['All agree', 'Online']);
+  assert.equal(some(3, { 1: { reachable: false } }).words, '2 of 3 online');
+  assert.equal(some(3, { 0: { reachable: false }, 1: { reachable: false } }).words, 'Waiting for a second machine');
   assert.equal(some(3, { 1: { behaviour: 'equivocate' } }).spoken, 'One machine lies and is believed');
-  assert.equal(bears(sizes(3)), 'They trust each other, and two decide. One may be away. One that lies is believed.');
-  assert.equal(bears(sizes(2)), 'They trust each other, and two decide. None may be away. One that lies is believed.');
-  assert.equal(bears(four), 'Three equal votes decide. One of the four may fail or lie.');
-  assert.equal(worthOf(four, 3, 'your line'), 'Three machines signed your line, so no single one can change it.');
-  assert.doesNotMatch(worthOf(sizes(3), 2, 'this line'), /no single one/);
-  assert.match(worthOf(sizes(3), 2, 'this line'), /one that lies can write in anybody’s name/);
+  assert.equal(
+    bears(sizes(3)),
+    'The machines trust each other, and two must agree on each message. One may be offline. A machine that lies is believed.',
+  );
+  assert.equal(
+    bears(sizes(2)),
+    'The machines trust each other, and two must agree on each message. All must be online. A machine that lies is believed.',
+  );
+  assert.equal(
+    bears(four),
+    'Three machines must agree on each message. The chat keeps working if one of the four fails or lies.',
+  );
+  assert.equal(worthOf(four, 3, 'your message'), 'Three machines signed your line, so no single one can change it.');
+  assert.doesNotMatch(worthOf(sizes(3), 2, 'this message'), /no single one/);
+  assert.match(worthOf(sizes(3), 2, 'this message'), /one that lies can write in anybody’s name/);
 });
 
 test('liars are counted in one and the same words', () => {
@@ -79,14 +92,17 @@ test('liars are counted in one and the same words', () => {
       sizes,
     ).spoken;
   assert.equal(spoken(1, four), 'One machine lies and is outvoted');
-  assert.equal(spoken(2, four), 'Two machines lie and are too many to be outvoted. New lines may wait, or the chat may split');
+  assert.equal(
+    spoken(2, four),
+    'Two machines lie and are too many to be outvoted. New messages may be delayed, or the chat may split',
+  );
   assert.equal(spoken(2, { ...four, mode: 'federated', f: 0 }), 'Two machines lie and are believed');
 });
 
 test('whoever lost its vote, or has a wrong clock, is not counted on', () => {
-  assert.deepEqual(told({ 2: { observer: true } }), ['3 of 4 vote', '3 of 4', true]);
-  assert.deepEqual(told({ 2: { clock_wrong: true } }), ['3 of 4 vote', '3 of 4', true]);
-  assert.deepEqual(told({ 1: { clock_wrong: true }, 2: { observer: true } }), ['Waiting for a third', 'Waits', false]);
+  assert.deepEqual(told({ 2: { observer: true } }), ['3 of 4 voting', '3 of 4', true]);
+  assert.deepEqual(told({ 2: { clock_wrong: true } }), ['3 of 4 voting', '3 of 4', true]);
+  assert.deepEqual(told({ 1: { clock_wrong: true }, 2: { observer: true } }), ['Waiting for a third machine', 'Waiting', false]);
 });
 
 const status = (view: number, changes: Record<number, Partial<ReplicaStatus>> = {}): Status => {
@@ -97,14 +113,14 @@ const status = (view: number, changes: Record<number, Partial<ReplicaStatus>> = 
 test('what happened between two reports is told once, in words', () => {
   const told = (before: Status, now: Status) => happenings(before, now).map(({ text }) => text);
   assert.deepEqual(told(status(0), status(0)), []);
-  assert.deepEqual(told(status(0), status(2)), ['Most machines gave up on machine 0, so machine 2 leads now.']);
+  assert.deepEqual(told(status(0), status(2)), ['The machines chose machine 2 as their new leader, replacing machine 0.']);
   assert.deepEqual(told(status(2), status(0)), [], 'another reporter, which lags');
-  assert.deepEqual(told(status(0), status(0, { 1: { reachable: false } })), ['Machine 1 does not answer any more.']);
+  assert.deepEqual(told(status(0), status(0, { 1: { reachable: false } })), ['Machine 1 stopped responding.']);
   const lying = status(0, { 2: { behaviour: 'equivocate' } });
   assert.deepEqual(told(status(0), lying), ['Machine 2 was told to lie: equivocate.']);
   assert.deepEqual(told(lying, status(0, { 2: { observer: true } })), [
-    'Machine 2 keeps to the rules again.',
-    'Machine 2 has lost its vote for good.',
+    'Machine 2 is honest again.',
+    'Machine 2 has permanently lost its vote.',
   ]);
 });
 

@@ -31,9 +31,11 @@
   }
 </script>
 
-<Dialog title={asking === null ? 'Add a device' : `Is this your new ${nounOf(asking.label)}?`} step={asking?.device ?? ''}>
+<Dialog title={asking === null ? 'Link a new device' : `Is this your new ${nounOf(asking.label)}?`} step={asking?.device ?? ''}>
   {#if asking !== null}
-    <p><bdi>{called(asking)}</bdi> wants to be <bdi>{escapeName(chat.name ?? '')}</bdi>, too. It must show this number:</p>
+    <p>
+      <bdi>{called(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this number:
+    </p>
     <Signs signs={asking.digits} kind="digits" />
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
     <div class="ends">
@@ -48,23 +50,22 @@
       {/if}
     </div>
   {:else if offering.isAnswered}
-    <p role="status">A device has answered. Keep the chat open on both devices until they show a number.</p>
+    <p role="status">A device has entered the code. Keep the chat open on both devices until they show a number.</p>
   {:else}
     <div class="invite">
       {#if isLocal(url)}
         <p class="grow">
-          Open this chat on the other device, at an address that it can reach. Press “I have another device” there, and type this
-          code.
+          Open this chat on the other device, at an address that it can reach. Press “Link this device” there, and type this code.
         </p>
       {:else}
         <div class="grow">
           <p><b>A phone:</b> point its camera here.</p>
-          <p class="terms"><b>A laptop:</b> open {address} there, press “I have another device”, and type this code.</p>
+          <p class="terms"><b>A laptop:</b> open {address} there, press “Link this device”, and type this code.</p>
         </div>
         <Qr url={code === '' ? '' : `${url}/#device=${code}`} label="QR code for the new phone" />
       {/if}
     </div>
     <Signs signs={code} />
-    <p class="t13 dim">Good for ten minutes, and for one device.</p>
+    <p class="t13 dim">The code is valid for ten minutes and links one device.</p>
   {/if}
 </Dialog>

@@ -27,18 +27,18 @@
 {#if came !== null}
   <p class="told" role="status">
     {#if came.by === 'device'}
-      You are <bdi>{name}</bdi> on this {nounOf(labelOf(navigator))}, too.
+      This {nounOf(labelOf(navigator))} is now linked to your account, <bdi>{name}</bdi>.
     {:else}
       Welcome back, <bdi>{name}</bdi>.
       {#if came.outvoted}
-        Somebody had removed this code, so all other devices are removed now.
+        Somebody had removed this recovery code, so all your other devices have been signed out.
       {:else if others.length > 0}
         {others.length === 1 ? `Is your old ${nounOf(others[0]?.label ?? '')} lost?` : 'Is one of your devices lost?'}
         <button class="link" onclick={remove}>Remove it</button>
       {/if}
       {#if devices.lists?.ever.get(came.code)?.label === ''}
-        An older version made this code, so the machines could have named the wrong person. Check your rooms, then make a new
-        code.
+        This code is from an older version, so lying machines could have signed you in to the wrong account. Check your rooms,
+        then make a new code.
       {/if}
     {/if}
     {#if isForgetful}<SafariHint />{/if}

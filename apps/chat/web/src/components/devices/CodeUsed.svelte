@@ -56,7 +56,7 @@
 >
   {#if !isStopped}
     <p>
-      With it, {#if who === ''}your devices were changed{:else}<bdi>{who}</bdi> became
+      The code was used to {#if who === ''}change your linked devices{:else}sign in <bdi>{who}</bdi> as
         <bdi>{escapeName(chat.name ?? '')}</bdi>{/if},
       {fullTime(use?.timeUs ?? 0)}. Not you?
     </p>
@@ -66,7 +66,7 @@
       <button class="btn main" disabled={isBusy} onclick={stop}>Not me, remove it</button>
     </div>
   {:else if !works}
-    <p>The code works no more. What was read with it cannot be taken back.</p>
+    <p>The code no longer works. Whoever used it may keep the messages that they have already read.</p>
     <div class="ends">
       <button class="btn main" onclick={() => (devices.putOff(number), (view.dialog = { kind: 'recovery' }))}>
         Make a new code
@@ -75,17 +75,17 @@
   {:else}
     {#if second !== undefined}
       <p>
-        But the code still works. Press “Not me” on your other device, too (<bdi>{called(second)}</bdi>), and it is dead at once.
-        Otherwise that takes 90 days.
+        But the code still works. Press “Not me” on your other device, too (<bdi>{called(second)}</bdi>), to disable it
+        immediately. Otherwise it works for another 90 days.
       </p>
     {:else}
       <p>
-        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + VOTE_KEPT_US)}, and whoever has it could take your name.
-        Then ask those who look after your rooms to put the name out, and to invite you anew.
+        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + VOTE_KEPT_US)}, and whoever has it could take over your
+        account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
       </p>
     {/if}
     <form onsubmit={end}>
-      <label class="name" for="used-code">Do you have the code, too? Type it, and it is dead at once.</label>
+      <label class="name" for="used-code">Do you have the code, too? Type it to disable it immediately.</label>
       <div class="linkbox">
         <input
           class="field"
@@ -96,7 +96,7 @@
           spellcheck="false"
           required
         />
-        <button class="btn main" disabled={isBusy}>End it</button>
+        <button class="btn main" disabled={isBusy}>Disable code</button>
       </div>
     </form>
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}

@@ -11,10 +11,12 @@
 
 {#if sleeper !== undefined}
   {@const { key } = sleeper}
-  <span class="cut"><bdi>{called(sleeper)}</bdi> was not used since {dayName(devices.usedUs(sleeper))}.</span>
+  <span class="cut"><bdi>{called(sleeper)}</bdi> has not been used since {dayName(devices.usedUs(sleeper))}.</span>
   <button class="link" onclick={() => (view.dialog = { kind: 'remove-device', key })}>Remove it</button>
   <button class="link wide" onclick={() => devices.keepSleeper(key)}>Keep</button>
 {:else if devices.wantsCode}
-  <span>{devices.others.length === 0 ? 'If this device is lost, so is your name.' : 'You have no recovery code yet.'}</span>
-  <button class="link" onclick={() => (view.dialog = { kind: 'recovery' })}>Keep a code</button>
+  <span>
+    {devices.others.length === 0 ? 'If you lose this device, you lose your account.' : 'You have no recovery code yet.'}
+  </span>
+  <button class="link" onclick={() => (view.dialog = { kind: 'recovery' })}>Get a recovery code</button>
 {/if}

@@ -18,7 +18,7 @@
 </script>
 
 <div>
-  <h3 class="sub">Devices</h3>
+  <h3 class="sub">Linked devices</h3>
   <ul class="rows" aria-label="Devices">
     <li>
       <Icon name={iconOf(own)} />
@@ -43,6 +43,6 @@
         </button>
       </li>
     {/each}
-    <Choice icon="plus" words="Add a device" onclick={() => (view.dialog = { kind: 'add-device' })} />
+    <Choice icon="plus" words="Link a new device" onclick={() => (view.dialog = { kind: 'add-device' })} />
   </ul>
 </div>

@@ -54,8 +54,8 @@
   {:else if joining.shown !== null}
     <h1 tabindex="-1" {@attach focus}>Does your other device show the same number?</h1>
     <Signs signs={joining.shown.digits} kind="digits" />
-    <p class="lead">Press “Yes” there, and you are <bdi>{escapeName(joining.shown.name)}</bdi> here, too.</p>
-    <small>Another number? Press “No” there, and nobody gets in.</small>
+    <p class="lead">If it does, press “Yes” there to sign in here as <bdi>{escapeName(joining.shown.name)}</bdi>.</p>
+    <small>If the number is different, press “No” there, and no device is linked.</small>
   {:else if joining.isWaiting}
     <h1 tabindex="-1" {@attach focus}>Waiting for your other device</h1>
     <p class="lead">Keep the chat open there. Both devices will then show a number.</p>
@@ -63,7 +63,8 @@
   {:else if joining.removing?.isAll === true}
     <h1 tabindex="-1" {@attach focus}>Remove all your other devices?</h1>
     <p class="lead">
-      One of your devices removed this code, and it may have been stolen. If you continue, these lose access to your name:
+      This recovery code was removed by one of your devices, which may have been stolen. If you continue, these devices lose
+      access to your account:
       <bdi>{list(joining.removing.devices.map(called))}</bdi>. Any other recovery code is removed, too.
     </p>
     <div class="ways">
@@ -73,8 +74,8 @@
   {:else if joining.removing !== null}
     <h1 tabindex="-1" {@attach focus}>Choose a device to remove</h1>
     <p class="lead">
-      You have reached the limit of {joining.removing.devices.length} devices. The one that you remove loses access to your name, and
-      this browser takes its place.
+      You have reached the limit of {joining.removing.devices.length} devices. The one that you remove loses access to your account,
+      and this browser takes its place.
     </p>
     <ul class="rows" aria-label="Devices">
       {#each joining.removing.devices as one (one.key)}
@@ -92,12 +93,12 @@
     <small><button class="link" onclick={() => joining.stop()}>Cancel</button></small>
   {:else if joining.asking !== ''}
     {@const [now, then] = [escapeName(chat.name ?? ''), escapeName(joining.asking)]}
-    <h1 tabindex="-1" {@attach focus}>Be <bdi>{then}</bdi> here, instead of <bdi>{now}</bdi>?</h1>
+    <h1 tabindex="-1" {@attach focus}>Switch from <bdi>{now}</bdi> to <bdi>{then}</bdi>?</h1>
     <p class="lead">
-      This browser then no longer reads or writes as <bdi>{now}</bdi>, and that name stays taken. Go on only if the code is your
-      own.
+      This browser then no longer reads or writes as <bdi>{now}</bdi>, and that name stays taken. Continue only if the code is
+      your own.
       {#if devices.listed.length <= 1}
-        <b>You have no other device and no recovery code for <bdi>{now}</bdi>, so you may lose that name for good.</b>
+        <b>You have no other device and no recovery code for <bdi>{now}</bdi>, so you may lose that account permanently.</b>
       {/if}
     </p>
     <div class="ways">
@@ -105,10 +106,10 @@
       <button class="btn" onclick={() => go(true)}><span class="cut">I am <bdi>{then}</bdi></span></button>
     </div>
   {:else if way === 'device'}
-    <h1>Bring your name to this device</h1>
+    <h1>Link this device to your account</h1>
     <p class="lead">
-      On your other device, press your picture, then “Add a device”. Type the code that it shows. This chat at another address
-      counts as another device, even in the same browser.
+      On your other device, press your profile picture, then “Link a new device”. Type the code that it shows. Each address of
+      this chat counts as a separate device, even in the same browser.
     </p>
     <StorageWarning isReturning />
     <form onsubmit={submit}>
@@ -124,11 +125,11 @@
         required
         {@attach focus}
       />
-      <button class="btn main" disabled={joining.isBusy}>Go on</button>
+      <button class="btn main" disabled={joining.isBusy}>Continue</button>
     </form>
     {@render answer()}
     <small>
-      <button class="link" onclick={() => devices.turn('code')}>I lost everything</button>
+      <button class="link" onclick={() => devices.turn('code')}>Use a recovery code</button>
       <button class="link" onclick={() => devices.turn(null)}>Back</button>
     </small>
   {:else}
@@ -146,11 +147,11 @@
         required
         onkeydown={(event) => event.key === 'Enter' && submit(event)}
         {@attach focus}></textarea>
-      <button class="btn main" disabled={joining.isBusy}>Get my name back</button>
+      <button class="btn main" disabled={joining.isBusy}>Recover my account</button>
     </form>
     {@render answer()}
     <small>
-      No code? Ask a friend to invite you again, and take a new name.<br />
+      No code? Ask a friend to invite you again, and pick a new name.<br />
       <button class="link" onclick={() => devices.turn(null)}>Back</button>
     </small>
   {/if}

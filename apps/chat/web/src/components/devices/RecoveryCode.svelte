@@ -48,13 +48,13 @@
     </div>
   {:else}
     <Signs signs={code} kind="long" />
-    <p>Lost everything? This brings back your name, your rooms and your messages.</p>
-    <p class="print">Open {home()}, and press “I lost everything”.</p>
-    <p class="screen">Keep it on paper. Anyone who finds it could become you, so it is shown only now.</p>
+    <p>If you lose all your devices, this code restores your account, your rooms and your messages.</p>
+    <p class="print">Open {home()}, and press “Use a recovery code”.</p>
+    <p class="screen">Keep it on paper. Anyone who finds it can take over your account, so it is shown only now.</p>
     {#if isYoung}
       <p class="screen">
         It protects you against a thief only after seven days, because you have more than one device. Until then, anyone who
-        steals one of them can remove this code for good.
+        steals one of them can remove this code permanently.
       </p>
     {/if}
     <p class="screen t13 dim" role="status">

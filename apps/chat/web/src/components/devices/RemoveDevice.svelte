@@ -44,7 +44,7 @@
   </p>
   {#if brought.length > 0}
     <fieldset>
-      <legend>It let these in. Remove them, too?</legend>
+      <legend>These were added from that device. Remove them, too?</legend>
       <ul class="rows">
         {#each brought as one (one.key)}
           <li class="whole">

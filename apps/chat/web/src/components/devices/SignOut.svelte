@@ -34,9 +34,9 @@
     {:else}
       <b>This is your only device, and you have no recovery code.</b> If you sign out,
     {/if}
-    you lose the name <bdi>{name}</bdi> and your private rooms for good.
+    you permanently lose the account <bdi>{name}</bdi> and your private rooms.
   </p>
-  <label class="accept"><input type="checkbox" bind:checked={isAccepted} /> I want to give up this name</label>
+  <label class="accept"><input type="checkbox" bind:checked={isAccepted} /> I want to give up this account</label>
 {:else if devices.others.length === 0}
   <p><b>This is your only device.</b> Make sure that you have your recovery code: it is your only way back in.</p>
 {:else}

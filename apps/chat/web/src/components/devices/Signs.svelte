@@ -4,6 +4,6 @@
   let groups = $derived(signs.match(kind === 'digits' ? /.{1,3}/g : /.{1,4}/g) ?? ['\u00a0']);
 </script>
 
-<p class={['signs', kind]} role="img" aria-label={[...signs].join(' ') || 'The code is on its way'}>
+<p class={['signs', kind]} role="img" aria-label={[...signs].join(' ') || 'Loading the code'}>
   {#each groups as group, at (at)}<span>{group}</span>{/each}
 </p>

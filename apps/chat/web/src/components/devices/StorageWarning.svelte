@@ -19,24 +19,24 @@
 
 {#if key.isStandIn && !isReturning}
   <p class="hint">
-    You were here before, but this browser cannot read your key now. The key is kept: close the browser, and come back. A new name
-    serves only until your old key can be read again.
+    You were here before, but this browser cannot read your key now. The key has not been deleted: restart the browser and try
+    again. If you pick a new name, it only lasts until your old key can be read again.
   </p>
 {:else if !key.isLasting}
   <p class="hint">
-    This window cannot store anything, so closing it loses your name. Open the chat in an ordinary window, and allow cookies for
-    it.
+    This window cannot store anything, so you lose your account when you close it. Open the chat in an ordinary window, and allow
+    cookies for it.
   </p>
 {:else if lost !== '' && !isReturning}
   <p class="hint">
-    You were <bdi>{lost}</bdi> here, but this browser has deleted your key. Get your name back from another device, or press “I lost
-    everything” and use your recovery code. Without either, you need a new name.
+    You were <bdi>{lost}</bdi> here, but this browser has deleted your key. Link this device from another one, or press “Use a recovery
+    code” and use your recovery code. Without either, you need a new name.
   </p>
 {:else if isForgetful || mayBePrivate}
   <p class="hint">
     {#if mayBePrivate}
       {#if arrival.isSeat}This link works only once.{/if}
-      In a private window, your name is lost when you close it: use an ordinary window.
+      In a private window, you lose your account when you close it. Use an ordinary window.
     {/if}
     <SafariHint />
   </p>

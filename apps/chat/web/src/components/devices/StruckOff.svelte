@@ -43,24 +43,24 @@
 
   async function undo() {
     const wanted = wish;
-    said = (await changeList(chat, () => wanted)) || 'Press the same on one of your other devices.';
+    said = (await changeList(chat, () => wanted)) || 'Now press “That was not me” on one of your other devices, too.';
   }
 </script>
 
 <h1>This device was removed</h1>
 <p class="lead">
   {#if by?.isCode === true}Your recovery code{:else}<bdi>{called(by ?? { label: '' })}</bdi>{/if} removed it
-  {fullTime(own?.struck?.timeUs ?? 0)}. It no longer reads or writes as <bdi>{name}</bdi>. Nothing was deleted here.
+  {fullTime(own?.struck?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Nothing was deleted here.
   {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
 </p>
 <div class="ways">
-  <button class="btn" onclick={() => devices.turn('device')}>I have another device</button>
-  <button class="btn" onclick={() => devices.turn('code')}>I have my recovery code</button>
+  <button class="btn" onclick={() => devices.turn('device')}>Link this device</button>
+  <button class="btn" onclick={() => devices.turn('code')}>Use a recovery code</button>
   {#if canUndo}<button class="btn" aria-describedby="about-undo" onclick={undo}>That was not me</button>{/if}
 </div>
 <p class="answer" role="status">{escapeName(said)}</p>
 {#if canUndo}
   <small id="about-undo">
-    If two of your devices say “That was not me”, these alone stay: <bdi>{list(staying.map(called))}</bdi>.
+    If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(staying.map(called))}</bdi>.
   </small>
 {/if}

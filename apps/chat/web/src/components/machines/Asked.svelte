@@ -20,7 +20,7 @@
 {#if asked !== undefined}
   {@const { id } = asked}
   <span>A change of machines needs your approval.</span>
-  <button class="link" onclick={() => (view.dialog = { kind: 'change', id })}>Look</button>
+  <button class="link" onclick={() => (view.dialog = { kind: 'change', id })}>Review</button>
 {:else}
   {@render children?.()}
 {/if}

@@ -13,8 +13,8 @@
 
   const ERASE =
     'The disk of a machine that has left should be erased, but not yet: its directory may hold its owner’s only chat key, ' +
-    'and browser keys only work at its address. Everyone who used it must first add a device elsewhere or save a recovery code, ' +
-    'or they will lose their name.';
+    'and browser keys only work at its address. Everyone who used it must first link a device at another address or save a recovery code, ' +
+    'or they will lose their account.';
 
   let last = $derived(committee.past.slice(-1).find(({ timeUs }) => Date.now() * 1_000 - Number(timeUs) < NEWS_US));
   let came = $derived(
@@ -32,15 +32,17 @@
 {#if following.fork !== null}
   {@const { committee: ended, signedBoth } = following.fork}
   <p class="t13 about bad">
-    Two different changes of the machines are both signed, so more keys lie than can be outvoted. These signed both:
+    Two conflicting changes to the list of machines were both signed, so more machines are lying than can be outvoted. These
+    machines signed both:
     {signedBoth.map((id) => within(cluster.nameOf(placeIn(committee, ended, id)))).join(', ')}. Ask the owners which machines are
     theirs.
   </p>
 {:else if following.hasLeft}
   <p class="t13 about">
     The machine that serves this page has left the chat. Your browser keeps your key for this address only, so
-    <b>you will lose your name and your private rooms when the machine is switched off</b>, unless you have another device or a
-    recovery code. Open your profile now to add a device or save a code, then continue at another machine{pages.length > 0
+    <b>you will lose your account and your private rooms when the machine is switched off</b>, unless you have another device or a
+    recovery code. Open your profile now to link a device or save a recovery code, then continue at another machine{pages.length >
+    0
       ? ':'
       : '.'}
     {#each pages as { id, url } (id)}<br /><a href={url} target="_blank" rel="noreferrer">{cluster.nameOf(id)}</a>{/each}

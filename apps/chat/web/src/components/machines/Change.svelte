@@ -43,7 +43,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
   let delay = $derived(open === undefined ? '' : changes.delayOf(open));
   let isWanted = $derived(change !== undefined && !change.approvedBy.includes(cluster.me) && delay === '');
   let title = $derived(
-    change !== undefined ? `${titleOfChange(chat, change)}?` : id === '' ? 'Find another machine' : 'The machines',
+    change !== undefined ? `${titleOfChange(chat, change)}?` : id === '' ? 'Replace a machine' : 'The machines',
   );
 
   if (chat.isShut) {
@@ -83,18 +83,18 @@ cp committee.toml chat/config/ && outvote start --home chat`;
     <p class="t13 dim">
       {delay !== ''
         ? `The change has enough approvals. ${delay}`
-        : `After the ${ordinal(committee.quorum)} yes it happens by itself. No message is lost.`}
+        : `The change happens automatically after the ${ordinal(committee.quorum)} approval. No messages are lost.`}
     </p>
     {#if change.leave.length > 0}
       <p class="t13">
         People who use the chat at the address of {change.leave.map((id) => within(cluster.nameOf(id))).join(' or ')}
-        <b>will lose their name</b> when it is switched off or erased, and so may its owner. They must first add a device at another
-        machine or save a recovery code.
+        <b>will lose their account</b> when it is switched off or erased, and so may its owner. They must first link a device at another
+        machine’s address or save a recovery code.
       </p>
     {/if}
     {#if isWanted && !changes.isOwner}
       <p class="t13">
-        This machine’s owner says yes here, or on the machine with
+        This machine’s owner can approve the change here, or on the machine with
         <code>outvote committee {part === null ? `approve ${escapeName(id.slice(0, 8))}` : `replace ${leave} PART`}</code>.
       </p>
     {/if}
@@ -103,13 +103,14 @@ cp committee.toml chat/config/ && outvote start --home chat`;
       <div class="ends">
         <button class="btn" onclick={() => view.dismiss()}>Not now</button>
         <button class="btn main" disabled={isBusy} onclick={agree}>
-          {change.come.length > 0 ? 'Yes, the same code' : 'Yes'}
+          {change.come.length > 0 ? 'Yes, the same code' : 'Approve'}
         </button>
       </div>
     {/if}
   {:else if id === ''}
     <p>
-      Ask a friend whose computer is always on to take over from {within(cluster.nameOf(leave))}. Send these steps, and the file.
+      Ask a friend whose computer is always on to take over from {within(cluster.nameOf(leave))}. Send them these steps and the
+      file.
     </p>
     <pre class="t12 steps">{STEPS}</pre>
     <div class="ends">
@@ -118,9 +119,11 @@ cp committee.toml chat/config/ && outvote start --home chat`;
         <Icon name={isCopied ? 'check' : 'copy'} />Copy the steps
       </button>
     </div>
-    <input class="field" aria-label="What the first step printed" placeholder="What the first step printed" bind:value={pasted} />
-    <p class="t13" role="status">{pasted === '' ? '' : 'That is not all of it. It has two keys and an address.'}</p>
+    <input class="field" aria-label="Output of the first step" placeholder="Output of the first step" bind:value={pasted} />
+    <p class="t13" role="status">
+      {pasted === '' ? '' : 'This is incomplete. Paste the whole output, with two keys and an address.'}
+    </p>
   {:else}
-    <p>Your machine knows of no such change now.</p>
+    <p>This change was not found. It may have finished or expired.</p>
   {/if}
 </Dialog>

@@ -27,7 +27,7 @@
   let { mode } = $derived(change);
 
   function wordOf(id: number): string {
-    const open = id === cluster.me ? 'your turn' : cluster.sides[id] === 'away' ? 'away' : 'not yet';
+    const open = id === cluster.me ? 'your turn' : cluster.sides[id] === 'away' ? 'offline' : 'not yet';
     return change.approvedBy.includes(id) ? 'yes' : open;
   }
 </script>
@@ -41,12 +41,12 @@
   </figure>
 {/snippet}
 
-<div class="swap">{@render machines('Now', now)}<Icon name="next" />{@render machines('Then', then)}</div>
+<div class="swap">{@render machines('Now', now)}<Icon name="next" />{@render machines('Afterwards', then)}</div>
 {#if mode !== committee.mode || then.length !== committee.n}
-  <p>Now: {bears(committee)}<br />Then: {bears({ mode, n: then.length, ...sizes(mode, then.length) })}</p>
+  <p>Now: {bears(committee)}<br />Afterwards: {bears({ mode, n: then.length, ...sizes(mode, then.length) })}</p>
 {/if}
 {#each change.come as { name, code }, at (at)}
-  <p>Ask {escapeName(name) || 'its owner'}: does the new machine show this?</p>
+  <p>Ask {escapeName(name) || 'its owner'}: does the new machine show this code?</p>
   <Signs signs={code} />
 {/each}
 <Yeses needed={committee.quorum} words={now.map(({ name }, id) => ({ name, word: wordOf(id) }))} />

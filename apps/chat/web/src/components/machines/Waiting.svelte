@@ -7,7 +7,7 @@
   import { Replicas } from '../../lib/replicas.ts';
   import { keysOf, textIn } from '../../lib/verify/attestation.ts';
   import type { Committee } from '../../lib/verify/committee.ts';
-  import { capital } from '../../lib/words.ts';
+  import { plural } from '../../lib/words.ts';
   import Signs from '../devices/Signs.svelte';
   import Hello from '../Hello.svelte';
   import Yeses from './Yeses.svelte';
@@ -55,11 +55,14 @@
 </script>
 
 <Hello>
-  <h1>This machine waits to be let in</h1>
-  <p class="lead">Read this code out to those who run the chat’s machines.</p>
+  <h1>This machine is waiting for approval</h1>
+  <p class="lead">Read this code out to the people who run the chat’s machines.</p>
   <Signs signs={code} />
   {#if change === undefined}
-    <small>None of them has proposed it yet: send one what <code>outvote init</code> printed. Leave it switched on.</small>
+    <small>
+      Nobody has proposed adding this machine yet. Send one of them the output of <code>outvote init</code>, and leave this
+      machine switched on.
+    </small>
   {:else}
     {@const { approvedBy } = change}
     <Yeses
@@ -68,7 +71,7 @@
     />
     <small role="status">
       It has copied {Math.min(100, count(field(reportOf(change, status), 'copied_percent')) ?? 0)}% of the chat.
-      {missing > 0 ? `${capital(missing)} more yes, and it joins by itself.` : delayOf(change, status)}
+      {missing > 0 ? `It joins automatically after ${plural(missing, 'more approval')}.` : delayOf(change, status)}
       Leave it switched on.
     </small>
   {/if}

@@ -5,7 +5,7 @@
   let { words, needed }: { words: { name: string; word: string }[]; needed: number } = $props();
 </script>
 
-<ul class="votes" aria-label="{capital(needed)} must say yes">
+<ul class="votes" aria-label="{capital(needed)} must approve">
   {#each words as { name, word }, id (id)}
     <li data-vote={word}>
       <svg class={word === 'yes' ? 'ok' : 'dim'} width="18" height="18" viewBox="0 0 18 18" aria-hidden="true">

@@ -14,7 +14,7 @@
   <button class="link wide" onclick={() => ownKey.answer(null)}>Yes</button>
   <button class="link wide" onclick={() => ownKey.answer('copied')}>No</button>
 {:else}
-  <span class="desk">Then somebody has a copy of it. Add another device, and remove this one.</span>
-  <span class="phone">It was copied. Replace it.</span>
+  <span class="desk">Then somebody has copied this device’s key. Link another device, and remove this one.</span>
+  <span class="phone">Its key was copied. Replace this device.</span>
   <button class="link" onclick={() => (ownKey.answer(null), (view.dialog = { kind: 'profile' }))}>Your devices</button>
 {/if}

@@ -29,8 +29,10 @@
       ? 'The machines are lying about somebody’s name.'
       : 'The machines are trying to add somebody whom none of you invited.'}
   </b>
-  <p>Nothing more is sent to this room. In a new room, only you {count > 1 ? number(count) : ''} can read.</p>
-  <button class="btn small" disabled={isBusy} onclick={goOn}>Go on in a new room</button>
+  <p>
+    For your safety, sending to this room is blocked. Continue in a new room that only you {count > 1 ? number(count) : ''} can read.
+  </p>
+  <button class="btn small" disabled={isBusy} onclick={goOn}>Continue in a new room</button>
   {#if trouble !== ''}<p>{escapeName(trouble)}</p>{/if}
 </div>
 

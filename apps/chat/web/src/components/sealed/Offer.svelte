@@ -27,11 +27,11 @@
 {:else}
   {#if trouble === ''}
     <span class="desk">
-      {list(names)} could read this room, too: their {names.length === 1 ? 'machine keeps' : 'machines keep'} it.
+      {list(names)} could read this room, too: it is stored unencrypted on their {names.length === 1 ? 'machine' : 'machines'}.
     </span>
     <span class="phone">{list(names)} could read this.</span>
   {:else}
     <span>{escapeName(trouble)}</span>
   {/if}
-  <button class="link" disabled={isBusy} onclick={seal}>Seal it</button>
+  <button class="link" disabled={isBusy} onclick={seal}>Encrypt it</button>
 {/if}

@@ -34,7 +34,7 @@
     const maker = sealed?.checked.rotations[(number ?? 0) - 1]?.person;
     return maker === undefined
       ? ''
-      : `Key ${number}, made by ${chat.people.shown(maker) || 'a former member'}, did not open here. The others are asked for it.`;
+      : `This device could not decrypt room key ${number}, made by ${chat.people.shown(maker) || 'a former member'}. It has asked the other members for the key.`;
   });
 
   async function seal() {
@@ -59,18 +59,20 @@
     </p>
   {/if}
   {#if digits !== ''}
-    <button class="link" aria-expanded={isAsked} onclick={() => (isAsked = !isAsked)}>Check who reads</button>
+    <button class="link" aria-expanded={isAsked} onclick={() => (isAsked = !isAsked)}>View safety number</button>
     {#if isAsked}
       <p class="digits"><span aria-hidden="true">{digits}</span><span class="sr">{[...digits].join(' ')}</span></p>
       <p>
-        Compare these digits with the others, face to face or by telephone. If they are the same, the machines show you all the
-        same readers. They change with the room’s key: when somebody comes or goes, and every week.
+        Compare this safety number with the other members, in person or by phone. If it matches, you all see the same list of
+        people who can read this room. The number changes when somebody joins or leaves, and every week.
       </p>
       {#if missing !== ''}<p>{missing}</p>{/if}
     {/if}
   {:else if !chat.sealed.mustBeSealed(room)}
-    <p>Whoever runs one of the machines could read this room, too.</p>
-    {#if chat.sealed.canSeal(room)}<button class="link" disabled={isBusy} onclick={seal}>Seal the room</button>{/if}
+    <p>This room is not encrypted. Whoever runs one of the machines could read this room, too.</p>
+    {#if chat.sealed.canSeal(room)}<button class="link" disabled={isBusy} onclick={seal}>
+        Turn on end-to-end encryption
+      </button>{/if}
     {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
   {/if}
 </div>

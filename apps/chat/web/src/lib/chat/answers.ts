@@ -33,7 +33,7 @@ const role = (reader: Reader): Role => oneOf(ROLES, reader);
 export function oneOf<T>(values: readonly T[], reader: Reader): T {
   const value = values[reader.u8()];
   if (value === undefined) {
-    throw new BorshError('this answer needs a newer version of the page');
+    throw new BorshError('this data needs a newer version of the app. Reload the page');
   }
   return value;
 }
@@ -46,7 +46,7 @@ export function read<T>(answer: Uint8Array, forms: Record<number, (reader: Reade
   const reader = new Reader(answer);
   const form = forms[reader.u8()];
   if (form === undefined) {
-    throw new BorshError('this answer needs a newer version of the page');
+    throw new BorshError('this data needs a newer version of the app. Reload the page');
   }
   return form(reader);
 }

@@ -15,9 +15,9 @@ export type IssuedInvitation = {
 
 const OVER = new Map([
   ['used-up', 'is used up'],
-  ['expired', 'has run out'],
+  ['expired', 'has expired'],
   ['withdrawn', 'was withdrawn'],
-  ['unknown', 'is not known here'],
+  ['unknown', 'is not valid in this chat'],
 ]);
 
 /**

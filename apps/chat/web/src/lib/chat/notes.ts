@@ -20,17 +20,17 @@ export function noteOf(item: ChangeItem | RenamingItem): string {
     case 2:
       return `${who} invited ${whom}`;
     case 3:
-      return `${who} put ${whom} out of the room`;
+      return `${who} removed ${whom} from the room`;
     case 4:
-      return untilUs === 0 ? `${who} lets ${whom} write again` : `${who} stopped ${whom} from writing${until(untilUs, timeUs)}`;
+      return untilUs === 0 ? `${who} unmuted ${whom}` : `${who} muted ${whom}${until(untilUs, timeUs)}`;
     case 5:
-      return untilUs === 0 ? `${who} lets ${whom} come back` : `${who} put ${whom} out of the room${until(untilUs, timeUs)}`;
+      return untilUs === 0 ? `${who} unbanned ${whom}` : `${who} banned ${whom} from the room${until(untilUs, timeUs)}`;
     case 6:
-      return `${whom} is a member like others now`;
+      return `${whom} is now a regular member`;
     case 7:
       return `${who} made ${whom} a moderator`;
     case SEALING:
-      return `${who} sealed this room. From here on, only its people can read.`;
+      return `${who} turned on end-to-end encryption. Only this room’s members can read new messages.`;
     default:
       return `${who} made ${whom} an owner`;
   }

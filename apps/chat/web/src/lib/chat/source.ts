@@ -270,7 +270,7 @@ export class Source {
     );
     const [listed] = await this.opener.list([info]);
     if (listed === undefined) {
-      throw new Error('the machines show this room as that of other people');
+      throw new Error('the machines list the wrong people for this conversation');
     }
     return listed;
   }
@@ -346,7 +346,7 @@ export class Source {
       from = next;
     }
     if (toHex(hasher.digest()) !== file) {
-      throw new Error('its author stored another file than the one that the message names');
+      throw new Error('the file does not match its message. Ask the sender to send it again');
     }
     return concat(...parts);
   }

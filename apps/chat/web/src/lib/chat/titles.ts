@@ -12,7 +12,7 @@ export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, loo
 
 /** Returns the default title of a room that was never renamed. */
 export function plainTitle(name: string): string {
-  return name === LOBBY ? 'Lobby' : isDrawn(name) ? 'Closed room' : name;
+  return name === LOBBY ? 'Lobby' : isDrawn(name) ? 'Private room' : name;
 }
 
 /**
@@ -53,6 +53,6 @@ export function previewOf(content: Content, author: string): string {
       return who === '' ? `Sent ${what}` : `${who} sent ${what}`;
     }
     default:
-      return `${who || 'Somebody'} wrote something`;
+      return `${who || 'Somebody'} sent a message`;
   }
 }

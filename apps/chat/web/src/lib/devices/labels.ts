@@ -35,5 +35,5 @@ export function nounOf(label: string): 'phone' | 'tablet' | 'device' {
 
 /** Returns the display name of a device or recovery code, for use at the start of a sentence. */
 export function called({ isCode, label }: { isCode?: boolean; label: string }): string {
-  return isCode === true ? 'A recovery code' : escapeName(label) || 'A device without a name';
+  return isCode === true ? 'A recovery code' : escapeName(label) || 'An unnamed device';
 }

@@ -10,11 +10,11 @@ import { after, awake, firstStanding, hasVote, keysOf, type Known, listedIn, typ
 export type { Known };
 
 const WHY = {
-  'other-person': 'the machines show the devices of somebody else',
-  older: 'the machines show older devices than they did before',
-  unsigned: 'the machines show a list of devices that nobody signed',
-  refused: 'the machines show a list of devices that they had to refuse',
-  'false-key': 'the machines show an encryption key that its device did not set',
+  'other-person': 'the machines sent the device list of the wrong person',
+  older: 'the machines sent an outdated device list',
+  unsigned: 'the machines sent a device list without a valid signature',
+  refused: 'the machines sent a device list that they should have rejected',
+  'false-key': 'the machines sent a forged encryption key for a device',
 };
 
 /**

@@ -58,7 +58,7 @@ function read(reader: Reader): Note {
     case 2:
       return { kind: 'draft', room, text: reader.string(2 * MOST_BYTES), reply: reader.option(() => Number(reader.u64())) };
     default:
-      throw new BorshError('this note needs a newer version of the page');
+      throw new BorshError('this note needs a newer version of the app');
   }
 }
 

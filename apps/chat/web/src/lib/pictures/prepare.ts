@@ -20,7 +20,7 @@ export type Prepared = Ready & { mayTellPlace: boolean };
  */
 export async function prepare(file: File): Promise<Prepared> {
   if (file.size === 0) {
-    throw new Error('it is empty');
+    throw new Error('the file is empty');
   }
   const kind = mediaOf(new Uint8Array(await file.slice(0, 64).arrayBuffer()));
   if (kind !== null || (file.type.startsWith('image/') && file.type !== 'image/svg+xml')) {
@@ -48,7 +48,7 @@ async function preparePicture(file: File, kind: string | null): Promise<Prepared
     return prepared(file.name, drawn, false);
   }
   const [bytes, media] = [bare?.bytes ?? original, kind ?? 'application/octet-stream'];
-  mustFit(bytes.length, isMoving ? '. A picture that moves is not made smaller' : '. This browser cannot make it smaller');
+  mustFit(bytes.length, isMoving ? '. Animated pictures cannot be compressed' : '. This browser cannot compress it');
   const isShown = isPicture(media) && Math.max(width, height) <= MOST_STATED_SIDE;
   const mayTellPlace = bare === null && (!isMoving || hasCameraNotes(bytes));
   return prepared(file.name, { bytes, media, width: isShown ? width : 0, height: isShown ? height : 0 }, mayTellPlace);
@@ -56,7 +56,7 @@ async function preparePicture(file: File, kind: string | null): Promise<Prepared
 
 function mustFit(size: number, more = ''): void {
   if (size > MOST_FILE_BYTES) {
-    throw new Error(`${sizeOf(size)} are too many: a file may have ${sizeOf(MOST_FILE_BYTES)}${more}`);
+    throw new Error(`the file is too large (${sizeOf(size)}). The limit is ${sizeOf(MOST_FILE_BYTES)}${more}`);
   }
 }
 

@@ -27,7 +27,7 @@ export function allowance(width: number, height: number): { scale: number; mostB
 function sheet(width: number, height: number): CanvasRenderingContext2D {
   const context = Object.assign(document.createElement('canvas'), { width, height }).getContext('2d');
   if (context === null) {
-    throw new Error('this browser draws no pictures now');
+    throw new Error('this browser could not process the picture. Reload the page and try again');
   }
   return context;
 }

@@ -52,7 +52,7 @@ const key = (reader: Reader) => toHex(reader.fixed(32));
 function begin(answer: Uint8Array, kind: number): Reader {
   const reader = new Reader(answer);
   if (reader.u8() !== kind) {
-    throw new BorshError('this answer needs a newer version of the page');
+    throw new BorshError('this data needs a newer version of the app. Reload the page');
   }
   return reader;
 }

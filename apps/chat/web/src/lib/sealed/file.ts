@@ -18,7 +18,7 @@ export function paddedSize(bytes: number): number {
 /** Pads and encrypts a file. `key` must be random and never reused. */
 export async function sealFile(key: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
   if (bytes.length > MOST_SEALED_FILE_BYTES) {
-    throw new Error('it is a few bytes too large for this room');
+    throw new Error('the file is slightly too large for an encrypted room');
   }
   return encrypt(key, concat(bytes, new Uint8Array(paddedSize(bytes.length) - bytes.length)));
 }
@@ -26,7 +26,7 @@ export async function sealFile(key: Uint8Array, bytes: Uint8Array): Promise<Uint
 export async function openFile(key: Uint8Array, sealed: Uint8Array, size: number): Promise<Uint8Array> {
   const plain = await decrypt(key, sealed);
   if (plain === null || plain.length < size) {
-    throw new Error('its author stored another file than the one that the message names');
+    throw new Error('the file does not match its message. Ask the sender to send it again');
   }
   return plain.slice(0, size);
 }

@@ -77,7 +77,7 @@ export async function newPair(): Promise<Pair> {
       }
     }
   }
-  throw new Error('this browser cannot encrypt');
+  throw new Error('this browser does not support encryption. Update it, or use another browser');
 }
 
 /** Encrypts to a public key and returns `enc ‖ ciphertext`, or `null` if the key is unusable. */

@@ -23,7 +23,7 @@ export async function checkBlock(proof: BlockProof, committee: Committee, most =
     throw new ReceiptError(`a proof has between 1 and ${most} headers`);
   }
   if (!headers.every(isBounded)) {
-    throw new ReceiptError('a header breaks the bounds of headers');
+    throw new ReceiptError('a header exceeds the size limits');
   }
   const ids = headers.map(headerId);
   headers.forEach((header, at) => {
@@ -38,7 +38,7 @@ export async function checkBlock(proof: BlockProof, committee: Committee, most =
   });
   const id = headerId(last);
   if (last.sequence === 0n) {
-    throw new ReceiptError('nobody can commit block 0: the first one is 1');
+    throw new ReceiptError('block 0 cannot be committed, because blocks start at 1');
   }
   // Require exactly a quorum, so that a proof cannot carry a surplus signature that need not be
   // valid.

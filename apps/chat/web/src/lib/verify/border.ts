@@ -64,7 +64,7 @@ export function readBorder(bytes: Uint8Array): BlockProof {
  */
 async function checkChange({ control, timeUs }: Header, committee: Committee): Promise<Change> {
   const reader = new Reader(control ?? new Uint8Array(1));
-  need(reader.u8() === CHANGE_OF_MEMBERS, 'the block carries no change of the members');
+  need(reader.u8() === CHANGE_OF_MEMBERS, 'the block contains no membership change');
   const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MOST_MEMBERS, () => reader.u16())];
   const come = reader.list(MOST_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
   const [approvals, consents] = [reader.list(MOST_MEMBERS, readSigned), reader.list(MOST_MEMBERS, () => reader.fixed(64))];
@@ -108,9 +108,9 @@ function atOnce({ mode, n, f, quorum }: Committee): number {
 function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Committee {
   const { leave, come } = change;
   const areMembers = leave.every((place, at) => place > (leave[at - 1] ?? -1) && place < ended.n);
-  need(areMembers, 'those who leave are not members in ascending order');
+  need(areMembers, 'the departing replicas are not members listed in ascending order');
   const used = new Set([ended, ...ended.past.map(({ committee }) => committee)].flatMap(({ members }) => keysOf(members)));
-  need(!keysOf(come).some((key) => used.has(key)), 'a key that was a member’s comes back');
+  need(!keysOf(come).some((key) => used.has(key)), 'a former member’s key is reused');
   const salt = digest(utf8('outvote/border'), ended.digest, id);
   if (areEqual(ended.bytes.subarray(0, 8), RULES_MARK) && new DataView(ended.bytes.slice(8, 10).buffer).getUint16(0) > 1) {
     salt.set(ended.bytes.subarray(0, 10));
@@ -126,7 +126,10 @@ function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Commi
   );
   const next = decodeCommittee(concat(head, new Writer().list(membersAfter(ended, change), writeMember).bytes(), ended.cluster));
   need(leave.length + come.length > 0 || next.mode !== ended.mode, 'the change changes nothing');
-  need(leave.length <= atOnce(ended) && (come.length <= atOnce(next) || ended.n === 1), 'too many leave or come at once');
+  need(
+    leave.length <= atOnce(ended) && (come.length <= atOnce(next) || ended.n === 1),
+    'too many replicas leave or join at once',
+  );
   return next;
 }
 
@@ -138,7 +141,10 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
       batches.length === 0 && BigInt(leader) === view % BigInt(ended.n) && (at === 0 || control === null),
   );
   need(areEmpty, 'the proof’s headers do not lead from a change over empty blocks to the certified block');
-  need(border.sequence > (ended.past.at(-1)?.sequence ?? 0n), 'the border does not lie above the one before');
+  need(
+    border.sequence > (ended.past.at(-1)?.sequence ?? 0n),
+    'the epoch’s final block does not come after that of the previous epoch',
+  );
   const [id, signers] = [headerId(border), proof.commits.map(({ replica }) => replica)];
   const next = committeeAfter(ended, await checkChange(border, ended), id);
   return { ...next, past: [...ended.past, { committee: ended, sequence: border.sequence, timeUs: border.timeUs, id, signers }] };
@@ -150,7 +156,7 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
  */
 export async function followBorders(first: Uint8Array, proofs: readonly BlockProof[]): Promise<Committee> {
   let committee = decodeCommittee(first);
-  need(committee.epoch === 0n, 'a later committee is believed only with the proofs from the first one on');
+  need(committee.epoch === 0n, 'a later committee needs a proof for every change since the first committee');
   try {
     for (const proof of proofs) {
       committee = await cross(committee, proof);

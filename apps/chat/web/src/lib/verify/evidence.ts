@@ -97,7 +97,7 @@ async function compare(one: Half, two: Half, committee: Committee): Promise<Evid
     one.sequence === two.sequence &&
     one.kind === two.kind;
   if (!isOneSlot || areEqual(one.digest, two.digest)) {
-    return { kind: 'unproven', why: 'its two halves do not contradict each other' };
+    return { kind: 'unproven', why: 'its two statements do not contradict each other' };
   }
   const member = committee.members[one.signer];
   const verdicts = await Promise.all(
@@ -107,7 +107,7 @@ async function compare(one: Half, two: Half, committee: Committee): Promise<Evid
     }),
   );
   if (!verdicts.every((holds) => holds)) {
-    return { kind: 'unproven', why: 'a signature in it does not hold' };
+    return { kind: 'unproven', why: 'one of its signatures is invalid' };
   }
   const { signer: accused, view, sequence } = one;
   return { kind: 'proven', accused, rule: RULES[one.kind] ?? '', view, sequence };

@@ -56,7 +56,7 @@ export type Receipt = {
  */
 function object(value: Json, what: string, names: readonly string[]): JsonObject {
   if (value === null || typeof value !== 'object' || Array.isArray(value)) {
-    throw new ReceiptError(`${what} is no object`);
+    throw new ReceiptError(`${what} is not an object`);
   }
   const unknown = Object.keys(value).find((name) => !names.includes(name));
   const missing = names.find((name) => !Object.hasOwn(value, name));
@@ -68,7 +68,7 @@ function object(value: Json, what: string, names: readonly string[]): JsonObject
 
 function list<T>(value: Json | undefined, what: string, read: (item: Json) => T): T[] {
   if (!Array.isArray(value)) {
-    throw new ReceiptError(`${what} is no list`);
+    throw new ReceiptError(`${what} is not a list`);
   }
   return value.map(read);
 }
@@ -83,7 +83,7 @@ function hex(value: Json | undefined, what: string, length?: number): Uint8Array
 
 function integer(value: Json | undefined, what: string, bits: number): bigint {
   if (typeof value !== 'bigint' || value < 0n || value >= 1n << BigInt(bits)) {
-    throw new ReceiptError(`${what} is no whole number of ${bits} bits`);
+    throw new ReceiptError(`${what} is not a whole number of ${bits} bits`);
   }
   return value;
 }
@@ -102,7 +102,7 @@ function bool(value: Json | undefined, what: string): boolean {
 function string(value: Json | undefined, what: string): string {
   // Reject lone surrogates, because they would be hashed as the replacement character.
   if (typeof value !== 'string' || value !== wellFormed(value)) {
-    throw new ReceiptError(`${what} is no string`);
+    throw new ReceiptError(`${what} is not a string`);
   }
   return value;
 }

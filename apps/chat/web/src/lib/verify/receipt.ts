@@ -57,7 +57,7 @@ export async function verifyReceiptText(text: string, committee: Committee): Pro
   try {
     json = parseJson(text);
   } catch (error) {
-    throw error instanceof JsonError ? new ReceiptError(`this is no receipt: ${error.message}`) : error;
+    throw error instanceof JsonError ? new ReceiptError(`this is not a receipt: ${error.message}`) : error;
   }
   return verifyReceipt(json, committee);
 }
@@ -123,7 +123,7 @@ async function answering({ lineage }: Receipt, known: Committee): Promise<Commit
   const own =
     lineage === null ? first : await (await import('./border.ts')).followBorders(lineage.first, lineage.borders).catch(unproven);
   if (forkOf(own, known) !== null) {
-    throw new ReceiptError('it tells of another change of the members than the one that is known');
+    throw new ReceiptError('its membership change conflicts with the known one');
   }
   return own;
 }
@@ -140,7 +140,7 @@ function judgeOf({ headers }: BlockProof, own: Committee, known: Committee): Com
   const { past } = known.epoch > own.epoch ? known : own;
   const judge = lineageOf(own)[past.filter(({ sequence }) => sequence < (headers[0]?.sequence ?? 0n)).length];
   if (judge === undefined) {
-    throw new ReceiptError('its block lies above the border of the committee that signed it');
+    throw new ReceiptError('its block comes after the final block of the committee that signed it');
   }
   return judge;
 }

@@ -26,11 +26,11 @@ import { Sender } from '../sender.svelte.ts';
 import { NO_CODE, setDevices, troubleOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
 
-const NO_OFFER = 'This code is wrong or has expired. Compare it, or let your other device show a new one.';
-const TAKEN = 'Another device has answered this code. If that was not yours, press “No” on your other device.';
+const NO_OFFER = 'This code is wrong or has expired. Check it, or get a new one on your other device.';
+const TAKEN = 'Another device has already used this code. If that was not yours, press “No” on your other device.';
 const UNPROVEN =
   'This code cannot be verified, so nothing was linked. Your other device probably uses an older version of Outvote: upgrade it, or the machine whose address it opened, and try again. If it is up to date, too many machines are lying.';
-const NOT_ADDED = 'Your other device did not say yes. Let it show a new code.';
+const NOT_ADDED = 'Your other device did not approve the link. Get a new code there, and try again.';
 const FORGED_OWNER =
   'The machines claim that this code belongs to a person who did not make it. Too many of them are lying, so nothing was changed. Tell the people who run them.';
 /**
@@ -158,7 +158,7 @@ export class Joining {
       return null;
     }
     if (person === chat.me) {
-      return `You are ${name} here already.`;
+      return `You are already signed in as ${name}.`;
     }
     this.asking = isSure ? '' : name;
     return isSure ? null : '';
@@ -288,7 +288,7 @@ export class Joining {
       }
       const outvoted = isRevoked(lists, paper);
       if (outvoted && !lists.hasVote(paper, chat.source.nowUs)) {
-        return 'This code was removed, and works no more. Do you have a newer one?';
+        return 'This code was removed and no longer works. Do you have a newer one?';
       }
       const why = this.#hesitate(mine, isSure);
       if (why !== null) {

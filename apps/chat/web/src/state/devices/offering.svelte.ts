@@ -16,9 +16,9 @@ const NO_DEADLINE = 2n ** 64n - 1n;
 
 const EXPIRED = 'This code has expired.';
 const OLDER_PROGRAM =
-  'The new device uses an older version of Outvote, which cannot be linked safely, so it was not added. Upgrade it, or the machine whose address it opened, and try again. If it is up to date, the machines have changed its answer.';
+  'The new device uses an older version of Outvote, which cannot be linked safely, so it was not added. Upgrade it, or the machine whose address it opened, and try again. If it is up to date, the machines have tampered with its response.';
 const FORGED =
-  'The answer was forged or changed on its way, so no device was added. Either somebody else has seen the code, or too many machines are lying.';
+  'The new device’s response was forged or changed on its way, so no device was added. Either somebody else has seen the code, or too many machines are lying.';
 
 export class Offering {
   /** The link code; `''` until the replicas have the offer. */

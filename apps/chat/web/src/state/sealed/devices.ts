@@ -33,7 +33,7 @@ export class Devices {
         ? { keys: [person], devices: [person] }
         : listOf(await this.#checked(this.#chat.lists.of(person, number)), number);
     if (list === undefined) {
-      throw new Behind('the machines do not show all lists of devices');
+      throw new Behind('the machines did not send everybody’s device list. Try again');
     }
     return list;
   };
@@ -93,7 +93,7 @@ export class Devices {
     }
     const isVouched = readers.every((reader, at) => areEqual(reader, NO_KEY) || areEqual(reader, vouched[at] ?? NO_KEY));
     if (!isVouched || seats.some(({ list }, at) => list < (all[at]?.number ?? 0))) {
-      throw new Behind('somebody’s devices have changed');
+      throw new Behind('somebody’s linked devices have just changed. Try again');
     }
   }
 }

@@ -18,7 +18,7 @@ import type { Chat } from '../chat.svelte.ts';
 import type { SendingState } from '../sending.svelte.ts';
 import { Behind, type SealedRoom } from './room.svelte.ts';
 
-const NO_NAME = 'This is no name: it is too long, or has signs that nobody sees.';
+const NO_NAME = 'This name is too long or contains invisible characters. Choose another one.';
 const isTitle = (title: string) => utf8(title).length <= MOST_TITLE_BYTES && !/\p{Cc}/u.test(title);
 
 async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
@@ -74,7 +74,7 @@ async function signed(chat: Chat, room: SealedRoom, operation: Operation): Promi
     await chat.sealed.sealing.rotate(room);
   }
   if (end.kind === 'rejected' && ['key-outdated', 'roster-changed', 'text-not-sealed'].includes(end.code)) {
-    throw new Behind('somebody else was faster. Try again');
+    throw new Behind('somebody else changed the room at the same time. Try again');
   }
   return end;
 }
@@ -87,7 +87,7 @@ async function newest({ sealed }: Chat, room: SealedRoom): Promise<string | null
   const told = sealed.mayBeSealed(room.name) ? await sealed.sealing.look(room) : null;
   if (told === null && sealed.mustBeSealed(room.name)) {
     await sealed.sealing.rotate(room);
-    throw new Behind('the room has a new key');
+    throw new Behind('the room’s encryption key has just changed. Try again');
   }
   return told?.id ?? null;
 }
@@ -181,7 +181,7 @@ export async function goOnInNewRoom(chat: Chat, name: string, without = ''): Pro
   const { sealed, rooms, source, me } = chat;
   const here = await source.people(name).catch((error: unknown) => (error instanceof Refused ? [] : null));
   if (here === null) {
-    return 'The machines do not answer. Try again.';
+    return 'The machines are not responding. Try again.';
   }
   const { seats } = sealed.room(name).checked;
   const others = seats.filter(

@@ -72,7 +72,7 @@ export class OwnKey {
       const end = await this.#chat.order({ kind: 'set-encryption-key', key: own.publicKey, version: version + 1 });
       // If the daily limit on key changes is reached, keep using the old key.
       if (end.kind !== 'agreed' && (end.kind !== 'rejected' || end.code !== 'too-many')) {
-        throw new Error('this device’s key is not set yet');
+        throw new Error('this device’s encryption key is not ready yet. Try again');
       } else if (end.kind !== 'agreed') {
         return;
       }

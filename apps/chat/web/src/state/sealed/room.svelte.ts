@@ -161,7 +161,7 @@ export class SealedRoom {
   async #rotations(after: number, reader: string): Promise<Rotation[]> {
     const rotations = readRotations(await this.#chat.source.ask({ kind: 'rotations', room: this.name, after, reader }));
     if (rotations.length === 0) {
-      throw new Behind('the machines are not up to date');
+      throw new Behind('the machines sent outdated data. Try again');
     }
     return rotations;
   }
@@ -284,7 +284,7 @@ export class SealedRoom {
       const { number, step, readers } = readNextRoster(await source.ask({ kind: 'roster', room: this.name }));
       const before = this.checked;
       if (number !== before.rotations.length) {
-        throw new Behind('somebody else was faster');
+        throw new Behind('somebody else changed the room at the same time. Try again');
       }
       const roster = await nextRoster(before, step, sealed.devices.listOf);
       if (roster.seats.some(({ person, name }) => people.isDisputed(person, name))) {

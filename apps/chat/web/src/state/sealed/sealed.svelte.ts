@@ -250,7 +250,7 @@ export class Sealed implements Opener {
       // Only links to encrypted rooms have a title, so this may be a downgrade. An expired link may
       // still lead to a room that is already known.
       if (title !== '' && room !== '' && !this.isSealed(room)) {
-        throw new Error('the machines do not show the private room that this invitation is for. Try again');
+        throw new Error('the private room for this invitation could not be loaded. Try again');
       }
       return { previous: NO_ID };
     } else if (inviter !== maker) {
@@ -283,7 +283,7 @@ export class Sealed implements Opener {
       await Promise.all(rooms.slice(at, at + ROOMS_AT_ONCE).map(work));
     }
     if (!isWhole) {
-      throw new Error('the machines did not show all rooms. Try again');
+      throw new Error('some rooms could not be loaded. Try again');
     }
   }
 

@@ -58,16 +58,16 @@ export class Sealing implements Sealer {
       if (told === null && !this.#chat.sealed.mustBeSealed(name)) {
         return { content, isFresh };
       } else if (content.length > MOST_CONTENT_BYTES) {
-        throw new Unsendable('it is too long');
+        throw new Unsendable('the message is too long');
       }
       const key = told === null || this.isOutdated(room, told) ? undefined : room.keys.get(told.id);
       if (told === null || key === undefined) {
         await this.rotate(room);
-        throw new Behind('the room has a new key');
+        throw new Behind('the room’s encryption key has just changed. Try again');
       }
       await this.#sayTitleAgain(room, told, content);
       if (!isFresh()) {
-        throw new Behind('the machines answer too slowly');
+        throw new Behind('the machines are responding too slowly');
       }
       return { content: await seal(key, bytesOf(told.id), this.#chat.key, content, random(32)), isFresh };
     });
@@ -119,7 +119,7 @@ export class Sealing implements Sealer {
       await this.#chat.source.room(room.name, 0);
     }
     if ((told?.number ?? 0) !== room.number) {
-      throw new Behind('the machines are not up to date');
+      throw new Behind('the machines sent outdated data. Try again');
     }
     await room.checkOrigin();
     await this.#chat.sealed.devices.recall(room.checked.seats);
@@ -146,10 +146,13 @@ export class Sealing implements Sealer {
     const signature = await signer.sign(rotationBytes(id, header.commitment));
     const end = await sender.send({ kind: 'rotate-key', ...header, readers: digest(...readers), signature, wrapped }).end;
     if (end.kind === 'rejected' && !['roster-changed', 'nonce-reused'].includes(end.code)) {
-      throw new Refused({ code: end.code, message: end.code === 'muted' ? 'you may not write here for now' : end.reason });
+      throw new Refused({
+        code: end.code,
+        message: end.code === 'muted' ? 'a moderator has muted or banned you in this room' : end.reason,
+      });
     } else if (end.kind !== 'agreed') {
       // K5: the new key is discarded, and nothing has been encrypted with it.
-      throw new Behind('somebody else was faster');
+      throw new Behind('somebody else changed the room at the same time. Try again');
     }
     this.#made.add(id);
     await room.look();

@@ -1,0 +1,21 @@
+/** The wording in which the replicas' rejections are shown to users. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describeRejection } from '../../src/lib/rejections.ts';
+
+const describe = (code: string, message: string) => describeRejection({ code, message });
+
+test('rejections that share an error code are told apart by their message', () => {
+  assert.equal(describe('not-a-member', 'the key … is no member of the room "…"'), 'this person is not a member of this room');
+  assert.equal(
+    describe('not-a-member', 'the room "…" is for its members: ask its owner for an invitation'),
+    'you are not a member of this room',
+  );
+  assert.match(describe('too-many', 'that was enough for one day: try again tomorrow'), /^you have reached today’s limit/);
+});
+
+test('any other rejection keeps its message, without the placeholders of a concealed operation', () => {
+  assert.equal(describe('not-allowed', 'only an owner of the room "…" may do that'), 'only an owner of this room may do that');
+  assert.equal(describe('newer-code', 'there is no room "attic"'), 'there is no room "attic"');
+});
