@@ -180,13 +180,21 @@ impl<'e, 'b> ser::Serializer for &'e mut Encoder<'b> {
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Done {
         let mut items = items.into_iter();
         let (min, max) = items.size_hint();
-        let mut collection = if max != Some(0) && is_hash_set::<I>() {
-            self.buffered(true)?
-        } else {
-            self.serialize_seq(max.filter(|max| *max == min))?
-        };
-        items.try_for_each(|item| collection.serialize_element(&item))?;
-        collection.finish()
+        let is_sorted = min > 1 && is_hash_set::<I>();
+        if is_sorted || max != Some(min) {
+            let mut collection = self.buffered(is_sorted)?;
+            items.try_for_each(|item| collection.serialize_element(&item))?;
+            return collection.finish();
+        }
+        // This is the path of `Vec<u8>`, so check the items' size once instead of for each item.
+        self.length(min)?;
+        let start = self.bytes.len();
+        let encoder = self.enter()?;
+        items.try_for_each(|item| item.serialize(&mut *encoder))?;
+        if self.bytes.len() - start < min {
+            return Err(CodecError::ZeroSizedItem);
+        }
+        self.leave()
     }
 
     fn serialize_map(self, length: Option<usize>) -> Result<Collection<'e, 'b>, CodecError> {

@@ -29,6 +29,9 @@
 //! `serde_json::Value`, or the serde attributes `untagged`, `tag`, `flatten` and
 //! `skip_serializing_if`.
 //!
+//! Serde handles a `Vec<u8>` one byte at a time. For fields of many kilobytes, the `serde_bytes`
+//! crate is faster and gives the same encoding.
+//!
 //! # Change a type without losing data
 //!
 //! | Change | Old data stays readable |
