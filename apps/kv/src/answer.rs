@@ -29,7 +29,7 @@ pub enum KvAnswer {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KvError {
     /// The cluster rejected the operation or query. All honest replicas reject it identically.
-    #[error("refused: {message} ({code})")]
+    #[error("the cluster rejected the request: {message} ({code})")]
     Refused {
         /// A stable error code: `malformed`, or the name of the exceeded limit.
         code: String,
@@ -37,7 +37,7 @@ pub enum KvError {
         message: String,
     },
     /// The result cannot be decoded, so the cluster must be running a different application.
-    #[error("the cluster does not run the key-value application: {0}")]
+    #[error("the result cannot be decoded ({0}), so the cluster does not run the key-value application")]
     Foreign(#[from] DecodeError),
 }
 

@@ -30,13 +30,17 @@ pub enum ClusterError {
     #[error("{0}")]
     Committee(String),
     /// A socket or a temporary directory could not be created.
-    #[error("cannot prepare the cluster: {0}; check free ports and the space for temporary files")]
+    #[error(
+        "cannot set up the cluster: {0}; check that ports are free and that the directory is writable and has space"
+    )]
     Io(#[from] std::io::Error),
     /// The operating system's random number generator failed.
-    #[error("no random bytes from the system: {0}")]
+    #[error("the operating system's random number generator failed: {0}")]
     Randomness(String),
     /// The replica does not exist or is not running.
-    #[error("no replica {0} runs here: they are numbered from 0, and `start_replica` starts one again")]
+    #[error(
+        "replica {0} does not exist or is not running; replicas are numbered from 0, and `start_replica` restarts a stopped one"
+    )]
     NoSuchReplica(ReplicaId),
 }
 
@@ -57,11 +61,11 @@ type Configure = Mutex<Box<dyn Fn(&mut NodeConfig) + Send>>;
 #[must_use = "the replicas stop when this is dropped"]
 pub struct Cluster {
     committee: CommitteeFile,
-    places: Vec<LocalReplica>,
+    replicas: Vec<LocalReplica>,
     make: MakeApplication,
     routes: MakeRoutes,
     configure: Configure,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 struct LocalReplica {
@@ -74,15 +78,15 @@ struct LocalReplica {
 impl LocalReplica {
     /// Reserves free ports and creates a new replica directory that uses them.
     fn new(
-        folder: &TempDir,
+        directory: &TempDir,
         index: usize,
         configure: &Configure,
     ) -> Result<(Self, MemberEntry), ClusterError> {
-        let (ports, mut config) = (Ports::take()?, NodeConfig::default());
+        let (ports, mut config) = (Ports::any()?, NodeConfig::default());
         configure.lock().unwrap_or_else(PoisonError::into_inner)(&mut config);
         (config.network.listen, config.network.http) = (ports.links, ports.http);
         let (home, keys) =
-            Home::init(folder.path().join(format!("replica-{index}")), ports.links, ports.http)?;
+            Home::init(directory.path().join(format!("replica-{index}")), ports.links, ports.http)?;
         let member = entry(&keys, ports.links);
         Ok((Self { home, config, running: None, ports }, member))
     }
@@ -186,26 +190,27 @@ impl ClusterBuilder {
 
     async fn start_boxed(self, make: MakeApplication) -> Result<Cluster, ClusterError> {
         Quorum::of(self.mode, self.count).map_err(|error| ClusterError::Committee(error.to_string()))?;
-        let folder = TempDir::with_prefix("outvote-cluster-")?;
-        let (mut places, mut members) = (Vec::new(), Vec::new());
+        let directory = TempDir::with_prefix("outvote-cluster-")?;
+        let (mut replicas, mut members) = (Vec::new(), Vec::new());
         for index in 0..self.count {
-            let (place, member) = LocalReplica::new(&folder, index, &self.configure)?;
+            let (replica, member) = LocalReplica::new(&directory, index, &self.configure)?;
             members.push(member);
-            places.push(place);
+            replicas.push(replica);
         }
         let is_present = |index: &usize| self.absent.iter().all(|id| id.index() != *index);
         let present: Vec<_> = (0..self.count).filter(is_present).map(|index| (index, make())).collect();
         let rules = present.iter().map(|(_, application)| application.newest_rules().unwrap_or(1)).min();
         let salt = marked_salt(salt()?, self.initial_rules.or(rules).unwrap_or(1));
-        let pages: Vec<String> = places.iter().map(|place| place.config.network.http.to_string()).collect();
+        let http_addresses: Vec<String> =
+            replicas.iter().map(|replica| replica.config.network.http.to_string()).collect();
         let committee = CommitteeFile::create_in(self.mode, members, salt, true, self.parameters)
             .map_err(|error| ClusterError::Committee(error.to_string()))?
-            .with_http(pages);
-        for place in &places {
-            std::fs::write(place.home.committee(), committee.to_toml())?;
+            .with_http(http_addresses);
+        for replica in &replicas {
+            std::fs::write(replica.home.committee(), committee.to_toml())?;
         }
         let mut cluster =
-            Cluster { committee, places, make, routes: self.routes, configure: self.configure, folder };
+            Cluster { committee, replicas, make, routes: self.routes, configure: self.configure, directory };
         for (index, application) in present {
             cluster.run(index, application).await?;
         }
@@ -235,16 +240,16 @@ impl Cluster {
     }
 
     async fn run(&mut self, index: usize, application: Box<dyn Application>) -> Result<(), ClusterError> {
-        let place = &mut self.places[index];
+        let replica = &mut self.replicas[index];
         let routes = Arc::clone(&self.routes);
-        let mut node = Node::with_boxed(place.home.clone(), place.config.clone(), application)
+        let mut node = Node::with_boxed(replica.home.clone(), replica.config.clone(), application)
             .routes(move |handle| routes(handle));
         // If listening fails, the node tries to bind the ports itself and reports an error that
         // names the setting.
-        if let Ok(listeners) = place.ports.listen() {
+        if let Ok(listeners) = replica.ports.listen() {
             node = node.listeners(listeners);
         }
-        place.running = Some(node.start().await?);
+        replica.running = Some(node.start().await?);
         Ok(())
     }
 
@@ -257,34 +262,39 @@ impl Cluster {
     }
 
     fn handles(&self) -> impl Iterator<Item = &NodeHandle> {
-        self.places.iter().filter_map(|place| Some(place.running.as_ref()?.handle()))
+        self.replicas.iter().filter_map(|replica| Some(replica.running.as_ref()?.handle()))
     }
 
     /// Returns a running replica's handle, which can propose and approve membership changes.
     #[must_use]
     pub fn handle(&self, id: ReplicaId) -> Option<&NodeHandle> {
-        Some(self.places.get(id.index())?.running.as_ref()?.handle())
+        Some(self.replicas.get(id.index())?.running.as_ref()?.handle())
     }
 
     /// Starts an additional replica with the current committee file. The replica does not vote
-    /// until a membership change adds it. Returns its number, and the description to put in the
-    /// membership change request ([`Wish`](crate::Wish)).
+    /// until a membership change adds it. Returns its number, and the description to put in a
+    /// [`MembershipChangeRequest`](crate::MembershipChangeRequest).
     ///
     /// # Errors
     /// Fails if ports, keys or temporary files cannot be created.
     pub async fn add_machine(&mut self) -> Result<(ReplicaId, Newcomer), ClusterError> {
-        let index = self.places.len();
-        let id =
-            ReplicaId(u16::try_from(index).map_err(|_| ClusterError::Committee("too many machines".into()))?);
-        let (place, MemberEntry { member, address }) =
-            LocalReplica::new(&self.folder, index, &self.configure)?;
+        let index = self.replicas.len();
+        let id = ReplicaId(u16::try_from(index).map_err(|_| {
+            ClusterError::Committee("the cluster has too many replicas to add another".into())
+        })?);
+        let (replica, MemberEntry { member, address }) =
+            LocalReplica::new(&self.directory, index, &self.configure)?;
         let latest = self.handles().max_by_key(|handle| handle.committee().committee.epoch());
         let with_proofs =
             |handle: &NodeHandle| with_lineage(&handle.committee().to_toml(), &handle.lineage());
-        std::fs::write(place.home.committee(), latest.map_or_else(|| self.committee.to_toml(), with_proofs))?;
-        let newcomer = Newcomer { member, address, http: place.ports.http.to_string(), name: String::new() };
-        place.home.note_address(&newcomer.address, &newcomer.http, "")?;
-        self.places.push(place);
+        std::fs::write(
+            replica.home.committee(),
+            latest.map_or_else(|| self.committee.to_toml(), with_proofs),
+        )?;
+        let newcomer =
+            Newcomer { member, address, http: replica.ports.http.to_string(), name: String::new() };
+        replica.home.note_address(&newcomer.address, &newcomer.http, "")?;
+        self.replicas.push(replica);
         self.start_replica(id).await?;
         Ok((id, newcomer))
     }
@@ -304,10 +314,10 @@ impl Cluster {
     /// # Errors
     /// Fails if the replica does not exist.
     pub async fn stop_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
-        let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
-        if let Some(running) = place.running.take() {
+        let replica = self.replicas.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
+        if let Some(running) = replica.running.take() {
             running.stop().await;
-            place.ports.hold();
+            replica.ports.reserve_again();
         }
         Ok(())
     }
@@ -317,10 +327,10 @@ impl Cluster {
     /// # Errors
     /// Fails if the replica does not exist.
     pub async fn kill_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
-        let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
-        if let Some(running) = place.running.take() {
+        let replica = self.replicas.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
+        if let Some(running) = replica.running.take() {
             running.kill().await;
-            place.ports.hold();
+            replica.ports.reserve_again();
         }
         Ok(())
     }
@@ -331,8 +341,8 @@ impl Cluster {
     /// # Errors
     /// Fails if the replica does not exist or its directory is unusable.
     pub async fn start_replica(&mut self, id: ReplicaId) -> Result<(), ClusterError> {
-        let place = self.places.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
-        if place.running.is_none() {
+        let replica = self.replicas.get_mut(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
+        if replica.running.is_none() {
             let application = (self.make)();
             self.run(id.index(), application).await?;
         }
@@ -341,13 +351,13 @@ impl Cluster {
 
     /// Makes a replica lie. `behaviour` is a name that `outvote traitor` accepts, such as `mute`,
     /// `equivocate` or `corrupt-answers`, or `honest` to stop lying. The error for an unknown name
-    /// lists all valid names. Requires the `demo` feature.
+    /// lists all valid names. Requires the `demo` feature: see [`testing`](crate::testing).
     ///
     /// # Errors
     /// Fails if the replica is not running or refuses the behaviour.
     pub fn behave(&self, id: ReplicaId, behaviour: &str) -> Result<(), ClusterError> {
-        let place = self.places.get(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
-        let running = place.running.as_ref().ok_or(ClusterError::NoSuchReplica(id))?;
+        let replica = self.replicas.get(id.index()).ok_or(ClusterError::NoSuchReplica(id))?;
+        let running = replica.running.as_ref().ok_or(ClusterError::NoSuchReplica(id))?;
         running.behave(behaviour).map_err(ClusterError::Committee)
     }
 
@@ -360,25 +370,25 @@ impl Cluster {
     /// Returns the address of a replica's HTTP server.
     #[must_use]
     pub fn http(&self, id: ReplicaId) -> Option<SocketAddr> {
-        self.places.get(id.index()).map(|place| place.config.network.http)
+        self.replicas.get(id.index()).map(|replica| replica.config.network.http)
     }
 
     /// Waits until a replica fails and returns the error. Returns `None` if the replica is not
     /// running.
     pub async fn failure(&mut self, id: ReplicaId) -> Option<NodeError> {
-        Some(self.places.get_mut(id.index())?.running.as_mut()?.failure().await)
+        Some(self.replicas.get_mut(id.index())?.running.as_mut()?.failure().await)
     }
 
     /// Returns the path of a replica's directory, for example so that a test can corrupt its files.
     #[must_use]
     pub fn home(&self, id: ReplicaId) -> Option<PathBuf> {
-        self.places.get(id.index()).map(|place| place.home.root().to_path_buf())
+        self.replicas.get(id.index()).map(|replica| replica.home.root().to_path_buf())
     }
 
     /// Stops all replicas cleanly and deletes their directories.
     pub async fn stop(mut self) {
-        for place in &mut self.places {
-            if let Some(running) = place.running.take() {
+        for replica in &mut self.replicas {
+            if let Some(running) = replica.running.take() {
                 running.stop().await;
             }
         }

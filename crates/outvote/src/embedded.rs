@@ -1,7 +1,7 @@
 //! A single replica that runs inside your program and stores its data in one directory, like an
 //! embedded database.
 
-use crate::cluster::ports::{Ports, bound};
+use crate::cluster::ports::{Ports, bind};
 use crate::cluster::{ClusterError, entry, salt};
 use crate::snapshot::{Snapshot, SnapshotError};
 use outvote_client::{Client, CommitteeFile, SessionKey};
@@ -34,7 +34,7 @@ pub struct Embedded {
     node: RunningNode,
     http: SocketAddr,
     /// Holds an exclusive lock on the directory.
-    _held: File,
+    _lock: File,
 }
 
 impl Embedded {
@@ -60,20 +60,23 @@ impl Embedded {
         make: impl FnOnce(Home) -> Result<Node, NodeError>,
     ) -> Result<Self, ClusterError> {
         let home = Home::new(folder.as_ref());
-        let held =
-            if home.committee().is_file() { lock_folder(home.root())? } else { create_home(home.root())? };
+        let lock = if home.committee().is_file() {
+            lock_directory(home.root())?
+        } else {
+            create_directory(home.root())?
+        };
         let mut committee = load_committee(&home.present_committee())?;
         if committee.committee.members.len() != 1 {
             let n = committee.committee.members.len();
             let home = home.root().display();
             return Err(ClusterError::Committee(format!(
-                "{home} belongs to a member of a cluster of {n}: run it with `Node::open`, or choose another folder"
+                "{home} belongs to a cluster of {n} replicas, but `Embedded` runs only one; open it with `Node::open`, or choose another directory"
             )));
         }
         let node = make(home.clone())?;
         let network = &node.config().network;
         let mut ports =
-            Ports::at(network.listen, network.http).map_err(|source| not_bound(network, source))?;
+            Ports::reserve(network.listen, network.http).map_err(|source| bind_error(network, source))?;
         let (address, http) = (ports.links.to_string(), ports.http);
         if committee.addresses != [address.as_str()] || committee.http != [http.to_string()] {
             // Record the actual addresses in the committee file, where the `outvote` program looks
@@ -82,7 +85,7 @@ impl Embedded {
             home.install(&committee.with_http([http.to_string()]))?;
         }
         let node = node.listeners(ports.listen()?).start().await?;
-        Self { node, http, _held: held }.checked(&home).await
+        Self { node, http, _lock: lock }.ensure_can_vote(&home).await
     }
 
     /// Creates a directory for [`Embedded::open`] that has new keys and continues from a snapshot's
@@ -93,7 +96,7 @@ impl Embedded {
     /// failed call leaves no files behind.
     pub fn create_from(folder: impl AsRef<Path>, snapshot: &Snapshot) -> Result<(), SnapshotError> {
         let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-        let (_, _, made) = Home::make_with(folder.as_ref(), any, any, |home, keys| {
+        let (_, _, created) = Home::make_with(folder.as_ref(), any, any, |home, keys| {
             let (members, parameters) = (vec![entry(keys, any)], Parameters::default());
             let text = snapshot.successor(Mode::Federated, members, false, parameters)?;
             let path = home.committee();
@@ -101,26 +104,26 @@ impl Embedded {
                 .map_err(|source| NodeError::Write { path, source })?;
             snapshot.restore(home)
         })?;
-        made.keep();
+        created.keep();
         Ok(())
     }
 
     /// Stops the replica and fails if it has lost its persisted voting state. Such a replica may
     /// only follow other replicas, and this cluster has no others.
-    async fn checked(mut self, home: &Home) -> Result<Self, ClusterError> {
+    async fn ensure_can_vote(mut self, home: &Home) -> Result<Self, ClusterError> {
         let mut reports = self.node.handle().reports();
-        let has_lost = tokio::select! {
+        let has_lost_voting_state = tokio::select! {
             error = self.node.failure() => Err(error),
-            told = reports.wait_for(|report| report.replicas.iter().any(|own| own.may_vote.is_some())) => {
-                Ok(told.is_ok_and(|report| report.replicas.iter().any(|own| own.observer)))
+            report = reports.wait_for(|report| report.replicas.iter().any(|own| own.may_vote.is_some())) => {
+                Ok(report.is_ok_and(|report| report.replicas.iter().any(|own| own.observer)))
             }
         };
-        let error = match has_lost {
+        let error = match has_lost_voting_state {
             Ok(false) => return Ok(self),
             // There is no other replica from which the lost data could be recovered.
             Ok(true) => ClusterError::Committee(format!(
-                "{} has lost what its replica promised, so it agrees on nothing more, and nothing new was begun over what is left: put the \
-                 latest copy of its folder data/ back. `Node::open` still serves what there is to read",
+                "{} has lost this replica's voting state, so it cannot commit any more blocks. The remaining files were left \
+                 unchanged. Restore its data/ directory from the latest backup, or use `Node::open` to read the remaining data",
                 home.root().display()
             )),
             Err(error) => error.into(),
@@ -164,37 +167,37 @@ impl Embedded {
 }
 
 /// Builds an error that names the address that could not be bound and its configuration key.
-fn not_bound(network: &Network, source: io::Error) -> NodeError {
-    let is_http = bound(network.listen).is_ok();
+fn bind_error(network: &Network, source: io::Error) -> NodeError {
+    let is_http = bind(network.listen).is_ok();
     let (address, key) =
         if is_http { (network.http, "network.http") } else { (network.listen, "network.listen") };
     NodeError::Listen { address, key, source }
 }
 
 /// Atomically creates the replica directory for a committee with one member, and returns its lock.
-fn create_home(folder: &Path) -> Result<File, ClusterError> {
+fn create_directory(folder: &Path) -> Result<File, ClusterError> {
     let (salt, any) = (salt()?, SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
-    let (_, _, made) = Home::make_with(folder, any, any, |home, keys| {
+    let (_, _, created) = Home::make_with(folder, any, any, |home, keys| {
         let members = vec![entry(keys, any)];
         let file = CommitteeFile::create_in(Mode::Federated, members, salt, false, Parameters::default());
         home.install(&file.map_err(|error| NodeError::Committee { path: home.committee(), error })?)
     })?;
-    match made.keep() {
-        Some(held) => Ok(held),
-        None => lock_folder(folder),
+    match created.keep() {
+        Some(lock) => Ok(lock),
+        None => lock_directory(folder),
     }
 }
 
 /// Locks the directory exclusively until the returned file is dropped.
-fn lock_folder(folder: &Path) -> Result<File, ClusterError> {
-    let held = File::open(folder)?;
-    match held.try_lock() {
+fn lock_directory(folder: &Path) -> Result<File, ClusterError> {
+    let lock = File::open(folder)?;
+    match lock.try_lock() {
         Err(TryLockError::WouldBlock) => Err(ClusterError::Committee(format!(
-            "{} is open already: one program at a time runs what is in it",
+            "{} is already in use; stop the other program or `Embedded` that has it open",
             folder.display()
         ))),
         // If the file system cannot lock the directory, the replica's own lock still protects its
         // data.
-        Err(TryLockError::Error(_)) | Ok(()) => Ok(held),
+        Err(TryLockError::Error(_)) | Ok(()) => Ok(lock),
     }
 }

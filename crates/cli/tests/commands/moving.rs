@@ -129,10 +129,10 @@ fn signatures_that_do_not_count_are_named_and_a_quorum_does_without_them() {
     fs::write(stage.path("forged.signed"), hex::encode(forged)).unwrap();
     fs::write(stage.path("cut.signed"), "00ff").unwrap();
     for (file, code, words) in [
-        ("cy.signed", 1, "2 of the 3 members"),
+        ("cy.signed", 1, "2 of the 3 required members"),
         ("old.signed", 1, "replica 1 stopped at block"),
-        ("other.signed", 1, "replica 3 signed for another request"),
-        ("forged.signed", 1, "replica 3 signed another state"),
+        ("other.signed", 1, "replica 3 signed a different snapshot request"),
+        ("forged.signed", 1, "replica 3 signed a different state"),
         ("cut.signed", 2, "cut.signed does not contain a replica's signatures"),
     ] {
         let refused = stage.run(&save(&["cy.signed", file]));
@@ -140,7 +140,7 @@ fn signatures_that_do_not_count_are_named_and_a_quorum_does_without_them() {
         assert!(!stage.path("chat.snapshot").exists());
     }
     let saved = stage.run(&save(&["forged.signed", "cy.signed", "ben.signed"]));
-    assert!(saved.code == 0 && saved.err.contains("replica 3 signed another state"), "{saved:?}");
+    assert!(saved.code == 0 && saved.err.contains("replica 3 signed a different state"), "{saved:?}");
 }
 
 #[test]

@@ -63,7 +63,10 @@ fn a_rotten_disk_costs_one_signature(old: &Demo) {
     let (home, copy) = (old.stage.path("demo/replica-1"), old.stage.path("copy"));
     assert!(Command::new("cp").arg("-r").args([home, copy]).status().unwrap().success());
     let doubled = old.stage.run(&["snapshot", "save", "--home", "demo", "--home", "copy", "-o", "double"]);
-    assert!(doubled.code == 2 && doubled.err.contains("two of these homes are of replica 1"), "{doubled:?}");
+    assert!(
+        doubled.code == 2 && doubled.err.contains("two of these directories belong to replica 1"),
+        "{doubled:?}"
+    );
 }
 
 /// The first of these messages is from before the chat moved, and `new.json` proves the fourth.
@@ -142,7 +145,7 @@ fn what_cannot_be_saved_or_gone_on_from_says_why_and_leaves_nothing() {
         assert!(left.is_empty(), "{left:?}");
     };
     let all: Vec<&String> = homes.iter().collect();
-    refuses(save(&all), "agreed on nothing yet");
+    refuses(save(&all), "has not committed any block yet");
     {
         let running: Vec<Running> = homes.iter().map(|home| Running::start(&stage, home)).collect();
         chat_goes_on(&stage, "net", "ada");
@@ -162,13 +165,13 @@ fn what_cannot_be_saved_or_gone_on_from_says_why_and_leaves_nothing() {
         });
         running.into_iter().for_each(Running::stop);
     }
-    refuses(save(&all[..2]), "2 of the 4 replicas' homes are here, and 3 must sign");
+    refuses(save(&all[..2]), "2 of the 4 replica directories were given, but 3 replicas must sign");
     refuses(save(&all[1..]), "replica 3 lags by");
     refuses(stage.run(&["snapshot", "save", "-o", "file", "--home", "nowhere"]), "nowhere is neither");
     let done = stage.run(&["snapshot", "save", "-o", "good", "--home", "net"]);
     assert!(done.code == 0 && done.out.contains("3 of 4 replicas"), "{done:?}");
     let again = stage.run(&["snapshot", "save", "-o", "good", "--home", "net"]);
-    assert!(again.code == 2 && again.err.contains("is there already"), "{again:?}");
+    assert!(again.code == 2 && again.err.contains("already exists"), "{again:?}");
 
     let good = fs::read(stage.path("good")).unwrap();
     let go_on =
@@ -199,7 +202,7 @@ fn what_cannot_be_saved_or_gone_on_from_says_why_and_leaves_nothing() {
     let made = go_on("good", &["-n", "5"]);
     assert!(made.code == 0, "{made:?}");
     let nothing_new = stage.run(&["snapshot", "save", "-o", "file", "--home", "new"]);
-    refuses(nothing_new, "since it was made from a snapshot");
+    refuses(nothing_new, "since it was created from a snapshot");
     refuses(
         stage.run(&["snapshot", "save", "--home", "net", "-o", "nowhere/file"]),
         "cannot write nowhere/file",

@@ -1,7 +1,7 @@
 //! Lets each member sign a snapshot on its own machine, so that no secret key leaves its replica
 //! directory.
 
-use super::members::{Signer, nothing_new, unsigned_head};
+use super::members::{Signer, no_blocks_error, unsigned_head};
 use super::saving::check_absent;
 use super::{SnapshotError, key_of};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole, Keyring, Verifier};
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Advice for error messages: how to bring all replicas to the same block.
-const LEVEL: &str = "Start the cluster with `outvote start --anyway`, wait until `outvote status` shows all \
+const SYNC_ADVICE: &str = "Start the cluster with `outvote start --anyway`, wait until `outvote status` shows all \
                      replicas at the same block, stop the leader last, and sign again";
 
 /// One member's two signatures for a snapshot. The first certifies the state in which its replica
@@ -54,7 +54,7 @@ impl Consent {
     /// Fails if a later block may have been committed, or if the replica has lost its voting state
     /// and may no longer sign.
     pub fn give(replica: StoppedReplica, successor_key: PublicKey) -> Result<Self, SnapshotError> {
-        let signer = at_rest(replica)?;
+        let signer = idle_signer(replica)?;
         Self::of(&signer.0, &unsigned_head(&signer, successor_key)?.record)
     }
 
@@ -89,7 +89,7 @@ impl Consent {
         let signed = member.sign(vote_of(record, replica)).zip(member.sign(record.approval_of(replica)));
         let (vote, approval) = signed.ok_or_else(|| {
             SnapshotError::NotLevel(format!(
-                "replica {replica} has lost its promises, and signs nothing any more: ask the other members"
+                "replica {replica} has lost its voting state and can no longer sign; ask the other members to sign"
             ))
         })?;
         let (cluster, block) = (record.committee.cluster_id(), record.origin.sequence);
@@ -97,19 +97,22 @@ impl Consent {
     }
 
     /// Returns the reason why this consent is invalid for `record`, or `None` if it is valid.
-    fn fault(&self, record: &HandoverRecord, keyring: &Keyring) -> Option<String> {
+    fn problem(&self, record: &HandoverRecord, keyring: &Keyring) -> Option<String> {
         let (id, last) = (self.replica, record.origin.sequence);
         let vote = keyring.check(&vote_of(record, id), &self.vote);
         let approval = keyring.check(&record.approval_of(id), &self.approval);
         let verifier = Verifier::default();
         if self.cluster != record.committee.cluster_id() {
-            Some(format!("replica {id} signed for another cluster"))
+            Some(format!("replica {id} signed for a different cluster"))
         } else if self.successor_key != record.successor_key {
-            Some(format!("replica {id} signed for another request"))
+            Some(format!("replica {id} signed a different snapshot request"))
         } else if self.block != last {
-            Some(format!("replica {id} stopped at block {}, and this one at block {last}", self.block))
+            Some(format!(
+                "replica {id} stopped at block {}, but this replica stopped at block {last}",
+                self.block
+            ))
         } else if [vote, approval].iter().flatten().filter(|check| verifier.verify_one(check)).count() < 2 {
-            Some(format!("replica {id} signed another state, or its signature was changed on the way"))
+            Some(format!("replica {id} signed a different state, or its signature is corrupt"))
         } else {
             None
         }
@@ -127,42 +130,44 @@ pub(super) fn signed_head(
     let mut head = unsigned_head(signer, successor_key)?;
     let record = &mut head.record;
     let (own, keyring) = (Consent::of(&signer.0, record)?, Keyring::new(record.committee.clone()));
-    let (mut counted, mut faults) = (BTreeMap::from([(own.replica, &own)]), Vec::new());
+    let (mut counted, mut problems) = (BTreeMap::from([(own.replica, &own)]), Vec::new());
     for consent in consents {
-        match consent.fault(record, &keyring) {
-            Some(fault) => faults.push(fault),
+        match consent.problem(record, &keyring) {
+            Some(problem) => problems.push(problem),
             None => drop(counted.insert(consent.replica, consent)),
         }
     }
     let (signed, needed) = (counted.len(), keyring.quorum().quorum());
     if signed < needed {
-        let cure = match faults.is_empty() {
-            true => "Ask more members for `outvote snapshot sign`".into(),
-            false => format!("These do not count: {}. {LEVEL}", faults.join("; ")),
+        let advice = match problems.is_empty() {
+            true => "Ask more members to run `outvote snapshot sign`".into(),
+            false => format!("These signatures are invalid: {}. {SYNC_ADVICE}", problems.join("; ")),
         };
-        let words = format!("{signed} of the {needed} members who are needed have signed. {cure}");
-        return Err(SnapshotError::NotLevel(words));
+        let message = format!("only {signed} of the {needed} required members have signed. {advice}");
+        return Err(SnapshotError::NotLevel(message));
     }
     let all = |part: fn(&Consent) -> Signature| counted.iter().map(|(id, one)| (*id, part(one))).collect();
     record.checkpoint.votes = BoundedVec::truncated(all(|consent| consent.vote));
     record.approvals = BoundedVec::truncated(all(|consent| consent.approval));
-    Ok((head, faults))
+    Ok((head, problems))
 }
 
 /// Returns the replica with its state, provided that it is not locked on a later block that
 /// contains requests. A quorum is locked on every committed block, so consents from a quorum prove
 /// that no request was committed after their block.
-pub(super) fn at_rest(mut replica: StoppedReplica) -> Result<Signer, SnapshotError> {
+pub(super) fn idle_signer(mut replica: StoppedReplica) -> Result<Signer, SnapshotError> {
     let (id, last, lock) = (replica.id(), replica.executed(), replica.certified());
     if last.0 == Sequence(0) {
-        return Err(nothing_new(&[replica]));
+        return Err(no_blocks_error(&[replica]));
     }
     if lock.0 >= last.0 && !replica.is_idle_since(last.1) {
-        let words = format!("replica {id} was stopped while a block was under way. {LEVEL}");
-        return Err(SnapshotError::NotLevel(words));
+        let message =
+            format!("replica {id} was stopped before its latest block was committed. {SYNC_ADVICE}");
+        return Err(SnapshotError::NotLevel(message));
     }
-    let whole = || SnapshotError::NotLevel(format!("replica {id} has no whole state. {LEVEL}"));
-    let state = replica.state()?.ok_or_else(whole)?;
+    let incomplete =
+        || SnapshotError::NotLevel(format!("replica {id} has an incomplete state. {SYNC_ADVICE}"));
+    let state = replica.state()?.ok_or_else(incomplete)?;
     Ok((replica, state))
 }
 

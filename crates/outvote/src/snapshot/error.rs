@@ -30,9 +30,7 @@ pub enum SnapshotError {
         error: outvote_ledger::SnapshotError,
     },
     /// The file cannot be written.
-    #[error(
-        "cannot write {path}: {source}: check that the folder exists, its permissions and the free space"
-    )]
+    #[error("cannot write {path}: {source}; check that the directory exists, is writable and has free space")]
     Write {
         /// The path of the file.
         path: PathBuf,

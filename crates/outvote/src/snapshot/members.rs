@@ -29,7 +29,7 @@ impl Members {
     /// that agree on its state. Fails if they are fewer than a quorum.
     pub(super) fn agreed(mut all: Vec<StoppedReplica>) -> Result<Self, SnapshotError> {
         all.sort_by_key(StoppedReplica::id);
-        let quorum = check_homes(&all)?;
+        let quorum = check_replicas(&all)?;
         let (executed, last) = last_agreed(&all, quorum);
         // A replica that only voted for a block may no longer have it, so take the blocks from any
         // replica that does.
@@ -39,32 +39,33 @@ impl Members {
             replica.go_on_to(last.1)?;
         }
         if last.0 == Sequence(0) {
-            return Err(nothing_new(&all));
+            return Err(no_blocks_error(&all));
         }
-        let is_more = may_be_more(&all, last, quorum);
-        let (mut level, mut apart): (Vec<Signer>, Vec<String>) = (Vec::new(), Vec::new());
+        let may_have_later_block = later_block_possible(&all, last, quorum);
+        let (mut current, mut problems): (Vec<Signer>, Vec<String>) = (Vec::new(), Vec::new());
         for mut replica in all {
             let (id, lag) = (replica.id(), last.0.since(replica.executed().0));
             let state = if replica.executed() == last { replica.state()? } else { None };
             match state {
-                Some(state) => level.push((replica, state)),
-                None if lag == 1 => apart.push(format!("replica {id} lags by 1 block")),
-                None if lag > 0 => apart.push(format!("replica {id} lags by {lag} blocks")),
-                None => apart.push(format!("replica {id} has no whole state")),
+                Some(state) => current.push((replica, state)),
+                None if lag == 1 => problems.push(format!("replica {id} lags by 1 block")),
+                None if lag > 0 => problems.push(format!("replica {id} lags by {lag} blocks")),
+                None => problems.push(format!("replica {id} has an incomplete state")),
             }
         }
         // Among the replicas that reached the last block, a quorum must have the same state root.
-        let roots: Vec<Digest> = level.iter().map(|(_, state)| state.state_root()).collect();
+        let roots: Vec<Digest> = current.iter().map(|(_, state)| state.state_root()).collect();
         let holders = |root: &Digest| roots.iter().filter(|other| *other == root).count();
         let agreed = roots.iter().find(|root| holders(root) >= quorum.quorum()).copied();
-        if is_more {
-            apart.push(format!("a block after {} was under way", last.0));
+        if may_have_later_block {
+            problems.push(format!("a block after {} may have been committed", last.0));
         }
-        let Some(agreed) = agreed.filter(|_| !is_more) else {
-            let apart = if apart.is_empty() { "their states differ".into() } else { apart.join(", ") };
-            return Err(not_level(&apart));
+        let Some(agreed) = agreed.filter(|_| !may_have_later_block) else {
+            let problems =
+                if problems.is_empty() { "their states differ".into() } else { problems.join(", ") };
+            return Err(out_of_sync_error(&problems));
         };
-        let signers = level.into_iter().filter(|(_, state)| state.state_root() == agreed).collect();
+        let signers = current.into_iter().filter(|(_, state)| state.state_root() == agreed).collect();
         Ok(Self { signers, quorum })
     }
 
@@ -73,14 +74,14 @@ impl Members {
         &self.signers
     }
 
-    /// Builds a snapshot's head from `teller`'s data, and has the members sign it. They certify the
+    /// Builds a snapshot's head from `source`'s data, and has the members sign it. They certify the
     /// state, and they authorise the holder of `successor_key` to name the successor cluster.
     pub(super) fn sign(
         &self,
-        teller: &Signer,
+        source: &Signer,
         successor_key: PublicKey,
     ) -> Result<SnapshotHead, SnapshotError> {
-        let mut head = unsigned_head(teller, successor_key)?;
+        let mut head = unsigned_head(source, successor_key)?;
         let record = &mut head.record;
         record.checkpoint.votes = self.votes(|member| member.sign(vote_of(record, member.id())))?;
         record.approvals = self.votes(|member| member.sign(record.approval_of(member.id())))?;
@@ -96,17 +97,17 @@ impl Members {
         let signed = |(member, _): &Signer| Some((member.id(), sign(member)?));
         let votes: Vec<_> = self.signers.iter().filter_map(signed).collect();
         if votes.len() < self.quorum.quorum() {
-            let why = match self.quorum.n() {
+            let message = match self.quorum.n() {
                 1 => {
-                    "this replica is alone and has lost its promises, and perhaps its last blocks with them: put the latest copy of \
-                     its whole folder data/ back"
+                    "the cluster's only replica has lost its voting state, and perhaps its latest blocks; restore its \
+                     whole data/ directory from the latest backup"
                 }
                 _ => {
-                    "some of these replicas have lost their promises and sign nothing any more, and the others are too few: name the \
-                     homes of more replicas"
+                    "too few of these replicas can sign, because some have lost their voting state; pass the \
+                     directories of more replicas"
                 }
             };
-            return Err(SnapshotError::NotLevel(why.into()));
+            return Err(SnapshotError::NotLevel(message.into()));
         }
         Ok(BoundedVec::truncated(votes))
     }
@@ -114,13 +115,13 @@ impl Members {
 
 /// Builds the head of a snapshot of this replica's state, without any signatures.
 pub(super) fn unsigned_head(
-    (teller, state): &Signer,
+    (source, state): &Signer,
     successor_key: PublicKey,
 ) -> Result<SnapshotHead, SnapshotError> {
-    let (header, earlier) = (state.header().clone(), teller.handovers().clone());
+    let (header, earlier) = (state.header().clone(), source.handovers().clone());
     let (sequence, id, state_root) = (header.body.sequence, header.body.id(), state.state_root());
     let record = HandoverRecord {
-        committee: teller.committee().clone(),
+        committee: source.committee().clone(),
         checkpoint: CheckpointCertificate { sequence, id, state_root, votes: BoundedVec::default() },
         origin: origin_of(&earlier).after(&header.body),
         successor_key,
@@ -128,21 +129,25 @@ pub(super) fn unsigned_head(
         salt: [0; 32],
     };
     let buckets = BoundedVec::truncated(state.buckets().to_vec());
-    let name = teller.application()?.unwrap_or_default();
+    let name = source.application()?.unwrap_or_default();
     let application = Blob::new(name.into_bytes()).unwrap_or_default();
     Ok(SnapshotHead { application, record, header, buckets, earlier })
 }
 
 /// Checks that the replicas are distinct members of the same committee and form a quorum.
-fn check_homes(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
-    let Some(first) = all.first() else { return Err(refused("no replica's home is named")) };
+fn check_replicas(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
+    let Some(first) = all.first() else {
+        return Err(refused("no replica directory was given; pass at least one"));
+    };
     if all.iter().any(|other| other.committee() != first.committee()) {
-        return Err(refused("these homes are of different clusters: name those of one"));
+        return Err(refused(
+            "these directories belong to different clusters; pass only the directories of one cluster",
+        ));
     }
-    if let Some(double) = all.windows(2).find(|pair| pair[0].id() == pair[1].id()) {
+    if let Some(duplicates) = all.windows(2).find(|pair| pair[0].id() == pair[1].id()) {
         return Err(refused(format!(
-            "two of these homes are of replica {}: name the one that ran last alone",
-            double[0].id()
+            "two of these directories belong to replica {}; pass only the one that ran most recently",
+            duplicates[0].id()
         )));
     }
     let quorum = first.committee().quorum().map_err(|error| refused(error.to_string()))?;
@@ -151,7 +156,7 @@ fn check_homes(all: &[StoppedReplica]) -> Result<Quorum, SnapshotError> {
         return Ok(quorum);
     }
     Err(refused(format!(
-        "{} of the {} replicas' homes are here, and {needed} must sign: name those of the others as well. Where they are on other machines, begin with `outvote snapshot request`",
+        "only {} of the {} replica directories were given, but {needed} replicas must sign; pass the other directories too. If they are on other machines, start with `outvote snapshot request`",
         all.len(),
         quorum.n()
     )))
@@ -177,29 +182,29 @@ fn last_agreed(all: &[StoppedReplica], quorum: Quorum) -> (Block, Block) {
 
 /// Returns true if requests may have been committed after `last`, given that absent replicas, liars
 /// and replicas that lost their voting state could also have voted for them.
-fn may_be_more(all: &[StoppedReplica], last: Block, quorum: Quorum) -> bool {
+fn later_block_possible(all: &[StoppedReplica], last: Block, quorum: Quorum) -> bool {
     let witnesses = || all.iter().filter(|one| one.votes());
     let holders = witnesses().filter(|one| one.certified().0 >= last.0 && !one.is_idle_since(last.1)).count();
     let absent = quorum.n() - witnesses().count();
     holders > 0 && holders + absent + quorum.f() >= quorum.quorum()
 }
 
-fn refused(words: impl Into<String>) -> SnapshotError {
-    SnapshotError::Refused(words.into())
+fn refused(message: impl Into<String>) -> SnapshotError {
+    SnapshotError::Refused(message.into())
 }
 
-fn not_level(how: &str) -> SnapshotError {
+fn out_of_sync_error(details: &str) -> SnapshotError {
     SnapshotError::NotLevel(format!(
-        "the replicas did not end on the same block: {how}. Start the cluster, wait until `outvote status` shows all of them at the same \
+        "the replicas did not stop at the same block: {details}. Start the cluster, wait until `outvote status` shows all of them at the same \
          block, stop it, and save again"
     ))
 }
 
 /// Returns the error for a cluster that has not committed any block.
-pub(super) fn nothing_new(all: &[StoppedReplica]) -> SnapshotError {
+pub(super) fn no_blocks_error(all: &[StoppedReplica]) -> SnapshotError {
     refused(if all.iter().all(|one| one.handovers().is_empty()) {
-        "this cluster has agreed on nothing yet: there is no state to save"
+        "this cluster has not committed any block yet, so there is no state to save"
     } else {
-        "this cluster has agreed on nothing since it was made from a snapshot: use that one again"
+        "this cluster has not committed any block since it was created from a snapshot; use that snapshot instead"
     })
 }

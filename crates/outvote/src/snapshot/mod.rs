@@ -72,10 +72,10 @@ impl Snapshot {
         make: impl Fn() -> A,
         file: impl AsRef<Path>,
     ) -> Result<Self, SnapshotError> {
-        let saving = SnapshotWriter::begin(file.as_ref())?;
+        let writer = SnapshotWriter::begin(file.as_ref())?;
         let open = |home: &Path| StoppedReplica::open(&Home::new(home), Box::new(make()));
         let replicas = homes.into_iter().map(|home| open(home.as_ref())).collect::<Result<Vec<_>, _>>()?;
-        Ok(saving.run(replicas, |_| ())?.0)
+        Ok(writer.run(replicas, |_| ())?.0)
     }
 
     /// Reads a snapshot's head and verifies the old committee's signatures on it.
@@ -165,7 +165,7 @@ impl Snapshot {
         let shown = home.root().display();
         if !self.led_to(&handovers) {
             return Err(SnapshotError::Refused(format!(
-                "the cluster of {shown} did not begin with {}: name the snapshot that it was made from",
+                "the cluster in {shown} was not created from {}; pass the snapshot that it was created from",
                 self.path.display()
             )));
         }
@@ -192,7 +192,7 @@ impl Snapshot {
         let Some(latest) = handovers.first().filter(is_next) else {
             let path = self.path.display();
             return Err(SnapshotError::Refused(format!(
-                "{path} is not the snapshot that this cluster goes on from"
+                "{path} is not the snapshot that this cluster was created from; pass that snapshot instead"
             )));
         };
         found_homes(homes, committee, snapshot, latest.record.origin, progress).map_err(|error| match error {
@@ -225,7 +225,7 @@ impl Snapshot {
         if key.public_key() != self.head.record.successor_key {
             let path = path.display();
             return Err(SnapshotError::Refused(format!(
-                "{path} belongs to another snapshot: put the one there that was saved with this snapshot, or take it away"
+                "{path} belongs to another snapshot; replace it with the key file that was saved with this snapshot, or move it away"
             )));
         }
         Ok(Some(key))
@@ -241,22 +241,22 @@ fn key_of(snapshot: &Path) -> PathBuf {
 
 /// Opens the snapshot file at `place` and verifies its committee's signatures. `path` is the name
 /// to show in error messages.
-fn read(place: &Path, path: &Path) -> Result<SnapshotReader<BufReader<File>>, SnapshotError> {
-    let unsound = |error| SnapshotError::File { path: path.into(), error };
-    let file = File::open(place).map_err(|error| {
-        SnapshotError::Refused(format!("cannot read {}: {error}: check the path", path.display()))
+fn read(location: &Path, path: &Path) -> Result<SnapshotReader<BufReader<File>>, SnapshotError> {
+    let invalid = |error| SnapshotError::File { path: path.into(), error };
+    let file = File::open(location).map_err(|error| {
+        SnapshotError::Refused(format!("cannot read {}: {error}; check the path", path.display()))
     })?;
-    let reader = SnapshotReader::open(BufReader::new(file)).map_err(unsound)?;
+    let reader = SnapshotReader::open(BufReader::new(file)).map_err(invalid)?;
     match fault_of_head(&Verifier::default(), reader.head()) {
-        Some(what) => Err(unsound(outvote_ledger::SnapshotError::Damaged { what: what.into() })),
+        Some(what) => Err(invalid(outvote_ledger::SnapshotError::Damaged { what: what.into() })),
         None => Ok(reader),
     }
 }
 
 /// Like `read`, but also verifies all key-value pairs.
-fn read_all(place: &Path, path: &Path) -> Result<SnapshotHead, SnapshotError> {
-    let mut snapshot = read(place, path)?;
-    let unsound = |error| SnapshotError::File { path: path.into(), error };
-    while snapshot.next_pairs().map_err(unsound)?.is_some() {}
+fn read_all(location: &Path, path: &Path) -> Result<SnapshotHead, SnapshotError> {
+    let mut snapshot = read(location, path)?;
+    let invalid = |error| SnapshotError::File { path: path.into(), error };
+    while snapshot.next_pairs().map_err(invalid)?.is_some() {}
     Ok(snapshot.head().clone())
 }

@@ -1,6 +1,6 @@
 //! Writes a snapshot file atomically.
 
-use super::consent::{Consent, at_rest, signed_head};
+use super::consent::{Consent, idle_signer, signed_head};
 use super::members::{Members, Signer};
 use super::{Snapshot, SnapshotError, key_of, read_all};
 use outvote_crypto::{KeyFile, KeyPair, KeyRole};
@@ -40,7 +40,7 @@ impl Saving {
         let key = key_of(path);
         if !key.exists() {
             return Err(SnapshotError::Refused(format!(
-                "{} is not there: save under the name that `outvote snapshot request` was given",
+                "{} does not exist; save the snapshot under the file name that you passed to `outvote snapshot request`",
                 key.display()
             )));
         }
@@ -67,19 +67,19 @@ impl Saving {
     ) -> Result<(Snapshot, Vec<(ReplicaId, SnapshotError)>), SnapshotError> {
         let members = Members::agreed(replicas)?;
         let key = KeyPair::generate().map_err(|error| NodeError::Randomness(error.to_string()))?;
-        let mut rotten = Vec::new();
+        let mut corrupt = Vec::new();
         for signer in members.signers() {
             match self.write(&members.sign(signer, key.public_key())?, signer, &mut progress) {
                 Ok(head) => {
                     self.keep(&key)?;
-                    return Ok((Snapshot { path: self.path.clone(), head }, rotten));
+                    return Ok((Snapshot { path: self.path.clone(), head }, corrupt));
                 }
                 Err(error @ SnapshotError::Write { .. }) => return Err(error),
-                Err(error) => rotten.push((signer.0.id(), error)),
+                Err(error) => corrupt.push((signer.0.id(), error)),
             }
         }
-        let last = rotten.pop().map(|(_, error)| error);
-        Err(last.unwrap_or_else(|| SnapshotError::NotLevel("nobody signs".into())))
+        let last = corrupt.pop().map(|(_, error)| error);
+        Err(last.unwrap_or_else(|| SnapshotError::NotLevel("no replica can sign the snapshot".into())))
     }
 
     /// Saves this replica's state with the signatures that other members made on their own
@@ -94,11 +94,11 @@ impl Saving {
         progress: impl FnMut(u64),
     ) -> Result<(Snapshot, Vec<String>), SnapshotError> {
         let key = KeyFile::load(&key_of(&self.path), KeyRole::Client)?.public_key();
-        let signer = at_rest(replica)?;
-        let (head, faults) = signed_head(&signer, key, consents)?;
+        let signer = idle_signer(replica)?;
+        let (head, problems) = signed_head(&signer, key, consents)?;
         let head = self.write(&head, &signer, progress)?;
-        self.draft.finish().and_then(|finished| finished.keep()).map_err(|error| self.unwritten(error))?;
-        Ok((Snapshot { path: self.path.clone(), head }, faults))
+        self.draft.finish().and_then(|finished| finished.keep()).map_err(|error| self.write_error(error))?;
+        Ok((Snapshot { path: self.path.clone(), head }, problems))
     }
 
     /// Deletes the partial file, even if another thread is still writing it.
@@ -113,10 +113,10 @@ impl Saving {
         progress: impl FnMut(u64),
     ) -> Result<SnapshotHead, SnapshotError> {
         let mut file = self.draft.file();
-        file.set_len(0).and_then(|()| file.rewind()).map_err(|error| self.unwritten(error))?;
+        file.set_len(0).and_then(|()| file.rewind()).map_err(|error| self.write_error(error))?;
         let mut to = BufWriter::new(file);
         write_snapshot(&mut to, head, state, progress).map_err(|error| match error {
-            outvote_ledger::SnapshotError::File(source) => self.unwritten(source),
+            outvote_ledger::SnapshotError::File(source) => self.write_error(source),
             error => SnapshotError::File { path: self.path.clone(), error },
         })?;
         // Read the file back to verify it, because the user may delete the replica directories
@@ -127,15 +127,15 @@ impl Saving {
     fn keep(&self, key: &KeyPair) -> Result<(), SnapshotError> {
         let key_file = key_of(&self.path);
         // If the save is cancelled concurrently, either both files remain or neither does.
-        let finished = self.draft.finish().map_err(|error| self.unwritten(error))?;
+        let finished = self.draft.finish().map_err(|error| self.write_error(error))?;
         KeyFile::save(&key_file, KeyRole::Client, key)?;
         finished.keep().map_err(|error| {
             let _ = fs::remove_file(&key_file);
-            self.unwritten(error)
+            self.write_error(error)
         })
     }
 
-    fn unwritten(&self, source: io::Error) -> SnapshotError {
+    fn write_error(&self, source: io::Error) -> SnapshotError {
         SnapshotError::Write { path: self.path.clone(), source }
     }
 }
@@ -144,7 +144,7 @@ pub(super) fn check_absent(path: &Path) -> Result<(), SnapshotError> {
     if path.exists() {
         let path = path.display();
         return Err(SnapshotError::Refused(format!(
-            "{path} is there already: choose another name, or remove it"
+            "{path} already exists; choose another name, or remove it"
         )));
     }
     Ok(())

@@ -92,7 +92,7 @@ async fn a_folder_is_open_once_and_holds_a_cluster_of_one() {
     let place = folder.path().join("counter");
     let counter = Embedded::open(&place, Counter::default()).await.unwrap();
     let second = Embedded::open(&place, Counter::default()).await.unwrap_err();
-    assert!(second.to_string().contains("is open already"), "{second}");
+    assert!(second.to_string().contains("is already in use"), "{second}");
     let report = counter.handle().report();
     assert_eq!((report.mode, report.n, report.f, report.quorum), ("federated", 1, 0, 1));
     counter.stop().await;

@@ -99,7 +99,10 @@ async fn a_replica_that_is_alone_proves_again_what_its_log_has_lost_the_proof_of
     fs::remove_dir_all(home.root().join("data/log")).unwrap();
     let refused = Snapshot::save([home.root()], Counter::default, folder.path().join("2.snapshot"));
     let refused = refused.unwrap_err().to_string();
-    assert!(refused.contains("has lost its promises") && refused.contains("the latest copy"), "{refused}");
+    assert!(
+        refused.contains("has lost its voting state") && refused.contains("the latest backup"),
+        "{refused}"
+    );
 }
 
 /// What is done to the data of a stopped replica; `early` is a copy from long before.

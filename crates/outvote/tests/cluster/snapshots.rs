@@ -97,7 +97,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     };
     let whole = fs::read(&state).unwrap();
     let refused = saved.restore(&home).unwrap_err().to_string();
-    assert!(refused.contains("state.redb is there"), "{refused}");
+    assert!(refused.contains("state.redb already exists"), "{refused}");
 
     // Somebody puts it back from a copy while it is restored.
     fs::rename(&state, &aside).unwrap();
@@ -110,7 +110,7 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     let (committee, origin) = (home.load_committee().unwrap(), home.handovers().unwrap()[0].record.origin);
     let homes = std::slice::from_ref(&home);
     let refused = found_homes(homes, &committee.committee, snapshot, origin, |_| ()).unwrap_err().to_string();
-    assert!(refused.contains("state.redb is there"), "{refused}");
+    assert!(refused.contains("state.redb already exists"), "{refused}");
     assert!(fs::read(&state).unwrap() == whole && left() == ["state.redb"]);
 
     // The snapshot lacks its end, and then a program was killed.
@@ -146,12 +146,12 @@ async fn what_cannot_be_saved_says_why_and_leaves_nothing() {
     for there in ["counter.snapshot", "counter.snapshot.key"] {
         fs::write(small.join(there), "mine").unwrap();
         let text = refused(&file);
-        assert!(text.contains(&format!("{there} is there already")), "{text}");
+        assert!(text.contains(&format!("{there} already exists")), "{text}");
         assert_eq!((fs::read(small.join(there)).unwrap(), names()), (b"mine".to_vec(), 1));
         fs::remove_file(small.join(there)).unwrap();
     }
     let text = refused(&small.join("nowhere/counter.snapshot"));
-    assert!(text.contains("cannot write") && text.contains("check that the folder exists"), "{text}");
+    assert!(text.contains("cannot write") && text.contains("check that the directory exists"), "{text}");
     let counter = Embedded::open(&home, Counter::default()).await.unwrap();
     let text = refused(&file);
     assert!(text.contains("in use by process"), "{text}");
