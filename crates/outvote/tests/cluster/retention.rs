@@ -1,7 +1,8 @@
 //! What is kept is bounded, when the configuration says so.
 
 use crate::support::{Counter, count_up, own, submit, until};
-use outvote::{ClientError, Cluster, ReplicaId, Sequence};
+use crate::typed::Board;
+use outvote::{ClientError, ClientExt, Cluster, Cursor, ReplicaId, Sequence, SubscriptionError};
 use std::path::Path;
 
 const MIB: u64 = 1 << 20;
@@ -49,6 +50,10 @@ async fn the_log_and_the_archive_stay_bounded_and_a_restart_works() {
         }
     };
     assert_eq!(block.header.sequence, oldest);
+    let pruned = client.typed::<Board>().subscribe(Cursor::START).next().await;
+    let is_reported =
+        matches!(pruned, Some(Err(SubscriptionError::Pruned { oldest, .. })) if oldest > Cursor::START);
+    assert!(is_reported, "{pruned:?}");
     // The report may be a tenth of a second late, and a request that was sent again a block more.
     let executed = || own(&cluster, ReplicaId(0)).executed;
     until(&format!("twelve blocks are kept from {oldest} on"), || oldest.0 + 12 <= executed() + 1).await;

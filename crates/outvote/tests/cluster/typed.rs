@@ -12,7 +12,7 @@ use std::time::Duration;
 const POSTS: Table<u64, (PublicKey, String)> = Table::new("posts");
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-enum Command {
+pub(crate) enum Command {
     Post(String),
     Whisper(String),
     PostAndFail,
@@ -21,14 +21,14 @@ enum Command {
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-enum BoardError {
+pub(crate) enum BoardError {
     Failed { index: u64 },
     NotAQuery,
 }
 
 /// Numbers its posts. A query has the same type as a command, and a response the same type as an
 /// output, so a subscription cannot tell them apart by decoding them.
-struct Board;
+pub(crate) struct Board;
 
 fn post_count(state: &impl ReadState) -> u64 {
     POSTS.iter(state).next_back().map_or(0, |(index, _)| index + 1)
