@@ -21,7 +21,7 @@ fn they_name_each_other(stage: &Stage, dials: (&Running, &str), listens: (&Runni
     let expected =
         value(stage, &format!("{}/committee.toml", cluster_of(dials.1)), "link_key", id_of(listens.1));
     let peer = format!("peer={}", id_of(listens.1));
-    dials.0.says(&["WARN", &peer, &shown, &format!("link_key {expected}"), "another cluster"]);
+    dials.0.says(&["WARN", &peer, &shown, &format!("link_key {expected}"), "another replica or cluster"]);
     listens.0.says(&["WARN", "does not recognise this node's link key", "another cluster"]);
 }
 

@@ -132,8 +132,8 @@ fn initial_rules(wanted: Option<NonZeroU16>, identities: &[PublicIdentity]) -> R
     }
 }
 
-/// Warns about replicas with an older program. One such replica keeps the whole cluster on older rules
-/// until all replicas have approved newer ones.
+/// Warns about replicas with an older program. One such replica keeps the whole cluster on older
+/// rules until all replicas have approved newer ones.
 fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
     let newest = identities.iter().map(PublicIdentity::newest_rules).fold(own_rules, u16::max);
     for (id, identity) in
