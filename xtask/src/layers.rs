@@ -36,6 +36,7 @@ const SIM: &str = "outvote-sim";
 const BENCH: &str = "outvote-bench";
 const OUTVOTE: &str = "outvote";
 const CHAT: &str = "outvote-chat";
+const CHAT_CLIENT: &str = "outvote-chat-client";
 const TERMINAL: &str = "outvote-chat-terminal";
 const COMMAND: &str = "outvote-command";
 const OPERATOR: &str = "outvote-operator";
@@ -194,9 +195,16 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM, BENCH, CHAT, KV],
     },
+    // Bots and other programs use it, so it must not depend on the command line.
+    Row {
+        name: CHAT_CLIENT,
+        may_name: &[FSYNC, TYPES, CRYPTO, CLIENT, CLIENT_DIR, CHAT],
+        may_use: None,
+        must_not_reach: &[COMMAND, OUTVOTE, "clap"],
+    },
     Row {
         name: TERMINAL,
-        may_name: &[FSYNC, OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, COMMAND, CHAT],
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, CLIENT_DIR, COMMAND, CHAT, CHAT_CLIENT],
         may_use: None,
         must_not_reach: &[SIM, BENCH],
     },
@@ -281,6 +289,31 @@ pub(crate) const HOUSES: &[House] = &[
             Room { name: "transfer", may_name: &["state", "execution"] },
             Room { name: "snapshot_file", may_name: &["state", "execution", "transfer"] },
             Room { name: "steps", may_name: &["state", "archive", "execution", "transfer"] },
+        ],
+    },
+    House {
+        sources: "apps/chat/client/src/",
+        rooms: &[
+            Room { name: "store", may_name: &[] },
+            Room { name: "session", may_name: &["store"] },
+            Room { name: "e2ee", may_name: &["store", "session"] },
+            Room { name: "send_queue", may_name: &["store", "session", "e2ee"] },
+            Room { name: "rooms", may_name: &["store", "session", "e2ee", "send_queue"] },
+            Room { name: "devices", may_name: &["store", "session", "e2ee", "send_queue"] },
+            Room {
+                name: "client",
+                may_name: &["store", "session", "e2ee", "send_queue", "rooms", "devices"],
+            },
+        ],
+    },
+    House {
+        sources: "apps/chat/terminal/src/",
+        rooms: &[
+            Room { name: "display", may_name: &[] },
+            Room { name: "devices", may_name: &["display"] },
+            Room { name: "import", may_name: &["display"] },
+            Room { name: "commands", may_name: &["display", "devices", "import"] },
+            Room { name: "tui", may_name: &["display", "devices", "commands"] },
         ],
     },
     House {

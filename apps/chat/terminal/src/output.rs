@@ -1,35 +1,35 @@
 //! The output of a command.
 
+use crate::error::CommandError;
 use outvote_chat::ChatAnswer;
-use outvote_command::failure::Failure;
 use outvote_command::output::Output;
 use serde_json::Value;
 
 /// A command's output, both as JSON and as text.
-pub(super) struct Told {
-    pub(super) value: Value,
-    pub(super) words: String,
+pub(crate) struct CommandOutput {
+    pub(crate) value: Value,
+    pub(crate) words: String,
     /// An error to report after printing the output, if the command only partly succeeded.
-    pub(super) failure: Option<Failure>,
+    pub(crate) failure: Option<CommandError>,
 }
 
-impl Told {
-    pub(super) fn new(value: Value, words: impl Into<String>) -> Self {
+impl CommandOutput {
+    pub(crate) fn new(value: Value, words: impl Into<String>) -> Self {
         Self { value, words: words.into(), failure: None }
     }
 
     /// Creates an output with the cluster's response as its JSON and `words` as its text.
-    pub(super) fn of(answer: &ChatAnswer, words: impl Into<String>) -> Result<Self, Failure> {
-        Ok(Self::new(serde_json::to_value(answer).map_err(Failure::failed)?, words))
+    pub(crate) fn of(answer: &ChatAnswer, words: impl Into<String>) -> Result<Self, CommandError> {
+        Ok(Self::new(serde_json::to_value(answer).map_err(CommandError::failed)?, words))
     }
 
-    pub(super) fn print(self, output: Output) -> Result<(), Failure> {
+    pub(crate) fn print(self, output: Output) -> Result<(), CommandError> {
         output.print(&self.value, |_| self.words)?;
         self.failure.map_or(Ok(()), Err)
     }
 }
 
 /// Formats a count with its noun, such as `1 message` or `2 messages`.
-pub(super) fn counted(count: u64, thing: &str) -> String {
+pub(crate) fn counted(count: u64, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }

@@ -1,16 +1,16 @@
 //! Describes the outcomes of operations that earlier commands left pending.
 
-use crate::show::receipt_command;
+use crate::error::CommandError;
 use outvote::Outcome;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens};
-use outvote_command::failure::Failure;
+use outvote_crypto::shell::shell_word;
 
 /// How many characters of a message are quoted to identify it.
 const BEGINNING: usize = 40;
 
 /// Describes the outcome of an operation from the outbox, in one line.
-pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
+pub(crate) fn describe_outbox_outcome(operation: &[u8], outcome: Option<&Outcome>) -> String {
     let what = what(operation);
     match outcome {
         Some(Outcome::Committed(committed)) => {
@@ -26,11 +26,14 @@ pub(super) fn in_words(operation: &[u8], outcome: Option<&Outcome>) -> String {
 }
 
 /// Describes the outcome of an operation that was queued for encryption.
-pub(super) fn of_unsent(operation: &ChatOperation, outcome: Result<ChatAnswer, Failure>) -> String {
+pub(crate) fn describe_queue_outcome(
+    operation: &ChatOperation,
+    outcome: Result<ChatAnswer, CommandError>,
+) -> String {
     let what = what(&operation.encode());
     match outcome {
         Ok(answer) => sent(&what, Some(answer)),
-        Err(failure) if failure.refusal().is_some() => {
+        Err(failure) if failure.rejection_reason().is_some() => {
             format!("{what} had waited and was {}", escape(&failure.to_string()))
         }
         Err(failure) => format!("{what} had waited and is not sent: {}", escape(&failure.to_string())),
@@ -85,4 +88,9 @@ fn beginning(text: &str) -> String {
     let shown: String = line.chars().take(BEGINNING).collect();
     let rest = if shown.len() < text.len() { "..." } else { "" };
     format!("\"{}{rest}\"", escape(&shown))
+}
+
+/// Formats the command that fetches a message's receipt. That command also works in private rooms.
+pub(crate) fn receipt_command(room: &str, index: u64) -> String {
+    format!("`outvote chat show {} {index} --receipt FILE`", shell_word(room))
 }

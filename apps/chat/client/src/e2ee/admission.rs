@@ -1,38 +1,37 @@
-//! Letting somebody into an encrypted room, and sharing its history with them.
+//! Admits a person to an encrypted room, and shares its history with them.
 
-use super::Device;
-use super::send::Sent;
-use super::share::Recipients;
-use super::write::Look;
-use crate::speaker::Speaker;
+use super::device::Device;
+use super::encrypt::KeyState;
+use super::key_sharing::Recipients;
+use crate::error::Error;
+use crate::session::{ChatSession, Sent};
 use outvote_chat::sealed::{FROM_NOW_ON, Seal};
 use outvote_chat::{ChatAnswer, ChatOperation};
-use outvote_command::failure::Failure;
 use outvote_types::PublicKey;
 
 impl Device {
     /// Admits a person and rotates the key at once, so that they find the title. With
     /// `has_history` they get every key that this device has, even if they are a member already.
-    pub(super) async fn admit(
+    pub(crate) async fn admit(
         &self,
-        speaker: &Speaker,
-        look: Look,
+        session: &ChatSession,
+        state: KeyState,
         person: PublicKey,
         has_history: bool,
-    ) -> Result<Sent, Failure> {
-        let Seal { room, id: previous, first_key, .. } = look.seal;
+    ) -> Result<Sent, Error> {
+        let Seal { room, id: previous, first_key, .. } = state.seal;
         self.fetch_lists([person].into()).await?;
         let (list, first_key) =
             (self.lists(&person).number(), if has_history { first_key } else { FROM_NOW_ON });
         let operation = ChatOperation::Admit { room: room.clone(), previous, person, list, first_key };
-        let sent = speaker.submit(Some(&self.keys), &operation).await?;
-        let checked = self.look_to_seal(speaker, &room).await?.checked;
-        if has_history && self.share(speaker, &room, Recipients::Member(person)).await? == 0 {
+        let sent = session.submit(Some(&self.keys), &operation).await?;
+        let checked = self.prepare_key(session, &room).await?.checked;
+        if has_history && self.share(session, &room, Recipients::Member(person)).await? == 0 {
             // A device can request the keys that its roster entry covers, but no older ones.
             if checked.roster().seat(&person).is_some_and(|seat| seat.first_key > first_key) {
-                return Err(Failure::usage(
+                return Err(Error::invalid_input(
                     "the history was not shared, because none of this member's devices supports encrypted rooms yet. Ask \
-                     them to update and open the chat, then run this command again",
+                     them to update and open the chat, then invite them again",
                 ));
             }
         }

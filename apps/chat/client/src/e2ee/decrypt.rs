@@ -1,70 +1,60 @@
-//! Decrypts and authenticates entries. Everything that commands read passes through this module.
+//! Decrypts and authenticates entries. Everything that a session reads passes through this module.
 
-use super::Device;
-use super::keyring::KeptRoom;
-use crate::told::counted;
+use super::device::Device;
+use crate::error::Error;
+use crate::notice::Notice;
+use crate::session::Reader;
+use crate::store::RoomRecord;
 use outvote_chat::sealed::{Opened, SEALED_NOTE, Sealed, Secret, TitleLine, is_drawn_name};
+use outvote_chat::view::is_about_another;
 use outvote_chat::{EntryView, FIRST_NOTE, RoomSummary};
-use outvote_command::failure::Failure;
-use outvote_command::output::note;
-use outvote_types::PublicKey;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::PoisonError;
+use outvote_types::{PublicKey, Sequence};
+use std::collections::BTreeSet;
 
 /// Placeholder content that clients do not display: a reaction without a target message.
-pub(crate) const NOTHING: [u8; 1] = [2];
-/// The maximum number of salts that one command remembers for replay detection.
+pub(crate) const HIDDEN_CONTENT: [u8; 1] = [2];
+/// The maximum number of salts that one session remembers for replay detection.
 const SALTS_MAX: usize = 1 << 20;
-
-/// The state that a command accumulates while decrypting.
-#[derive(Default)]
-pub(crate) struct Met {
-    /// The lowest index of a valid entry with each salt. A later entry with the same salt is a
-    /// replay.
-    salts: BTreeMap<[u8; 32], u64>,
-    /// The warnings that have already been printed.
-    told: BTreeSet<String>,
-    /// The rooms in which the replicas have shown a false name.
-    pub(super) misnamed: BTreeSet<String>,
-}
 
 impl Device {
     /// Decrypts entries. An entry that cannot be decrypted or authenticated gets placeholder
     /// content, which is not displayed.
-    pub(crate) async fn open(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Failure> {
-        let mut entries = self.open_with_notes(room, entries).await?;
+    pub(crate) async fn decrypt(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Error> {
+        let mut entries = self.decrypt_with_notes(room, entries).await?;
         self.correct_names(room, &mut entries);
-        if self.keyring.is_sealed(room) {
+        if self.keyring.is_encrypted(room) {
             // Hide titles, notebook notes, and the remains of deleted entries that referred to
             // another message.
-            let is_unseen = |entry: &&mut EntryView| matches!(entry.content[..], [5..=7, ..]);
-            entries.iter_mut().filter(is_unseen).for_each(|entry| entry.content = NOTHING.into());
+            let is_hidden = |entry: &&mut EntryView| matches!(entry.content[..], [5..=7, ..]);
+            entries.iter_mut().filter(is_hidden).for_each(|entry| entry.content = HIDDEN_CONTENT.into());
         }
         Ok(entries)
     }
 
-    /// Like `open`, but keeps the notebook's notes.
-    pub(super) async fn open_with_notes(
+    /// Like `decrypt`, but keeps the notebook's notes.
+    pub(crate) async fn decrypt_with_notes(
         &self,
         room: &str,
         entries: Vec<EntryView>,
-    ) -> Result<Vec<EntryView>, Failure> {
-        let is_telling =
+    ) -> Result<Vec<EntryView>, Error> {
+        let looks_encrypted =
             |entry: &EntryView| Sealed::is_kind_of(&entry.content) || entry.content == [SEALED_NOTE];
-        if self.keyring.is_public(room) || !self.keyring.is_sealed(room) && !entries.iter().any(is_telling) {
+        if self.keyring.is_public(room)
+            || !self.keyring.is_encrypted(room) && !entries.iter().any(looks_encrypted)
+        {
             return Ok(entries);
         }
-        let lacks_names = self.keyring.room(room, KeptRoom::lacks_names);
-        if lacks_names || self.is_any_unknown(room, &entries) || !self.keyring.is_sealed(room) {
+        let lacks_names = self.keyring.room(room, RoomRecord::lacks_names);
+        if lacks_names || self.is_any_unknown(room, &entries) || !self.keyring.is_encrypted(room) {
             for seal in self.seals(&[room]).await?.0 {
                 self.catch_up_to_read(&seal).await?;
             }
         }
-        if !self.keyring.is_sealed(room) {
+        if !self.keyring.is_encrypted(room) {
             return Ok(entries);
         }
-        self.tell_of_unread(room, &entries);
-        self.open_known(room, entries).await
+        self.report_missing_keys(room, &entries);
+        self.decrypt_with_known_keys(room, entries).await
     }
 
     fn is_any_unknown(&self, room: &str, entries: &[EntryView]) -> bool {
@@ -76,18 +66,29 @@ impl Device {
         lines.any(lacks)
     }
 
+    /// Returns true if a stored entry is a message that this user is entitled to read, but whose
+    /// key has not reached this device or has not been verified yet.
+    pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
+        let Some(line) = Sealed::read(&stored.content).filter(|_| !is_about_another(stored)) else {
+            return false;
+        };
+        let first_key = self.keyring.room(room, |data| data.progress.first_key);
+        let is_missing = |number| number >= first_key && self.secret(room, &line).is_none();
+        self.keyring.is_encrypted(room) && self.checked(room).number_of(&line.rotation).is_none_or(is_missing)
+    }
+
     /// Derives the secret that decrypts one entry, if this device has the room key.
     pub(crate) fn secret(&self, room: &str, line: &Sealed<'_>) -> Option<Secret> {
-        Some(self.keyring.room(room, |kept| kept.key(&line.rotation))?.secret_of(line))
+        Some(self.keyring.room(room, |data| data.key(&line.rotation))?.secret_of(line))
     }
 
     /// Decrypts a stored entry with its secret. Returns `None` unless the secret fits and one of
     /// the author's devices signed the entry.
-    pub(crate) async fn open_by_secret(
+    pub async fn decrypt_with_secret(
         &self,
         stored: &EntryView,
         secret: &Secret,
-    ) -> Result<Option<Vec<u8>>, Failure> {
+    ) -> Result<Option<Vec<u8>>, Error> {
         self.fetch_lists([stored.key].into()).await?;
         let opened = Sealed::read(&stored.content).and_then(|line| line.open(secret));
         Ok(opened
@@ -95,39 +96,43 @@ impl Device {
             .map(|opened| opened.content))
     }
 
-    /// Like [`Device::open`], but uses only the keys that this device already has.
-    pub(super) async fn open_known(
+    /// Like [`Device::decrypt`], but uses only the keys that this device already has.
+    pub(crate) async fn decrypt_with_known_keys(
         &self,
         room: &str,
         mut entries: Vec<EntryView>,
-    ) -> Result<Vec<EntryView>, Failure> {
+    ) -> Result<Vec<EntryView>, Error> {
         let open = |entry: &EntryView| {
             let line = Sealed::read(&entry.content)?;
             line.open(&self.secret(room, &line)?)
         };
         let opened: Vec<Option<Opened>> = entries.iter().map(open).collect();
-        let counting = self.counting(room, &entries, &opened).await?;
+        let validity = self.validity(room, &entries, &opened).await?;
         // The index at which encryption began is unsigned, but it cannot be later than the first
         // valid encrypted entry.
-        let first =
-            entries.iter().zip(&counting).filter(|(_, counts)| **counts).map(|(entry, _)| entry.index).min();
-        if first.is_some() && first < self.keyring.room(room, |kept| kept.since) {
-            self.keyring.cache(|kept| {
-                let kept = kept.room(room);
-                kept.since = kept.since.min(first);
+        let first = entries
+            .iter()
+            .zip(&validity)
+            .filter(|(_, is_valid)| **is_valid)
+            .map(|(entry, _)| entry.index)
+            .min();
+        if first.is_some() && first < self.keyring.room(room, |data| data.since) {
+            self.keyring.cache(|data| {
+                let data = data.room(room);
+                data.since = data.since.min(first);
             })?;
         }
-        let since = self.keyring.room(room, |kept| kept.since).filter(|_| !is_drawn_name(room)).unwrap_or(0);
-        for ((entry, opened), counts) in entries.iter_mut().zip(opened).zip(counting) {
+        let since = self.keyring.room(room, |data| data.since).filter(|_| !is_drawn_name(room)).unwrap_or(0);
+        for ((entry, opened), is_valid) in entries.iter_mut().zip(opened).zip(validity) {
             let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);
-            match opened.filter(|_| counts) {
-                Some(opened) => entry.content = self.shown(room, entry, opened.content)?,
+            match opened.filter(|_| is_valid) {
+                Some(opened) => entry.content = self.extract_title(room, entry, opened.content)?,
                 // Nobody signs a deleted message, so only its kind is kept.
                 None if entry.hidden => entry.content.truncate(1),
                 None if is_note => {}
                 // Hide entries that no member has signed, such as plaintext after encryption began.
                 None if entry.index >= since || Sealed::is_kind_of(&entry.content) => {
-                    (entry.content, entry.notify) = (NOTHING.into(), Vec::new());
+                    (entry.content, entry.notify) = (HIDDEN_CONTENT.into(), Vec::new());
                 }
                 None => {}
             }
@@ -137,89 +142,81 @@ impl Device {
 
     /// K10: returns, for each entry, whether it is valid: signed by a device of its author, who was
     /// in the room, and not a replay.
-    async fn counting(
+    async fn validity(
         &self,
         room: &str,
         entries: &[EntryView],
         opened: &[Option<Opened>],
-    ) -> Result<Vec<bool>, Failure> {
+    ) -> Result<Vec<bool>, Error> {
         let checked = self.checked(room);
         let signed = |(entry, opened): (&EntryView, &Option<Opened>)| {
             let number = checked.number_of(&Sealed::read(&entry.content)?.rotation)?;
             Some((number, entry.key, opened.as_ref()?.device))
         };
         let signed: Vec<_> = entries.iter().zip(opened).map(signed).collect();
-        let mut doubted: BTreeSet<_> = signed.iter().flatten().copied().collect();
-        let weigh = |doubted: &mut BTreeSet<(u64, PublicKey, PublicKey)>| {
+        let mut unverified: BTreeSet<_> = signed.iter().flatten().copied().collect();
+        let verify = |unverified: &mut BTreeSet<(u64, PublicKey, PublicKey)>| {
             let chains = self.chains();
-            doubted.retain(|(number, person, device)| !checked.vouches(*number, person, device, &chains));
+            unverified.retain(|(number, person, device)| !checked.vouches(*number, person, device, &chains));
         };
-        weigh(&mut doubted);
-        let people: BTreeSet<PublicKey> = doubted.iter().map(|(_, person, _)| *person).collect();
+        verify(&mut unverified);
+        let people: BTreeSet<PublicKey> = unverified.iter().map(|(_, person, _)| *person).collect();
         match self.fetch_lists(people).await {
-            Err(failure) if !failure.is_rejection() => return Err(failure),
-            _ => weigh(&mut doubted),
+            Err(error) if !error.is_rejection() => return Err(error),
+            _ => verify(&mut unverified),
         }
-        let mut met = self.reader.met.lock().unwrap_or_else(PoisonError::into_inner);
-        if met.salts.len() > SALTS_MAX {
-            met.salts.clear();
+        let mut context = self.reader.decryption();
+        if context.salts.len() > SALTS_MAX {
+            context.salts.clear();
         }
-        let counts = |(entry, signer): (&EntryView, Option<_>)| {
-            let is_vouched = signer.is_some_and(|signer| !doubted.contains(&signer));
+        let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
+            let is_vouched = signer.is_some_and(|signer| !unverified.contains(&signer));
             Sealed::read(&entry.content).filter(|_| is_vouched).is_some_and(|line| {
-                let first = met.salts.entry(line.salt).or_insert(entry.index);
+                let first = context.salts.entry(line.salt).or_insert(entry.index);
                 *first = entry.index.min(*first);
                 *first == entry.index
             })
         };
-        Ok(entries.iter().zip(signed).map(counts).collect())
+        Ok(entries.iter().zip(signed).map(is_valid).collect())
     }
 
     /// Returns decrypted content for display. A title is stored in the keyring instead, and is not
     /// displayed.
-    fn shown(&self, room: &str, entry: &EntryView, content: Vec<u8>) -> Result<Vec<u8>, Failure> {
+    fn extract_title(&self, room: &str, entry: &EntryView, content: Vec<u8>) -> Result<Vec<u8>, Error> {
         let Some(line) = TitleLine::read(&content) else { return Ok(content) };
         let number =
             Sealed::read(&entry.content).and_then(|line| self.checked(room).number_of(&line.rotation));
         let number = number.unwrap_or(0);
         if self
             .keyring
-            .room(room, |kept| kept.is_newer_title(&line, entry.index) || kept.progress.titled < number)
+            .room(room, |data| data.is_newer_title(&line, entry.index) || data.progress.titled < number)
         {
-            self.keyring.cache(|kept| {
-                let room = kept.room(room);
-                room.take_title(&line, entry.index);
+            self.keyring.cache(|data| {
+                let room = data.room(room);
+                room.update_title(&line, entry.index);
                 room.progress.titled = number.max(room.progress.titled);
             })?;
         }
-        Ok(NOTHING.into())
+        Ok(HIDDEN_CONTENT.into())
     }
 
     /// Warns once if messages that this user is entitled to read cannot be decrypted yet.
-    fn tell_of_unread(&self, room: &str, entries: &[EntryView]) {
-        let (checked, first) = (self.checked(room), self.keyring.room(room, |kept| kept.progress.first_key));
+    fn report_missing_keys(&self, room: &str, entries: &[EntryView]) {
+        let (checked, first) = (self.checked(room), self.keyring.room(room, |data| data.progress.first_key));
         let is_missing = |entry: &&EntryView| {
             let line = Sealed::read(&entry.content).filter(|line| self.secret(room, line).is_none());
             entry.content.starts_with(&[4])
                 && line.and_then(|line| checked.number_of(&line.rotation)) >= Some(first)
         };
-        let missing = entries.iter().filter(is_missing).count() as u64;
+        let missing = entries.iter().filter(is_missing).count();
         if missing > 0 {
-            let words =
-                "cannot be read here yet: that mends itself once somebody who can read there opens the chat";
-            self.tell_once(&format!("missing {room}"), &format!("{} {words}", counted(missing, "message")));
-        }
-    }
-
-    pub(super) fn tell_once(&self, about: &str, words: &str) {
-        if self.reader.met.lock().unwrap_or_else(PoisonError::into_inner).told.insert(about.into()) {
-            note(&self.keyring.names().in_words(words));
+            self.reader.notify_once(&format!("missing {room}"), &Notice::MissingKeys { count: missing });
         }
     }
 
     /// Decrypts the latest message in each room summary.
-    pub(crate) async fn open_latest(&self, rooms: &mut [RoomSummary]) -> Result<(), Failure> {
-        for summary in rooms.iter_mut().filter(|summary| self.keyring.is_sealed(&summary.room)) {
+    pub(crate) async fn decrypt_latest(&self, rooms: &mut [RoomSummary]) -> Result<(), Error> {
+        for summary in rooms.iter_mut().filter(|summary| self.keyring.is_encrypted(&summary.room)) {
             let Some(mut entry) = summary.latest.take() else { continue };
             // A summary contains only the kind byte of a long message, so fetch the whole entry.
             if Sealed::is_kind_of(&entry.content) && entry.content.len() == 1 {
@@ -227,10 +224,37 @@ impl Device {
                 let whole = self.reader.stored_entries(&summary.room, place, 1).await;
                 entry = whole.ok().and_then(|(mut whole, ..)| whole.pop()).unwrap_or(entry);
             }
-            let mut opened = self.open_known(&summary.room, vec![entry]).await?;
+            let mut opened = self.decrypt_with_known_keys(&summary.room, vec![entry]).await?;
             self.correct_names(&summary.room, &mut opened);
             summary.latest = opened.pop().filter(EntryView::is_message);
         }
         Ok(())
+    }
+}
+
+impl Reader {
+    /// Fetches and decrypts a page of entries. `place` is the query's `before` and `after`. Also
+    /// returns the index of the room's next entry, and the block at which the replicas responded.
+    pub async fn entries(
+        &self,
+        room: &str,
+        place: (Option<u64>, Option<u64>),
+        limit: u32,
+    ) -> Result<(Vec<EntryView>, u64, Sequence), Error> {
+        let (entries, next_index, sequence) = self.stored_entries(room, place, limit).await?;
+        Ok((self.decrypt(room, entries).await?, next_index, sequence))
+    }
+
+    /// Decrypts entries, if the room is encrypted.
+    pub async fn decrypt(&self, room: &str, entries: Vec<EntryView>) -> Result<Vec<EntryView>, Error> {
+        match Device::of(self) {
+            Some(device) if !entries.is_empty() => device.decrypt(room, entries).await,
+            _ => Ok(entries),
+        }
+    }
+
+    /// Returns the secret that decrypts only this entry, if the entry is encrypted.
+    pub fn secret(&self, room: &str, stored: &EntryView) -> Option<Secret> {
+        Device::of(self)?.secret(room, &Sealed::read(&stored.content)?)
     }
 }

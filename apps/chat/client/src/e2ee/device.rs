@@ -1,81 +1,52 @@
-//! End-to-end encryption of rooms, which the code calls sealing. It is transparent to commands:
-//! everything they read passes through `open`, and everything they send through `send`.
-//!
-//! `keyring` stores this device's keys. `lists` and `look` verify the device lists and rosters that
-//! replicas report. `write` encrypts, `unsent` queues operations until then, and `names` maps typed
-//! names to random room IDs. `tend` does background maintenance: it renews this device's encryption
-//! key, and uses `share` to send room keys to devices that lack them. `notebook` synchronises the
-//! user's devices, and `guest` joins through a link.
+//! The handle through which a device encrypts and decrypts.
 
-mod admit;
-mod freshness;
-mod guest;
-mod keyring;
-mod lists;
-mod look;
-mod names;
-mod notebook;
-mod open;
-mod people;
-mod send;
-mod share;
-mod tend;
-mod unsent;
-mod write;
-
-pub(crate) use freshness::FRESH;
-pub(crate) use keyring::Keyring;
-pub(crate) use names::Names;
-pub(crate) use notebook::learn_news;
-pub(crate) use open::{Met, NOTHING};
-pub(crate) use send::{Sent, is_told_otherwise, note_refused, push, send, stand_in};
-pub(crate) use tend::{after_command, keep_tending};
-
-use crate::reader::Reader;
-use crate::speaker::{Speaker, nobody};
-use outvote::KeyPair;
-use outvote_command::failure::Failure;
+use crate::error::Error;
+use crate::session::{ChatSession, Reader, no_identity};
+use crate::store::Keyring;
+use outvote_crypto::KeyPair;
 use outvote_types::PublicKey;
 use std::sync::Arc;
 
 /// The first rules version that supports encrypted rooms.
-const SEALING_RULES: u16 = 5;
+const ENCRYPTION_RULES: u16 = 5;
 
 /// This client as one of a user's devices, with its signing key and keyring.
-pub(crate) struct Device {
-    reader: Reader,
-    keys: Arc<KeyPair>,
-    keyring: Arc<Keyring>,
+pub struct Device {
+    pub(crate) reader: Reader,
+    pub(crate) keys: Arc<KeyPair>,
+    pub(crate) keyring: Arc<Keyring>,
 }
 
 impl Device {
     /// Returns the reader's device, or `None` if the reader has no user.
-    pub(crate) fn of(reader: &Reader) -> Option<Self> {
+    pub fn of(reader: &Reader) -> Option<Self> {
         Some(Self { keys: reader.keys.clone()?, keyring: reader.keyring.clone()?, reader: reader.clone() })
     }
 
     /// Returns the current user's device. Fails if there is no user.
-    pub(crate) async fn speaking(speaker: &Speaker) -> Result<Self, Failure> {
-        speaker.sender()?;
-        Self::of(&speaker.reader().await?).ok_or_else(nobody)
+    pub async fn for_session(session: &ChatSession) -> Result<Self, Error> {
+        session.sender()?;
+        Self::of(&session.reader().await?).ok_or_else(no_identity)
     }
 
-    fn key(&self) -> PublicKey {
+    pub(crate) fn key(&self) -> PublicKey {
         self.keys.public_key()
     }
 
-    pub(crate) fn keyring(&self) -> &Keyring {
+    /// Returns the device's keyring.
+    pub fn keyring(&self) -> &Keyring {
         &self.keyring
     }
 
-    pub(crate) async fn person(&self) -> Result<PublicKey, Failure> {
+    /// Returns the key that identifies the device's user.
+    pub async fn person(&self) -> Result<PublicKey, Error> {
         Ok(self.reader.person().await?.unwrap_or(self.key()))
     }
 
     /// Returns true if the chat supports encrypted rooms. Once this device has seen that it does,
     /// replicas cannot downgrade it by claiming otherwise.
-    pub(crate) async fn can_seal(&self) -> Result<bool, Failure> {
-        let was_awake = self.keyring.read(|kept| kept.secrets.iter().any(|secret| secret.is_set));
-        Ok(was_awake || self.reader.rules().await? >= SEALING_RULES)
+    pub async fn supports_encryption(&self) -> Result<bool, Error> {
+        let has_published_key = self.keyring.read(|data| data.secrets.iter().any(|secret| secret.is_set));
+        Ok(has_published_key || self.reader.rules().await? >= ENCRYPTION_RULES)
     }
 }

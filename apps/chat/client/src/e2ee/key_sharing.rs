@@ -1,21 +1,21 @@
 //! Requests and shares the room keys that a device did not receive through a rotation.
 
-use super::Device;
-use super::look::behind;
-use crate::answers::misfit;
-use crate::speaker::Speaker;
+use super::device::Device;
+use super::rotations::stale_response;
+use crate::error::Error;
+use crate::session::{ChatSession, unexpected_response};
 use outvote_chat::sealed::{Checked, DecryptionKey, KeyRequest, MAX_SHARED_KEYS, RoomKey, Seal, Seat, share};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
-use outvote_command::failure::Failure;
-use outvote_command::time_words::{DAY_US, now_us};
+use outvote_client_dir::clock::now_us;
 use outvote_types::{Blob, Digest, PublicKey, encode};
 use std::ops::RangeInclusive;
 
 const SECOND_US: u64 = 1_000_000;
+pub(crate) const DAY_US: u64 = 24 * 3600 * SECOND_US;
 
-/// Who gets room keys, and which ones.
+/// The devices that get room keys, and the keys that they get.
 #[derive(Clone, Copy)]
-pub(super) enum Recipients<'a> {
+pub(crate) enum Recipients<'a> {
     /// The devices that asked, as far as the roster entitles them to the keys. The replicas report
     /// the requests, so they must not be able to widen that.
     Requests(&'a [KeyRequest]),
@@ -43,46 +43,46 @@ impl Recipients<'_> {
 
 impl Device {
     /// Returns the numbers of the room keys that this user is entitled to but this device lacks.
-    pub(crate) fn missing(&self, seal: &Seal, checked: &Checked) -> Vec<u64> {
+    pub fn missing(&self, seal: &Seal, checked: &Checked) -> Vec<u64> {
         let lacks = |number: &u64| {
             checked
                 .key(*number)
-                .is_some_and(|key| self.keyring.room(&seal.room, |kept| kept.key(&key.id).is_none()))
+                .is_some_and(|key| self.keyring.room(&seal.room, |data| data.key(&key.id).is_none()))
         };
         (seal.first_key..=checked.number()).filter(lacks).collect()
     }
 
     /// K9: requests the missing room keys. The request is repeated at most once a day, unless some
     /// keys arrive.
-    pub(super) async fn request_missing(&self, speaker: &Speaker, seal: &Seal) -> Result<(), Failure> {
+    pub(crate) async fn request_missing(&self, session: &ChatSession, seal: &Seal) -> Result<(), Error> {
         let (room, now) = (&*seal.room, now_us());
         let missing = self.missing(seal, &self.checked(room));
         let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
-        let asked = self.keyring.room(room, |kept| kept.progress.asked);
+        let asked = self.keyring.room(room, |data| data.progress.asked);
         if asked.is_some_and(|(at, from, to)| now.abs_diff(at) < DAY_US && from <= first && last <= to) {
             return Ok(());
         }
-        speaker.submit(None, &ChatOperation::RequestKeys { room: room.into(), first, last }).await?;
-        self.keyring.update(|kept| kept.room(room).progress.asked = Some((now, first, last)))
+        session.submit(None, &ChatOperation::RequestKeys { room: room.into(), first, last }).await?;
+        self.keyring.update(|data| data.room(room).progress.asked = Some((now, first, last)))
     }
 
-    /// K7: answers other devices' key requests. A long-running command (`stays`) waits a
-    /// pseudorandom time first, so that usually only one member answers.
-    pub(super) async fn answer_requests(
+    /// K7: answers other devices' key requests. A long-running client waits a pseudorandom time
+    /// first, so that usually only one member answers.
+    pub(crate) async fn answer_requests(
         &self,
-        speaker: &Speaker,
+        session: &ChatSession,
         seal: &Seal,
-        stays: bool,
-    ) -> Result<(), Failure> {
+        is_long_running: bool,
+    ) -> Result<(), Error> {
         let room = &*seal.room;
-        let state = self.keyring.room(room, |kept| (seal.requests, kept.key_count()));
-        if seal.requests == 0 || self.keyring.room(room, |kept| kept.progress.answered == state) {
+        let state = self.keyring.room(room, |data| (seal.requests, data.key_count()));
+        if seal.requests == 0 || self.keyring.room(room, |data| data.progress.answered == state) {
             return Ok(());
         }
         let (ChatAnswer::KeyRequests { mut requests }, _) =
-            self.reader.ask(&ChatQuestion::KeyRequests { room: room.into() }).await?
+            self.reader.query(&ChatQuestion::KeyRequests { room: room.into() }).await?
         else {
-            return Err(misfit());
+            return Err(unexpected_response());
         };
         let (checked, me) = (self.checked(room), self.person().await?);
         requests.retain(|request| {
@@ -90,43 +90,43 @@ impl Device {
                 && !self.keys_in(room, &checked, request.first..=request.last).is_empty()
         });
         let is_due = |request: &KeyRequest| {
-            let turn = u64::from(Digest::of(&encode(&(request, self.key()))).0[0]);
-            !stays
+            let slot = u64::from(Digest::of(&encode(&(request, self.key()))).0[0]);
+            !is_long_running
                 || request.person == me
-                || now_us().abs_diff(request.time_us) > SECOND_US + turn * 9 * SECOND_US / 255
+                || now_us().abs_diff(request.time_us) > SECOND_US + slot * 9 * SECOND_US / 255
         };
         let (due, later): (Vec<_>, Vec<_>) = requests.into_iter().partition(is_due);
         if !due.is_empty() {
-            self.share(speaker, room, Recipients::Requests(&due)).await?;
+            self.share(session, room, Recipients::Requests(&due)).await?;
         }
         if later.is_empty() {
-            self.keyring.update(|kept| kept.room(room).progress.answered = state)?;
+            self.keyring.update(|data| data.room(room).progress.answered = state)?;
         }
         Ok(())
     }
 
     fn keys_in(&self, room: &str, checked: &Checked, numbers: RangeInclusive<u64>) -> Vec<(u64, RoomKey)> {
         let key =
-            |number| Some((number, self.keyring.room(room, |kept| kept.key(&checked.key(number)?.id))?));
+            |number| Some((number, self.keyring.room(room, |data| data.key(&checked.key(number)?.id))?));
         (*numbers.start()..=checked.number().min(*numbers.end())).filter_map(key).collect()
     }
 
     /// Encrypts room keys for devices on the verified roster. Returns the number of devices.
-    pub(super) async fn share(
+    pub(crate) async fn share(
         &self,
-        speaker: &Speaker,
+        session: &ChatSession,
         room: &str,
         to: Recipients<'_>,
-    ) -> Result<usize, Failure> {
+    ) -> Result<usize, Error> {
         // K7: a stale response could still list a removed member. Commit a no-op `Join`, and
         // require a roster at least as recent.
-        let ordered = speaker.submit(None, &ChatOperation::Join { room: room.into() }).await?.sequence;
-        let checked = self.look(room).await?.ok_or_else(behind)?.checked;
+        let ordered = session.submit(None, &ChatOperation::Join { room: room.into() }).await?.sequence;
+        let checked = self.key_state(room).await?.ok_or_else(stale_response)?.checked;
         let (plan, sequence) = self.plan(room, &checked).await?;
         if sequence < ordered {
-            return Err(behind());
+            return Err(stale_response());
         }
-        let (own_first, mut reached) = (self.keyring.room(room, |kept| kept.progress.first_key), 0);
+        let (own_first, mut reached) = (self.keyring.room(room, |data| data.progress.first_key), 0);
         for seat in &plan.roster().seats {
             for (device, encryption_key) in plan.readers_of(seat.person).collect::<Vec<_>>() {
                 let Some(numbers) = to.numbers(seat, device) else { continue };
@@ -135,7 +135,7 @@ impl Device {
                     let Some(sealed) = share(run, encryption_key).and_then(Blob::new) else { break };
                     let operation =
                         ChatOperation::ShareKeys { room: room.into(), device, first, last, sealed };
-                    speaker.submit(None, &operation).await?;
+                    session.submit(None, &operation).await?;
                 }
                 reached += 1;
             }
@@ -144,33 +144,37 @@ impl Device {
     }
 
     /// Gives a newly listed device or recovery code the keys of all rooms of its person.
-    pub(crate) async fn share_all(&self, speaker: &Speaker, device: PublicKey) -> Result<(), Failure> {
+    pub(crate) async fn share_all(&self, session: &ChatSession, device: PublicKey) -> Result<(), Error> {
         let person = self.person().await?;
-        for seal in self.look_at_all().await? {
-            match self.share(speaker, &seal.room, Recipients::Device { person, device }).await {
-                Err(failure) if !failure.is_rejection() => return Err(failure),
+        for seal in self.sync_rooms().await? {
+            match self.share(session, &seal.room, Recipients::Device { person, device }).await {
+                Err(error) if !error.is_rejection() => return Err(error),
                 _ => {}
             }
         }
         // The new device has none of the notebook's notes either, so send them all again.
-        self.keyring.update(|kept| kept.noted.clear())
+        self.keyring.update(|data| data.noted.clear())
     }
 
     /// Fetches and stores all room keys that were wrapped for, or shared with, one of the user's
     /// recovery codes.
-    pub(crate) async fn take_from_code(&self, code: PublicKey, secret: DecryptionKey) -> Result<(), Failure> {
+    pub(crate) async fn fetch_keys_of_code(
+        &self,
+        code: PublicKey,
+        secret: DecryptionKey,
+    ) -> Result<(), Error> {
         let secrets = [secret];
-        for Seal { room, .. } in self.look_at_all().await? {
+        for Seal { room, .. } in self.sync_rooms().await? {
             let (checked, mut after) = (self.checked(&room), 0);
             while after < checked.number() {
                 let rotations = self.rotations(&room, after, code).await?;
                 self.unwrap_keys(&room, &checked, (after, &rotations), &secrets)?;
                 after += rotations.len() as u64;
             }
-            self.take_shares(&room, &checked, (code, &secrets), 0).await?;
+            self.fetch_shares(&room, &checked, (code, &secrets), 0).await?;
             self.find_title(&room, &checked).await?;
         }
-        self.look_at_all().await.map(drop)
+        self.sync_rooms().await.map(drop)
     }
 }
 

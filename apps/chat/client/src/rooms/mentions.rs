@@ -1,7 +1,6 @@
 //! Finds the users that a text mentions with `@`.
 
-use crate::members;
-use crate::speaker::Speaker;
+use crate::session::ChatSession;
 use outvote_chat::view::{after_mention_marks, name_at, split_tag};
 use outvote_chat::{Invitation, MAX_NOTIFIED, PersonInRoom, composed, is_name};
 use outvote_types::PublicKey;
@@ -13,16 +12,16 @@ const TAG_WORDS: usize = 2;
 
 /// Returns the users that a text mentions. Any user matches by exact name. Room members also match
 /// in a different case, or without a space after the name. The longest match wins.
-pub(super) async fn named_in(speaker: &Speaker, room: &str, text: &str) -> Vec<PublicKey> {
+pub(crate) async fn mentioned_in(session: &ChatSession, room: &str, text: &str) -> Vec<PublicKey> {
     let marked: Vec<&str> = after_mention_marks(text).take(MAX_NOTIFIED).collect();
     if marked.is_empty() {
         return Vec::new();
     }
     // If the member list is unavailable, exact names still match.
-    let (members, _) = members::people(speaker, room).await.unwrap_or_default();
+    let (members, _) = async { session.reader().await?.members(room).await }.await.unwrap_or_default();
     let mut found = Vec::new();
     for rest in marked {
-        let named = [member_at(rest, &members), exactly_at(speaker, rest).await];
+        let named = [member_at(rest, &members), exactly_at(session, rest).await];
         // On a tie `max_by_key` returns the last element, so the exact match wins.
         found.extend(named.into_iter().flatten().max_by_key(|(length, _)| *length).and_then(|(_, key)| key));
     }
@@ -41,10 +40,10 @@ fn member_at(rest: &str, members: &[PersonInRoom]) -> Option<Named> {
     Some((name.chars().count(), Some(member.key)))
 }
 
-async fn exactly_at(speaker: &Speaker, rest: &str) -> Option<Named> {
+async fn exactly_at(session: &ChatSession, rest: &str) -> Option<Named> {
     for name in names_at(rest) {
-        match speaker.find_person(name).await {
-            Err(nobody) if nobody.is_rejection() => {}
+        match session.find_person(name).await {
+            Err(unknown) if unknown.is_rejection() => {}
             found => return Some((name.chars().count(), found.ok())),
         }
     }

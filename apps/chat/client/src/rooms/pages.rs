@@ -4,15 +4,15 @@
 //! An edit or a reaction can come any time after its message. A first pass therefore collects those
 //! entries, and a second pass applies them to each page of messages.
 
-use crate::reader::Reader;
+use crate::error::Error;
+use crate::session::Reader;
 use outvote_chat::view::{Item, Timeline, is_about_another, subject_of};
 use outvote_chat::{EntryView, MAX_PAGE};
-use outvote_command::failure::Failure;
 use outvote_types::{PublicKey, decode, encode};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The pages of a room, oldest first.
-pub(super) struct Pages<'r> {
+pub struct Pages<'r> {
     reader: &'r Reader,
     room: &'r str,
     /// The index of the next entry to return.
@@ -23,33 +23,34 @@ pub(super) struct Pages<'r> {
     first: Option<(Vec<EntryView>, Vec<EntryView>)>,
     /// Edits, reactions and deletions by the index of their subject and their own. They are kept
     /// encoded, which takes a fraction of the memory.
-    remarks: BTreeMap<(u64, u64), Box<[u8]>>,
+    updates: BTreeMap<(u64, u64), Box<[u8]>>,
     /// The names of all authors on these pages.
-    pub(super) authors: BTreeMap<PublicKey, String>,
+    pub authors: BTreeMap<PublicKey, String>,
 }
 
 /// One page of a room.
-pub(super) struct Page {
+#[non_exhaustive]
+pub struct Page {
     /// The entries as the replicas store them.
-    pub(super) stored: Vec<EntryView>,
+    pub stored: Vec<EntryView>,
     /// The same entries, decrypted.
-    pub(super) entries: Vec<EntryView>,
+    pub entries: Vec<EntryView>,
     /// The messages and membership changes among them, with edits and reactions applied.
-    pub(super) items: Vec<Item>,
+    pub items: Vec<Item>,
 }
 
 impl<'r> Pages<'r> {
     /// Prepares to read the latest `limit` messages before the index `before`.
-    pub(super) async fn latest(
+    pub async fn latest(
         reader: &'r Reader,
         room: &'r str,
         before: Option<u64>,
         limit: u64,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, Error> {
         let (newest, ..) = reader.stored_entries(room, (before, None), MAX_PAGE).await?;
         let end = newest.last().map_or(0, |last| last.index + 1);
-        let (remarks, authors) = (BTreeMap::new(), BTreeMap::new());
-        let mut pages = Self { reader, room, next: 0, end, first: None, remarks, authors };
+        let (updates, authors) = (BTreeMap::new(), BTreeMap::new());
+        let mut pages = Self { reader, room, next: 0, end, first: None, updates, authors };
         if limit >= end && newest.first().is_some_and(|first| first.index > 0) {
             pages.survey_all().await?;
         } else {
@@ -59,22 +60,22 @@ impl<'r> Pages<'r> {
     }
 
     /// The first pass over a whole room. Nothing has to be counted, so few messages are decrypted.
-    async fn survey_all(&mut self) -> Result<(), Failure> {
+    async fn survey_all(&mut self) -> Result<(), Error> {
         let (mut next, mut seen) = (0, BTreeSet::new());
         loop {
             let mut stored = self.fetch(next).await?;
             let Some(last) = stored.last() else { return Ok(()) };
             next = last.index + 1;
             stored.retain(|entry| is_about_another(entry) || seen.insert(entry.key));
-            let entries = self.reader.open(self.room, stored).await?;
+            let entries = self.reader.decrypt(self.room, stored).await?;
             self.collect(&entries);
         }
     }
 
     /// The first pass from the newest page back to the one with the first message that is wanted.
-    async fn survey_backwards(&mut self, mut stored: Vec<EntryView>, mut wanted: u64) -> Result<(), Failure> {
+    async fn survey_backwards(&mut self, mut stored: Vec<EntryView>, mut wanted: u64) -> Result<(), Error> {
         loop {
-            let mut entries = self.reader.open(self.room, stored.clone()).await?;
+            let mut entries = self.reader.decrypt(self.room, stored.clone()).await?;
             let is_wanted = |entry: &&EntryView| {
                 let is_within = wanted > 0;
                 wanted -= u64::from(is_within && entry.is_message());
@@ -96,7 +97,7 @@ impl<'r> Pages<'r> {
     fn collect(&mut self, entries: &[EntryView]) {
         for entry in entries {
             match subject_of(entry) {
-                Some(subject) => drop(self.remarks.insert((subject, entry.index), encode(entry).into())),
+                Some(subject) => drop(self.updates.insert((subject, entry.index), encode(entry).into())),
                 None if entry.is_message() => drop(self.authors.insert(entry.key, entry.author.clone())),
                 None => {}
             }
@@ -104,7 +105,7 @@ impl<'r> Pages<'r> {
     }
 
     /// Fetches one page of stored entries, starting at index `from`.
-    async fn fetch(&self, from: u64) -> Result<Vec<EntryView>, Failure> {
+    async fn fetch(&self, from: u64) -> Result<Vec<EntryView>, Error> {
         if from >= self.end {
             return Ok(Vec::new());
         }
@@ -114,19 +115,19 @@ impl<'r> Pages<'r> {
     }
 
     /// Returns the next page, or `None` after the last.
-    pub(super) async fn next(&mut self) -> Result<Option<Page>, Failure> {
+    pub async fn next(&mut self) -> Result<Option<Page>, Error> {
         let (stored, entries) = match self.first.take() {
             Some(first) => first,
             None => {
                 let stored = self.fetch(self.next).await?;
-                (stored.clone(), self.reader.open(self.room, stored).await?)
+                (stored.clone(), self.reader.decrypt(self.room, stored).await?)
             }
         };
         let (Some(first), Some(last)) = (stored.first(), stored.last()) else { return Ok(None) };
         self.next = last.index + 1;
         let mut timeline = Timeline::default();
-        let remarks = self.remarks.range((first.index, 0)..(self.next, 0));
-        remarks.filter_map(|(_, bytes)| decode(bytes).ok()).for_each(|remark| timeline.take(remark));
+        let updates = self.updates.range((first.index, 0)..(self.next, 0));
+        updates.filter_map(|(_, bytes)| decode(bytes).ok()).for_each(|update| timeline.take(update));
         entries.iter().cloned().for_each(|entry| timeline.take(entry));
         Ok(Some(Page { items: timeline.items().collect(), stored, entries }))
     }

@@ -1,9 +1,9 @@
 //! Finds the first unread message in a room that this device has never displayed.
 
-use crate::reader::Reader;
+use crate::error::Error;
+use crate::session::Reader;
 use outvote_chat::view::is_about_another;
 use outvote_chat::{Change, Content, EntryView, ReadMark, RoomSummary};
-use outvote_command::failure::Failure;
 use std::sync::PoisonError;
 
 /// How many of the latest entries are examined. Replicas count at most 100 unread messages.
@@ -11,11 +11,11 @@ const EXAMINED: u32 = 200;
 
 /// Returns `marks`, completed for the rooms of which nothing has been read. Messages from before
 /// the user joined, or before the user's own last message, are not unread.
-pub(super) async fn with_first_marks(
+pub(crate) async fn with_first_marks(
     reader: &Reader,
     rooms: &[RoomSummary],
     marks: &[ReadMark],
-) -> Result<Vec<ReadMark>, Failure> {
+) -> Result<Vec<ReadMark>, Error> {
     let mut completed = marks.to_vec();
     // A device that has no marks at all starts with nothing unread.
     for room in rooms.iter().filter(|_| !marks.is_empty()).map(|summary| &summary.room) {
@@ -30,7 +30,7 @@ pub(super) async fn with_first_marks(
     Ok(completed)
 }
 
-async fn first_unread(reader: &Reader, room: &str) -> Result<u64, Failure> {
+async fn first_unread(reader: &Reader, room: &str) -> Result<u64, Error> {
     let known = || reader.first_unread.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(index) = known().get(room).copied() {
         return Ok(index);
@@ -38,7 +38,7 @@ async fn first_unread(reader: &Reader, room: &str) -> Result<u64, Failure> {
     let me = reader.person().await?;
     let entries = match reader.stored_entries(room, (None, None), EXAMINED).await {
         // The user was removed after the rooms were listed.
-        Err(failure) if failure.is_rejection() => return Ok(0),
+        Err(error) if error.is_rejection() => return Ok(0),
         page => page?.0,
     };
     let is_caught_up = |entry: &&EntryView| match Content::read(&entry.content) {

@@ -1,103 +1,77 @@
-//! Importing into an encrypted room. K8: each request is encrypted just before it is sent.
+//! Sends many messages to an encrypted room, several per request. K8: each request is encrypted
+//! just before it is sent.
 
-use super::run::{Import, Outcome, progress_bar};
-use crate::answers::misfit;
-use crate::file;
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::counted;
+use super::retry::{Persistence, retry};
+use crate::e2ee::{Device, encrypt_file};
+use crate::error::Error;
+use crate::session::{ChatSession, unexpected_response};
 use outvote_chat::import::{Envelope, PlannedOperation};
 use outvote_chat::sealed::FileKey;
 use outvote_chat::{ChatOperation, Content, Nick, PIECE_BYTES};
-use outvote_command::failure::Failure;
-use outvote_command::output::{Output, note};
 use outvote_types::limits::{MAX_OPERATIONS_PER_REQUEST, MAX_REQUEST_BYTES};
 use outvote_types::{Answer, Blob, BoundedVec, encode};
 use std::collections::VecDeque;
 
 /// The size reserved for encoding overhead, once per operation and once per request.
-const AROUND_BYTES: usize = 256;
+const OVERHEAD_BYTES: usize = 256;
 
-pub(super) fn note_deleted(count: usize) {
-    if count > 0 {
-        let count = counted(count as u64, "deleted message");
-        note(&format!(
-            "{count} of yours in this encrypted room cannot be compared. If the files contain them, they are posted again"
-        ));
-    }
+/// Messages and files for one encrypted room, such as an import's.
+pub struct EncryptedBatch {
+    room: String,
+    remaining: VecDeque<PlannedOperation>,
 }
 
-impl Import {
-    /// Posts the planned operations, encrypting them if a `Device` is given.
-    pub(super) async fn run_sealing(
-        &self,
-        output: Output,
-        (speaker, device): (&Speaker, Option<Device>),
-        room: &str,
-    ) -> Result<Outcome, Failure> {
-        match device {
-            Some(device) => run(self, output, (speaker, &device), room).await,
-            None => self.run(output).await,
-        }
+impl EncryptedBatch {
+    /// Prepares posts and file pieces for the room with this ID.
+    pub fn new(room: &str, planned: impl Iterator<Item = PlannedOperation>) -> Result<Self, Error> {
+        Ok(Self { room: room.into(), remaining: with_encrypted_files(planned, room)? })
     }
-}
 
-async fn run(
-    import: &Import,
-    output: Output,
-    (speaker, device): (&Speaker, &Device),
-    room: &str,
-) -> Result<Outcome, Failure> {
-    let planned = import.envelopes.iter().flat_map(|envelope| envelope.operations.iter().cloned());
-    let (mut left, mut outcome) = (with_sealed_files(planned, room)?, Outcome::default());
-    let (total, bar) = (left.len(), progress_bar(output, left.len() as u64));
-    while !left.is_empty() {
-        bar.set_position((total - left.len()) as u64);
-        let look = match device.look_to_seal(speaker, room).await {
-            Err(failure)
-                if ["roster-changed", "key-outdated", "expired"]
-                    .iter()
-                    .any(|code| failure.is_refusal(code)) =>
-            {
-                continue;
-            }
-            look => look?,
-        };
-        let (mut operations, mut bytes) = (Vec::new(), AROUND_BYTES);
-        for mut planned in left.iter().take(MAX_OPERATIONS_PER_REQUEST).cloned() {
+    /// Returns the number of operations that have no result yet.
+    pub fn remaining(&self) -> usize {
+        self.remaining.len()
+    }
+
+    /// Encrypts as many operations as fit in one request, and passes them to `submit`. Returns the
+    /// operations that are finished, with their results. The others are sent by the next call.
+    pub async fn send_next<E: From<Error>>(
+        &mut self,
+        session: &ChatSession,
+        submit: impl AsyncFnOnce(Envelope) -> Result<Vec<Answer>, E>,
+    ) -> Result<Vec<(PlannedOperation, Answer)>, E> {
+        let envelope = retry(session, Persistence::WhileOutdated, || self.encrypt_next(session)).await?;
+        // All messages after an outdated one use the same key, so they are encrypted again.
+        // Resending a file piece is harmless, because storing one is idempotent.
+        let is_final =
+            |answer: &Answer| !matches!(answer, Answer::Refused { code, .. } if code == "key-outdated");
+        let answers = submit(envelope).await?.into_iter().take_while(is_final);
+        Ok(answers.map_while(|answer| Some((self.remaining.pop_front()?, answer))).collect())
+    }
+
+    async fn encrypt_next(&self, session: &ChatSession) -> Result<Envelope, Error> {
+        let device = Device::for_session(session).await?;
+        let state = device.prepare_key(session, &self.room).await?;
+        let (mut operations, mut bytes) = (Vec::new(), OVERHEAD_BYTES);
+        for mut planned in self.remaining.iter().take(MAX_OPERATIONS_PER_REQUEST).cloned() {
             if let ChatOperation::PostContent { content, .. } = &mut planned.operation {
-                *content = Blob::new(device.seal(&look, content)?).ok_or_else(misfit)?;
+                *content = Blob::new(device.encrypt(&state, content)?).ok_or_else(unexpected_response)?;
             }
-            bytes += AROUND_BYTES + planned.operation.encode().len();
+            bytes += OVERHEAD_BYTES + planned.operation.encode().len();
             if bytes > MAX_REQUEST_BYTES {
                 break;
             }
             operations.push(planned);
         }
-        for answer in import.send(Envelope { operations }, &mut outcome).await? {
-            match answer {
-                // All later messages use the same outdated key, so they are encrypted again.
-                // Resending a file piece is harmless, because storing one is idempotent.
-                Answer::Refused { code, .. } if code == "key-outdated" => break,
-                Answer::Refused { code, .. } => *outcome.refused.entry(code).or_default() += 1,
-                Answer::Done(_) => {
-                    outcome.posted += u64::from(left.front().is_some_and(|one| one.origin.is_some()))
-                }
-            }
-            left.pop_front();
-        }
-        outcome.done += 1;
+        Ok(Envelope { operations })
     }
-    bar.finish_and_clear();
-    Ok(outcome)
 }
 
 /// Prepares operations for an encrypted room: encrypts each file with its own key, and converts
 /// each plain post to `PostContent`.
-fn with_sealed_files(
+fn with_encrypted_files(
     planned: impl Iterator<Item = PlannedOperation>,
     room: &str,
-) -> Result<VecDeque<PlannedOperation>, Failure> {
+) -> Result<VecDeque<PlannedOperation>, Error> {
     let (mut all, mut pieces) = (VecDeque::new(), Vec::new());
     for one in planned {
         let mut content = match &one.operation {
@@ -107,11 +81,11 @@ fn with_sealed_files(
             }
             ChatOperation::Post { text, .. } => Content::text(text).encode(),
             ChatOperation::PostContent { content, .. } => content.to_vec(),
-            _ => return Err(misfit()),
+            _ => return Err(unexpected_response()),
         };
         if let Some(Content::File(mut about)) = Content::read(&content) {
             let key = FileKey::generate();
-            let stored = file::sealed(&key, &mut about, &std::mem::take(&mut pieces))?;
+            let stored = encrypt_file(&key, &mut about, &std::mem::take(&mut pieces))?;
             let (file, size) = (about.file, u32::try_from(stored.len()).unwrap_or(u32::MAX));
             for (piece, number) in stored.chunks(PIECE_BYTES).zip(0..) {
                 let data = Blob::new(piece.to_vec()).unwrap_or_default();
@@ -120,7 +94,7 @@ fn with_sealed_files(
             }
             content = [key.content(about), encode(&Nick::read(&content))].concat();
         }
-        let content = Blob::new(content).ok_or_else(misfit)?;
+        let content = Blob::new(content).ok_or_else(unexpected_response)?;
         let operation =
             ChatOperation::PostContent { room: room.into(), notify: BoundedVec::default(), content };
         all.push_back(PlannedOperation { operation, ..one });

@@ -1,48 +1,31 @@
-//! Sends operations in the order in which they were typed, exactly once, and encrypted if their
-//! room is. Everything that commands send passes through this module.
+//! Sends operations in the order in which they were issued, exactly once, and encrypted if their
+//! room is. Everything that a session sends passes through this module.
 
-use super::unsent::{Unsent, Waiting};
-use super::{Device, Keyring};
-use crate::speaker::Speaker;
-use crate::waited;
-use outvote_chat::sealed::{Sealed, is_drawn_name};
-use outvote_chat::{Access, ChatAnswer, ChatOperation, Opens};
-use outvote_command::failure::{Failure, USAGE};
-use outvote_command::identities::UNSENT;
-use outvote_command::output::note;
-use outvote_types::{Digest, Sequence};
-use std::path::Path;
+use super::attempt::room_of;
+use super::retry::{Persistence, RETRY_DELAY, retry};
+use crate::e2ee::Device;
+use crate::error::Error;
+use crate::notice::Notice;
+use crate::session::{ChatSession, Sent, unexpected_response};
+use crate::store::{Keyring, QueueDir, QueuedOperation, ReplyId};
+use outvote_chat::sealed::is_drawn_name;
+use outvote_chat::{Access, ChatAnswer, ChatOperation};
+use outvote_client_dir::identities::UNSENT;
+use outvote_types::Sequence;
+use std::sync::PoisonError;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
-/// The delay before retrying a failed attempt.
-const RETRY: Duration = Duration::from_millis(300);
 /// If connecting fails within this time, as it does for a stopped demo, the operation is not
 /// queued.
-const AT_ONCE: Duration = Duration::from_millis(1_200);
-
-/// A committed operation.
-pub(crate) struct Sent {
-    pub(crate) answer: ChatAnswer,
-    pub(crate) sequence: Sequence,
-    /// The operation's bytes as they appear in the block.
-    pub(crate) said: Vec<u8>,
-}
-
-/// Returns the room that an operation refers to.
-pub(super) fn room_of(operation: &ChatOperation) -> Option<&str> {
-    match operation {
-        ChatOperation::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
-        operation => operation.room(),
-    }
-}
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_200);
 
 /// Returns true if the operation can be sent unchanged, whatever has happened in its room
 /// meanwhile.
-fn is_plain(operation: &ChatOperation, keyring: &Keyring) -> bool {
+fn needs_no_queue(operation: &ChatOperation, keyring: &Keyring) -> bool {
     use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
     let Some(room) = room_of(operation) else { return true };
-    let (is_public, is_known) = (keyring.is_public(room), keyring.read(|kept| kept.rooms.contains_key(room)));
+    let (is_public, is_known) = (keyring.is_public(room), keyring.read(|data| data.rooms.contains_key(room)));
     match operation {
         CreateRoom { .. } => !(is_known && is_drawn_name(room)),
         Admit { .. } | CreateTicket { .. } => false,
@@ -52,126 +35,140 @@ fn is_plain(operation: &ChatOperation, keyring: &Keyring) -> bool {
     }
 }
 
-/// Returns true for operations that the encryption layer generated. Their outcomes are not
-/// reported, because the user hears about the operation that they typed instead.
-pub(crate) fn is_told_otherwise(operation: &[u8]) -> bool {
-    use ChatOperation::{Admit, PostContent, RequestKeys, RotateKey, SetEncryptionKey, ShareKeys};
-    match ChatOperation::decode(operation) {
-        Ok(PostContent { content, .. }) => Sealed::is_kind_of(&content),
-        Ok(
-            Admit { .. } | RotateKey { .. } | RequestKeys { .. } | ShareKeys { .. } | SetEncryptionKey { .. },
-        ) => true,
-        _ => false,
-    }
-}
-
-/// K8: returns a substitute for a stale encrypted message, which consumes its nonce and is always
-/// rejected. Replicas would also reject the message if a member has left since, but a lying replica
-/// could pass it on to that member.
-pub(crate) fn stand_in(operation: &[u8]) -> Option<Vec<u8>> {
-    match ChatOperation::decode(operation) {
-        Ok(ChatOperation::PostContent { room, content, .. }) if Sealed::is_kind_of(&content) => {
-            Some(ChatOperation::HideMessage { room, index: u64::MAX }.encode())
-        }
-        _ => None,
-    }
-}
-
-/// Records in the queue directory `unsent` that an operation from the outbox was rejected.
-pub(crate) fn note_refused(unsent: &Path, operation: &[u8]) {
-    if let Ok(ChatOperation::PostContent { content, .. }) = ChatOperation::decode(operation) {
-        Unsent(unsent.into()).note_refused(&Digest::of(&content));
-    }
-}
-
-/// Sends an operation after all pending ones, without a timeout. The operation is saved to disk
-/// first.
-pub(crate) async fn send(speaker: &Speaker, operation: &ChatOperation) -> Result<Sent, Failure> {
-    let (sender, unsent) = (speaker.sender()?, Unsent(speaker.file(UNSENT)?));
-    let keyring = speaker.keyring()?;
-    if unsent.numbers().is_empty() && keyring.as_ref().is_none_or(|keyring| is_plain(operation, keyring)) {
-        let sent = speaker.submit(None, operation).await?;
-        if let (ChatOperation::CreateRoom { room, access: Access::Public }, Some(keyring)) =
-            (operation, keyring)
-        {
-            keyring.note_public(room);
-        }
-        return Ok(sent);
-    }
-    timeout(AT_ONCE, sender.links()).await.ok().transpose()?;
-    let is_unplaced = room_of(operation).is_some_and(|room| speaker.is_unplaced(room));
-    let mut own = match unsent.keep(operation, is_unplaced) {
-        Err(failure) if failure.code() != USAGE => {
-            note(&format!("{failure}. This is sent all the same, and lost if there is no agreement now"));
-            Waiting::in_memory(operation, is_unplaced)
-        }
-        kept => kept?,
-    };
-    send_before(speaker, &unsent, own.number()).await?;
-    let sent = deliver(speaker, &mut own).await;
-    own.finish()?;
-    sent
-}
-
-/// Sends all pending operations, without a timeout.
-pub(crate) async fn push(speaker: &Speaker) -> Result<(), Failure> {
-    send_before(speaker, &Unsent(speaker.file(UNSENT)?), u64::MAX).await?;
-    if speaker.sender()?.waiting()?.is_empty() { Ok(()) } else { flush(speaker).await }
-}
-
-async fn send_before(speaker: &Speaker, unsent: &Unsent, end: u64) -> Result<(), Failure> {
-    for number in unsent.numbers().into_iter().filter(|number| *number < end) {
-        let Some(mut waiting) = unsent.take(number).await? else { continue };
-        let was_tried = !waiting.attempts.is_empty();
-        let sent = deliver(speaker, &mut waiting).await;
-        // If the operation had reached the outbox unchanged, the outbox has already reported its
-        // outcome.
-        let is_sealed = room_of(&waiting.operation).is_some_and(|room| speaker.is_sealed(room));
-        let is_post =
-            matches!(waiting.operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
-        if !was_tried || is_sealed && (is_post || sent.is_ok()) {
-            speaker.hear(sent.is_err(), &waited::of_unsent(&waiting.operation, sent.map(|sent| sent.answer)));
-        }
-        waiting.finish()?;
-    }
-    Ok(())
-}
-
 /// Waits until everything now in the outbox has an outcome, so that any pending removal of a member
 /// has taken effect.
-async fn flush(speaker: &Speaker) -> Result<(), Failure> {
-    let sender = speaker.sender()?;
+async fn flush(session: &ChatSession) -> Result<(), Error> {
+    let sender = session.sender()?;
     let before = sender.waiting()?;
     // Poll, because `Sender::flush` skips requests that other tasks are handling.
-    let is_left = || Ok::<_, Failure>(sender.waiting()?.iter().any(|operation| before.contains(operation)));
+    let is_left = || Ok::<_, Error>(sender.waiting()?.iter().any(|operation| before.contains(operation)));
     while is_left()? {
         sender.flush().await?;
         if is_left()? {
-            sleep(RETRY).await;
+            sleep(RETRY_DELAY).await;
         }
     }
     Ok(())
 }
 
-/// Retries until the operation is committed or finally rejected.
-async fn deliver(speaker: &Speaker, waiting: &mut Waiting) -> Result<Sent, Failure> {
-    let mut told = String::new();
-    loop {
-        let attempt = async {
-            flush(speaker).await?;
-            Device::speaking(speaker).await?.carry_out(speaker, waiting).await
-        };
-        match attempt.await {
-            Err(failure) if failure.is_refusal("key-outdated") || failure.is_refusal("roster-changed") => {}
-            Err(failure) if failure.is_refusal("text-not-sealed") || failure.is_refusal("expired") => {}
-            Err(failure) if !failure.is_rejection() && failure.code() != USAGE => {
-                if !failure.is_pending() && told != failure.to_string() {
-                    told = failure.to_string();
-                    note(&format!("{told}; trying again"));
-                }
+impl ChatSession {
+    pub(crate) fn queue(&self) -> Result<QueueDir, Error> {
+        Ok(QueueDir(self.user_file(UNSENT)?))
+    }
+
+    /// Like [`ChatSession::send`], but returns only the result and the number of its block.
+    pub async fn execute(&self, operation: &ChatOperation) -> Result<(ChatAnswer, Sequence), Error> {
+        self.send(operation).await.map(|sent| (sent.answer, sent.sequence))
+    }
+
+    /// Like [`ChatSession::send_without_deadline`], but fails as pending at the frontend's
+    /// deadline.
+    pub async fn send(&self, operation: &ChatOperation) -> Result<Sent, Error> {
+        self.with_deadline(Box::pin(self.send_without_deadline(operation))).await
+    }
+
+    /// Saves an operation to disk, and sends it after all queued ones. It is encrypted if its room
+    /// is.
+    pub async fn send_without_deadline(&self, operation: &ChatOperation) -> Result<Sent, Error> {
+        let (sender, queue, keyring) = (self.sender()?, self.queue()?, self.keyring()?);
+        if queue.numbers().is_empty()
+            && keyring.as_ref().is_none_or(|keyring| needs_no_queue(operation, keyring))
+        {
+            let sent = self.submit(None, operation).await?;
+            if let (ChatOperation::CreateRoom { room, access: Access::Public }, Some(keyring)) =
+                (operation, keyring)
+            {
+                keyring.record_public(room);
             }
-            done => return done,
+            return Ok(sent);
         }
-        sleep(RETRY).await;
+        timeout(CONNECT_TIMEOUT, sender.client()).await.ok().transpose()?;
+        let is_unresolved = room_of(operation).is_some_and(|room| self.is_unresolved(room));
+        let queued = match queue.push(operation, is_unresolved, None) {
+            Err(error) if !error.is_usage_error() => {
+                self.frontend.notice(&Notice::RequestNotSaved { reason: error.to_string() });
+                QueuedOperation::in_memory(operation, is_unresolved)
+            }
+            queued => queued?,
+        };
+        self.send_in_turn(&queue, queued).await
+    }
+
+    /// Sends a reply unless one with the same ID was sent or queued before, and returns its index.
+    pub(crate) async fn send_reply(&self, operation: &ChatOperation, id: ReplyId) -> Result<u64, Error> {
+        let queue = self.queue()?;
+        // If an earlier process queued this reply, sending the queue turns it into a record.
+        self.send_before(&queue, u64::MAX).await?;
+        if let Some(index) = queue.sent_reply(&id)? {
+            return Ok(index);
+        }
+        let queued = queue.push(operation, false, Some(id))?;
+        self.send_in_turn(&queue, queued).await?.posted_index()
+    }
+
+    /// Sends all queued operations, without a deadline.
+    pub async fn send_queued(&self) -> Result<(), Error> {
+        self.send_before(&self.queue()?, u64::MAX).await?;
+        if self.sender()?.waiting()?.is_empty() { Ok(()) } else { flush(self).await }
+    }
+
+    /// Returns true if `room` is an unresolved name, which may turn out to be an encrypted room's
+    /// title.
+    pub fn is_unresolved(&self, room: &str) -> bool {
+        self.unresolved_rooms.lock().unwrap_or_else(PoisonError::into_inner).contains(room)
+    }
+
+    async fn send_in_turn(&self, queue: &QueueDir, queued: QueuedOperation) -> Result<Sent, Error> {
+        self.send_before(queue, queued.number()).await?;
+        let sent = self.deliver(&queued).await;
+        dequeue(queue, queued, &sent)?;
+        sent
+    }
+
+    /// Sends the operations before position `end`, or waits for the senders that hold them.
+    async fn send_before(&self, queue: &QueueDir, end: u64) -> Result<(), Error> {
+        for number in queue.numbers().into_iter().filter(|number| *number < end) {
+            let Some(queued) = queue.take(number).await? else { continue };
+            let (operation, was_attempted) = (queued.operation.clone(), !queued.attempts().is_empty());
+            let sent = self.deliver(&queued).await;
+            let removed = dequeue(queue, queued, &sent);
+            // If the operation had reached the outbox unchanged, the outbox has already reported
+            // its outcome.
+            let is_encrypted = room_of(&operation).is_some_and(|room| self.is_encrypted(room));
+            let is_post = matches!(operation, ChatOperation::Post { .. } | ChatOperation::PostContent { .. });
+            if !was_attempted || is_encrypted && (is_post || sent.is_ok()) {
+                self.frontend.queue_outcome(&operation, sent.map(|sent| sent.answer), &self.room_names());
+            }
+            removed?;
+        }
+        Ok(())
+    }
+
+    /// Retries until the operation is committed or finally rejected.
+    async fn deliver(&self, queued: &QueuedOperation) -> Result<Sent, Error> {
+        let attempt = || async move {
+            flush(self).await?;
+            Device::for_session(self).await?.attempt(self, queued).await
+        };
+        retry(self, Persistence::UntilCommitted, attempt).await
+    }
+}
+
+/// Removes a finished operation from the queue. A reply is recorded first, so that no crash leaves
+/// it both unrecorded and absent from the queue.
+fn dequeue(queue: &QueueDir, queued: QueuedOperation, sent: &Result<Sent, Error>) -> Result<(), Error> {
+    if let (Some(reply), Ok(sent)) = (&queued.reply, sent) {
+        queue.record_reply(reply, sent.posted_index()?)?;
+    }
+    queued.finish()
+}
+
+impl Sent {
+    /// Returns the index of the message that the operation posted.
+    pub(crate) fn posted_index(&self) -> Result<u64, Error> {
+        match self.answer {
+            ChatAnswer::Posted { index, .. } => Ok(index),
+            _ => Err(unexpected_response()),
+        }
     }
 }

@@ -1,372 +1,222 @@
-//! The chat session of a command: the user, the directory and the connections to the replicas.
+//! A chat session: the user, the directory and the connections to the replicas.
 
-use crate::answers::{complete, not_yet, parse};
-use crate::devices::kept_person;
-use crate::notify::Levels;
-use crate::reader::Reader;
-use crate::sealing::{self, Keyring, Met, Names, Sent};
-use crate::told::Told;
-use crate::{room_notes, waited};
-use clap::Args;
-use outvote::{Client, KeyPair, Outcome};
-use outvote_chat::terminal::escape_name;
-use outvote_chat::{ChatAnswer, ChatOperation, Invitation, ReadMark};
-use outvote_command::connection::{connect, settled};
-use outvote_command::failure::Failure;
-use outvote_command::home_folder::{HomeFolder, default_client_home};
-use outvote_command::identities::{DRAFTS, Identities, KEYRING, READ, UNSENT, WISHES};
-use outvote_command::output::note;
-use outvote_command::sending::{Hearer, Sender};
-use outvote_crypto::shell::shell_word;
-use outvote_types::{Digest, PublicKey, Sequence};
+use super::frontend::Frontend;
+use super::reader::{DecryptionContext, Reader};
+use crate::error::{Error, ErrorKind, Remedy};
+use crate::store::{Keyring, RoomNames};
+use outvote_chat::Invitation;
+use outvote_chat::devices::Chain;
+use outvote_client::Client;
+use outvote_client_dir::clock::{cluster_now_us, now_us};
+use outvote_client_dir::connection::connect;
+use outvote_client_dir::identities::{DEVICES, Identities, Identity, KEYRING};
+use outvote_client_dir::sending::Sender;
+use outvote_client_dir::{ClientDir, files};
+use outvote_crypto::KeyPair;
+use outvote_types::{Digest, PublicKey, decode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use tokio::sync::OnceCell;
 
-/// A callback for the outcome of an earlier pending request. It receives whether the request was
-/// rejected, and a description.
-pub(super) type Listener = Arc<dyn Fn(bool, String) + Send + Sync>;
+/// The number of the last device list that the user reviewed on this device, and the time of that
+/// review.
+pub(crate) type LastReview = (u32, u64);
 
-/// The options that select the directory and the user. Every chat command accepts them.
-#[derive(Clone, Debug, Args)]
-pub(super) struct Who {
-    /// A replica directory, or the directory of a demo, a test network or `outvote join`. Defaults
-    /// to `outvote-chat` if that exists and no demo is running here, and otherwise `outvote-demo`.
-    #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
-    pub(super) home: Option<PathBuf>,
-    /// The name to act as, if this directory has several. Defaults to the most recently registered
-    /// name.
-    #[arg(id = "as", long = "as", value_name = "NAME", global = true)]
-    pub(super) name: Option<String>,
-}
-
-/// A user's chat session. All of a command's requests and queries share one set of connections.
-pub(super) struct Speaker {
-    pub(super) folder: HomeFolder,
-    /// True if the user did not specify a directory.
-    is_folder_assumed: bool,
-    /// The name given with `--as`.
-    pub(super) name: Option<String>,
-    links: OnceCell<Client>,
-    sender: OnceLock<Arc<Sender>>,
-    /// Receives the outcomes of earlier pending requests. If unset, they are printed to standard
-    /// error.
-    listener: OnceLock<Listener>,
+/// A user's chat session. All of its requests and queries share one set of connections, which it
+/// opens when they are first needed.
+pub struct ChatSession {
+    pub(crate) dir: ClientDir,
+    /// The user's name, or `None` for the directory's default user.
+    pub(crate) name: Option<String>,
+    pub(crate) frontend: Arc<dyn Frontend>,
+    pub(super) connection: OnceCell<Client>,
+    pub(super) sender: OnceLock<Arc<Sender>>,
     keyring: OnceLock<Arc<Keyring>>,
-    met: Arc<Mutex<Met>>,
-    /// The keys that typed names resolved to. Rejections mention keys, which are translated back
-    /// into these names.
-    pub(super) named: Mutex<Vec<(PublicKey, String)>>,
+    decryption: Arc<Mutex<DecryptionContext>>,
+    /// The keys that names resolved to. Rejections mention keys, which are translated back into
+    /// these names.
+    pub(crate) resolved_names: Mutex<BTreeMap<PublicKey, String>>,
     /// Set once the rosters of all encrypted rooms have been verified for a name lookup.
-    pub(super) rosters_verified: OnceCell<()>,
-    /// Typed room names that could not be resolved because the replicas did not respond.
-    pub(super) unplaced: Mutex<BTreeSet<String>>,
+    pub(crate) rosters_verified: OnceCell<()>,
+    /// Room names that could not be resolved because the replicas did not respond.
+    pub(crate) unresolved_rooms: Mutex<BTreeSet<String>>,
+    /// Held while the device's encryption key is renewed. Replicas reject the second of two
+    /// concurrent renewals.
+    pub(crate) key_renewal: tokio::sync::Mutex<()>,
 }
 
-impl From<Who> for Speaker {
-    fn from(Who { home, name }: Who) -> Self {
-        let is_folder_assumed = home.is_none();
-        let home = home.unwrap_or_else(|| default_client_home().into());
-        Self { is_folder_assumed, ..Self::new(HomeFolder { home }, name) }
-    }
-}
-
-impl Speaker {
-    pub(super) fn new(folder: HomeFolder, name: Option<String>) -> Self {
+impl ChatSession {
+    /// Creates a session for the user `name`, or for the directory's default user. It reads no file
+    /// and opens no connection yet.
+    pub fn new(dir: ClientDir, name: Option<String>, frontend: Arc<dyn Frontend>) -> Self {
         Self {
-            folder,
-            is_folder_assumed: false,
+            dir,
             name,
-            links: OnceCell::new(),
+            frontend,
+            connection: OnceCell::new(),
             sender: OnceLock::new(),
-            listener: OnceLock::new(),
             keyring: OnceLock::new(),
-            met: Arc::default(),
-            named: Mutex::default(),
+            decryption: Arc::default(),
+            resolved_names: Mutex::default(),
             rosters_verified: OnceCell::new(),
-            unplaced: Mutex::default(),
+            unresolved_rooms: Mutex::default(),
+            key_renewal: tokio::sync::Mutex::new(()),
         }
     }
 
-    /// Returns the directory for a command that may create keys. Fails if the directory has no
-    /// committee file, or if the user may have meant another directory, so that no key is left in
-    /// the wrong place.
-    pub(super) fn folder_for_keys(&self) -> Result<&HomeFolder, Failure> {
-        self.folder.committee()?;
-        if self.is_folder_assumed {
-            self.folder.check_it_is_the_only_one()?;
-        }
-        Ok(&self.folder)
+    /// Creates a session for another user of the same directory.
+    #[must_use]
+    pub fn for_user(&self, name: &str) -> Self {
+        Self::new(self.dir.clone(), Some(name.into()), Arc::clone(&self.frontend))
     }
 
-    /// Returns a client for queries, which consume no nonces.
-    pub(super) async fn client(&self) -> Result<&Client, Failure> {
-        match self.sender.get() {
-            Some(sender) => sender.links().await,
-            None => self.links.get_or_try_init(|| connect(&self.folder, None)).await,
-        }
+    /// Returns a new session on the same connections. It reloads the user's key, which may have
+    /// been replaced.
+    pub(crate) async fn reopen(&self) -> Result<Self, Error> {
+        Ok(Self {
+            connection: OnceCell::new_with(Some(self.client().await?.clone())),
+            decryption: Arc::clone(&self.decryption),
+            ..Self::new(self.dir.clone(), self.name.clone(), Arc::clone(&self.frontend))
+        })
+    }
+
+    /// Returns the client directory.
+    pub const fn dir(&self) -> &ClientDir {
+        &self.dir
+    }
+
+    /// Returns the name that the session was created with, or `None` for the default user.
+    pub fn chosen_name(&self) -> Option<&str> {
+        self.name.as_deref()
+    }
+
+    pub(crate) fn identity(&self) -> Result<Identity, Error> {
+        Ok(Identities::of(&self.dir).load(self.name.as_deref())?)
     }
 
     /// Returns a reader that signs queries as the current user. In a demo or a replica directory,
     /// public rooms can be read without a user.
-    pub(super) async fn reader(&self) -> Result<Reader, Failure> {
-        let me = Identities::of(&self.folder).key_if_any(self.name.as_deref())?;
-        let (client, keys) = (self.client().await?.clone(), me.map(|(_, keys)| keys));
-        let mut reader = Reader::new(client, keys, self.folder.origin());
+    pub async fn reader(&self) -> Result<Reader, Error> {
+        let me = Identities::of(&self.dir).key_if_any(self.name.as_deref())?;
+        let mut reader = self.bare_reader(me.map(|(_, keys)| keys)).await?;
         reader.clusters = self.clusters()?.into();
-        (reader.keyring, reader.met) = (self.keyring()?, Arc::clone(&self.met));
-        reader.or_machine(self.folder.path()).await
+        (reader.keyring, reader.decryption) = (self.keyring()?, Arc::clone(&self.decryption));
+        if reader.keys.is_none() && reader.is_invitation_only().await? {
+            let committee = &reader.client.committee().committee;
+            reader.replica_key = self.frontend.replica_key(&self.dir, committee).map(Arc::new);
+        }
+        Ok(reader)
+    }
+
+    /// Returns a reader that signs with another key, such as a recovery code's.
+    pub(crate) async fn reader_with(&self, keys: &KeyPair) -> Result<Reader, Error> {
+        Ok(self.bare_reader(None).await?.signed_by(keys))
+    }
+
+    async fn bare_reader(&self, keys: Option<Arc<KeyPair>>) -> Result<Reader, Error> {
+        Ok(Reader::new(self.client().await?.clone(), keys, self.dir.origin(), Arc::clone(&self.frontend)))
+    }
+
+    /// Loads the user's verified device lists. Unreadable ones are fetched and verified again.
+    pub(crate) fn stored_device_lists(&self) -> Option<(Chain, LastReview)> {
+        decode(&files::read_cache(&self.user_file_if_any(DEVICES).ok()??)?).ok()
+    }
+
+    /// Returns the user's identity key from the locally stored device lists, if there are any.
+    pub fn stored_person(&self) -> Option<PublicKey> {
+        self.stored_device_lists().map(|(chain, _)| chain.person())
+    }
+
+    /// Returns a client for queries, which consume no nonces.
+    pub async fn client(&self) -> Result<&Client, Error> {
+        Ok(match self.sender.get() {
+            Some(sender) => sender.client().await?,
+            None => self.connection.get_or_try_init(|| connect(&self.dir, None)).await?,
+        })
     }
 
     /// Returns the key that identifies the user, which is the same on all their devices.
-    pub(super) async fn person(&self) -> Result<PublicKey, Failure> {
+    pub async fn person(&self) -> Result<PublicKey, Error> {
         let key = self.sender()?.key();
-        match self.own_keyring()?.person().or_else(|| kept_person(self)) {
+        match self.require_keyring()?.person().or_else(|| self.stored_person()) {
             Some(person) => Ok(person),
             None => Ok(self.reader().await?.person().await?.unwrap_or(key)),
         }
     }
 
     /// Returns the user's keyring for encrypted rooms, or `None` if there is no user.
-    pub(super) fn keyring(&self) -> Result<Option<Arc<Keyring>>, Failure> {
+    pub fn keyring(&self) -> Result<Option<Arc<Keyring>>, Error> {
         if self.keyring.get().is_none()
-            && let Some(path) = self.notes(KEYRING)?
+            && let Some(path) = self.user_file_if_any(KEYRING)?
         {
+            let (cluster, frontend) =
+                (self.dir.committee()?.committee.cluster_id(), Arc::clone(&self.frontend));
             let _ = self
                 .keyring
-                .set(Arc::new(Keyring::open(path, self.folder.committee()?.committee.cluster_id())?));
+                .set(Arc::new(Keyring::open(path, cluster, move |notice| frontend.notice(notice))?));
         }
         Ok(self.keyring.get().cloned())
     }
 
     /// Like `keyring`, but fails if there is no user.
-    pub(super) fn own_keyring(&self) -> Result<Arc<Keyring>, Failure> {
+    pub fn require_keyring(&self) -> Result<Arc<Keyring>, Error> {
         self.sender()?;
-        self.keyring()?.ok_or_else(nobody)
+        self.keyring()?.ok_or_else(no_identity)
     }
 
     /// Returns the local names of the user's encrypted rooms.
-    pub(super) fn names(&self) -> Names {
-        self.keyring.get().map(|keyring| keyring.names()).unwrap_or_default()
+    pub fn room_names(&self) -> RoomNames {
+        self.keyring.get().map(|keyring| keyring.room_names()).unwrap_or_default()
     }
 
-    pub(super) fn is_sealed(&self, room: &str) -> bool {
-        self.keyring.get().is_some_and(|keyring| keyring.is_sealed(room))
+    /// Returns true if this device knows that the room is encrypted.
+    pub fn is_encrypted(&self, room: &str) -> bool {
+        self.keyring.get().is_some_and(|keyring| keyring.is_encrypted(room))
     }
 
-    /// Returns a new session on the same connections. It reloads the user's key, which may have
-    /// been replaced.
-    pub(super) async fn anew(&self) -> Result<Self, Failure> {
-        let links = OnceCell::new_with(Some(self.client().await?.clone()));
-        Ok(Self { links, met: Arc::clone(&self.met), ..Self::new(self.folder.clone(), self.name.clone()) })
-    }
-
-    /// Returns a reader that signs with another key, such as a recovery code's.
-    pub(super) async fn reader_with(&self, keys: &KeyPair) -> Result<Reader, Failure> {
-        Ok(Reader::new(self.client().await?.clone(), None, self.folder.origin()).with(keys))
-    }
-
-    /// Returns true if this command has connected to the cluster or prepared to send to it.
-    pub(super) fn has_links(&self) -> bool {
-        self.links.initialized() || self.sender.get().is_some()
+    /// Returns true if this session has connected to the cluster or prepared to send to it.
+    pub fn is_connected(&self) -> bool {
+        self.connection.initialized() || self.sender.get().is_some()
     }
 
     /// Returns the IDs of this cluster and of the earlier clusters whose state it took over.
-    pub(super) fn clusters(&self) -> Result<Vec<Digest>, Failure> {
-        self.folder.cluster_ids()
-    }
-
-    /// The URL of the web app that links made here lead to, if one is known.
-    pub(super) fn own_page(&self) -> Result<Option<String>, Failure> {
-        outvote_command::web_address::of_folder(&self.folder)
+    pub(crate) fn clusters(&self) -> Result<Vec<Digest>, Error> {
+        Ok(self.dir.cluster_ids()?)
     }
 
     /// The replicas' time in microseconds since 1970, or the local time if they are unreachable.
-    pub(super) async fn cluster_now_us(&self) -> u64 {
+    pub async fn cluster_now_us(&self) -> u64 {
         match self.client().await {
-            Ok(client) => outvote_command::cluster_clock::cluster_now_us(client).await,
-            Err(_) => outvote_command::time_words::now_us(),
+            Ok(client) => cluster_now_us(client).await,
+            Err(_) => now_us(),
         }
     }
 
-    /// Loads the user's locally stored read position in each room.
-    pub(super) fn read_marks(&self) -> Result<Vec<ReadMark>, Failure> {
-        let marks = self.notes(READ)?.map(|path| room_notes::load(&path)).unwrap_or_default();
-        Ok(marks.into_iter().map(|(room, next)| ReadMark { room, next }).collect())
+    /// Returns the path of the user's file with the extension `extension`. Fails if there is no
+    /// user.
+    pub(crate) fn user_file(&self, extension: &str) -> Result<PathBuf, Error> {
+        self.user_file_if_any(extension)?.ok_or_else(no_identity)
     }
 
-    pub(super) fn keep_read_marks(&self, marks: &[ReadMark]) -> Result<(), Failure> {
-        let marks = marks.iter().map(|mark| (mark.room.clone(), mark.next)).collect();
-        self.notes(READ)?.map_or(Ok(()), |path| room_notes::save(&path, &marks))
-    }
-
-    /// Loads the user's locally stored notification levels.
-    pub(super) fn levels(&self) -> Result<Levels, Failure> {
-        Ok(self.notes(WISHES)?.map(|path| room_notes::load(&path)).unwrap_or_default())
-    }
-
-    pub(super) fn keep_levels(&self, levels: &Levels) -> Result<(), Failure> {
-        self.notes(WISHES)?.map_or(Ok(()), |path| room_notes::save(&path, levels))
-    }
-
-    /// Loads the user's draft for each room. An empty text marks a draft that was sent or
-    /// discarded.
-    pub(super) fn drafts(&self) -> Result<BTreeMap<String, String>, Failure> {
-        Ok(self.notes(DRAFTS)?.map(|path| room_notes::load(&path)).unwrap_or_default())
-    }
-
-    pub(super) fn keep_drafts(&self, drafts: &BTreeMap<String, String>) -> Result<(), Failure> {
-        room_notes::save(&self.file(DRAFTS)?, drafts)
-    }
-
-    /// Returns the path of the user's file with the extension `what`. Fails if there is no user.
-    pub(super) fn file(&self, what: &str) -> Result<PathBuf, Failure> {
-        self.notes(what)?.ok_or_else(nobody)
-    }
-
-    /// Returns the path of the user's file for this cluster with the extension `what`, or `None` if
-    /// there is no user.
-    pub(super) fn notes(&self, what: &str) -> Result<Option<PathBuf>, Failure> {
-        let cluster = self.folder.committee()?.committee.cluster_id();
-        let me = Identities::of(&self.folder).load(self.name.as_deref());
+    /// Returns the path of the user's file for this cluster with the extension `extension`, or
+    /// `None` if there is no user.
+    pub(crate) fn user_file_if_any(&self, extension: &str) -> Result<Option<PathBuf>, Error> {
+        let cluster = self.dir.committee()?.committee.cluster_id();
+        let me = self.identity();
         Ok(me.ok().map(|me| {
-            me.take_along(&cluster, &self.folder.handovers());
-            me.file_about(&cluster, what)
+            me.take_along(&cluster, &self.dir.handovers());
+            me.file_about(&cluster, extension)
         }))
     }
 
-    /// Sets the callback for the outcomes of earlier pending requests. It has no effect once
-    /// something has been sent.
-    pub(super) fn listen(&self, listener: Listener) {
-        let _ = self.listener.set(listener);
-    }
-
-    fn listener(&self) -> Listener {
-        Arc::clone(self.listener.get_or_init(|| Arc::new(|_, words| note(&words))))
-    }
-
-    /// Reports the outcome of an earlier pending request to the listener.
-    pub(super) fn hear(&self, is_rejected: bool, words: &str) {
-        self.listener()(is_rejected, self.names().in_words(words));
-    }
-
-    /// Returns the sender that submits requests as the current user and reports the outcomes of
-    /// earlier pending requests.
-    pub(super) fn sender(&self) -> Result<Arc<Sender>, Failure> {
-        if let Some(sender) = self.sender.get() {
-            return Ok(Arc::clone(sender));
-        }
-        // Check for a cluster first: in a directory without one, an error about a missing name
-        // would mislead.
-        self.folder.committee_path()?;
-        let identity = Identities::of(&self.folder).load(self.name.as_deref())?;
-        let mut again = "outvote chat send".to_string();
-        if self.folder.path() != HomeFolder::for_clients().path() {
-            again.push_str(&format!(" --home {}", shell_word(self.folder.path())));
-        }
-        if self.name.is_some() {
-            again.push_str(&format!(" --as {}", shell_word(&identity.name)));
-        }
-        let name = escape_name(&identity.name);
-        let next_time = format!("what you do next as {name}; `{again}` sends it at once");
-        let links = self.links.get().cloned();
-        let key = kept_person(self).unwrap_or(identity.keys.public_key());
-        let (listener, keyring, unsent) = (self.listener(), self.keyring()?, self.file(UNSENT)?);
-        let hearer: Hearer = Box::new(move |operation, outcome| {
-            if matches!(outcome, Some(Outcome::Rejected(_))) {
-                sealing::note_refused(&unsent, operation);
-            }
-            if sealing::is_told_otherwise(operation) {
-                return;
-            }
-            let mut outcome = outcome.cloned();
-            outcome.iter_mut().for_each(|outcome| complete(&key, operation, outcome));
-            let names = keyring.as_ref().map(|keyring| keyring.names()).unwrap_or_default();
-            let words = names.in_words(&waited::in_words(operation, outcome.as_ref()));
-            listener(matches!(outcome, Some(Outcome::Rejected(_))), words);
-        });
-        let sender = Sender::new(&self.folder, identity, links, next_time, hearer)?;
-        let sender = Arc::new(sender.completing(key, complete).expiring(sealing::FRESH, sealing::stand_in));
-        Ok(Arc::clone(self.sender.get_or_init(|| sender)))
-    }
-
-    /// Submits one operation, and returns its result and the number of its block.
-    pub(super) async fn act(&self, operation: &ChatOperation) -> Result<(ChatAnswer, Sequence), Failure> {
-        self.send(operation).await.map(|sent| (sent.answer, sent.sequence))
-    }
-
-    /// Like `act`, but adds the device's own signature, which the chat stores for others to verify.
-    pub(super) async fn act_signed(
-        &self,
-        operation: &ChatOperation,
-    ) -> Result<(ChatAnswer, Sequence), Failure> {
-        let me = Identities::of(&self.folder).load(Some(self.sender()?.name()))?;
-        self.act_by(Some(&me.keys), operation).await
-    }
-
-    /// Like [`Speaker::act`], but also returns the bytes that were submitted.
-    pub(super) async fn send(&self, operation: &ChatOperation) -> Result<Sent, Failure> {
-        self.sender()?.patiently(Box::pin(sealing::send(self, operation))).await
-    }
-
-    /// Submits an operation that involves no encrypted room, additionally signed by `author` if
-    /// given.
-    pub(super) async fn act_by(
-        &self,
-        author: Option<&KeyPair>,
-        operation: &ChatOperation,
-    ) -> Result<(ChatAnswer, Sequence), Failure> {
-        let sent = self.sender()?.patiently(self.submit(author, operation)).await?;
-        Ok((sent.answer, sent.sequence))
-    }
-
-    /// Passes an operation to the outbox unchanged, and waits for the result without a timeout.
-    pub(super) async fn submit(
-        &self,
-        author: Option<&KeyPair>,
-        operation: &ChatOperation,
-    ) -> Result<Sent, Failure> {
-        let said = operation.encode();
-        let finished = match self.sender()?.submit_by(author, said.clone()).await.and_then(settled) {
-            Err(failure) if failure.is_rejection() && self.waits_for_rules(operation).await => {
-                return Err(not_yet());
-            }
-            finished => finished.map_err(|failure| self.in_names(failure))?.1,
-        };
-        let answer = finished.answer().ok_or_else(|| Failure::failed("the cluster gave no answer"))?;
-        let answer = parse(answer).map_err(|failure| self.in_names(failure))?;
-        Ok(Sent { answer, sequence: finished.sequence, said })
-    }
-
-    /// Replaces the keys in an error message with the names that the user typed.
-    fn in_names(&self, failure: Failure) -> Failure {
-        let mut named = self.named.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        named.extend(self.sender().map(|sender| (sender.key(), sender.name().into())));
-        named.iter().fold(failure, |failure, (key, name)| {
-            failure.with(&format!("the key {}", key.to_hex()), &escape_name(name))
-        })
-    }
-
-    /// Submits one operation, and returns the command's output with `words` as its text.
-    pub(super) async fn tell(&self, operation: &ChatOperation, words: String) -> Result<Told, Failure> {
-        let (answer, sequence) = self.act(operation).await?;
-        let mut told = Told::of(&answer, words)?;
-        told.value["sequence"] = self.folder.origin().number_of(sequence).0.into();
-        Ok(told)
-    }
-
-    /// Returns true if the operation needs a newer rules version than the chat has.
-    async fn waits_for_rules(&self, operation: &ChatOperation) -> bool {
-        !operation.is_of_first_rules() && operation.rules() > self.rules().await
-    }
-
-    pub(super) async fn has_second_rules(&self) -> bool {
+    /// Returns true if the chat has rules version 2 or later.
+    pub async fn has_rules_v2(&self) -> bool {
         self.rules().await > 1
     }
 
     /// Returns the chat's rules version, or 1 if it cannot be determined.
-    async fn rules(&self) -> u16 {
+    pub(crate) async fn rules(&self) -> u16 {
         match self.reader().await {
             Ok(reader) => reader.rules().await.unwrap_or(1),
             Err(_) => 1,
@@ -374,17 +224,17 @@ impl Speaker {
     }
 }
 
-pub(super) fn nobody() -> Failure {
-    Failure::usage("who are you? Say --as NAME")
+pub(crate) fn no_identity() -> Error {
+    Error::new(ErrorKind::Directory, "no user is selected. Choose one of this directory's users by name")
+        .with_remedy(Remedy::ChooseUser)
 }
 
-/// Rejects an invitation link that was typed in place of a name, because its secret would be
+/// Rejects an invitation link that was given in place of a name, because its secret would be
 /// published in a block.
-pub(super) fn check_name(typed: &str) -> Result<(), Failure> {
-    if Invitation::is_part(typed) {
-        return Err(Failure::usage(
-            "this is an invitation link or a part of one, and no name: `outvote chat join` takes the whole link",
-        ));
+pub fn check_name(name: &str) -> Result<(), Error> {
+    if Invitation::is_part(name) {
+        let message = "this is an invitation link or a part of one, not a name. Use the whole link to join";
+        return Err(Error::invalid_input(message).with_remedy(Remedy::JoinWithLink));
     }
     Ok(())
 }

@@ -8,15 +8,15 @@ pub(crate) const FRESH: Duration = Duration::from_secs(5);
 /// A point in time by two clocks. The monotonic clock stops while the computer sleeps, and the wall
 /// clock can be set back, so neither is enough alone.
 #[derive(Clone, Copy)]
-pub(super) struct Moment(Instant, SystemTime);
+pub(crate) struct Moment(Instant, SystemTime);
 
 impl Moment {
-    pub(super) fn now() -> Self {
+    pub(crate) fn now() -> Self {
         Self(Instant::now(), SystemTime::now())
     }
 
     /// Returns true if at most [`FRESH`] has passed by both clocks.
-    pub(super) fn is_fresh(self) -> bool {
+    pub(crate) fn is_fresh(self) -> bool {
         self.0.elapsed() <= FRESH && self.1.elapsed().is_ok_and(|age| age <= FRESH)
     }
 }

@@ -1,11 +1,12 @@
 //! The keys and verified state that a device stores for encrypted rooms, in one file next to its
 //! signing key.
 
+use super::json_file::write_json;
+use crate::error::{Error, ErrorKind};
+use crate::notice::Notice;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_chat::sealed::{Checked, DecryptionKey, RoomKey, TitleLine, is_drawn_name};
-use outvote_command::failure::Failure;
-use outvote_command::files;
-use outvote_command::output::note;
+use outvote_client_dir::files;
 use outvote_types::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,123 +18,126 @@ use std::sync::{Mutex, PoisonError};
 /// The contents of the keyring file, as JSON. For compatibility, fields are only ever added.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Kept {
+pub(crate) struct KeyringData {
     /// The ID of the cluster in which the rosters and device lists were verified.
     cluster: Hex,
     /// The identity key of this device's user, once it is known.
     person: Hex,
     /// This device's decryption keys, newest last.
-    pub(super) secrets: Vec<OwnSecret>,
+    pub(crate) secrets: Vec<OwnSecret>,
     /// The encrypted rooms, by the names under which replicas know them.
-    pub(super) rooms: BTreeMap<String, KeptRoom>,
+    pub(crate) rooms: BTreeMap<String, RoomRecord>,
     /// The public rooms that this device has used. A public room never becomes private.
-    pub(super) public: BTreeSet<String>,
+    pub(crate) public: BTreeSet<String>,
     /// Each user's verified device lists, by the user's key.
-    pub(super) lists: BTreeMap<String, Hex>,
+    pub(crate) lists: BTreeMap<String, Hex>,
     /// K13: the verified names, by key in hexadecimal.
-    pub(super) names: BTreeMap<String, String>,
+    pub(crate) names: BTreeMap<String, String>,
     /// The labels of invitation links that this device created, by the link's key.
-    pub(super) labels: BTreeMap<String, String>,
+    pub(crate) labels: BTreeMap<String, String>,
     /// The index of the first unread entry in the notebook, which synchronises the user's devices.
-    pub(super) notebook: u64,
+    pub(crate) notebook: u64,
     /// The notes that are already synchronised between the user's devices, by kind and room.
-    pub(super) noted: BTreeMap<String, Hex>,
+    pub(crate) noted: BTreeMap<String, Hex>,
+    /// The keys of the invitation links with which `ChatClient::open_or_join` has joined.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) redeemed: BTreeSet<String>,
 }
 
 /// The secret half of one of this device's encryption keys.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct OwnSecret {
+pub(crate) struct OwnSecret {
     secret: Hex,
     /// The creation time, in microseconds since the Unix epoch.
-    pub(super) made_us: u64,
+    pub(crate) made_us: u64,
     /// True once the replicas have been seen to list the public half.
-    pub(super) is_set: bool,
+    pub(crate) is_set: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct KeptRoom {
+pub(crate) struct RoomRecord {
     /// The local name that the user types for a room whose ID is random.
-    pub(super) name: Option<String>,
+    pub(crate) name: Option<String>,
     /// True once the user has used the local name, after which it is not reassigned automatically.
-    pub(super) is_typed: bool,
+    pub(crate) is_typed: bool,
     /// The room's current title entry, and that entry's index.
     title: Hex,
     /// The room keys, by the ID of the rotation that introduced each.
     keys: BTreeMap<String, Hex>,
     /// The lowest entry index from which the room is known to be encrypted. Once set, it is never
     /// cleared.
-    pub(super) since: Option<u64>,
+    pub(crate) since: Option<u64>,
     /// K3: true if this device created the room.
-    pub(super) is_own: bool,
+    pub(crate) is_own: bool,
     /// K3: the key of the link through which this device joined, and the inviter that the link
     /// names.
-    pub(super) link: Hex,
+    pub(crate) link: Hex,
     /// K3: the founder of an ID-named room, as verified before the chat moved to a new cluster.
-    pub(super) founder: Hex,
-    pub(super) progress: Progress,
+    pub(crate) founder: Hex,
+    pub(crate) progress: Progress,
 }
 
 /// How much of a room's key history has been processed. All of this can be fetched again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Progress {
+pub(crate) struct Progress {
     /// The verified key rotations. `rotations` is their number.
-    pub(super) checked: Hex,
-    pub(super) rotations: u64,
+    pub(crate) checked: Hex,
+    pub(crate) rotations: u64,
     /// The number of rotations whose names are stored. Older versions stored none.
-    pub(super) named: u64,
+    pub(crate) named: u64,
     /// The number of the oldest room key that this user is entitled to.
-    pub(super) first_key: u64,
+    pub(crate) first_key: u64,
     /// The room's count of key shares when this device last fetched them all.
-    pub(super) shares: u64,
+    pub(crate) shares: u64,
     /// The room's count of key requests, and this device's count of keys, when it last answered all
     /// the requests that it could.
-    pub(super) answered: (u64, usize),
+    pub(crate) answered: (u64, usize),
     /// The number of the newest rotation after which a title entry was found.
-    pub(super) titled: u64,
+    pub(crate) titled: u64,
     /// The time and the key range of this device's last key request. Cleared when some keys arrive.
-    pub(super) asked: Option<(u64, u64, u64)>,
+    pub(crate) asked: Option<(u64, u64, u64)>,
 }
 
 /// A value in its canonical encoding, as hexadecimal text.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Hex(String);
+pub(crate) struct Hex(String);
 
 impl Hex {
-    pub(super) fn of(value: &impl BorshSerialize) -> Self {
+    pub(crate) fn of(value: &impl BorshSerialize) -> Self {
         Self(hex::encode(outvote_types::encode(value)))
     }
 
-    pub(super) fn read<T: BorshDeserialize>(&self) -> Option<T> {
+    pub(crate) fn read<T: BorshDeserialize>(&self) -> Option<T> {
         borsh::from_slice(&hex::decode(&self.0).ok()?).ok()
     }
 }
 
 impl OwnSecret {
-    pub(super) fn generate(made_us: u64) -> Self {
+    pub(crate) fn generate(made_us: u64) -> Self {
         Self { secret: Hex::of(DecryptionKey::generate().secret()), made_us, is_set: false }
     }
 
-    pub(super) fn key(&self) -> Option<DecryptionKey> {
+    pub(crate) fn key(&self) -> Option<DecryptionKey> {
         self.secret.read().map(DecryptionKey::from_secret)
     }
 
-    pub(super) fn encryption_key(&self) -> Option<[u8; 32]> {
+    pub(crate) fn encryption_key(&self) -> Option<[u8; 32]> {
         self.key().map(|key| key.encryption_key())
     }
 }
 
-impl Kept {
-    pub(super) fn room(&mut self, room: &str) -> &mut KeptRoom {
+impl KeyringData {
+    pub(crate) fn room(&mut self, room: &str) -> &mut RoomRecord {
         self.rooms.entry(room.into()).or_default()
     }
 }
 
-impl KeptRoom {
+impl RoomRecord {
     /// Forgets the verified rotations, but not the founder. Replicas can announce a move at any
     /// time, and could otherwise follow it with a history that no member has signed.
-    fn start_over(&mut self, room: &str) {
+    fn reset_history(&mut self, room: &str) {
         let checked = std::mem::take(&mut self.progress).checked.read::<Checked>();
         if let Some(first) = checked.as_ref().and_then(|checked| checked.key(1))
             && is_drawn_name(room)
@@ -142,166 +146,173 @@ impl KeptRoom {
         }
     }
 
-    pub(super) fn key(&self, rotation: &Digest) -> Option<RoomKey> {
+    pub(crate) fn key(&self, rotation: &Digest) -> Option<RoomKey> {
         self.keys.get(&rotation.to_hex())?.read().map(RoomKey::from_secret)
     }
 
-    pub(super) fn keep_key(&mut self, rotation: &Digest, key: &RoomKey) {
+    pub(crate) fn store_key(&mut self, rotation: &Digest, key: &RoomKey) {
         self.keys.insert(rotation.to_hex(), Hex::of(key.secret()));
     }
 
     /// Returns true if the names of some verified rotations have not been stored yet.
-    pub(super) const fn lacks_names(&self) -> bool {
+    pub(crate) const fn lacks_names(&self) -> bool {
         self.progress.named < self.progress.rotations
     }
 
-    pub(super) fn key_count(&self) -> usize {
+    pub(crate) fn key_count(&self) -> usize {
         self.keys.len()
     }
 
-    pub(super) fn title(&self) -> Option<TitleLine> {
+    pub(crate) fn title(&self) -> Option<TitleLine> {
         self.title.read::<(TitleLine, u64)>().map(|(line, _)| line)
     }
 
     /// Returns true if a title entry at this index supersedes the known title.
-    pub(super) fn is_newer_title(&self, line: &TitleLine, index: u64) -> bool {
+    pub(crate) fn is_newer_title(&self, line: &TitleLine, index: u64) -> bool {
         self.title.read::<(TitleLine, u64)>().is_none_or(|(old, at)| (old.number, at) < (line.number, index))
     }
 
-    pub(super) fn take_title(&mut self, line: &TitleLine, index: u64) {
+    pub(crate) fn update_title(&mut self, line: &TitleLine, index: u64) {
         if self.is_newer_title(line, index) {
             self.title = Hex::of(&(line, index));
         }
     }
 
-    pub(super) fn link(&self) -> Option<(PublicKey, PublicKey)> {
+    pub(crate) fn link(&self) -> Option<(PublicKey, PublicKey)> {
         self.link.read()
     }
 }
 
 /// The keyring file, with a cached copy of its contents.
-pub(crate) struct Keyring {
+pub struct Keyring {
     path: PathBuf,
     cluster: Digest,
-    kept: Mutex<Kept>,
-    /// Whether `kept` holds changes that could not be written to the file.
+    data: Mutex<KeyringData>,
+    /// Whether `data` holds changes that could not be written to the file.
     is_unsaved: AtomicBool,
+    on_notice: Box<dyn Fn(&Notice) + Send + Sync>,
 }
 
 impl Keyring {
-    pub(crate) fn open(path: PathBuf, cluster: Digest) -> Result<Self, Failure> {
-        let keyring = Self { path, cluster, kept: Mutex::default(), is_unsaved: AtomicBool::new(false) };
+    pub(crate) fn open(
+        path: PathBuf,
+        cluster: Digest,
+        on_notice: impl Fn(&Notice) + Send + Sync + 'static,
+    ) -> Result<Self, Error> {
+        let (is_unsaved, on_notice) = (AtomicBool::new(false), Box::new(on_notice));
+        let keyring = Self { path, cluster, data: Mutex::default(), is_unsaved, on_notice };
         keyring.reload()?;
         Ok(keyring)
     }
 
-    pub(crate) fn person(&self) -> Option<PublicKey> {
-        self.read(|kept| kept.person.read())
+    /// Returns the key that identifies this device's user, if it has been recorded.
+    pub fn person(&self) -> Option<PublicKey> {
+        self.read(|data| data.person.read())
     }
 
     /// Records this device's user, which never changes. Write errors are ignored, because the user
     /// can be queried again.
-    pub(crate) fn note_person(&self, person: &PublicKey) {
-        let _ = self.update(|kept| kept.person = Hex::of(person));
+    pub fn record_person(&self, person: &PublicKey) {
+        let _ = self.update(|data| data.person = Hex::of(person));
     }
 
     /// Returns how many of a room's keys this device has.
-    pub(crate) fn key_count(&self, room: &str) -> usize {
-        self.room(room, KeptRoom::key_count)
+    pub fn key_count(&self, room: &str) -> usize {
+        self.room(room, RoomRecord::key_count)
     }
 
     /// Returns the label of an invitation link, if this device created the link.
-    pub(crate) fn label(&self, link: &PublicKey) -> Option<String> {
-        self.read(|kept| kept.labels.get(&link.to_hex()).cloned())
+    pub fn label(&self, link: &PublicKey) -> Option<String> {
+        self.read(|data| data.labels.get(&link.to_hex()).cloned())
     }
 
-    /// Calls `look` with the cached contents.
-    pub(super) fn read<T>(&self, look: impl FnOnce(&Kept) -> T) -> T {
-        look(&self.kept.lock().unwrap_or_else(PoisonError::into_inner))
+    /// Calls `read` with the cached contents.
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&KeyringData) -> T) -> T {
+        read(&self.data.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Calls `look` with the cached data of one room.
-    pub(super) fn room<T>(&self, room: &str, look: impl FnOnce(&KeptRoom) -> T) -> T {
-        self.read(|kept| look(kept.rooms.get(room).unwrap_or(&KeptRoom::default())))
+    /// Calls `read` with the cached data of one room.
+    pub(crate) fn room<T>(&self, room: &str, read: impl FnOnce(&RoomRecord) -> T) -> T {
+        self.read(|data| read(data.rooms.get(room).unwrap_or(&RoomRecord::default())))
     }
 
     /// Picks up the changes of other processes.
-    pub(super) fn reload(&self) -> Result<(), Failure> {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn reload(&self) -> Result<(), Error> {
+        let mut data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
         let stored = self.load()?;
         if self.is_unsaved.load(Ordering::Relaxed) {
-            kept.secrets = stored.secrets;
+            data.secrets = stored.secrets;
         } else {
-            *kept = stored;
+            *data = stored;
         }
         Ok(())
     }
 
     /// Changes the file, and fails if it cannot be written. The change sees the file's present
     /// content, under a lock where the file system has locks.
-    pub(super) fn update<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> Result<T, Failure> {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let _turn = self.lock_file()?;
+    pub(crate) fn update<T>(&self, change: impl FnOnce(&mut KeyringData) -> T) -> Result<T, Error> {
+        let mut data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
+        let _lock = self.lock_file()?;
         let before = self.load()?;
         let mut after = before.clone();
-        let given = change(&mut after);
+        let result = change(&mut after);
         if after != before {
             self.save(&after)?;
             self.is_unsaved.store(false, Ordering::Relaxed);
         }
         if !self.is_unsaved.load(Ordering::Relaxed) {
-            *kept = after;
+            *data = after;
         }
-        Ok(given)
+        Ok(result)
     }
 
     /// Like [`Keyring::update`], for data that can be fetched again. If the file cannot be written,
     /// the change is kept in memory, so that rooms stay readable in a read-only directory.
-    pub(super) fn cache<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> Result<T, Failure> {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(crate) fn cache<T>(&self, change: impl FnOnce(&mut KeyringData) -> T) -> Result<T, Error> {
+        let mut data = self.data.lock().unwrap_or_else(PoisonError::into_inner);
         if self.is_unsaved.load(Ordering::Relaxed) {
-            return Ok(change(&mut kept));
+            return Ok(change(&mut data));
         }
-        let _turn = self.lock_file()?;
+        let _lock = self.lock_file()?;
         let before = self.load()?;
-        *kept = before.clone();
-        let given = change(&mut kept);
-        if *kept != before
-            && let Err(failure) = self.save(&kept)
+        *data = before.clone();
+        let result = change(&mut data);
+        if *data != before
+            && let Err(error) = self.save(&data)
         {
             self.is_unsaved.store(true, Ordering::Relaxed);
-            note(&format!("{failure}. Reading still works, but this command saves nothing that it learns"));
+            (self.on_notice)(&Notice::KeysNotSaved { reason: error.to_string() });
         }
-        Ok(given)
+        Ok(result)
     }
 
-    fn lock_file(&self) -> Result<File, Failure> {
+    fn lock_file(&self) -> Result<File, Error> {
         let folder = self.path.parent().unwrap_or(&self.path);
-        let turn = File::open(folder).map_err(|error| files::cannot("open", folder, &error))?;
-        let _ = turn.lock();
-        Ok(turn)
+        let lock = File::open(folder).map_err(|error| files::cannot("open", folder, &error))?;
+        let _ = lock.lock();
+        Ok(lock)
     }
 
-    fn save(&self, kept: &Kept) -> Result<(), Failure> {
-        files::replace(&self.path, &serde_json::to_vec(kept).map_err(Failure::failed)?)
+    fn save(&self, data: &KeyringData) -> Result<(), Error> {
+        write_json(&self.path, data)
     }
 
-    fn load(&self) -> Result<Kept, Failure> {
+    fn load(&self) -> Result<KeyringData, Error> {
         let text = files::read_secret(&self.path)?;
-        let mut kept: Kept = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|why| {
-            Failure::usage(format!(
-                "{} is damaged: {why}. Put it back from a copy, or move it away: then your other devices and the people in \
-                 your rooms hand this device what it needs to read them again",
+        let mut data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|why| {
+            Error::new(ErrorKind::Directory, format!(
+                "{} is damaged: {why}. Move it away, or restore it from a copy. Without it, your other devices and the members \
+                 of your rooms will share the room keys with this device again",
                 self.path.display()
             ))
         })?;
-        if kept.cluster.read() != Some(self.cluster) {
-            // A chat that moved may have gone on from an earlier state.
-            kept.rooms.iter_mut().for_each(|(name, room)| room.start_over(name));
-            kept.lists.clear();
-            kept.names.clear();
-            (kept.cluster, kept.notebook) = (Hex::of(&self.cluster), 0);
+        if data.cluster.read() != Some(self.cluster) {
+            // A chat that moved to a new cluster may have continued from an earlier state.
+            data.rooms.iter_mut().for_each(|(name, room)| room.reset_history(name));
+            data.lists.clear();
+            data.names.clear();
+            (data.cluster, data.notebook) = (Hex::of(&self.cluster), 0);
         }
-        Ok(kept)
+        Ok(data)
     }
 }

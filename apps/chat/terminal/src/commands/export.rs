@@ -1,21 +1,20 @@
 //! `outvote chat export`: saves a room's messages and files in a directory.
 
-use crate::fetch::{bytes_of, free_name};
-use crate::pages::{Page, Pages};
-use crate::reader::Reader;
-use crate::shown::Shown;
-use crate::speaker::Speaker;
-use crate::told::{Told, counted};
-use crate::transcript::Transcript;
+use super::fetch::free_name;
+use crate::context::CommandContext;
+use crate::display::{Shown, Transcript};
+use crate::error::CommandError;
+use crate::output::{CommandOutput, counted};
 use clap::Args;
 use outvote_chat::{Access, ChatAnswer, ChatQuestion, EntryView};
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Page, Pages, Reader};
 use outvote_command::files;
 use outvote_command::output::note;
 use outvote_command::progress::bar;
 use outvote_types::Digest;
 use serde_json::{Value, json};
-use std::fs::{self, File};
+use std::fs;
+use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -25,7 +24,7 @@ use std::path::{Path, PathBuf};
 /// room's files. It is not encrypted.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat export garden -o garden --receipts")]
-pub(super) struct Export {
+pub(crate) struct Export {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
     /// The directory to create, which must not exist yet. Defaults to the room's name.
@@ -38,18 +37,20 @@ pub(super) struct Export {
 }
 
 impl Export {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (reader, room) = (speaker.reader().await?, speaker.room(&self.room).await?);
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let (reader, room) = (context.reader().await?, context.resolve_room(&self.room).await?);
         let folder = self.to.unwrap_or_else(|| free_name(&self.room));
         if folder.exists() {
             let shown = folder.display();
-            return Err(Failure::usage(format!("{shown} is there already: name another folder with -o")));
+            return Err(CommandError::usage(format!(
+                "{shown} is there already: name another folder with -o"
+            )));
         }
-        let (answer, _) = reader.ask(&ChatQuestion::Room { room: room.clone() }).await?;
+        let (answer, _) = reader.query(&ChatQuestion::Room { room: room.clone() }).await?;
         let is_public = matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public);
         let mut pages = Pages::latest(&reader, &room, None, u64::MAX).await?;
         // `chat import` uses this field to keep private messages out of public rooms.
-        let access = if is_public && !speaker.is_sealed(&room) { "public" } else { "invite-only" };
+        let access = if is_public && !context.is_encrypted(&room) { "public" } else { "invite-only" };
         files::create_private_folder(&folder)?;
         if self.receipts {
             files::create_private_folder(&folder.join("receipts"))?;
@@ -59,8 +60,8 @@ impl Export {
         json.append(&format!("{{\n  \"access\": \"{access}\",\n  \"messages\": ["))?;
         let (mut transcript, progress) = (Transcript::for_a_file(), bar(0, "{pos} messages exported"));
         let (mut count, mut receipts, mut earlier) = (0, 0, 0);
-        while let Some(Page { stored, entries, items }) = pages.next().await? {
-            let names = speaker.names();
+        while let Some(Page { stored, entries, items, .. }) = pages.next().await? {
+            let names = context.room_names();
             for item in items {
                 text.append(&format!("{}\n", transcript.tell(&item)))?;
                 let Some(message) = Shown::of(&room, item) else { continue };
@@ -91,7 +92,7 @@ impl Export {
             note(&format!("{earlier} without a receipt here: the committee before this one agreed on them"));
         }
         let value = json!({"folder": folder.to_string_lossy(), "messages": count, "receipts": receipts});
-        Ok(Told::new(value, format!("{} in {}", counted(count, "message"), folder.display())))
+        Ok(CommandOutput::new(value, format!("{} in {}", counted(count, "message"), folder.display())))
     }
 }
 
@@ -101,9 +102,9 @@ async fn save_attachment(
     (room, folder): (&str, &Path),
     (message, entry): (&Shown, &EntryView),
     value: &mut Value,
-) -> Result<(), Failure> {
+) -> Result<(), CommandError> {
     let Some(file) = &message.file else { return Ok(()) };
-    match bytes_of(reader, room, entry, file).await {
+    match reader.download(room, entry, file).await {
         Ok(bytes) => {
             // In an encrypted room, the message has the digest of the ciphertext.
             let digest = Digest::of(&bytes).to_hex();
@@ -121,16 +122,17 @@ async fn save_receipt(
     reader: &Reader,
     (room, folder): (&str, &Path),
     stored: &EntryView,
-) -> Result<bool, Failure> {
+) -> Result<bool, CommandError> {
     let Some(block) = reader.block(stored.sequence) else { return Ok(false) };
-    let receipt = reader.client.receipt_of(block, stored.position, stored.payloads(room)).await?;
+    let receipt =
+        reader.client().receipt_at_with_payloads(block, stored.position, stored.payloads(room)).await?;
     write(&folder.join(format!("receipts/{}.json", stored.index)), receipt.to_json().as_bytes())?;
     Ok(true)
 }
 
 /// Writes a file without syncing it, because nothing depends on it.
-fn write(path: &Path, content: &[u8]) -> Result<(), Failure> {
-    fs::write(path, content).map_err(|error| files::cannot("write", path, &error))
+fn write(path: &Path, content: &[u8]) -> Result<(), CommandError> {
+    fs::write(path, content).map_err(|error| files::cannot("write", path, &error).into())
 }
 
 /// A file that gets its name only when it is complete, so that an interrupted export cannot be
@@ -141,18 +143,20 @@ struct Draft {
 }
 
 impl Draft {
-    fn create(folder: &Path, name: &str) -> Result<Self, Failure> {
+    fn create(folder: &Path, name: &str) -> Result<Self, CommandError> {
         let path = folder.join(format!("{name}.incomplete"));
         let file = File::create(&path).map_err(|error| files::cannot("write", &path, &error))?;
         Ok(Self { writer: BufWriter::new(file), path })
     }
 
-    fn append(&mut self, text: &str) -> Result<(), Failure> {
-        self.writer.write_all(text.as_bytes()).map_err(|error| files::cannot("write", &self.path, &error))
+    fn append(&mut self, text: &str) -> Result<(), CommandError> {
+        self.writer
+            .write_all(text.as_bytes())
+            .map_err(|error| files::cannot("write", &self.path, &error).into())
     }
 
-    fn finish(mut self) -> Result<(), Failure> {
+    fn finish(mut self) -> Result<(), CommandError> {
         let renamed = self.writer.flush().and_then(|()| fs::rename(&self.path, self.path.with_extension("")));
-        renamed.map_err(|error| files::cannot("write", &self.path, &error))
+        renamed.map_err(|error| files::cannot("write", &self.path, &error).into())
     }
 }

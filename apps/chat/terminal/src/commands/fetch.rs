@@ -1,16 +1,12 @@
 //! `outvote chat fetch`: downloads the file or picture attached to a message.
 
-use crate::answers::misfit;
-use crate::reader::Reader;
-use crate::say::MessageArgs;
-use crate::shown;
-use crate::speaker::Speaker;
-use crate::told::Told;
+use super::say::MessageArgs;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::Args;
-use outvote_chat::sealed::FileKey;
+use outvote_chat::Content;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::{Attachment, ChatAnswer, ChatQuestion, Content, EntryView, MAX_FILE_BYTES};
-use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_types::Digest;
 use serde_json::json;
@@ -27,7 +23,7 @@ const ENDING_BYTES_MAX: usize = 20;
 /// The download is verified against the hash in the message.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat fetch lobby 12 -o cat.jpg")]
-pub(super) struct Fetch {
+pub(crate) struct Fetch {
     #[command(flatten)]
     of: MessageArgs,
     /// The path to write. Defaults to the file's own name, in the current directory.
@@ -36,57 +32,26 @@ pub(super) struct Fetch {
 }
 
 impl Fetch {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message } = self.of;
-        let (reader, room) = (speaker.reader().await?, speaker.room(&room).await?);
-        let entry = shown::entry(&reader, &room, message).await?;
+        let (reader, room) = (context.reader().await?, context.resolve_room(&room).await?);
+        let entry = reader.entry(&room, message).await?;
         let Some(Content::File(file)) = Content::read(&entry.content).filter(|_| !entry.hidden) else {
-            return Err(Failure::usage(format!(
+            return Err(CommandError::usage(format!(
                 "message {message} brings no file: `outvote chat history` shows which do"
             )));
         };
-        let bytes = bytes_of(&reader, &room, &entry, &file).await?;
+        let bytes = reader.download(&room, &entry, &file).await?;
         let path = self.to.unwrap_or_else(|| free_name(&file.name));
         files::replace_public(&path, &bytes)?;
         let shown = path.display();
         let value =
             json!({"path": path.to_string_lossy(), "size": bytes.len(), "file": Digest::of(&bytes).to_hex()});
-        Ok(Told::new(
+        Ok(CommandOutput::new(
             value,
             format!("{} by {} is in {shown}", escape_name(&file.name), escape_name(&entry.author)),
         ))
     }
-}
-
-/// Downloads an attachment, verifies it against the digest in its message, and decrypts it if
-/// necessary.
-pub(super) async fn bytes_of(
-    reader: &Reader,
-    room: &str,
-    entry: &EntryView,
-    file: &Attachment,
-) -> Result<Vec<u8>, Failure> {
-    let (mut bytes, mut from) = (Vec::new(), Some(0));
-    while let Some(next) = from.filter(|_| bytes.len() <= MAX_FILE_BYTES as usize) {
-        let question =
-            ChatQuestion::File { room: room.into(), author: entry.key, file: file.file, from: next };
-        let (ChatAnswer::File { data, next: after, .. }, _) = reader.ask(&question).await? else {
-            return Err(misfit());
-        };
-        bytes.extend(data);
-        from = after.filter(|after| *after > next);
-    }
-    let stored = Some(bytes).filter(|bytes| Digest::of(bytes) == file.file);
-    let bytes = match FileKey::read(&entry.content) {
-        Some(key) => stored.and_then(|stored| key.open(&stored, file.size)),
-        None => stored,
-    };
-    bytes.ok_or_else(|| {
-        Failure::failed(format!(
-            "what is stored as {} is not what the message describes: its author sent something else",
-            escape_name(&file.name)
-        ))
-    })
 }
 
 /// Turns an untrusted file name into a safe path in the current directory. The result cannot escape

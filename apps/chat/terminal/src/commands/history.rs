@@ -1,15 +1,14 @@
 //! `outvote chat history`: prints a room's messages, one page at a time.
 
-use crate::answers::misfit;
-use crate::pages::Pages;
-use crate::shown::Shown;
-use crate::speaker::Speaker;
-use crate::transcript::Transcript;
+use crate::context::CommandContext;
+use crate::display::{Shown, Transcript};
+use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::terminal::escape_lines;
 use outvote_chat::{ChatAnswer, ChatQuestion};
-use outvote_command::failure::Failure;
-use outvote_command::output::{self, Output};
+use outvote_chat_client::low_level::{Pages, unexpected_response};
+use outvote_command::output;
+use outvote_command::output::Output;
 use outvote_types::Sequence;
 use std::io::{ErrorKind, Write as _, stdout};
 
@@ -18,7 +17,7 @@ use std::io::{ErrorKind, Write as _, stdout};
 /// At a terminal, each message is shown with the number that other commands use to refer to it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat history lobby --limit 20 --output json")]
-pub(super) struct History {
+pub(crate) struct History {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
     /// The maximum number of messages to show. The most recent ones are selected.
@@ -30,15 +29,15 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) async fn run(self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
-        let reader = speaker.reader().await?;
-        let room = speaker.room(&self.room).await?;
+    pub(crate) async fn run(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
+        let reader = context.reader().await?;
+        let room = context.resolve_room(&self.room).await?;
         let before = match self.before {
             None => None,
             Some(sequence) => {
                 let question = ChatQuestion::IndexAt { room: room.clone(), sequence: Sequence(sequence) };
-                let (ChatAnswer::Head { next_index, .. }, _) = reader.ask(&question).await? else {
-                    return Err(misfit());
+                let (ChatAnswer::Head { next_index, .. }, _) = reader.query(&question).await? else {
+                    return Err(unexpected_response().into());
                 };
                 Some(next_index)
             }
@@ -52,7 +51,7 @@ impl History {
         };
         let mut separator = "";
         while let Some(page) = pages.next().await? {
-            let names = speaker.names();
+            let names = context.room_names();
             page.items.iter().for_each(|item| transcript.meet(item));
             for item in page.items {
                 let text = match output {
@@ -79,11 +78,13 @@ impl History {
 }
 
 /// Writes to standard output. Returns false if the reader has gone, as `head` does.
-fn print(text: &str) -> Result<bool, Failure> {
+fn print(text: &str) -> Result<bool, CommandError> {
     let mut stdout = stdout().lock();
     match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
-        Err(error) => Err(Failure::failed(format!("cannot write the result to standard output: {error}"))),
+        Err(error) => {
+            Err(CommandError::failed(format!("cannot write the result to standard output: {error}")))
+        }
     }
 }

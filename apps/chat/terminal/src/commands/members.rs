@@ -1,18 +1,15 @@
 //! `outvote chat members` and `remove`: lists and removes the members of a room.
 
-use crate::access;
-use crate::answers::{ask, misfit};
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::Told;
+use super::access;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::sealed::Seat;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
-use outvote_chat::{
-    BannedPerson, ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MemberView, PersonInRoom, Role,
-};
-use outvote_command::failure::Failure;
+use outvote_chat::{ChatOperation, MemberView, PersonInRoom, Role};
+use outvote_chat_client::low_level::{Device, without_role};
 use outvote_command::time_words::span;
 use serde_json::json;
 
@@ -22,7 +19,7 @@ use serde_json::json;
 /// also write.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat members lobby")]
-pub(super) struct Members {
+pub(crate) struct Members {
     /// Which room.
     room: String,
 }
@@ -33,7 +30,7 @@ pub(super) struct Members {
 /// you use `outvote chat ban`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat remove plans ben")]
-pub(super) struct Remove {
+pub(crate) struct Remove {
     #[command(flatten)]
     somebody: PersonArgs,
 }
@@ -49,21 +46,21 @@ pub(super) struct PersonArgs {
 }
 
 impl Members {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let room = speaker.room(&self.room).await?;
-        let readers = roster(speaker, &room).await?;
-        let (mut people, banned) = people(speaker, &room).await?;
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let room = context.resolve_room(&self.room).await?;
+        let readers = roster(context, &room).await?;
+        let (mut people, banned) = context.reader().await?.members(&room).await?;
         // The replicas could leave out somebody who can read the room.
         for Seat { person: key, name, .. } in readers {
             if people.iter().all(|one| one.key != key) {
                 people.push(without_role(MemberView { key, name, since_us: 0 }));
             }
         }
-        let mut known = speaker.reader().await?.known_people();
+        let mut known = context.reader().await?.known_people();
         people.iter().for_each(|one| known.note(one.key, &one.name));
         banned.iter().for_each(|one| known.note(one.key, &one.name));
         let is_timed = !banned.is_empty() || people.iter().any(|one| one.muted_until_us > 0);
-        let now_us = if is_timed { speaker.cluster_now_us().await } else { 0 };
+        let now_us = if is_timed { context.cluster_now_us().await } else { 0 };
         let mut lines: Vec<String> = people.iter().map(|one| line(one, &known, now_us)).collect();
         if lines.is_empty() {
             lines.push("there is no member yet".into());
@@ -72,14 +69,14 @@ impl Members {
             let left = span(one.until_us.saturating_sub(now_us));
             format!("{}, banned for {left} more  {}", known.shown(&one.key, &one.name), one.key.to_hex())
         }));
-        Ok(Told::new(json!({"members": people, "banned": banned}), lines.join("\n")))
+        Ok(CommandOutput::new(json!({"members": people, "banned": banned}), lines.join("\n")))
     }
 }
 
 /// Returns the verified members of an encrypted room, and nobody for any other room.
-async fn roster(speaker: &Speaker, room: &str) -> Result<Vec<Seat>, Failure> {
-    match Device::of(&speaker.reader().await?) {
-        Some(device) if !device.keyring().is_public(room) => device.verified_members(room).await,
+async fn roster(context: &CommandContext, room: &str) -> Result<Vec<Seat>, CommandError> {
+    match Device::of(&context.reader().await?) {
+        Some(device) if !device.keyring().is_public(room) => Ok(device.verified_members(room).await?),
         _ => Ok(Vec::new()),
     }
 }
@@ -97,56 +94,14 @@ fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
     format!("{}{role}{muted}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
 }
 
-/// Returns all members of a room, ordered by key, and all banned people.
-pub(super) async fn people(
-    speaker: &Speaker,
-    room: &str,
-) -> Result<(Vec<PersonInRoom>, Vec<BannedPerson>), Failure> {
-    let reader = speaker.reader().await?;
-    let (mut found, mut out, mut after) = (Vec::new(), Vec::new(), None);
-    loop {
-        let question = ChatQuestion::People { room: room.into(), after, limit: MAX_PAGE };
-        after = match reader.ask(&question).await {
-            Ok((ChatAnswer::People { people, banned, next }, _)) => {
-                found.extend(people);
-                out.extend(banned);
-                next
-            }
-            // Rules version 1 has no roles, so fall back to the older query.
-            Err(failure) if failure.is_rejection() && !reader.has_second_rules().await? => {
-                let (room, reader) = (room.into(), reader.key());
-                let question = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };
-                let (ChatAnswer::Members { members, next }, _) =
-                    ask(speaker.client().await?, &question).await?
-                else {
-                    return Err(misfit());
-                };
-                found.extend(members.into_iter().map(without_role));
-                next
-            }
-            answered => {
-                answered?;
-                return Err(misfit());
-            }
-        };
-        if after.is_none() {
-            return Ok((found, out));
-        }
-    }
-}
-
-fn without_role(MemberView { key, name, since_us }: MemberView) -> PersonInRoom {
-    PersonInRoom { key, name, role: Role::Member, since_us, muted_until_us: 0 }
-}
-
 impl Remove {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let PersonArgs { room, person } = self.somebody;
-        let (member, room) = (speaker.find_person(&person).await?, speaker.room(&room).await?);
+        let (member, room) = (context.find_person(&person).await?, context.resolve_room(&room).await?);
         let words = format!("{} is out of {}", escape_name(&person), escape_name(&room));
-        access::warn_of_removal(speaker, &room, &person).await;
-        match speaker.tell(&ChatOperation::Remove { room: room.clone(), member }, words).await {
-            Err(failure) => Err(access::explain_refusal(speaker, &room, (member, &person), failure).await),
+        access::warn_of_removal(context, &room, &person).await;
+        match context.run_operation(&ChatOperation::Remove { room: room.clone(), member }, words).await {
+            Err(failure) => Err(access::explain_refusal(context, &room, (member, &person), failure).await),
             told => told,
         }
     }

@@ -1,18 +1,12 @@
 //! `outvote chat notify`: selects the messages that trigger a notification in `chat tui`.
 
-use crate::speaker::Speaker;
-use crate::told::Told;
-use crate::{rooms, sealing};
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::{Args, ValueEnum};
-use outvote_chat::RoomSummary;
 use outvote_chat::terminal::escape_name;
-use outvote_command::failure::Failure;
-use serde::{Deserialize, Serialize};
+use outvote_chat_client::low_level::{NotifyLevel, sync_from_other_devices};
 use serde_json::json;
-use std::collections::BTreeMap;
-
-/// In rooms with at most this many members, every message triggers a notification by default.
-const SMALL_ROOM: u64 = 20;
 
 /// Shows or sets which messages in a room trigger a notification in `chat tui`.
 ///
@@ -21,16 +15,15 @@ const SMALL_ROOM: u64 = 20;
 /// support notifications; otherwise use `chat tui --bell`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat notify lobby always")]
-pub(super) struct Notify {
+pub(crate) struct Notify {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
     /// The new setting. Omit it to show the current setting.
     level: Option<Level>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(super) enum Level {
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Level {
     /// Notify me of every message.
     Always,
     /// Notify me only of messages that mention me.
@@ -39,47 +32,44 @@ pub(super) enum Level {
     Never,
 }
 
-/// The notification level that the user chose for each room.
-pub(super) type Levels = BTreeMap<String, Level>;
-
-impl Level {
-    /// Returns the default level for a room in which the user has chosen none.
-    pub(super) fn usual(room: &RoomSummary) -> Self {
-        let is_small = room.role.is_some() && room.members <= SMALL_ROOM;
-        if room.direct.is_some() || is_small { Self::Always } else { Self::Mentions }
-    }
-}
-
 impl Notify {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         // Fail early if no identity exists, because the setting is stored per user.
-        speaker.sender()?;
+        context.sender()?;
         if self.level.is_none() {
-            sealing::learn_news(speaker).await?;
+            sync_from_other_devices(context).await?;
         }
-        let (room, mut levels) = (speaker.room(&self.room).await?, speaker.levels()?);
+        let (room, mut levels) = (context.resolve_room(&self.room).await?, context.notify_levels()?);
         if let Some(level) = self.level {
+            let level = match level {
+                Level::Always => NotifyLevel::Always,
+                Level::Mentions => NotifyLevel::Mentions,
+                Level::Never => NotifyLevel::Never,
+            };
             levels.insert(room.clone(), level);
-            speaker.keep_levels(&levels)?;
+            context.save_notify_levels(&levels)?;
         }
         let level = match levels.get(&room) {
             Some(level) => *level,
             None => {
-                let known = rooms::all(&speaker.reader().await?, &[])
+                let known = context
+                    .reader()
+                    .await?
+                    .all_rooms(&[])
                     .await?
                     .into_iter()
                     .find(|known| known.room == room);
                 // A direct message room does not exist before its first message.
-                let unknown = if room.starts_with('@') { Level::Always } else { Level::Mentions };
-                known.as_ref().map_or(unknown, Level::usual)
+                let unknown = if room.starts_with('@') { NotifyLevel::Always } else { NotifyLevel::Mentions };
+                known.as_ref().map_or(unknown, NotifyLevel::default_for)
             }
         };
         let what = match level {
-            Level::Always => "each message",
-            Level::Mentions => "messages that name you",
-            Level::Never => "no message",
+            NotifyLevel::Always => "each message",
+            NotifyLevel::Mentions => "messages that name you",
+            _ => "no message",
         };
         let words = format!("you are told of {what} in {}", escape_name(&self.room));
-        Ok(Told::new(json!({"room": room, "level": level}), words))
+        Ok(CommandOutput::new(json!({"room": room, "level": level}), words))
     }
 }

@@ -1,21 +1,13 @@
 //! `outvote chat rename`, and the titles of rooms.
 
-use crate::answers::misfit;
-use crate::reader::Reader;
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::Told;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::{ArgGroup, Args, ValueEnum};
 use outvote_chat::sealed::is_drawn_name;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::{
-    ChatAnswer, ChatOperation, ChatQuestion, MAX_PAGE, MAX_SIGN_BYTES, ReadMark, Refusal, Role, RoomName,
-    Title, is_name,
-};
-use outvote_command::connection::refused;
-use outvote_command::failure::Failure;
-use outvote_types::BoundedVec;
-use std::collections::BTreeMap;
+use outvote_chat::{ChatOperation, MAX_SIGN_BYTES, Title, is_name};
+use outvote_chat_client::low_level::Device;
 
 /// Changes the title, icon or colour of a room that you own or moderate.
 ///
@@ -25,7 +17,7 @@ use std::collections::BTreeMap;
     after_help = "Example: outvote chat rename plans 'Thursday climbing' --sign T --colour green",
     group = ArgGroup::new("change").required(true).multiple(true)
 )]
-pub(super) struct Rename {
+pub(crate) struct Rename {
     /// The room to change.
     room: String,
     /// The new title, which is displayed instead of the room's name.
@@ -62,10 +54,10 @@ fn sign(typed: &str) -> Result<String, String> {
 }
 
 impl Rename {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let room = speaker.room(&self.room).await?;
-        Device::speaking(speaker).await?.look(&room).await?;
-        let before = titles(&speaker.reader().await?, [room.clone()].into()).await?.remove(&room);
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let room = context.resolve_room(&self.room).await?;
+        Device::for_session(context).await?.key_state(&room).await?;
+        let before = context.reader().await?.titles([room.clone()].into()).await?.remove(&room);
         let before = before.filter(|_| !self.reset).unwrap_or_default();
         let shown = Title {
             title: self.title.unwrap_or(before.title),
@@ -74,50 +66,15 @@ impl Rename {
         };
         let words = format!("the room is now shown as {}{}", escape_name(&room), in_words(&shown));
         // An encrypted room has only a random ID and a title, so its title must not become empty.
-        let name =
-            || Some(speaker.names().of(&room)).filter(|_| is_drawn_name(&room) && speaker.is_sealed(&room));
+        let name = || {
+            Some(context.room_names().of(&room))
+                .filter(|_| is_drawn_name(&room) && context.is_encrypted(&room))
+        };
         let shown = Title {
             title: Some(shown.title).filter(|title| !title.is_empty()).or_else(name).unwrap_or_default(),
             ..shown
         };
-        speaker.tell(&ChatOperation::RenameRoom { room, shown }, words).await
-    }
-}
-
-/// Returns the titles of the given rooms, omitting rooms that have none. Older rules versions have
-/// no titles.
-pub(super) async fn titles(reader: &Reader, rooms: Vec<String>) -> Result<BTreeMap<String, Title>, Failure> {
-    let mut found = BTreeMap::new();
-    for some in rooms.chunks(MAX_PAGE as usize) {
-        let rooms = BoundedVec::truncated(some.iter().cloned().map(RoomName).collect());
-        match reader.ask(&ChatQuestion::Titles { rooms }).await {
-            Ok((ChatAnswer::Titles { titles }, _)) => {
-                found.extend(titles.into_iter().map(|one| (one.room, one.shown)))
-            }
-            Ok(_) => return Err(misfit()),
-            Err(failure) if failure.is_rejection() => break,
-            Err(failure) => return Err(failure),
-        }
-    }
-    found.extend(
-        reader.keyring.iter().flat_map(|keyring| keyring.titles()).filter(|(room, _)| rooms.contains(room)),
-    );
-    found.retain(|_, shown| *shown != Title::default());
-    Ok(found)
-}
-
-/// Applies the replicas' checks for renaming on the client, because replicas cannot read an
-/// encrypted title.
-pub(super) async fn check(reader: &Reader, room: &str, shown: &Title) -> Result<(), Failure> {
-    let refuse = |refusal: Refusal| Err(refused(refusal.code(), &refusal.to_string()));
-    if !shown.title.is_empty() && !is_name(&shown.title) {
-        return refuse(Refusal::BadName(shown.title.clone()));
-    }
-    let mark = ReadMark { room: room.into(), next: u64::MAX };
-    match reader.ask(&ChatQuestion::Summary { mark }).await?.0 {
-        ChatAnswer::Summary { summary } if summary.direct.is_some() => refuse(Refusal::RoomIsDirect),
-        ChatAnswer::Summary { summary } if summary.role >= Some(Role::Moderator) => Ok(()),
-        _ => Err(refused("not-allowed", &format!("only an owner or a moderator of {room:?} may rename it"))),
+        context.run_operation(&ChatOperation::RenameRoom { room, shown }, words).await
     }
 }
 

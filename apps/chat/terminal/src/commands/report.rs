@@ -3,13 +3,12 @@
 //! The report is an ordinary direct message to each of them. Nobody else sees it, and the replicas
 //! need no special rule for it.
 
-use crate::answers::misfit;
-use crate::reader::Reader;
-use crate::say::{MessageArgs, open_direct};
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::Told;
-use crate::{shown, text};
+use super::say::MessageArgs;
+use super::text;
+use crate::context::CommandContext;
+use crate::display::shown_messages;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::sealed::Secret;
 use outvote_chat::terminal::{escape, escape_name};
@@ -17,7 +16,7 @@ use outvote_chat::view::Timeline;
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName, ReadMark, Reported,
 };
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Device, Reader, unexpected_response};
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
 
@@ -29,7 +28,7 @@ const QUOTED: usize = 200;
 /// They receive the report as a direct message from you.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat report lobby 12 'sells watches'")]
-pub(super) struct Report {
+pub(crate) struct Report {
     #[command(flatten)]
     about: MessageArgs,
     /// Your reason for reporting the message.
@@ -37,25 +36,27 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message: index } = self.about;
         let why = self.text.as_deref().map(text::read).transpose()?;
-        let (reader, room) = (speaker.reader().await?, speaker.room(&typed).await?);
+        let (reader, room) = (context.reader().await?, context.resolve_room(&typed).await?);
         let mut timeline = Timeline::default();
-        timeline.take(shown::message(&reader, &room, index).await?);
-        let Some(message) = shown::messages(&timeline, &room, 1).pop() else { return Err(misfit()) };
-        let mut staff = staff(speaker, &room).await?;
+        timeline.take(reader.message(&room, index).await?);
+        let Some(message) = shown_messages(&timeline, &room, 1).pop() else {
+            return Err(unexpected_response().into());
+        };
+        let mut staff = staff(context, &room).await?;
         // A report never reaches the person whom it is about.
         staff.retain(|person| person.key != message.key);
         if staff.is_empty() {
-            return Err(Failure::usage(format!(
+            return Err(CommandError::usage(format!(
                 "nobody else looks after {}: it has no owner and no moderator but you or the message's author",
                 escape_name(&typed)
             )));
         }
         let said: String = message.in_words().chars().take(QUOTED).collect();
         let author = escape_name(&message.author);
-        let secret = reader.secret(&room, &shown::stored_entry(&reader, &room, index).await?);
+        let secret = reader.secret(&room, &reader.stored_entry(&room, index).await?);
         let mut words =
             format!("reports message {index} of {}, by {author}: \"{said}\"", escape_name(&typed));
         if let Some(why) = why {
@@ -64,15 +65,15 @@ impl Report {
         let about = Reported { room, index };
         let content = secret.map_or_else(|| about.content(&words), |secret| secret.report(&about, &words));
         for person in &staff {
-            let room = open_direct(speaker, person.key).await?;
+            let room = context.open_direct(person.key).await?;
             let content =
-                Blob::new(content.clone()).ok_or_else(|| Failure::usage("say it in fewer words"))?;
+                Blob::new(content.clone()).ok_or_else(|| CommandError::usage("say it in fewer words"))?;
             let notify = BoundedVec::truncated(vec![person.key]);
-            speaker.act(&ChatOperation::PostContent { room, notify, content }).await?;
+            context.execute(&ChatOperation::PostContent { room, notify, content }).await?;
         }
         let names: Vec<_> = staff.iter().map(|person| escape_name(&person.name)).collect();
         let words = format!("{} can see your report, in the direct room with you", names.join(" and "));
-        Ok(Told::new(json!({"told": staff}), words))
+        Ok(CommandOutput::new(json!({"told": staff}), words))
     }
 }
 
@@ -82,11 +83,11 @@ impl Report {
 pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String> {
     let (about, secret) = (Reported::read(&report.content)?, Secret::in_report(&report.content)?);
     let mut stored =
-        shown::stored_entry(reader, &about.room, about.index).await.ok().filter(|stored| !stored.hidden)?;
+        reader.stored_entry(&about.room, about.index).await.ok().filter(|stored| !stored.hidden)?;
     let device = Device::of(reader)?;
-    device.look_at_all().await.ok()?;
+    device.sync_rooms().await.ok()?;
     reader.verified_names().correct_entry(&mut stored);
-    Some(match device.open_by_secret(&stored, &secret).await.ok()? {
+    Some(match device.decrypt_with_secret(&stored, &secret).await.ok()? {
         Some(content) => {
             format!(
                 "proven: {} wrote \"{}\"",
@@ -99,17 +100,17 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
 }
 
 /// Returns the owners and moderators of a room, excluding the current user.
-async fn staff(speaker: &Speaker, room: &str) -> Result<Vec<PersonName>, Failure> {
-    let (reader, me) = (speaker.reader().await?, speaker.person().await?);
+async fn staff(context: &CommandContext, room: &str) -> Result<Vec<PersonName>, CommandError> {
+    let (reader, me) = (context.reader().await?, context.person().await?);
     let mark = ReadMark { room: room.into(), next: u64::MAX };
-    let (ChatAnswer::Summary { summary }, _) = reader.ask(&ChatQuestion::Summary { mark }).await? else {
-        return Err(misfit());
+    let (ChatAnswer::Summary { summary }, _) = reader.query(&ChatQuestion::Summary { mark }).await? else {
+        return Err(unexpected_response().into());
     };
     let mut staff: Vec<PersonName> = summary.moderators.into_iter().chain(summary.owners).collect();
     staff.retain(|person| person.key != me);
     // A report reveals the message, so the replicas must not be able to name an outsider.
-    if speaker.is_sealed(room) {
-        let members = Device::speaking(speaker).await?.verified_members(room).await?;
+    if context.is_encrypted(room) {
+        let members = Device::for_session(context).await?.verified_members(room).await?;
         staff.retain(|person| members.iter().any(|seat| seat.person == person.key));
     }
     Ok(staff)

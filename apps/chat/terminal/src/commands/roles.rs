@@ -1,13 +1,13 @@
 //! Commands for roles and moderation: `role`, `mute`, `ban` and `claim`.
 
-use crate::access;
-use crate::members::PersonArgs;
-use crate::speaker::Speaker;
-use crate::told::Told;
+use super::access;
+use super::members::PersonArgs;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, Restriction};
-use outvote_command::failure::Failure;
 use outvote_command::time_words::span;
 use outvote_types::WallTime;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use std::time::Duration;
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat role plans ben moderator\n\
     Moderators invite, delete, stop from writing, remove and ban. Owners do that with moderators, too, and give roles. A room can have several owners.")]
-pub(super) struct Role {
+pub(crate) struct Role {
     #[command(flatten)]
     somebody: PersonArgs,
     /// The person's new role.
@@ -36,7 +36,7 @@ enum Rank {
 /// yourself, use `outvote chat notify`.
 #[derive(Debug, Args)]
 #[command(visible_alias = "stop-writing", after_help = "Example: outvote chat mute plans ben --for 2h")]
-pub(super) struct Mute {
+pub(crate) struct Mute {
     #[command(flatten)]
     limit: Limit,
 }
@@ -44,7 +44,7 @@ pub(super) struct Mute {
 /// Removes somebody from a room and stops them from returning for a limited time.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat ban plans ben --for 7d")]
-pub(super) struct Ban {
+pub(crate) struct Ban {
     #[command(flatten)]
     limit: Limit,
 }
@@ -67,7 +67,7 @@ struct Limit {
 /// claimed it: moderators come first, and then the longest-standing member.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat claim plans")]
-pub(super) struct Claim {
+pub(crate) struct Claim {
     /// The room to claim.
     room: String,
 }
@@ -87,7 +87,7 @@ pub(super) fn duration(text: &str) -> Result<Duration, String> {
 }
 
 impl Role {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let PersonArgs { room, person: name } = self.somebody;
         let (role, word) = match self.role {
             Rank::Member => (outvote_chat::Role::Member, "a member"),
@@ -95,58 +95,61 @@ impl Role {
             Rank::Owner => (outvote_chat::Role::Owner, "an owner"),
         };
         let words = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
-        let (person, room) = (speaker.find_person(&name).await?, speaker.room(&room).await?);
-        match speaker.tell(&ChatOperation::SetRole { room: room.clone(), person, role }, words).await {
-            Err(failure) => Err(access::explain_refusal(speaker, &room, (person, &name), failure).await),
+        let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
+        match context.run_operation(&ChatOperation::SetRole { room: room.clone(), person, role }, words).await
+        {
+            Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
             told => told,
         }
     }
 }
 
 impl Limit {
-    async fn run(self, what: Restriction, speaker: &Speaker) -> Result<Told, Failure> {
+    async fn run(self, what: Restriction, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let PersonArgs { room, person: name } = self.somebody;
-        let until = Duration::from_micros(speaker.cluster_now_us().await) + self.time;
+        let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
-        let (who, shown) = (escape_name(&name), escape_name(&room));
+        let (user_options, shown) = (escape_name(&name), escape_name(&room));
         let time = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words = match (what, self.off) {
-            (Restriction::Mute, false) => format!("{who} is stopped from writing in {shown} for {time}"),
-            (Restriction::Mute, true) => format!("{who} may write in {shown} again"),
-            (Restriction::Ban, false) => format!("{who} is banned from {shown} for {time}"),
-            (Restriction::Ban, true) => format!("{who} may come back to {shown}"),
+            (Restriction::Mute, false) => {
+                format!("{user_options} is stopped from writing in {shown} for {time}")
+            }
+            (Restriction::Mute, true) => format!("{user_options} may write in {shown} again"),
+            (Restriction::Ban, false) => format!("{user_options} is banned from {shown} for {time}"),
+            (Restriction::Ban, true) => format!("{user_options} may come back to {shown}"),
         };
-        let (person, room) = (speaker.find_person(&name).await?, speaker.room(&room).await?);
+        let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
         if what == Restriction::Ban && !self.off {
-            access::warn_of_removal(speaker, &room, &name).await;
+            access::warn_of_removal(context, &room, &name).await;
         }
         let operation = ChatOperation::Restrict { room: room.clone(), person, what, until: WallTime(until) };
-        match speaker.tell(&operation, words).await {
-            Err(failure) => Err(access::explain_refusal(speaker, &room, (person, &name), failure).await),
+        match context.run_operation(&operation, words).await {
+            Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
             told => told,
         }
     }
 }
 
 impl Mute {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        self.limit.run(Restriction::Mute, speaker).await
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        self.limit.run(Restriction::Mute, context).await
     }
 }
 
 impl Ban {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        self.limit.run(Restriction::Ban, speaker).await
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        self.limit.run(Restriction::Ban, context).await
     }
 }
 
 impl Claim {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let words = format!(
             "you asked for {}: ask again in a week, and it belongs to the member with the best right who asked",
             escape_name(&self.room)
         );
-        let room = speaker.room(&self.room).await?;
-        speaker.tell(&ChatOperation::ClaimRoom { room }, words).await
+        let room = context.resolve_room(&self.room).await?;
+        context.run_operation(&ChatOperation::ClaimRoom { room }, words).await
     }
 }

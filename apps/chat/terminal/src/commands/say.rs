@@ -1,19 +1,18 @@
 //! Commands for replies, reactions, edits, deletions and direct messages.
 
-use crate::answers::misfit;
-use crate::mentions::named_in;
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::Told;
-use crate::{shown, text};
+use super::text;
+use crate::context::CommandContext;
+use crate::display::{format_messages, shown_messages};
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::MAX_SYMBOL_BYTES;
 use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE};
-use outvote_command::failure::{Failure, USAGE};
+use outvote_chat_client::low_level::Device;
 use outvote_command::output::note;
 use outvote_command::time_words::DAY_US;
-use outvote_types::{Blob, BoundedVec};
+use outvote_types::BoundedVec;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -47,7 +46,7 @@ fn sign(text: &str) -> Result<String, String> {
 /// Replies to a message.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat reply lobby 12 'so do I'")]
-pub(super) struct Reply {
+pub(crate) struct Reply {
     #[command(flatten)]
     to: MessageArgs,
     /// The text of your reply.
@@ -57,7 +56,7 @@ pub(super) struct Reply {
 /// Adds a reaction to a message, or removes your reaction.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat react lobby 12 👍")]
-pub(super) struct React {
+pub(crate) struct React {
     #[command(flatten)]
     to: MessageArgs,
     /// The reaction: an emoji or a short word.
@@ -73,7 +72,7 @@ pub(super) struct React {
 /// The original text remains visible with `outvote chat show`.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat edit lobby 12 'good evening'")]
-pub(super) struct Edit {
+pub(crate) struct Edit {
     #[command(flatten)]
     old: MessageArgs,
     /// The new text.
@@ -85,7 +84,7 @@ pub(super) struct Edit {
 /// This cannot delete copies that other people have already made.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat delete lobby 12")]
-pub(super) struct Delete {
+pub(crate) struct Delete {
     #[command(flatten)]
     old: MessageArgs,
 }
@@ -97,7 +96,7 @@ pub(super) struct Delete {
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat direct ben 'lunch?'\n\
     All other commands know the same room as @ben.")]
-pub(super) struct Direct {
+pub(crate) struct Direct {
     /// The other person's name.
     #[arg(value_name = "NAME")]
     person: String,
@@ -105,137 +104,111 @@ pub(super) struct Direct {
     text: Option<String>,
 }
 
-/// The timeout for looking up mentioned users or a referenced message. After the timeout, the
+/// The timeout for looking up a referenced message. After the timeout, the
 /// message is sent without that information.
 const NAMING_PATIENCE: Duration = Duration::from_secs(6);
 
 /// Posts `content` in a room and returns the chat's response.
-pub(super) async fn post(speaker: &Speaker, room: &str, content: &Content) -> Result<ChatAnswer, Failure> {
-    Ok(speaker.act(&posting(speaker, room.into(), content).await?).await?.0)
-}
-
-/// Builds the operation that posts `content` and notifies the users it mentions as `@NAME`.
-pub(super) async fn posting(
-    speaker: &Speaker,
-    room: String,
+pub(super) async fn post(
+    context: &CommandContext,
+    room: &str,
     content: &Content,
-) -> Result<ChatOperation, Failure> {
-    posting_as(speaker, room, content, content.encode()).await
-}
-
-/// Like `posting`, but takes the encoded `bytes`, which may contain extra fields.
-pub(super) async fn posting_as(
-    speaker: &Speaker,
-    room: String,
-    content: &Content,
-    bytes: Vec<u8>,
-) -> Result<ChatOperation, Failure> {
-    let text = match content {
-        Content::Text { text, .. } | Content::Edit { text, .. } => text,
-        Content::File(file) => &file.text,
-        _ => "",
-    };
-    let named = timeout(NAMING_PATIENCE, named_in(speaker, &room, text)).await;
-    let notify = BoundedVec::truncated(named.unwrap_or_default());
-    let content = Blob::new(bytes).ok_or_else(|| Failure::usage("this is too long: send it in parts"))?;
-    Ok(ChatOperation::PostContent { room, notify, content })
-}
-
-/// Builds the operation that posts plain text. This also works under rules version 1, which has no
-/// mentions.
-pub(super) async fn saying(speaker: &Speaker, room: String, text: String) -> ChatOperation {
-    let posting = posting(speaker, room.clone(), &Content::text(text.clone())).await;
-    let names_somebody =
-        matches!(&posting, Ok(ChatOperation::PostContent { notify, .. }) if !notify.is_empty());
-    match posting {
-        Ok(posting) if names_somebody && speaker.has_second_rules().await => posting,
-        _ => ChatOperation::Post { room, text },
-    }
+) -> Result<ChatAnswer, CommandError> {
+    Ok(context.execute(&context.compose(room.into(), content).await?).await?.0)
 }
 
 /// Fetches the message that a reply, reaction, edit or deletion refers to. Returns `None` if the
 /// replicas are unreachable, so that the operation can still be queued.
-async fn subject(speaker: &Speaker, room: &str, index: u64) -> Result<Option<EntryView>, Failure> {
-    let looking = async { shown::message(&speaker.reader().await?, room, index).await };
+async fn subject(
+    context: &CommandContext,
+    room: &str,
+    index: u64,
+) -> Result<Option<EntryView>, CommandError> {
+    let looking = async { Ok::<_, CommandError>(context.reader().await?.message(room, index).await?) };
     match timeout(NAMING_PATIENCE, looking).await {
         Ok(Ok(message)) => Ok(Some(message)),
-        Ok(Err(failure)) if failure.is_rejection() || failure.code() == USAGE => Err(failure),
+        Ok(Err(failure)) if failure.is_rejection() || failure.is_usage_error() => Err(failure),
         _ => Ok(None),
     }
 }
 
 impl Reply {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message } = self.to;
-        let (room, text) = (speaker.room(&typed).await?, text::read(&self.text)?);
-        let answered = subject(speaker, &room, message).await?;
+        let (room, text) = (context.resolve_room(&typed).await?, text::read(&self.text)?);
+        let answered = subject(context, &room, message).await?;
         let content = Content::Text { text, reply: Some(message), said: None };
-        let answer = post(speaker, &room, &content).await?;
+        let answer = post(context, &room, &content).await?;
         let whom = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
         let whom = whom.unwrap_or_default();
-        Told::of(&answer, format!("sent: your answer{whom} stands in {}", escape_name(&typed)))
+        CommandOutput::of(&answer, format!("sent: your answer{whom} stands in {}", escape_name(&typed)))
     }
 }
 
 impl React {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message: index } = self.to;
-        let room = speaker.room(&room).await?;
-        subject(speaker, &room, index).await?;
+        let room = context.resolve_room(&room).await?;
+        subject(context, &room, index).await?;
         let content = Content::Reaction { index, symbol: self.sign, is_on: !self.off };
-        let answer = post(speaker, &room, &content).await?;
+        let answer = post(context, &room, &content).await?;
         let what = if self.off { "your sign is gone from" } else { "your sign stands under" };
-        Told::of(&answer, format!("sent: {what} message {index}"))
+        CommandOutput::of(&answer, format!("sent: {what} message {index}"))
     }
 }
 
 impl Edit {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message: index } = self.old;
-        let (room, text) = (speaker.room(&room).await?, text::read(&self.text)?);
+        let (room, text) = (context.resolve_room(&room).await?, text::read(&self.text)?);
         // Clients ignore edits of somebody else's message, so sending one would have no effect.
-        let old = subject(speaker, &room, index).await?;
+        let old = subject(context, &room, index).await?;
         if let Some(entry) = &old
-            && entry.key != speaker.person().await?
+            && entry.key != context.person().await?
         {
             let whose = escape_name(&entry.author).into_owned();
-            return Err(Failure::usage(format!("message {index} is {whose}'s: only its author can edit it")));
+            return Err(CommandError::usage(format!(
+                "message {index} is {whose}'s: only its author can edit it"
+            )));
         }
-        let mut edit = posting(speaker, room, &Content::Edit { index, text }).await?;
+        let mut edit = context.compose(room, &Content::Edit { index, text }).await?;
         if let (ChatOperation::PostContent { notify, .. }, Some(old)) = (&mut edit, old) {
             // Do not notify people whom the original message already notified.
             *notify = BoundedVec::truncated(
                 notify.iter().filter(|key| !old.notify.contains(key)).copied().collect(),
             );
         }
-        let (answer, _) = speaker.act(&edit).await?;
-        Told::of(&answer, format!("sent: message {index} has its new text"))
+        let (answer, _) = context.execute(&edit).await?;
+        CommandOutput::of(&answer, format!("sent: message {index} has its new text"))
     }
 }
 
 impl Delete {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room, message: index } = self.old;
-        let room = speaker.room(&room).await?;
-        let entry = subject(speaker, &room, index).await.ok().flatten().filter(|_| speaker.is_sealed(&room));
-        let (answer, _) = speaker.act(&ChatOperation::HideMessage { room: room.clone(), index }).await?;
+        let room = context.resolve_room(&room).await?;
+        let entry =
+            subject(context, &room, index).await.ok().flatten().filter(|_| context.is_encrypted(&room));
+        let (answer, _) = context.execute(&ChatOperation::HideMessage { room: room.clone(), index }).await?;
         if let Some(entry) = entry {
-            delete_edits(speaker, &room, &entry).await?;
+            delete_edits(context, &room, &entry).await?;
         }
-        Told::of(&answer, format!("message {index} is deleted"))
+        CommandOutput::of(&answer, format!("message {index} is deleted"))
     }
 }
 
 /// Deletes the edits of a message in an encrypted room. Replicas cannot tell which encrypted
 /// entries are edits, so they do not delete them with the message.
-async fn delete_edits(speaker: &Speaker, room: &str, message: &EntryView) -> Result<(), Failure> {
-    let (reader, mut after) = (speaker.reader().await?, message.index);
+async fn delete_edits(context: &CommandContext, room: &str, message: &EntryView) -> Result<(), CommandError> {
+    let (reader, mut after) = (context.reader().await?, message.index);
     loop {
         let (entries, ..) = reader.entries(room, (None, Some(after)), MAX_PAGE).await?;
         for entry in entries.iter().filter(|entry| entry.key == message.key) {
             if matches!(Content::read(&entry.content), Some(Content::Edit { index, .. }) if index == message.index)
             {
-                speaker.act(&ChatOperation::HideMessage { room: room.into(), index: entry.index }).await?;
+                context
+                    .execute(&ChatOperation::HideMessage { room: room.into(), index: entry.index })
+                    .await?;
             }
         }
         match entries.last() {
@@ -249,9 +222,9 @@ async fn delete_edits(speaker: &Speaker, room: &str, message: &EntryView) -> Res
 
 /// Prints a note if the other person in a direct message room has no client that supports
 /// encryption.
-pub(super) async fn note_sleeper(speaker: &Speaker, room: &str) {
-    if let Ok(device) = Device::speaking(speaker).await
-        && let Some(name) = device.sleeper(room).await
+pub(super) async fn warn_if_no_key(context: &CommandContext, room: &str) {
+    if let Ok(device) = Device::for_session(context).await
+        && let Some(name) = device.member_without_key(room).await
     {
         note(&format!(
             "{} has an older program, and can read this once that is updated and you have opened the chat again",
@@ -260,33 +233,22 @@ pub(super) async fn note_sleeper(speaker: &Speaker, room: &str) {
     }
 }
 
-/// Creates the direct message room with `person` if necessary, and returns its name.
-pub(super) async fn open_direct(
-    speaker: &Speaker,
-    person: outvote_types::PublicKey,
-) -> Result<String, Failure> {
-    match speaker.act(&ChatOperation::OpenDirect { person }).await?.0 {
-        ChatAnswer::DirectOpened { .. } => Ok(outvote_chat::direct_name(&speaker.person().await?, &person)),
-        _ => Err(misfit()),
-    }
-}
-
 impl Direct {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let text = self.text.as_deref().map(text::read).transpose()?;
-        let room = open_direct(speaker, speaker.key_of(&self.person).await?).await?;
+        let room = context.open_direct(context.resolve_recipient(&self.person).await?).await?;
         if let Some(text) = text {
-            let answer = post(speaker, &room, &Content::text(text)).await?;
-            note_sleeper(speaker, &room).await;
-            return Told::of(&answer, format!("sent: {} can read it", escape_name(&self.person)));
+            let answer = post(context, &room, &Content::text(text)).await?;
+            warn_if_no_key(context, &room).await;
+            return CommandOutput::of(&answer, format!("sent: {} can read it", escape_name(&self.person)));
         }
-        let timeline = shown::latest(&speaker.reader().await?, &room, None, DIRECT_SHOWN).await?.0;
-        let messages = shown::messages(&timeline, &room, DIRECT_SHOWN);
+        let timeline = context.reader().await?.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
+        let messages = shown_messages(&timeline, &room, DIRECT_SHOWN);
         let words = if messages.is_empty() {
             format!("nothing was said yet: `outvote chat direct {} TEXT`", self.person)
         } else {
-            shown::in_words(&messages)
+            format_messages(&messages)
         };
-        Ok(Told::new(json!({"room": room, "messages": messages}), words))
+        Ok(CommandOutput::new(json!({"room": room, "messages": messages}), words))
     }
 }

@@ -1,13 +1,13 @@
 //! `outvote chat seal`, `digits` and `go-on`: the commands that manage end-to-end encrypted rooms.
 
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::Told;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::sealed::Seat;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Device, upgrade_required};
 use serde_json::json;
 
 /// Turns on end-to-end encryption for an older private room that you own.
@@ -16,8 +16,8 @@ use serde_json::json;
 /// invitation links stop working, and members need this version of Outvote or a newer one. New
 /// private rooms and direct messages are encrypted automatically.
 #[derive(Debug, Args)]
-#[command(visible_alias = "encrypt", after_help = "Example: outvote chat seal plans")]
-pub(super) struct Seal {
+#[command(after_help = "Example: outvote chat seal plans")]
+pub(crate) struct Seal {
     /// The room to encrypt.
     room: String,
 }
@@ -27,8 +27,8 @@ pub(super) struct Seal {
 /// Compare the digits with another member in person or by phone. If they match, no replica has
 /// secretly added a reader or hidden a member's removal from either of you.
 #[derive(Debug, Args)]
-#[command(visible_alias = "safety-number", after_help = "Example: outvote chat digits plans")]
-pub(super) struct Digits {
+#[command(after_help = "Example: outvote chat digits plans")]
+pub(crate) struct Digits {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
 }
@@ -38,8 +38,8 @@ pub(super) struct Digits {
 /// No messages are copied. Use this if the replicas lie about who is in a room, or if you cannot
 /// remove somebody from it.
 #[derive(Debug, Args)]
-#[command(visible_alias = "recreate", after_help = "Example: outvote chat go-on plans --without mallory")]
-pub(super) struct GoOn {
+#[command(after_help = "Example: outvote chat go-on plans --without mallory")]
+pub(crate) struct GoOn {
     /// The encrypted room to replace.
     room: String,
     /// A member to leave out of the new room. Can be given several times.
@@ -51,29 +51,29 @@ fn names(seats: &[Seat]) -> String {
     seats.iter().map(|seat| escape_name(&seat.name)).collect::<Vec<_>>().join(", ")
 }
 
-fn not_sealed(typed: &str) -> Failure {
-    Failure::rejected(format!(
+fn not_sealed(typed: &str) -> CommandError {
+    CommandError::rejected(format!(
         "{} is no sealed room of yours: the machines can read it, if it is there. An owner seals an invite-only room with `outvote chat seal`",
         escape_name(typed)
     ))
 }
 
 impl Seal {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (room, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
-        let (answer, _) = speaker.reader().await?.ask(&ChatQuestion::Room { room: room.clone() }).await?;
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
+        let (answer, _) = context.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await?;
         if matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public) {
-            return Err(Failure::usage(format!(
+            return Err(CommandError::usage(format!(
                 "{} is public, so all may read it: `outvote chat create ROOM --invite-only` opens a sealed room",
                 escape_name(&room)
             )));
         }
-        if !device.can_seal().await? {
-            return Err(crate::answers::not_yet());
+        if !device.supports_encryption().await? {
+            return Err(upgrade_required().into());
         }
-        let (look, how) = match device.look(&room).await? {
+        let (look, how) = match device.key_state(&room).await? {
             Some(look) => (look, "already"),
-            None => (speaker.sender()?.patiently(device.first_rotation(speaker, &room)).await?, "now"),
+            None => (context.with_deadline(device.enable_encryption(context, &room)).await?, "now"),
         };
         let (since, shown) = (look.seal.since, escape_name(&self.room));
         let readers = device.plan(&room, &look.checked).await?.0;
@@ -84,14 +84,14 @@ impl Seal {
         if since > 0 {
             words.push_str(&format!(". The machines can still read what stands before message {since}"));
         }
-        Ok(Told::new(json!({"kind": "room-sealed", "room": room, "since": since}), words))
+        Ok(CommandOutput::new(json!({"kind": "room-sealed", "room": room, "since": since}), words))
     }
 }
 
 impl Digits {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (room, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
-        let look = device.look(&room).await?.ok_or_else(|| not_sealed(&self.room))?;
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
+        let look = device.key_state(&room).await?.ok_or_else(|| not_sealed(&self.room))?;
         let (checked, seats) = (&look.checked, &look.checked.roster().seats);
         let (digits, number) = (checked.digits(), checked.number());
         let mut words = format!(
@@ -110,7 +110,7 @@ impl Digits {
             ));
         }
         let readers: Vec<&str> = seats.iter().map(|seat| &*seat.name).collect();
-        Ok(Told::new(
+        Ok(CommandOutput::new(
             json!({"room": room, "digits": digits, "key": number, "readers": readers, "missing": missing}),
             words,
         ))
@@ -118,17 +118,17 @@ impl Digits {
 }
 
 impl GoOn {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (old, device) = (speaker.room(&self.room).await?, Device::speaking(speaker).await?);
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let (old, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
         let mut seats = device.verified_members(&old).await?;
         if seats.is_empty() || old.starts_with('@') {
             return Err(not_sealed(&self.room));
         }
         for name in &self.without {
-            let (person, before) = (speaker.find_person(name).await?, seats.len());
+            let (person, before) = (context.find_person(name).await?, seats.len());
             seats.retain(|seat| seat.person != person);
             if seats.len() == before {
-                return Err(Failure::usage(format!(
+                return Err(CommandError::usage(format!(
                     "{} is not in {}",
                     escape_name(name),
                     escape_name(&self.room)
@@ -137,19 +137,22 @@ impl GoOn {
         }
         let me = device.person().await?;
         seats.retain(|seat| seat.person != me);
-        let (keyring, name) = (device.keyring(), speaker.names().of(&old));
+        let (keyring, name) = (device.keyring(), context.room_names().of(&old));
         let title = keyring.title(&old).unwrap_or_else(|| Title { title: old.clone(), ..Title::default() });
-        let room = keyring.begin_room(&name, title)?;
-        speaker.act(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly }).await?;
+        let room = keyring.reserve_room(&name, title)?;
+        context
+            .execute(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly })
+            .await?;
         for seat in &seats {
-            speaker.act(&ChatOperation::Invite { room: room.clone(), member: seat.person }).await?;
+            context.execute(&ChatOperation::Invite { room: room.clone(), member: seat.person }).await?;
         }
-        let who = if seats.is_empty() { "you alone".into() } else { format!("you and {}", names(&seats)) };
+        let user_options =
+            if seats.is_empty() { "you alone".into() } else { format!("you and {}", names(&seats)) };
         let words = format!(
-            "{room} continues in a new room, with {who}. The old room is now called {} on this device. It stays open for all its \
+            "{room} continues in a new room, with {user_options}. The old room is now called {} on this device. It stays open for all its \
              members, so tell the others to switch",
-            escape_name(&speaker.names().of(&old))
+            escape_name(&context.room_names().of(&old))
         );
-        Ok(Told::new(json!({"kind": "room-created", "room": room}), words))
+        Ok(CommandOutput::new(json!({"kind": "room-created", "room": room}), words))
     }
 }

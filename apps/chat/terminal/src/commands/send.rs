@@ -1,14 +1,15 @@
 //! `outvote chat send`: sends one message, optionally attaching a file and saving a receipt.
 
-use crate::answers::misfit;
-use crate::show::{opened_by, receipt_command};
-use crate::speaker::Speaker;
-use crate::told::Told;
-use crate::{file, say, sealing, shown, text};
+use super::show::opened_by;
+use super::{file, say, text};
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
+use crate::pending::receipt_command;
 use clap::Args;
 use outvote_chat::ChatAnswer;
 use outvote_chat::terminal::escape_name;
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Sent, unexpected_response};
 use outvote_command::files;
 use outvote_command::output::note;
 use serde_json::json;
@@ -23,7 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 #[command(after_help = "Example: outvote chat send lobby 'good morning' --receipt morning.json\n         \
     outvote chat send @ben 'our cat' --file cat.jpg\n         \
     make 2>&1 | tail | outvote chat send builds -")]
-pub(super) struct Send {
+pub(crate) struct Send {
     /// The room, or @NAME to send a direct message to that person.
     room: Option<String>,
     /// The message, in quotes. It may begin with a dash. Pass `-` to read it from standard input.
@@ -45,18 +46,16 @@ pub(super) struct Send {
 }
 
 impl Send {
-    pub(super) async fn run(mut self, speaker: &Speaker) -> Result<Told, Failure> {
-        let Some(typed) = self.room.take() else { return push(speaker).await };
+    pub(super) async fn run(mut self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let Some(typed) = self.room.take() else { return push(context).await };
         let text = self.text()?;
-        let sender = speaker.sender()?;
-        let room = speaker.room_to_write(&typed).await?;
+        let sender = context.sender()?;
+        let room = context.resolve_room_for_sending(&typed).await?;
         let operation = match self.original.as_ref().or(self.file.as_ref()) {
-            Some(path) => {
-                file::store(speaker, &room, file::prepare(path, text, self.original.is_some())?).await?
-            }
-            None => say::saying(speaker, room.clone(), text).await,
+            Some(path) => context.upload(&room, file::prepare(path, text, self.original.is_some())?).await?,
+            None => context.compose_text(room.clone(), text).await,
         };
-        let said = speaker.send(&operation).await;
+        let said = context.send(&operation).await.map_err(CommandError::from);
         if let (Err(failure), Some(file)) = (&said, &self.receipt)
             && failure.is_pending()
         {
@@ -65,9 +64,9 @@ impl Send {
                 file.display()
             ));
         }
-        let sealing::Sent { answer, sequence: block, said } = said?;
+        let Sent { answer, sequence: block, payload, .. } = said?;
         let ChatAnswer::Posted { index, sequence, position, .. } = &answer else {
-            return Err(misfit());
+            return Err(unexpected_response().into());
         };
         // Show a direct message room as the typed `@NAME` instead of its internal name.
         let shown = escape_name(if typed.starts_with('@') { &typed } else { &room });
@@ -76,25 +75,30 @@ impl Send {
         if let Some(file) = &self.receipt {
             // Supply the payload ourselves, because replicas withhold the payloads of private rooms
             // from most clients.
-            let kept = match sender.links().await?.receipt_of(block, *position, vec![said]).await {
+            let kept = match sender
+                .client()
+                .await?
+                .receipt_at_with_payloads(block, *position, vec![payload])
+                .await
+            {
                 Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
                 Err(error) => Err(error.into()),
             };
             // Make clear that the message was sent, or the user would send it a second time.
             kept.map_err(|why| {
-                Failure::failed(format!(
+                CommandError::failed(format!(
                     "the message stands, and only its receipt is missing: {why}. {} fetches it",
                     receipt_command(&typed, *index)
                 ))
             })?;
-            let reader = speaker.reader().await?;
-            if speaker.is_sealed(&room) {
-                secret = reader.secret(&room, &shown::stored_entry(&reader, &room, *index).await?);
+            let reader = context.reader().await?;
+            if context.is_encrypted(&room) {
+                secret = reader.secret(&room, &reader.stored_entry(&room, *index).await?);
             }
             words.push_str(&format!("; the receipt is in {}{}", file.display(), opened_by(secret)));
         }
-        say::note_sleeper(speaker, &room).await;
-        let mut told = Told::of(&answer, words)?;
+        say::warn_if_no_key(context, &room).await;
+        let mut told = CommandOutput::of(&answer, words)?;
         if let Some(secret) = secret {
             told.value["secret"] = hex::encode(secret.0).into();
         }
@@ -102,14 +106,14 @@ impl Send {
     }
 
     /// Returns the message text, which may be empty if a file is attached.
-    fn text(&mut self) -> Result<String, Failure> {
+    fn text(&mut self) -> Result<String, CommandError> {
         match (self.text.take(), self.more.is_empty()) {
             (Some(text), true) => text::read(&text),
             (None, _) if self.file.is_some() || self.original.is_some() => Ok(String::new()),
-            (None, _) => Err(Failure::usage(
+            (None, _) => Err(CommandError::usage(
                 "what is to be said? Give the text behind the room, in quotes, or `-` to take it from standard input",
             )),
-            (Some(_), false) => Err(Failure::usage(
+            (Some(_), false) => Err(CommandError::usage(
                 "the text is more than one word, so it needs quotes: outvote chat send ROOM 'all of it'",
             )),
         }
@@ -117,22 +121,22 @@ impl Send {
 }
 
 /// Sends all pending requests and reports their outcomes.
-async fn push(speaker: &Speaker) -> Result<Told, Failure> {
+async fn push(context: &CommandContext) -> Result<CommandOutput, CommandError> {
     let heard: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
     let hears = Arc::clone(&heard);
-    speaker.listen(Arc::new(move |is_rejected, words| {
+    context.listen(Arc::new(move |is_rejected, words| {
         hears.lock().unwrap_or_else(PoisonError::into_inner).push((is_rejected, words));
     }));
-    let pushed = speaker.sender()?.patiently(sealing::push(speaker)).await;
+    let pushed = context.with_deadline(context.send_queued()).await.map_err(CommandError::from);
     let heard = std::mem::take(&mut *heard.lock().unwrap_or_else(PoisonError::into_inner));
     let (rejected, lines): (Vec<bool>, Vec<String>) = heard.into_iter().unzip();
     if lines.is_empty() && pushed.is_ok() {
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             "nothing waits to be sent. To say something, name the room and the text: outvote chat send ROOM 'TEXT'",
         ));
     }
     let words = lines.join("\n");
-    let refusal = || Failure::rejected("some of it was rejected, and is not sent again");
+    let refusal = || CommandError::rejected("some of it was rejected, and is not sent again");
     let failure = pushed.err().or_else(|| rejected.contains(&true).then(refusal));
-    Ok(Told { failure, ..Told::new(json!({"sent": lines}), words) })
+    Ok(CommandOutput { failure, ..CommandOutput::new(json!({"sent": lines}), words) })
 }

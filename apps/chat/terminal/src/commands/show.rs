@@ -1,21 +1,20 @@
 //! `outvote chat show`: prints the details of one message.
 
-use crate::answers::misfit;
-use crate::reader::Reader;
-use crate::report;
-use crate::say::MessageArgs;
-use crate::shown::{self, Shown};
-use crate::speaker::Speaker;
-use crate::told::Told;
+use super::report;
+use super::say::MessageArgs;
+use crate::context::CommandContext;
+use crate::display::Shown;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
+use crate::pending::receipt_command;
 use clap::Args;
 use outvote_chat::import::LogTime;
 use outvote_chat::sealed::Secret;
 use outvote_chat::terminal::{escape_lines, escape_name};
 use outvote_chat::view::{Item, People, Timeline, is_about_another, subject_of};
 use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Reader, unexpected_response};
 use outvote_command::files;
-use outvote_crypto::shell::shell_word;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -35,7 +34,7 @@ const FROM_BEFORE: &str = "it is from before the chat moved, so these replicas h
 /// Also shows the message that it replies to, and the people whom it mentions.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat show lobby 12")]
-pub(super) struct Show {
+pub(crate) struct Show {
     #[command(flatten)]
     what: MessageArgs,
     /// Saves the message's receipt in this file. A receipt proves offline that the replicas
@@ -49,20 +48,23 @@ pub(super) struct Show {
 }
 
 impl Show {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message: index } = self.what;
-        let (reader, room) = (speaker.reader().await?, speaker.room(&typed).await?);
-        let entry = shown::message(&reader, &room, index).await?;
-        let stored = shown::stored_entry(&reader, &room, index).await?;
+        let (reader, room) = (context.reader().await?, context.resolve_room(&typed).await?);
+        let entry = reader.message(&room, index).await?;
+        let stored = reader.stored_entry(&room, index).await?;
         let secret = reader.secret(&room, &stored).filter(|_| self.receipt.is_some());
         let receipt = match (reader.block(entry.sequence), &self.receipt) {
             (Some(block), Some(file)) => {
-                let receipt = reader.client.receipt_of(block, entry.position, stored.payloads(&room)).await?;
+                let receipt = reader
+                    .client()
+                    .receipt_at_with_payloads(block, entry.position, stored.payloads(&room))
+                    .await?;
                 files::replace(file, receipt.to_json().as_bytes())?;
                 format!("its receipt is in {}{}", file.display(), opened_by(secret))
             }
             (Some(_), None) => format!("its receipt: {}", receipt_command(&typed, index)),
-            (None, Some(_)) => return Err(Failure::failed(FROM_BEFORE)),
+            (None, Some(_)) => return Err(CommandError::failed(FROM_BEFORE)),
             (None, None) => FROM_BEFORE.into(),
         };
         let proof = report::proof(&reader, &entry).await;
@@ -73,12 +75,12 @@ impl Show {
             timeline.take(entry);
         }
         let Some(message) = timeline.item(index).and_then(|item| Shown::of(&room, item)) else {
-            return Err(misfit());
+            return Err(unexpected_response().into());
         };
         for key in &message.notify {
             if !names.contains_key(key)
                 && let (ChatAnswer::Identity { identity }, _) =
-                    reader.ask(&ChatQuestion::Identity { key: *key }).await?
+                    reader.query(&ChatQuestion::Identity { key: *key }).await?
             {
                 names.insert(*key, identity.name);
             }
@@ -86,7 +88,7 @@ impl Show {
         let mut words =
             in_words(&message, (reader.known_people(), &names), answered(&reader, &room, &message).await);
         words.extend(proof.map(|proof| format!("\n{proof}")));
-        let mut value = serde_json::to_value(&message).map_err(Failure::failed)?;
+        let mut value = serde_json::to_value(&message).map_err(CommandError::failed)?;
         value["complete"] = skipped.is_empty().into();
         if !skipped.is_empty() {
             words.push_str(&format!(
@@ -98,7 +100,7 @@ impl Show {
         if let Some(secret) = secret {
             value["secret"] = hex::encode(secret.0).into();
         }
-        Ok(Told::new(value, format!("{words}\n{receipt}")))
+        Ok(CommandOutput::new(value, format!("{words}\n{receipt}")))
     }
 }
 
@@ -110,13 +112,13 @@ async fn remarks_after(
     room: &str,
     index: u64,
     is_all: bool,
-) -> Result<(Vec<EntryView>, Range<u64>), Failure> {
+) -> Result<(Vec<EntryView>, Range<u64>), CommandError> {
     let (mut remarks, mut next, mut skipped) = (Vec::new(), index + 1, 0..0);
     loop {
         let (mut page, end, _) = reader.stored_entries(room, (None, Some(next - 1)), MAX_PAGE).await?;
         next = page.last().map_or(end, |last| last.index + 1);
         page.retain(is_about_another);
-        let opened = reader.open(room, page).await?;
+        let opened = reader.decrypt(room, page).await?;
         remarks.extend(opened.into_iter().filter(|entry| subject_of(entry) == Some(index)));
         if next >= end {
             return Ok((remarks, skipped));
@@ -137,16 +139,11 @@ pub(super) fn opened_by(secret: Option<Secret>) -> String {
     secret.map(words).unwrap_or_default()
 }
 
-/// Formats the command that fetches a message's receipt. That command also works in private rooms.
-pub(super) fn receipt_command(room: &str, index: u64) -> String {
-    format!("`outvote chat show {} {index} --receipt FILE`", shell_word(room))
-}
-
 /// Returns a quote of the message that `message` replies to, if it is available.
 async fn answered(reader: &Reader, room: &str, message: &Shown) -> Option<String> {
     let index = message.reply?;
     let mut timeline = Timeline::default();
-    timeline.take(shown::entry(reader, room, index).await.ok()?);
+    timeline.take(reader.entry(room, index).await.ok()?);
     match timeline.item(index)? {
         Item::Message(answered) => Some(answered.quoted()),
         Item::Change(_) => None,

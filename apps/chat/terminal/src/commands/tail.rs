@@ -1,14 +1,14 @@
 //! `outvote chat tail`: prints a room's messages as they arrive.
 
-use crate::sealing;
-use crate::shown::{self, Shown};
-use crate::speaker::Speaker;
-use crate::transcript::Transcript;
+use crate::context::CommandContext;
+use crate::display::{Shown, Transcript, changed_items, latest_items};
+use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::MAX_PAGE;
 use outvote_chat::view::Item;
-use outvote_command::failure::Failure;
-use outvote_command::output::{self, Output};
+use outvote_chat_client::low_level::maintain_keys_forever;
+use outvote_command::output;
+use outvote_command::output::Output;
 use outvote_command::stopping::Stop;
 use std::io::ErrorKind;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const AWAY_PAUSE: Duration = Duration::from_secs(1);
 /// With --output json, each message is printed as one JSON object per line.
 #[derive(Debug, Args)]
 #[command(after_help = "Example: outvote chat tail lobby")]
-pub(super) struct Tail {
+pub(crate) struct Tail {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
     /// How many earlier messages to show first.
@@ -34,20 +34,20 @@ pub(super) struct Tail {
 }
 
 impl Tail {
-    pub(super) async fn run(self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
+    pub(crate) async fn run(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
         tokio::select! {
-            done = self.follow(speaker, output) => done,
-            never = sealing::keep_tending(speaker) => match never {},
+            done = self.follow(context, output) => done,
+            never = maintain_keys_forever(context) => match never {},
         }
     }
 
-    async fn follow(self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
-        let reader = speaker.reader().await?;
-        let room = speaker.room(&self.room).await?;
-        let (mut timeline, mut next, _) = shown::latest(&reader, &room, None, self.limit.max(1)).await?;
+    async fn follow(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
+        let reader = context.reader().await?;
+        let room = context.resolve_room(&self.room).await?;
+        let (mut timeline, mut next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
         let (mut transcript, called) =
-            (Transcript::knowing(reader.known_people()), speaker.names().of(&room));
-        for item in shown::lines(&timeline, self.limit) {
+            (Transcript::knowing(reader.known_people()), context.room_names().of(&room));
+        for item in latest_items(&timeline, self.limit) {
             if !show(output, &called, item, &mut transcript)? {
                 return Ok(());
             }
@@ -61,12 +61,12 @@ impl Tail {
                 found = reader.entries(&room, (None, Some(next.wrapping_sub(1))), MAX_PAGE) => found,
                 () = stop.told() => return Ok(()),
             };
-            match found {
+            match found.map_err(CommandError::from) {
                 Ok((entries, ..)) if entries.is_empty() => is_away = false,
                 Ok((entries, ..)) => {
                     is_away = false;
                     next = entries.last().map_or(next, |entry| entry.index + 1);
-                    for item in shown::changed(&mut timeline, entries) {
+                    for item in changed_items(&mut timeline, entries) {
                         if !show(output, &called, item, &mut transcript)? {
                             return Ok(());
                         }
@@ -94,7 +94,7 @@ impl Tail {
 
 /// Prints one timeline item. JSON output includes only messages. Returns false if standard output
 /// was closed.
-fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, Failure> {
+fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, CommandError> {
     let text = match output {
         Output::Text => transcript.tell(&item),
         Output::Json => match Shown::of(room, item) {
@@ -105,6 +105,6 @@ fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> 
     match output::try_line(&text) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
-        Err(error) => Err(Failure::failed(error)),
+        Err(error) => Err(CommandError::failed(error)),
     }
 }

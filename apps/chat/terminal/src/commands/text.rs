@@ -1,9 +1,10 @@
 //! The text of a message, from an argument or from standard input.
 
+use crate::error::CommandError;
 use outvote_chat::MAX_TEXT_BYTES;
-use outvote_command::failure::Failure;
 use outvote_command::output::note;
-use std::io::{self, IsTerminal as _, Read as _};
+use std::io;
+use std::io::{IsTerminal as _, Read as _};
 
 /// The argument that selects standard input.
 const STDIN: &str = "-";
@@ -12,20 +13,20 @@ const INPUT_MAX: u64 = 1 << 20;
 
 /// Returns the message text from this argument, or from standard input for `-`. CRLF line endings
 /// become LF.
-pub(super) fn read(argument: &str) -> Result<String, Failure> {
+pub(super) fn read(argument: &str) -> Result<String, CommandError> {
     let text = if argument == STDIN { from_stdin()? } else { argument.into() };
     let text = text.replace("\r\n", "\n");
     if text.len() > MAX_TEXT_BYTES { Err(too_long(&text.len().to_string())) } else { Ok(text) }
 }
 
-fn too_long(bytes: &str) -> Failure {
-    Failure::usage(format!(
+fn too_long(bytes: &str) -> CommandError {
+    CommandError::usage(format!(
         "the text has {bytes} bytes, but a message is limited to {MAX_TEXT_BYTES}. Send it in parts"
     ))
 }
 
 /// Reads all of standard input, without trailing line breaks.
-fn from_stdin() -> Result<String, Failure> {
+fn from_stdin() -> Result<String, CommandError> {
     let input = io::stdin();
     if input.is_terminal() {
         note("write your message; Ctrl-D at the beginning of a line sends it");
@@ -34,19 +35,19 @@ fn from_stdin() -> Result<String, Failure> {
     input
         .take(INPUT_MAX)
         .read_to_end(&mut bytes)
-        .map_err(|error| Failure::failed(format!("cannot read standard input: {error}")))?;
+        .map_err(|error| CommandError::failed(format!("cannot read standard input: {error}")))?;
     if bytes.len() as u64 == INPUT_MAX {
         return Err(too_long(&format!("{INPUT_MAX} or more")));
     }
     let text = String::from_utf8(bytes).map_err(|error| {
         let at = error.utf8_error().valid_up_to();
-        Failure::usage(format!(
+        CommandError::usage(format!(
             "standard input is no text in UTF-8 from byte {at} on, so nothing was sent: convert it first, as with `iconv`"
         ))
     })?;
     let text = text.trim_end_matches(['\r', '\n']);
     if text.is_empty() {
-        return Err(Failure::usage("nothing came on standard input, so nothing was sent"));
+        return Err(CommandError::usage("nothing came on standard input, so nothing was sent"));
     }
     Ok(text.into())
 }

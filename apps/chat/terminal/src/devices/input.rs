@@ -1,7 +1,7 @@
 //! Reads codes and confirmations from standard input, up to a limit.
 
+use crate::error::CommandError;
 use outvote_chat::devices::RecoveryCode;
-use outvote_command::failure::Failure;
 use outvote_command::output::note;
 use std::io::{BufRead as _, IsTerminal as _, Read as _, stdin};
 use tokio::task::spawn_blocking;
@@ -20,22 +20,12 @@ pub(super) async fn reply() -> String {
     String::from_utf8_lossy(&line).to_lowercase().replace(char::is_whitespace, "")
 }
 
-/// Prints the warning. At a terminal, and without `--yes`, it then asks whether to continue.
-pub(super) async fn confirm(warning: &str, yes: bool) -> Result<(), Failure> {
-    note(warning);
-    if yes || !stdin().is_terminal() {
-        return Ok(());
-    }
-    note("Continue? [y/N]");
-    if ["y", "yes"].contains(&&*reply().await) { Ok(()) } else { Err(Failure::failed("nothing was changed")) }
-}
-
 /// Reads until the input contains a recovery code. Returns `None` if the input ends without one.
-pub(super) async fn recovery_code() -> Result<Option<RecoveryCode>, Failure> {
+pub(super) async fn recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
     spawn_blocking(read_recovery_code).await.map_err(cannot_read)?
 }
 
-fn read_recovery_code() -> Result<Option<RecoveryCode>, Failure> {
+fn read_recovery_code() -> Result<Option<RecoveryCode>, CommandError> {
     let (mut input, mut text) = (stdin().lock(), Vec::new());
     let (is_typed, mut is_hinted) = (input.is_terminal(), false);
     if is_typed {
@@ -63,12 +53,12 @@ fn read_recovery_code() -> Result<Option<RecoveryCode>, Failure> {
             is_hinted = true;
         }
     }
-    Err(Failure::usage(format!(
+    Err(CommandError::usage(format!(
         "found no recovery code in the first {LIMIT_KIB} KiB of standard input, which is the limit. Pass only the \
          code: it has 28 letters and digits"
     )))
 }
 
-fn cannot_read(error: impl std::fmt::Display) -> Failure {
-    Failure::usage(format!("cannot read the recovery code from standard input: {error}"))
+fn cannot_read(error: impl std::fmt::Display) -> CommandError {
+    CommandError::usage(format!("cannot read the recovery code from standard input: {error}"))
 }

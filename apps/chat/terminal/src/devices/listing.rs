@@ -1,25 +1,25 @@
 //! Lists a user's devices and recovery codes, one per line.
 
+use super::labels::{describe_keys, label, short_key};
 use super::notices;
-use super::own::{Own, called, catch_up, label, short};
 use super::recovery::OLDER_CODE;
-use crate::speaker::Speaker;
-use crate::told::Told;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use outvote_chat::devices::{Chain, KeyUsed, Known};
 use outvote_chat::import::LogTime;
 use outvote_chat::{ChatOperation, SignedOperation};
-use outvote_command::failure::Failure;
-use outvote_command::time_words::now_us;
+use outvote_chat_client::low_level::DeviceState;
 use outvote_types::{PublicKey, WallTime};
 use serde_json::{Value, json};
 
-pub(super) async fn own(speaker: &Speaker) -> Result<Told, Failure> {
-    let mut own = Own::of(speaker).await?;
-    let me = speaker.sender()?.key();
-    let mut told = listed(&own.chain, Some(me), &own.told.used, WallTime(speaker.cluster_now_us().await));
+pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, CommandError> {
+    let mut own = DeviceState::of(context).await?;
+    let me = context.sender()?.key();
+    let mut told = listed(&own.chain, Some(me), &own.report.used, WallTime(context.cluster_now_us().await));
     let mut lines: Vec<_> =
         own.chain.code_uses().iter().map(|used| notices::code_used(&own.chain, used)).collect();
-    lines.extend(own.told.ballots.iter().filter_map(|ballot| waiting(&own.chain, ballot)));
+    lines.extend(own.report.ballots.iter().filter_map(|ballot| waiting(&own.chain, ballot)));
     if !own.chain.listed().any(|(_, known)| known.is_code) {
         lines.push("no recovery code: if all devices are lost, so is your name. `outvote chat devices code` makes one".into());
     }
@@ -27,27 +27,29 @@ pub(super) async fn own(speaker: &Speaker) -> Result<Told, Failure> {
         lines.push(OLDER_CODE.into());
     }
     told.words = std::iter::once(told.words).chain(lines).collect::<Vec<_>>().join("\n");
-    told.value["standing"] = json!(own.told.standing);
-    own.seen = (own.chain.number(), now_us());
-    own.keep(speaker);
+    told.value["standing"] = json!(own.report.standing);
+    own.mark_reviewed(context);
     Ok(told)
 }
 
-pub(super) async fn of(speaker: &Speaker, person: &str) -> Result<Told, Failure> {
-    speaker.sender()?;
-    let mut chain = Chain::new(speaker.key_of(person).await?);
-    catch_up(speaker, &speaker.reader().await?, &mut chain, 0).await?;
-    Ok(listed(&chain, None, &[], WallTime(speaker.cluster_now_us().await)))
+pub(super) async fn of(context: &CommandContext, person: &str) -> Result<CommandOutput, CommandError> {
+    context.sender()?;
+    let chain = context.devices_of(context.resolve_recipient(person).await?).await?;
+    Ok(listed(&chain, None, &[], WallTime(context.cluster_now_us().await)))
 }
 
 fn waiting(chain: &Chain, ballot: &SignedOperation) -> Option<String> {
     chain.key(&ballot.author)?;
     let ChatOperation::SetDevices { list } = ballot.verify()? else { return None };
     let keys: Vec<_> = list.keys().map(|(listed, _)| listed.key).collect();
-    Some(format!("{} votes to keep only {}", called(chain, &[ballot.author]), called(chain, &keys)))
+    Some(format!(
+        "{} votes to keep only {}",
+        describe_keys(chain, &[ballot.author]),
+        describe_keys(chain, &keys)
+    ))
 }
 
-fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime) -> Told {
+fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime) -> CommandOutput {
     let mut keys: Vec<_> = chain.keys().collect();
     keys.sort_by_key(|(_, known)| (known.struck.is_some(), known.is_code, known.age));
     let used = |key: &PublicKey| used.iter().find(|used| used.key == *key).map(|used| used.time_us);
@@ -58,7 +60,7 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
                 format!(
                     "removed {} UTC by {}{votes}",
                     LogTime::of_agreed(struck.time.0),
-                    called(chain, &[struck.by])
+                    describe_keys(chain, &[struck.by])
                 )
             }
             _ if known.is_code => format!("made {} UTC", LogTime::of_agreed(known.since.0)),
@@ -67,7 +69,7 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
         };
         format!(
             "{}  {}{}: {state}",
-            short(key),
+            short_key(key),
             label(known),
             if me == Some(**key) { " (this one)" } else { "" }
         )
@@ -88,5 +90,5 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
         "person": chain.person().to_hex(), "list": chain.number(),
         "devices": keys.iter().map(value).collect::<Value>(), "code_uses": uses.collect::<Value>(),
     });
-    Told::new(value, keys.iter().map(line).collect::<Vec<_>>().join("\n"))
+    CommandOutput::new(value, keys.iter().map(line).collect::<Vec<_>>().join("\n"))
 }

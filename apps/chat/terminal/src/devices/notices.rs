@@ -2,11 +2,12 @@
 //! revoked, or another device has long been unused. Running `outvote chat devices` dismisses the
 //! first and the last.
 
-use super::own::{Own, called, short};
-use crate::speaker::Speaker;
+use super::labels::{describe_keys, short_key};
+use crate::context::CommandContext;
+use crate::error::CommandError;
 use outvote_chat::devices::{Chain, CodeUse};
 use outvote_chat::import::LogTime;
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::DeviceState;
 use outvote_command::output::note;
 use outvote_command::time_words::now_us;
 use outvote_types::PublicKey;
@@ -24,26 +25,29 @@ const EVERY: Duration = Duration::from_secs(5);
 const UNUSED_US: u64 = 90 * 24 * 3600 * 1_000_000;
 
 /// Prints any warnings after a command, if the cluster responded to that command.
-pub(crate) async fn tell_after(speaker: &Speaker, outcome: Result<(), Failure>) -> Result<(), Failure> {
-    if speaker.has_links() && outcome.as_ref().err().is_none_or(Failure::is_rejection) {
-        timeout(PATIENCE, notices(speaker)).await.unwrap_or_default().iter().for_each(|notice| note(notice));
+pub(crate) async fn warn_after(
+    context: &CommandContext,
+    outcome: Result<(), CommandError>,
+) -> Result<(), CommandError> {
+    if context.is_connected() && outcome.as_ref().err().is_none_or(CommandError::is_rejection) {
+        timeout(PATIENCE, notices(context)).await.unwrap_or_default().iter().for_each(|notice| note(notice));
     }
     outcome
 }
 
 /// Runs `command`, and meanwhile prints each new warning once.
-pub(crate) async fn tell_during<T>(speaker: &Speaker, command: impl Future<Output = T>) -> T {
+pub(crate) async fn warn_during<T>(context: &CommandContext, command: impl Future<Output = T>) -> T {
     tokio::select! {
         biased;
         ended = command => ended,
-        never = keep_telling(speaker) => match never {},
+        never = keep_warning(context) => match never {},
     }
 }
 
-async fn keep_telling(speaker: &Speaker) -> Infallible {
+async fn keep_warning(context: &CommandContext) -> Infallible {
     let mut told = BTreeSet::new();
     loop {
-        for notice in notices(speaker).await {
+        for notice in notices(context).await {
             if told.insert(notice.clone()) {
                 note(&notice);
             }
@@ -52,47 +56,49 @@ async fn keep_telling(speaker: &Speaker) -> Infallible {
     }
 }
 
-async fn notices(speaker: &Speaker) -> Vec<String> {
-    let Ok(reader) = speaker.reader().await else { return Vec::new() };
+async fn notices(context: &CommandContext) -> Vec<String> {
+    let Ok(reader) = context.reader().await else { return Vec::new() };
     let (Some(me), Ok(Some(told))) = (reader.key(), reader.own_devices().await) else { return Vec::new() };
-    match Own::checked(speaker, &reader, told).await {
+    match DeviceState::verify(context, &reader, told).await {
         Ok(own) => in_words(&own, &me),
         Err(failure) => vec![format!("your devices could not be checked: {failure}")],
     }
 }
 
-fn in_words(Own { told, chain, seen: (list, seen_us) }: &Own, me: &PublicKey) -> Vec<String> {
+fn in_words(own: &DeviceState, me: &PublicKey) -> Vec<String> {
+    let (DeviceState { report: told, chain, .. }, (list, seen_us)) = (own, own.last_review());
     // K2: report every use of the recovery code, even if the device list ended up unchanged.
-    let uses = chain.code_uses().iter().filter(|used| used.list > *list);
+    let uses = chain.code_uses().iter().filter(|used| used.list > list);
     let advice = "Not you? `outvote chat devices` shows what to remove";
     let mut notices: Vec<_> = uses.map(|used| format!("{}. {advice}", code_used(chain, used))).collect();
     if let Some(struck) = chain.key(me).and_then(|known| known.struck) {
         notices.push(format!(
             "this device was removed by {}, {} UTC. Not by you? `outvote chat recover --alone` takes your name back, and so \
              does `outvote chat devices vote` on two older devices",
-            called(chain, &[struck.by]),
+            describe_keys(chain, &[struck.by]),
             LogTime::of_agreed(struck.time.0),
         ));
         return notices;
     }
     let is_other_device = |key: &PublicKey| key != me && chain.key(key).is_some_and(|known| !known.is_code);
-    let unused = told
-        .used
-        .iter()
-        .filter(|used| (*seen_us..now_us()).contains(&used.time_us.saturating_add(UNUSED_US)));
+    let unused =
+        told.used.iter().filter(|used| (seen_us..now_us()).contains(&used.time_us.saturating_add(UNUSED_US)));
     notices.extend(unused.filter(|used| is_other_device(&used.key)).map(|used| {
-        let (device, key) = (called(chain, &[used.key]), short(&used.key));
+        let (device, key) = (describe_keys(chain, &[used.key]), short_key(&used.key));
         format!("{device} was not used for 90 days. `outvote chat devices remove {key}` removes it, `outvote chat devices` keeps it")
     }));
     notices
 }
 
 pub(super) fn code_used(chain: &Chain, used: &CodeUse) -> String {
-    let by =
-        if used.brought.is_empty() { String::new() } else { format!(" by {}", called(chain, &used.brought)) };
+    let by = if used.brought.is_empty() {
+        String::new()
+    } else {
+        format!(" by {}", describe_keys(chain, &used.brought))
+    };
     format!(
         "your recovery code ({}) was used{by}, {} UTC",
-        short(&used.code),
+        short_key(&used.code),
         LogTime::of_agreed(used.time.0)
     )
 }

@@ -1,14 +1,14 @@
-//! Revokes devices and recovery codes, from one device or by a recovery override of two.
+//! `outvote chat devices remove` and `vote`.
 
-use super::input;
-use super::own::{Own, called, is_listed, next_list, no_list, short};
-use crate::speaker::Speaker;
-use crate::told::Told;
+use super::labels::{describe_keys, short_key};
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::devices::{Chain, Known};
 use outvote_chat::terminal::escape_name;
-use outvote_command::failure::Failure;
-use outvote_command::output::note;
+use outvote_chat_client::low_level::{DeviceState, is_listed};
+use outvote_command::output::{confirm, note};
 use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
 
@@ -53,7 +53,7 @@ fn find(
     chain: &Chain,
     typed: &[String],
     meant: fn(&PublicKey, &Known) -> bool,
-) -> Result<Vec<PublicKey>, Failure> {
+) -> Result<Vec<PublicKey>, CommandError> {
     let one = |typed: &String| {
         let digits = typed.to_ascii_lowercase();
         let keys = || chain.keys().filter(|(key, known)| meant(key, known));
@@ -67,12 +67,12 @@ fn find(
         }
         match found[..] {
             [(key, _)] => Ok(*key),
-            [] => Err(Failure::usage(format!(
+            [] => Err(CommandError::usage(format!(
                 "you have no device `{typed}`: `outvote chat devices` lists them"
             ))),
             _ => {
                 let keys: Vec<_> = found.iter().map(|(key, _)| key.to_hex()).collect();
-                Err(Failure::usage(format!(
+                Err(CommandError::usage(format!(
                     "`{typed}` fits several devices: name one of {}",
                     keys.join(", ")
                 )))
@@ -84,7 +84,7 @@ fn find(
 
 /// Formats the `devices vote` command that keeps these keys.
 fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
-    format!("`outvote chat devices vote {}`", keys.map(short).collect::<Vec<_>>().join(" "))
+    format!("`outvote chat devices vote {}`", keys.map(short_key).collect::<Vec<_>>().join(" "))
 }
 
 /// Returns a warning about those recovery codes in `gone` that can still sign an override, because
@@ -98,17 +98,22 @@ pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> 
         format!(
             "{} still works for 90 days, in case a thief removed it. To end it now, run {command} on two devices that are older \
              than it, or use it yourself: `outvote chat recover --new-code`",
-            called(chain, &codes)
+            describe_keys(chain, &codes)
         )
     })
 }
 
 /// Warns, and asks at a terminal, before removing this device or the last recovery code.
-async fn confirm_loss(own: &Own, me: PublicKey, staying: &[PublicKey], yes: bool) -> Result<(), Failure> {
-    let (chain, name) = (&own.chain, escape_name(&own.told.name));
+fn confirm_loss(
+    own: &DeviceState,
+    me: PublicKey,
+    staying: &[PublicKey],
+    yes: bool,
+) -> Result<(), CommandError> {
+    let (chain, name) = (&own.chain, escape_name(&own.report.name));
     let is_code = |key: &PublicKey| chain.key(key).is_some_and(|known| known.is_code);
     if staying.iter().all(is_code) {
-        return Err(Failure::usage(format!(
+        return Err(CommandError::usage(format!(
             "this would remove every device of {name}, and a name needs at least one. Add another device first with \
              `outvote chat devices add`"
         )));
@@ -117,7 +122,7 @@ async fn confirm_loss(own: &Own, me: PublicKey, staying: &[PublicKey], yes: bool
         format!(
             "This removes the device that you are using. It will no longer read or write as {name}, and you will need \
              one of these to get back in: {}.",
-            called(chain, staying)
+            describe_keys(chain, staying)
         )
     } else if chain.listed().any(|(_, known)| known.is_code) && !staying.iter().any(is_code) {
         format!(
@@ -126,42 +131,39 @@ async fn confirm_loss(own: &Own, me: PublicKey, staying: &[PublicKey], yes: bool
     } else {
         return Ok(());
     };
-    input::confirm(&warning, yes).await
+    note(&warning);
+    if !yes && confirm("Continue?") == Some(false) {
+        return Err(CommandError::failed("nothing was changed"));
+    }
+    Ok(())
 }
 
 impl Remove {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let (mut own, me) = (DeviceState::of(context).await?, context.sender()?.key());
         let gone = find(&own.chain, &self.which, is_listed)?;
         let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !gone.contains(key);
         if own.chain.listed().any(|(key, _)| *key == me) {
             let staying: Vec<_> =
                 own.chain.keys().filter(|(key, known)| stays(key, known)).map(|(key, _)| *key).collect();
-            confirm_loss(&own, me, &staying, self.yes).await?;
+            confirm_loss(&own, me, &staying, self.yes)?;
         }
-        let next = |chain: &Chain| {
-            if chain.key(&me).is_none_or(|known| known.struck.is_some()) {
-                return Err(Failure::rejected("a device that was removed removes no other"));
-            }
-            if chain.listed().all(|(key, known)| stays(key, known)) {
-                return Err(Failure::rejected("another device has removed that just now"));
-            }
-            next_list((chain, me), stays, Vec::new(), Vec::new())
-        };
-        own.change(speaker, None, next).await?;
+        own.revoke(context, &gone).await?;
         let chain = &own.chain;
-        let mut lines =
-            vec![format!("removed {}: what it has already received may stay on it", called(chain, &gone))];
+        let mut lines = vec![format!(
+            "removed {}: what it has already received may stay on it",
+            describe_keys(chain, &gone)
+        )];
         let mut guests: Vec<_> =
             gone.iter().flat_map(|key| chain.let_in_by(key)).filter(|key| *key != me).collect();
         guests.sort_unstable();
         guests.dedup();
         if !guests.is_empty() {
-            lines.push(format!("it let in {}: remove what is not yours", called(chain, &guests)));
+            lines.push(format!("it let in {}: remove what is not yours", describe_keys(chain, &guests)));
         }
-        lines.extend(still_voting(chain, &gone, WallTime(speaker.cluster_now_us().await)));
+        lines.extend(still_voting(chain, &gone, WallTime(context.cluster_now_us().await)));
         let hex = |keys: &[PublicKey]| keys.iter().map(PublicKey::to_hex).collect::<Vec<_>>();
-        Ok(Told::new(
+        Ok(CommandOutput::new(
             json!({"removed": hex(&gone), "let_in": hex(&guests), "list": chain.number()}),
             lines.join("\n"),
         ))
@@ -169,48 +171,35 @@ impl Remove {
 }
 
 impl Vote {
-    pub(super) async fn run(self, speaker: &Speaker) -> Result<Told, Failure> {
-        let (mut own, me) = (Own::of(speaker).await?, speaker.sender()?.key());
+    pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
+        let (mut own, me) = (DeviceState::of(context).await?, context.sender()?.key());
         let kept = find(&own.chain, &self.which, |_, _| true)?;
-        let now = WallTime(speaker.cluster_now_us().await);
+        let now = WallTime(context.cluster_now_us().await);
         if !own.chain.has_vote(&me, now) {
-            return Err(Failure::rejected(
+            return Err(CommandError::rejected(
                 "this device has no vote: it was listed for less than seven days, or removed for good. `outvote chat recover` may help",
             ));
         }
-        confirm_loss(&own, me, &kept, self.yes).await?;
+        confirm_loss(&own, me, &kept, self.yes)?;
         let removed: Vec<_> =
             own.chain.listed().map(|(key, _)| *key).filter(|key| !kept.contains(key)).collect();
         if !removed.is_empty() {
-            note(&format!("These will lose access to your name: {}", called(&own.chain, &removed)));
+            note(&format!("These will lose access to your name: {}", describe_keys(&own.chain, &removed)));
         }
-        // The list adds no label, because both devices must sign identical bytes.
-        let next = |chain: &Chain| {
-            chain.next(|key, _| kept.contains(key), Vec::new(), Vec::new()).map_err(|_| no_list())
-        };
-        let is_listed = |key: &PublicKey| own.chain.key(key).is_some_and(|known| known.struck.is_none());
         let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
         let left_out: Vec<_> = codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
-        // A list that this device may sign alone does not count towards an override, so submit that
-        // change first.
-        if is_listed(&me)
-            && kept.iter().all(is_listed)
-            && own.chain.listed().any(|(key, _)| !kept.contains(key))
-        {
-            own.change(speaker, None, next).await?;
-        }
-        let holds = own.change(speaker, None, next).await?;
+        let holds = own.sign_override(context, &kept).await?;
         let mut words = if holds {
-            format!("two devices have voted: you have {}", called(&own.chain, &kept))
+            format!("two devices have voted: you have {}", describe_keys(&own.chain, &kept))
         } else {
             format!("this counts once a second device says {}", vote_command(kept.iter()))
         };
         if !left_out.is_empty() {
-            let codes = called(&own.chain, &left_out);
+            let codes = describe_keys(&own.chain, &left_out);
             words
                 .push_str(&format!("\nthis leaves out {codes}: `outvote chat devices code` makes a new one"));
         }
-        Ok(Told::new(json!({"waits": !holds, "list": own.chain.number()}), words))
+        Ok(CommandOutput::new(json!({"waits": !holds, "list": own.chain.number()}), words))
     }
 }

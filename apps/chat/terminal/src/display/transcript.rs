@@ -17,7 +17,7 @@ const QUOTES_MAX: usize = 1000;
 
 /// Formats messages as text, with a heading for each new day. `chat import` can parse the result.
 #[derive(Debug)]
-pub(super) struct Transcript {
+pub(crate) struct Transcript {
     heading: Option<String>,
     /// True once the warning about dates in the future has been printed.
     is_explained: bool,
@@ -45,22 +45,22 @@ impl Default for Transcript {
 
 impl Transcript {
     /// Creates a transcript in the file format, even if stdout is a terminal.
-    pub(super) fn for_a_file() -> Self {
+    pub(crate) fn for_a_file() -> Self {
         Self { is_numbered: false, ..Self::default() }
     }
 
     /// A transcript in which look-alikes of these people are tagged.
-    pub(super) fn knowing(people: People) -> Self {
+    pub(crate) fn knowing(people: People) -> Self {
         Self { people, ..Self::default() }
     }
 
     /// Records a name in advance, so that look-alike names are told apart from the first line on.
-    pub(super) fn introduce(&mut self, key: PublicKey, name: &str) {
+    pub(crate) fn introduce(&mut self, key: PublicKey, name: &str) {
         self.people.note(key, name);
     }
 
     /// Records the name in an item.
-    pub(super) fn meet(&mut self, item: &Item) {
+    pub(crate) fn meet(&mut self, item: &Item) {
         match item {
             Item::Message(message) => self.people.note(message.key, &message.author),
             Item::Change(change) => self.people.note(change.person, &change.name),
@@ -68,7 +68,7 @@ impl Transcript {
     }
 
     /// Formats the next item, which is a message or a membership change.
-    pub(super) fn tell(&mut self, item: &Item) -> String {
+    pub(crate) fn tell(&mut self, item: &Item) -> String {
         self.meet(item);
         // Names in files are not tagged, because `chat import` reads them.
         let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
@@ -81,7 +81,7 @@ impl Transcript {
     }
 
     /// Formats the next message, escaping anything that could move the cursor.
-    pub(super) fn tell_message(&mut self, message: &MessageItem) -> String {
+    pub(crate) fn tell_message(&mut self, message: &MessageItem) -> String {
         if is_to_come(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
             // Warn on stderr, so that the transcript's format stays unchanged.
             note("the dates run ahead of the clocks: `outvote status` says why");
@@ -139,23 +139,23 @@ impl Transcript {
 }
 
 /// Describes a membership change in a sentence.
-pub(super) fn change_in_words(change: &ChangeItem) -> String {
+pub(crate) fn change_in_words(change: &ChangeItem) -> String {
     let what = change.change.in_words(&change.name, WallTime(change.until_us));
     if change.person == change.key { what } else { format!("{what} (by {})", change.author) }
 }
 
 /// Returns the number of UTC days since the Unix epoch.
-pub(super) fn day(time_us: u64) -> u64 {
+pub(crate) fn day(time_us: u64) -> u64 {
     time_us / DAY_US
 }
 
 /// Formats the heading for a day, such as `--- 2026-12-19 (UTC) ---`.
-pub(super) fn day_line(day: u64) -> String {
+pub(crate) fn day_line(day: u64) -> String {
     LogTime::of_agreed(day.saturating_mul(DAY_US)).day.map_or_else(String::new, agreed_heading)
 }
 
 /// Formats the UTC time of day as `HH:MM`.
-pub(super) fn clock(time_us: u64) -> String {
+pub(crate) fn clock(time_us: u64) -> String {
     let minutes = time_us % DAY_US / MINUTE_US;
     format!("{:02}:{:02}", minutes / 60, minutes % 60)
 }

@@ -1,13 +1,10 @@
 //! Determines who will be able to read the imported messages.
 
-use crate::answers::misfit;
-use crate::members;
-use crate::reader::Reader;
-use crate::sealing::Device;
-use crate::speaker::Speaker;
+use crate::context::CommandContext;
+use crate::error::CommandError;
 use outvote_chat::view::People;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title, composed};
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Device, Reader, unexpected_response};
 
 /// The room that an import posts in.
 #[derive(Clone, Debug, Default)]
@@ -44,29 +41,29 @@ impl Privacy {
 impl Audience {
     /// Looks the room up. If it does not exist, `wants_private` decides what kind it will be.
     pub(super) async fn of(
-        speaker: &Speaker,
+        context: &CommandContext,
         reader: &Reader,
         room: &str,
         wants_private: bool,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, CommandError> {
         let device = Device::of(reader);
-        let access = match reader.ask(&ChatQuestion::Room { room: room.into() }).await {
+        let access = match reader.query(&ChatQuestion::Room { room: room.into() }).await {
             Ok((ChatAnswer::Room { room }, _)) => room.access,
-            Ok(_) => return Err(misfit()),
+            Ok(_) => return Err(unexpected_response().into()),
             Err(failure) if failure.is_rejection() => {
                 let is_unfinished =
-                    device.as_ref().is_some_and(|device| device.keyring().is_being_opened(room));
-                if speaker.is_sealed(room) && !is_unfinished {
-                    return Err(speaker.names().in_failure(failure));
+                    device.as_ref().is_some_and(|device| device.keyring().is_being_created(room));
+                if context.is_encrypted(room) && !is_unfinished {
+                    return Err(CommandError::from(failure).with_room_names(&context.room_names()));
                 }
                 return Self::of_new_room(device, room, wants_private || is_unfinished).await;
             }
-            Err(failure) => return Err(failure),
+            Err(failure) => return Err(failure.into()),
         };
         // This device's own record outweighs a replica's claim that the room is not encrypted.
         let is_encrypted = match &device {
-            Some(_) if speaker.is_sealed(room) => true,
-            Some(device) => match device.takes_sealed(room).await {
+            Some(_) if context.is_encrypted(room) => true,
+            Some(device) => match device.requires_encryption(room).await {
                 Err(failure) if failure.is_rejection() => false,
                 known => known?,
             },
@@ -78,14 +75,12 @@ impl Audience {
             (false, _) => Privacy::Unencrypted,
         };
         let roster = match device.filter(|_| is_encrypted) {
-            Some(device) => device.roster_now(room).await?,
+            Some(device) => device.current_roster(room).await?,
             None => None,
         };
         let members: Vec<_> = match roster {
             Some(roster) => roster.seats.into_iter().map(|seat| (seat.person, seat.name)).collect(),
-            None => {
-                members::people(speaker, room).await?.0.into_iter().map(|one| (one.key, one.name)).collect()
-            }
+            None => reader.members(room).await?.0.into_iter().map(|one| (one.key, one.name)).collect(),
         };
         let mut people = People::default();
         members.iter().for_each(|(key, name)| people.note(*key, name));
@@ -94,15 +89,15 @@ impl Audience {
         Ok(Self { privacy, is_new: false, members })
     }
 
-    async fn of_new_room(device: Option<Device>, room: &str, is_private: bool) -> Result<Self, Failure> {
+    async fn of_new_room(device: Option<Device>, room: &str, is_private: bool) -> Result<Self, CommandError> {
         if room.strip_prefix('@').is_some_and(|digits| outvote_types::PublicKey::from_hex(digits).is_some()) {
-            return Err(Failure::usage(
+            return Err(CommandError::usage(
                 "you have no direct messages with this person yet. Send one with `outvote chat direct`, then import",
             ));
         }
         let obstacle = match device {
             _ if !is_private => return Ok(Self { is_new: true, ..Self::default() }),
-            Some(device) if device.can_seal().await? => {
+            Some(device) if device.supports_encryption().await? => {
                 return Ok(Self { privacy: Privacy::Encrypted, is_new: true, members: Vec::new() });
             }
             Some(_) => {
@@ -110,7 +105,7 @@ impl Audience {
             }
             None => "you have no name here yet. Run `outvote chat register NAME` first",
         };
-        Err(Failure::usage(format!(
+        Err(CommandError::usage(format!(
             "nothing was sent: these messages belong in an end-to-end encrypted room, but {obstacle}, or pass \
              --public to import them into a public room"
         )))
@@ -141,13 +136,13 @@ impl Audience {
 
 /// Creates an encrypted room with this title and returns its id. `room` is the id of an earlier,
 /// interrupted attempt, or the title again.
-pub(super) async fn create_encrypted(speaker: &Speaker, room: &str) -> Result<String, Failure> {
-    let (keyring, title) = (speaker.own_keyring()?, composed(room));
-    let room = if keyring.is_being_opened(room) {
+pub(super) async fn create_encrypted(context: &CommandContext, room: &str) -> Result<String, CommandError> {
+    let (keyring, title) = (context.require_keyring()?, composed(room));
+    let room = if keyring.is_being_created(room) {
         room.into()
     } else {
-        keyring.begin_room(&title, Title { title: title.clone(), ..Title::default() })?
+        keyring.reserve_room(&title, Title { title: title.clone(), ..Title::default() })?
     };
-    speaker.act(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly }).await?;
+    context.execute(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly }).await?;
     Ok(room)
 }

@@ -2,8 +2,9 @@
 //! times its own size in memory.
 
 use serde::Deserialize;
-use serde::de::{Deserializer, Error, SeqAccess, Visitor};
-use std::fmt::{self, Formatter};
+use serde::de::{Deserializer, Error as _, SeqAccess, Visitor};
+use std::fmt;
+use std::fmt::Formatter;
 use std::marker::PhantomData;
 
 /// The maximum number of messages in one import.

@@ -1,12 +1,12 @@
 //! Reads the JSON that `chat history`, `chat tail`, `chat export` and the web app write.
 
 use super::capped::{Capped, MESSAGES_MAX};
-use super::logs::Parsed;
+use super::parsed::Parsed;
 use super::source::Source;
+use crate::error::CommandError;
 use outvote_chat::import::{LogTime, LoggedFile, Message, read_stamp};
 use outvote_chat::view::file_name;
 use outvote_chat::{Attachment, Content, MAX_FILE_BYTES, MAX_TEXT_BYTES, Nick, is_name};
-use outvote_command::failure::Failure;
 use outvote_types::{Digest, WallTime};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -38,10 +38,10 @@ struct Room {
 
 /// Reads a file. A truncated file is refused, because nobody would notice what is missing.
 /// `attached_bytes` counts the attachments of the whole import.
-pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed, Failure> {
+pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed, CommandError> {
     let (name, files) = (&source.name, source.path.with_file_name(FILES));
     let invalid = |error: serde_json::Error| {
-        Failure::failed(format!(
+        CommandError::failed(format!(
             "cannot read {name} as the JSON of `chat export` or `chat history`: {error}; nothing was sent"
         ))
     };
@@ -69,7 +69,7 @@ pub(super) fn read(source: &Source, attached_bytes: &mut usize) -> Result<Parsed
                     .add_unreadable(|| format!("{name}, message {number}: its name or text is not valid")),
             }
             if *attached_bytes > ATTACHED_BYTES_MAX {
-                return Err(Failure::usage(format!(
+                return Err(CommandError::usage(format!(
                     "the attachments of one import are limited to {} MiB, and nothing was sent. Split {name}, or move \
                      some files out of {} to import only their names",
                     ATTACHED_BYTES_MAX >> 20,

@@ -1,8 +1,8 @@
 //! Stores the keys of imported nicks in one file with mode 0600. The file is written completely
 //! before any key in it is used.
 
+use crate::error::CommandError;
 use outvote::KeyPair;
-use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::identities::Identities;
@@ -32,11 +32,11 @@ pub(super) struct NickKeys {
 impl NickKeys {
     /// Reads the key file. A missing file means no keys. Like any key file, it is rejected if other
     /// users can read it.
-    pub(super) fn load(path: &Path) -> Result<Self, Failure> {
+    pub(super) fn load(path: &Path) -> Result<Self, CommandError> {
         let mut keys = Self { path: path.into(), entries: BTreeMap::new(), pairs: BTreeMap::new() };
         let Some(text) = files::read_secret(path)? else { return Ok(keys) };
         let damaged = |what: String| {
-            Failure::usage(format!(
+            CommandError::usage(format!(
                 "{} is no file of nicks' keys: {what}; put it back from a copy. If it is moved away, the names of these nicks \
                  are lost to new keys",
                 path.display()
@@ -51,14 +51,14 @@ impl NickKeys {
     }
 
     /// Generates and saves a key for each name that has none.
-    pub(super) fn make<'n>(&mut self, names: impl Iterator<Item = &'n String>) -> Result<(), Failure> {
+    pub(super) fn make<'n>(&mut self, names: impl Iterator<Item = &'n String>) -> Result<(), CommandError> {
         let mut is_new = false;
         for nick in names {
             if self.pairs.contains_key(nick) {
                 continue;
             }
-            let pair =
-                KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+            let pair = KeyPair::generate()
+                .map_err(|error| CommandError::failed(format!("no random bytes: {error}")))?;
             let secret = hex::encode(&pair.seed()[..]);
             let entry = NickKey { secret, public: pair.public_key().to_hex(), registered: false };
             self.entries.insert(nick.clone(), entry);
@@ -69,7 +69,7 @@ impl NickKeys {
     }
 
     /// Records that these nicks are registered, for later imports.
-    pub(super) fn mark_registered(&mut self, nicks: &[String]) -> Result<(), Failure> {
+    pub(super) fn mark_registered(&mut self, nicks: &[String]) -> Result<(), CommandError> {
         let mut changed = false;
         for nick in nicks {
             if let Some(entry) = self.entries.get_mut(nick) {
@@ -101,24 +101,24 @@ impl NickKeys {
         self.pairs.clone()
     }
 
-    fn save(&self) -> Result<(), Failure> {
-        let text = serde_json::to_string_pretty(&self.entries).map_err(Failure::failed)?;
+    fn save(&self) -> Result<(), CommandError> {
+        let text = serde_json::to_string_pretty(&self.entries).map_err(CommandError::failed)?;
         if text.len() as u64 > files::SECRETS_BYTES_MAX {
             // A larger file could be written, but `load` would reject it.
-            return Err(Failure::usage(format!(
+            return Err(CommandError::usage(format!(
                 "{} nicks are more than {} may hold: import fewer logs into this home",
                 self.entries.len(),
                 self.path.display()
             )));
         }
-        files::replace(&self.path, text.as_bytes())
+        Ok(files::replace(&self.path, text.as_bytes())?)
     }
 }
 
 /// Turns the key that an import created for this name into a normal identity, unless one exists.
 /// Users who import their log before registering thus keep their name. Returns true if a key was
 /// adopted.
-pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, Failure> {
+pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, CommandError> {
     let identities = Identities::of(folder);
     if identities.path(name).exists() {
         return Ok(false);

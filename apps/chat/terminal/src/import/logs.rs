@@ -1,18 +1,17 @@
 //! Parsing all files of an import before anything is sent.
 
 use super::capped::{MESSAGES_MAX, too_many_messages};
+use super::parsed::{EXAMPLES_MAX, Parsed};
 use super::source::Source;
 use super::{exported, telegram, whatsapp};
+use crate::error::CommandError;
 use clap::{Args, ValueEnum};
 use outvote_chat::import::{ClockTurn, DateOrder, Format, LogDay, LogLines, Message};
 use outvote_chat::terminal::escape;
-use outvote_command::failure::Failure;
 use outvote_command::output::note;
 use std::io::BufRead;
 use std::path::PathBuf;
 
-/// How many unreadable lines are shown.
-const EXAMPLES_MAX: usize = 10;
 /// A file is not a log if this many lines at its start are unreadable.
 const UNREADABLE_START_MAX: u64 = 1000;
 
@@ -49,30 +48,6 @@ enum Clock {
     TwentyFour,
 }
 
-/// The contents of one file.
-#[derive(Default)]
-pub(super) struct Parsed {
-    pub(super) messages: Vec<Message>,
-    /// The number of joins, notices and deleted messages, which are left out.
-    pub(super) events: u64,
-    /// The number of lines or messages that could not be read.
-    pub(super) unreadable: u64,
-    /// Descriptions of the first few of those.
-    pub(super) examples: Vec<String>,
-    pub(super) has_twelve_hours: bool,
-    /// Whether the messages were public where they came from. False if that is not known.
-    pub(super) is_public: bool,
-}
-
-impl Parsed {
-    pub(super) fn add_unreadable(&mut self, description: impl FnOnce() -> String) {
-        self.unreadable += 1;
-        if self.examples.len() < EXAMPLES_MAX {
-            self.examples.push(description());
-        }
-    }
-}
-
 /// The contents of all files.
 #[derive(Default)]
 pub(super) struct Logs {
@@ -90,7 +65,7 @@ pub(super) struct Logs {
 
 impl Logs {
     /// Reads all files. A file without a single readable message ends the import.
-    pub(super) fn read(paths: &[PathBuf], options: &Reading) -> Result<Self, Failure> {
+    pub(super) fn read(paths: &[PathBuf], options: &Reading) -> Result<Self, CommandError> {
         let mut logs = Self::default();
         let (mut bytes, mut attached_bytes, mut count, mut shown) = (0, 0, 0, 0);
         for path in paths {
@@ -105,11 +80,11 @@ impl Logs {
             let name = source.name;
             count += parsed.messages.len();
             if count > MESSAGES_MAX {
-                return Err(Failure::usage(format!("{name}: {}", too_many_messages())));
+                return Err(CommandError::usage(format!("{name}: {}", too_many_messages())));
             }
             let examples: Vec<_> = parsed.examples.iter().map(|example| escape(example)).collect();
             if parsed.messages.is_empty() && parsed.unreadable > 0 {
-                return Err(Failure::failed(format!(
+                return Err(CommandError::failed(format!(
                     "no message could be read in {name}, and nothing was sent:\n{}",
                     examples.join("\n")
                 )));
@@ -130,14 +105,16 @@ impl Logs {
             logs.messages.push(parsed.messages);
         }
         if logs.events == 0 && logs.messages.iter().all(Vec::is_empty) {
-            return Err(Failure::failed("there is nothing to import. Check that this is the right file"));
+            return Err(CommandError::failed(
+                "there is nothing to import. Check that this is the right file",
+            ));
         }
         Ok(logs)
     }
 }
 
 /// Reads an IRC log, or the text that `chat history` prints.
-fn read_log(source: &Source, options: &Reading) -> Result<Parsed, Failure> {
+fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> {
     let day = options.date.or_else(|| LogDay::of_file_name(source.path.file_name()?.to_str()?));
     let lines = LogLines::new(&source.bytes[..], &source.name, day);
     let mut lines = if options.clock == Some(Clock::Pm) { lines.beginning_after_noon() } else { lines };

@@ -6,43 +6,40 @@
 
 mod audience;
 mod capped;
+mod encrypted;
 mod exported;
 mod keys;
 mod logs;
 mod names;
+mod parsed;
 mod report;
 mod room;
 mod run;
-mod sealed;
 mod session;
 mod source;
 mod telegram;
 mod whatsapp;
 
-use crate::answers::not_invited;
-use crate::reader::Reader;
-use crate::register::name_of;
-use crate::sealing::Device;
-use crate::speaker::Speaker;
-use crate::told::counted;
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use crate::output::counted;
 use audience::{Audience, Privacy};
 use clap::Args;
 use keys::NickKeys;
-pub(super) use keys::adopt;
+pub(crate) use keys::adopt;
 use logs::{Logs, Reading};
-use names::Names;
+use names::NickNames;
 use outvote::{KeyPair, Nonce};
 use outvote_chat::import::{ImportPlan, Message, Posted, without_importer};
 use outvote_chat::{composed, is_name};
-use outvote_command::failure::Failure;
-use outvote_command::files;
+use outvote_chat_client::low_level::{Device, Reader, invitation_required};
 use outvote_command::identities::Identities;
 use outvote_command::output::{Output, confirm, note};
-use outvote_command::seen;
+use outvote_command::{files, seen};
 use outvote_types::Domain;
 use report::{Run, Summary};
 use room::Found;
-use run::{Import as Running, ROOM_EXISTS};
+use run::{ImportRun, ROOM_EXISTS};
 use session::Unfinished;
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -66,7 +63,7 @@ Example: outvote chat import _chat.txt --room family --dry-run
 /// Imports messages from WhatsApp, Telegram, IRC or another room.
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
-pub(super) struct Import {
+pub(crate) struct Import {
     /// The files or exported folders, in order. `-` is standard input.
     #[arg(required = true)]
     files: Vec<PathBuf>,
@@ -99,22 +96,22 @@ pub(super) struct Import {
 }
 
 impl Import {
-    pub(super) fn run(self, speaker: Speaker, output: Output) -> Result<(), Failure> {
+    pub(crate) fn run(self, context: CommandContext, output: Output) -> Result<(), CommandError> {
         // Use two threads, so that signing for thousands of nicks does not stall the connections.
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
             .build()
-            .map_err(Failure::failed)?;
-        runtime.block_on(self.import(&speaker, output))
+            .map_err(CommandError::failed)?;
+        runtime.block_on(self.import(&context, output))
     }
 
-    async fn import(mut self, speaker: &Speaker, output: Output) -> Result<(), Failure> {
+    async fn import(mut self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
         let started = Instant::now();
-        let folder = speaker.folder_for_keys()?;
+        let folder = context.folder_for_keys()?;
         self.check()?;
         let logs = Logs::read(&self.files, &self.reading)?;
-        self.room = speaker.room(&self.room).await?;
+        self.room = context.resolve_room(&self.room).await?;
         let imports = folder.path().join("client/import");
         // Two imports at once would both generate keys.
         let _lock = if self.dry_run { None } else { Some(lock(&imports)?) };
@@ -122,18 +119,18 @@ impl Import {
         let mut unfinished = Unfinished::load(&imports.join("unfinished.json"))?;
         let resumed = unfinished.is_there();
 
-        let reader = speaker.reader().await?;
-        if let Some(device) = Device::of(&reader).filter(|_| speaker.is_unplaced(&self.room)) {
+        let reader = context.reader().await?;
+        if let Some(device) = Device::of(&reader).filter(|_| context.is_unresolved(&self.room)) {
             // The first lookup got no answer, and the name may be the title of an encrypted room.
             self.room = device.find_room(&self.room).await?.unwrap_or(self.room);
         }
         if !self.dry_run {
-            unfinished.settle(&reader.client, &self.room).await?;
+            unfinished.settle(reader.client(), &self.room).await?;
         }
         let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
-        let audience = Audience::of(speaker, &reader, &self.room, is_private).await?;
+        let audience = Audience::of(context, &reader, &self.room, is_private).await?;
         let warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
-        let mut planned = self.plan(speaker, &reader, &keys, (logs, &audience)).await?;
+        let mut planned = self.plan(context, &reader, &keys, (logs, &audience)).await?;
         let (summary, has_work) = (std::mem::take(&mut planned.summary), planned.plan.messages() > 0);
         if self.dry_run {
             warnings.iter().filter(|_| has_work).for_each(|warning| note(warning));
@@ -145,7 +142,7 @@ impl Import {
             self.ask_whether_to_post(&warnings)?;
             let device = Device::of(&reader).filter(|_| audience.privacy == Privacy::Encrypted);
             if device.is_some() && audience.is_new {
-                self.room = audience::create_encrypted(speaker, &self.room).await?;
+                self.room = audience::create_encrypted(context, &self.room).await?;
             }
             let new_names = planned.plan.new_nicks().to_vec();
             // The keys are saved before anything is sent, because a name is lost with its key.
@@ -153,8 +150,11 @@ impl Import {
             let session = unfinished.begin()?;
             run.session = Some(session.public_key().to_hex());
             let running = self.prepare(&reader, planned, &keys, session).await?;
-            run.outcome = running.run_sealing(output, (speaker, device), &self.room).await?;
-            seen::note(folder, reader.client.committee(), run.outcome.reached);
+            run.outcome = match device {
+                Some(_) => running.run_encrypted(output, context, &self.room).await?,
+                None => running.run(output).await?,
+            };
+            seen::note(folder, reader.client().committee(), run.outcome.reached);
             unfinished.end()?;
             keys.mark_registered(&new_names)?;
         }
@@ -165,7 +165,7 @@ impl Import {
         summary.print(output, Some(&run))?;
         match run.outcome.refused.values().sum::<u64>() {
             0 => Ok(()),
-            refused => Err(Failure::rejected(format!(
+            refused => Err(CommandError::rejected(format!(
                 "{refused} operations were refused: run the same command again, which posts what is missing"
             ))),
         }
@@ -178,7 +178,7 @@ impl Import {
         Planned { mut plan, names, inviter, .. }: Planned,
         keys: &NickKeys,
         session: Arc<KeyPair>,
-    ) -> Result<Running, Failure> {
+    ) -> Result<ImportRun, CommandError> {
         let mut signers = keys.signers();
         signers.extend(names.own);
         if let Some((inviter, pair)) = inviter {
@@ -189,10 +189,10 @@ impl Import {
             );
             signers.insert(inviter, pair);
         }
-        Ok(Running {
-            client: reader.client.open(session.clone(), Some(Nonce(1))).await?,
+        Ok(ImportRun {
+            client: reader.client().open(session.clone(), Some(Nonce(1))).await?,
             session,
-            domain: Domain::clients(&reader.client.committee().committee.cluster_id()),
+            domain: Domain::clients(&reader.client().committee().committee.cluster_id()),
             envelopes: Arc::new(plan.envelopes().collect()),
             keys: Arc::new(signers),
             in_flight: usize::from(self.in_flight),
@@ -200,14 +200,16 @@ impl Import {
     }
 
     /// Checks the arguments before any file is read.
-    fn check(&self) -> Result<(), Failure> {
+    fn check(&self) -> Result<(), CommandError> {
         if !is_name(&self.room) {
-            return Err(Failure::usage(
+            return Err(CommandError::usage(
                 "the room name must have 1 to 64 bytes, no control characters, and more than white space",
             ));
         }
         if self.reading.date.is_some() && self.files.len() > 1 {
-            return Err(Failure::usage("--date applies to a single log. Import the other files separately"));
+            return Err(CommandError::usage(
+                "--date applies to a single log. Import the other files separately",
+            ));
         }
         Ok(())
     }
@@ -235,20 +237,22 @@ impl Import {
     /// Works out which messages are new and under which names they are posted.
     async fn plan(
         &self,
-        speaker: &Speaker,
+        context: &CommandContext,
         reader: &Reader,
         keys: &NickKeys,
         (logs, audience): (Logs, &Audience),
-    ) -> Result<Planned, Failure> {
+    ) -> Result<Planned, CommandError> {
         let (is_new_room, is_sealed) = (audience.is_new, audience.privacy == Privacy::Encrypted);
-        let identities = Identities::of(&speaker.folder);
-        let importer = identities.key_if_any(speaker.name.as_deref())?;
-        let poster = match is_sealed || reader.is_by_invitation().await? {
-            true => Some(name_of(speaker).await?.zip(importer.clone()).ok_or_else(not_invited)?),
+        let identities = Identities::of(&context.folder);
+        let importer = identities.key_if_any(context.chosen_name())?;
+        let poster = match is_sealed || reader.is_invitation_only().await? {
+            true => {
+                Some(context.registered_name().await?.zip(importer.clone()).ok_or_else(invitation_required)?)
+            }
             false => None,
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
-        let mut summary = Summary::new(&speaker.names().of(&self.room), audience, &logs);
+        let mut summary = Summary::new(&context.room_names().of(&self.room), audience, &logs);
         let Found { posted, is_closed, deleted } = if is_new_room {
             Found::default()
         } else {
@@ -265,12 +269,12 @@ impl Import {
             summary.owner.iter().filter(|_| !is_sealed).for_each(|owner| plan.open_room(owner));
             new.into_iter().for_each(|messages| plan.add_file(messages));
             if is_sealed {
-                sealed::note_deleted(deleted.len());
+                encrypted::note_deleted(deleted.len());
             } else {
                 room::leave_out(&deleted, reader, &mut plan).await;
             }
             summary.importer = Some(name.clone());
-            let names = Names { own: [(name, key)].into(), ..Names::default() };
+            let names = NickNames { own: [(name, key)].into(), ..NickNames::default() };
             summary.add_plan(&plan, &names);
             return Ok(Planned { plan, names, summary, inviter: None });
         }
@@ -279,11 +283,11 @@ impl Import {
         let importers_name = importer.as_ref().map(|(name, _)| name.clone());
         let owner = first.filter(|_| is_new_room).map(|first| importers_name.unwrap_or(first));
         let nicks = new.iter().flatten().map(|message| message.nick.clone()).chain(owner.clone());
-        let names = Names::find(reader, &identities, keys, nicks.collect()).await?;
+        let names = NickNames::find(reader, &identities, keys, nicks.collect()).await?;
 
         let registered = names.registered.iter().cloned();
         let mut plan = ImportPlan::new(&self.room, usize::from(self.envelope), registered);
-        if reader.has_second_rules().await? {
+        if reader.has_rules_v2().await? {
             plan.keep_times_as_fields();
         }
         let known_as = |nick: String| names.of_nicks.get(&nick).cloned().unwrap_or(nick);
@@ -301,12 +305,12 @@ impl Import {
     }
 
     /// Asks at a terminal. Elsewhere, and with `--yes`, any warning ends the import.
-    fn ask_whether_to_post(&self, warnings: &[String]) -> Result<(), Failure> {
+    fn ask_whether_to_post(&self, warnings: &[String]) -> Result<(), CommandError> {
         let listed: String = warnings.iter().map(|warning| format!("{warning}.\n")).collect();
         let question = format!("{listed}Post these messages? This cannot be undone.");
         match if self.yes { None } else { confirm(&question) } {
-            Some(false) => Err(Failure::failed("nothing was sent")),
-            None if !warnings.is_empty() => Err(Failure::usage(format!("{listed}Nothing was sent"))),
+            Some(false) => Err(CommandError::failed("nothing was sent")),
+            None if !warnings.is_empty() => Err(CommandError::usage(format!("{listed}Nothing was sent"))),
             _ => Ok(()),
         }
     }
@@ -315,7 +319,7 @@ impl Import {
 /// The plan of an import, with the keys and the summary that belong to it.
 struct Planned {
     plan: ImportPlan,
-    names: Names,
+    names: NickNames,
     summary: Summary,
     /// The name and key of the user who invites the nicks, if the room is private.
     inviter: Option<(String, Arc<KeyPair>)>,
@@ -335,7 +339,7 @@ fn new_messages(logs: Logs, mut posted: Posted) -> Vec<Vec<Message>> {
     logs.messages.into_iter().enumerate().map(new_of).collect()
 }
 
-fn lock(folder: &Path) -> Result<File, Failure> {
+fn lock(folder: &Path) -> Result<File, CommandError> {
     files::create_private_folder(folder)?;
     let path = folder.join("lock");
     let file = File::options()
@@ -346,7 +350,7 @@ fn lock(folder: &Path) -> Result<File, Failure> {
         .map_err(|error| files::cannot("write", &path, &error))?;
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(_) => Err(Failure::failed(format!(
+        Err(_) => Err(CommandError::failed(format!(
             "another import into this home is running ({}): wait for its end",
             path.display()
         ))),

@@ -1,12 +1,11 @@
 //! Assigns a chat name and a key to each nick in the imported logs.
 
 use super::keys::NickKeys;
-use crate::answers::misfit;
-use crate::reader::Reader;
+use crate::error::CommandError;
 use outvote::KeyPair;
 use outvote_chat::import::log_name;
 use outvote_chat::{ChatAnswer, ChatQuestion};
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Reader, unexpected_response};
 use outvote_command::identities::Identities;
 use outvote_types::PublicKey;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +19,7 @@ const ATTEMPTS_MAX: u32 = 100;
 
 /// The chat names assigned to the nicks in the logs.
 #[derive(Default)]
-pub(super) struct Names {
+pub(super) struct NickNames {
     /// The chat name of each nick.
     pub(super) of_nicks: BTreeMap<String, String>,
     /// The names that are already registered to a key in this directory.
@@ -29,7 +28,7 @@ pub(super) struct Names {
     pub(super) own: BTreeMap<String, Arc<KeyPair>>,
 }
 
-impl Names {
+impl NickNames {
     /// Finds a name for each nick: the nick itself if it is available, and otherwise a variant such
     /// as `oak (log)`.
     pub(super) async fn find(
@@ -37,7 +36,7 @@ impl Names {
         identities: &Identities,
         keys: &NickKeys,
         nicks: BTreeSet<String>,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, CommandError> {
         let mut names = Self::default();
         let mut given = BTreeSet::new();
         let mut open: Vec<(String, u32)> = nicks.into_iter().rev().map(|nick| (nick, 0)).collect();
@@ -56,7 +55,7 @@ impl Names {
                 let holder = holder?;
                 let mut own = own_key(identities, &name)?;
                 if let (Some(keys), Some(_)) = (&own, holder)
-                    && reader.with(keys).person().await? != holder
+                    && reader.signed_by(keys).person().await? != holder
                 {
                     own = None;
                 }
@@ -68,7 +67,7 @@ impl Names {
                 } else if attempt < ATTEMPTS_MAX {
                     open.push((nick, attempt + 1));
                 } else {
-                    return Err(Failure::failed(format!(
+                    return Err(CommandError::failed(format!(
                         "there is no free name for `{nick}`: `{name}` is taken, too"
                     )));
                 }
@@ -79,7 +78,7 @@ impl Names {
 }
 
 /// Returns the key of the local identity with this name, if there is one.
-fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, Failure> {
+fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, CommandError> {
     if !identities.path(name).exists() {
         return Ok(None);
     }
@@ -87,11 +86,11 @@ fn own_key(identities: &Identities, name: &str) -> Result<Option<Arc<KeyPair>>, 
 }
 
 /// Returns the key to which a name is registered, if any.
-async fn holder_of(reader: &Reader, name: &str) -> Result<Option<PublicKey>, Failure> {
-    match reader.ask(&ChatQuestion::IdentityByName { name: name.into() }).await {
+async fn holder_of(reader: &Reader, name: &str) -> Result<Option<PublicKey>, CommandError> {
+    match reader.query(&ChatQuestion::IdentityByName { name: name.into() }).await {
         Ok((ChatAnswer::Identity { identity }, _)) => Ok(Some(identity.key)),
-        Ok(_) => Err(misfit()),
+        Ok(_) => Err(unexpected_response().into()),
         Err(failure) if failure.is_rejection() => Ok(None),
-        Err(failure) => Err(failure),
+        Err(failure) => Err(failure.into()),
     }
 }

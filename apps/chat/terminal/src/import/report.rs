@@ -2,12 +2,12 @@
 
 use super::audience::Audience;
 use super::logs::Logs;
-use super::names::Names;
+use super::names::NickNames;
 use super::run::Outcome;
-use crate::told::counted;
+use crate::error::CommandError;
+use crate::output::counted;
 use outvote_chat::import::ImportPlan;
 use outvote_chat::terminal::escape_name;
-use outvote_command::failure::Failure;
 use outvote_command::output::Output;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,7 +51,7 @@ impl Summary {
     }
 
     /// Adds the number of new messages, and the names under which they will be posted.
-    pub(super) fn add_plan(&mut self, plan: &ImportPlan, names: &Names) {
+    pub(super) fn add_plan(&mut self, plan: &ImportPlan, names: &NickNames) {
         let renamed = names.of_nicks.iter().filter(|(nick, name)| nick != name);
         self.renamed = renamed.map(|(nick, name)| (nick.clone(), name.clone())).collect();
         self.new = plan.messages() as u64;
@@ -100,7 +100,7 @@ impl Summary {
     }
 
     /// Prints the result. A dry run has no `run`.
-    pub(super) fn print(&self, output: Output, run: Option<&Run>) -> Result<(), Failure> {
+    pub(super) fn print(&self, output: Output, run: Option<&Run>) -> Result<(), CommandError> {
         let nothing = Outcome::default();
         let outcome = run.map_or(&nothing, |run| &run.outcome);
         let refused: u64 = outcome.refused.values().sum();
@@ -114,21 +114,23 @@ impl Summary {
             "renamed": self.renamed, "new_names": self.new_names,
             "readers": self.audience.privacy.code(), "members": self.audience.members, "new_room": self.audience.is_new,
         });
-        output.print(&result, |_| {
-            let Some(run) = run else {
-                return format!("{}\nnothing was sent: this was a dry run", self.plan());
-            };
-            let mut text = format!(
-                "{} posted in {}, {already} already there, {:.1} s",
-                counted(outcome.posted, "message"),
-                self.room,
-                run.seconds
-            );
-            for (code, count) in &outcome.refused {
-                text.push_str(&format!("\n  {count} rejected: {code}"));
-            }
-            text
-        })
+        output
+            .print(&result, |_| {
+                let Some(run) = run else {
+                    return format!("{}\nnothing was sent: this was a dry run", self.plan());
+                };
+                let mut text = format!(
+                    "{} posted in {}, {already} already there, {:.1} s",
+                    counted(outcome.posted, "message"),
+                    self.room,
+                    run.seconds
+                );
+                for (code, count) in &outcome.refused {
+                    text.push_str(&format!("\n  {count} rejected: {code}"));
+                }
+                text
+            })
+            .map_err(Into::into)
     }
 }
 

@@ -1,13 +1,12 @@
 //! Reads the existing messages of the target room, so that the import can skip duplicates.
 
-use crate::pages::Pages;
-use crate::reader::Reader;
-use crate::told::counted;
+use crate::error::CommandError;
+use crate::output::counted;
 use outvote_chat::import::{ImportPlan, Posted};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::{Item, MessageItem};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, Role};
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{Pages, Reader};
 use outvote_command::output::note;
 use outvote_types::{PublicKey, Sequence};
 use std::collections::BTreeMap;
@@ -33,8 +32,8 @@ pub(super) struct Found {
 }
 
 /// Returns the error for a private room in which the nicks' messages would be rejected.
-pub(super) fn is_for_others(room: &str) -> Failure {
-    Failure::usage(format!(
+pub(super) fn is_for_others(room: &str) -> CommandError {
+    CommandError::usage(format!(
         "the room {} is for invited people, and each nick has to be let in: ask one of its owners or moderators to import this",
         escape_name(room)
     ))
@@ -47,10 +46,10 @@ pub(super) async fn read(
     (room, is_closed): (&str, bool),
     imports: &BTreeMap<PublicKey, u64>,
     importer: Option<&str>,
-) -> Result<Found, Failure> {
+) -> Result<Found, CommandError> {
     let mark = ReadMark { room: room.into(), next: u64::MAX };
     if is_closed && importer.is_none() {
-        let role = match reader.ask(&ChatQuestion::Summary { mark }).await? {
+        let role = match reader.query(&ChatQuestion::Summary { mark }).await? {
             (ChatAnswer::Summary { summary }, _) if summary.direct.is_none() => summary.role,
             _ => None,
         };
@@ -100,9 +99,9 @@ pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan
         }
         let (mut asked, payloads) = (JoinSet::new(), plan.payloads());
         for &(block, position) in some {
-            let (client, payloads) = (reader.client.clone(), payloads.clone());
+            let (client, payloads) = (reader.client().clone(), payloads.clone());
             asked.spawn(async move {
-                timeout(RECEIPT_PATIENCE, client.receipt_of(block, position, payloads)).await
+                timeout(RECEIPT_PATIENCE, client.receipt_at_with_payloads(block, position, payloads)).await
             });
         }
         for receipt in asked.join_all().await.into_iter().flatten().flatten() {
@@ -113,7 +112,7 @@ pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan
 
 /// Recovers a deleted message's text from its receipt, so that the import does not post it again.
 async fn words_of_hidden(reader: &Reader, message: &MessageItem) -> Option<String> {
-    let client = &reader.client;
+    let client = reader.client();
     let receipt = client.receipt_at(reader.block(message.sequence)?, message.position).await.ok()?;
     let verdict = receipt.verify(&client.committee().committee).ok()?;
     match ChatOperation::decode(&verdict.payload) {

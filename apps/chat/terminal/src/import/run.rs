@@ -1,12 +1,12 @@
 //! Sends an import's envelopes (multi-operation requests) in order, with many in flight, until each
 //! has an outcome.
 
+use crate::error::CommandError;
 use indicatif::ProgressBar;
 use outvote::{Client, ClientError, Committed, Finished, KeyPair, Nonce, Submission};
 use outvote_chat::ChatAnswer;
 use outvote_chat::import::Envelope;
 use outvote_client::Ticket;
-use outvote_command::failure::Failure;
 use outvote_command::output::{Output, note};
 use outvote_command::progress::bar;
 use outvote_command::stopping::Stop;
@@ -26,7 +26,7 @@ const ASK_AGAIN_MAX: u32 = 30;
 pub(super) const ROOM_EXISTS: &str = "room-exists";
 
 /// An import that is ready to run.
-pub(super) struct Import {
+pub(super) struct ImportRun {
     pub(super) client: Client,
     pub(super) session: Arc<KeyPair>,
     pub(super) domain: Domain,
@@ -60,8 +60,8 @@ enum Fate {
     NotTaken,
 }
 
-impl Import {
-    pub(super) async fn run(&self, output: Output) -> Result<Outcome, Failure> {
+impl ImportRun {
+    pub(super) async fn run(&self, output: Output) -> Result<Outcome, CommandError> {
         // Use one signal listener for the whole loop, so that a Ctrl-C between waits is not missed.
         let mut stop = Stop::listen()?;
         let mut outcome = Outcome::default();
@@ -78,7 +78,7 @@ impl Import {
             let fate = tokio::select! {
                 fate = self.settle(submission, &mut outcome) => fate?,
                 () = stop.told() => {
-                    return Err(Failure::failed("stopped; run the same command again to go on"));
+                    return Err(CommandError::failed("stopped; run the same command again to go on"));
                 }
             };
             match fate {
@@ -146,7 +146,7 @@ impl Import {
         &self,
         envelope: Envelope,
         outcome: &mut Outcome,
-    ) -> Result<Vec<Answer>, Failure> {
+    ) -> Result<Vec<Answer>, CommandError> {
         let (session, domain, keys) = (self.session.public_key(), self.domain, Arc::clone(&self.keys));
         let count = envelope.operations.len();
         let submission = self.client.start_with(move |nonce| {
@@ -169,7 +169,7 @@ impl Import {
 
     /// Waits for a submission's final outcome. It asks again after each deadline, which may pass
     /// during a leader change.
-    async fn settle(&self, submission: Submission, outcome: &mut Outcome) -> Result<Fate, Failure> {
+    async fn settle(&self, submission: Submission, outcome: &mut Outcome) -> Result<Fate, CommandError> {
         let mut finished = submission.finished().await;
         for _ in 0..ASK_AGAIN_MAX {
             let ticket = match finished {
@@ -189,7 +189,7 @@ impl Import {
             note("no outcome yet: asking again (the cluster may be changing its leader)");
             finished = self.client.ask_again(ticket).await;
         }
-        Err(Failure::pending("the cluster does not answer; run the same command again later to go on"))
+        Err(CommandError::pending("the cluster does not answer; run the same command again later to go on"))
     }
 }
 
@@ -202,10 +202,10 @@ pub(super) fn progress_bar(output: Output, operations: u64) -> ProgressBar {
 
 /// Classifies a rejected envelope. A rejection by the application consumes the nonce, so the import
 /// continues. A rejection before execution is an error.
-fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<Fate, Failure> {
+fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<Fate, CommandError> {
     match code.as_str() {
         "nonce-reused" | "too-far" | "invalid" => {
-            Err(Failure::failed(format!("envelope {} was refused ({code}): {reason}", ticket.nonce.0)))
+            Err(CommandError::failed(format!("envelope {} was refused ({code}): {reason}", ticket.nonce.0)))
         }
         _ => Ok(Fate::Refused(ticket.nonce, code)),
     }

@@ -3,9 +3,9 @@
 //! Requests of an interrupted import may still commit later. Before the room is read again, that
 //! session's nonces are therefore used up, so that none of its requests can execute any more.
 
+use crate::error::CommandError;
 use outvote::{Client, ClientError, KeyPair, Operation, Outcome};
 use outvote_chat::ChatQuestion;
-use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_types::Blob;
 use serde::{Deserialize, Serialize};
@@ -33,11 +33,11 @@ pub(super) struct Unfinished {
 
 impl Unfinished {
     /// Reads the file. A missing file means that no import is unfinished.
-    pub(super) fn load(path: &Path) -> Result<Self, Failure> {
+    pub(super) fn load(path: &Path) -> Result<Self, CommandError> {
         let session = files::read_secret(path)?.map(|text| {
             let saved = serde_json::from_str(&text).map_err(|error| error.to_string());
             saved.and_then(|saved: Saved| pair_of(&saved).ok_or_else(|| "its key is damaged".into())).map_err(|what: String| {
-                Failure::usage(format!(
+                CommandError::usage(format!(
                     "{} is no record of an import: {what}; put it back from a copy. Without it, messages of an import that was \
                      interrupted a moment ago could be posted twice",
                     path.display()
@@ -53,7 +53,7 @@ impl Unfinished {
     }
 
     /// Uses up the interrupted session's nonces, so that none of its requests can execute later.
-    pub(super) async fn settle(&mut self, client: &Client, room: &str) -> Result<(), Failure> {
+    pub(super) async fn settle(&mut self, client: &Client, room: &str) -> Result<(), CommandError> {
         let Some(session) = self.session.clone() else { return Ok(()) };
         let old = client.open(session, None).await?;
         // An ordered query consumes a nonce without changing the state.
@@ -77,12 +77,12 @@ impl Unfinished {
     }
 
     /// Creates a new session key, and saves it before anything is sent with it.
-    pub(super) fn begin(&mut self) -> Result<Arc<KeyPair>, Failure> {
+    pub(super) fn begin(&mut self) -> Result<Arc<KeyPair>, CommandError> {
         let pair =
-            KeyPair::generate().map_err(|error| Failure::failed(format!("no random bytes: {error}")))?;
+            KeyPair::generate().map_err(|error| CommandError::failed(format!("no random bytes: {error}")))?;
         let saved =
             Saved { session_secret: hex::encode(&pair.seed()[..]), session_key: pair.public_key().to_hex() };
-        let text = serde_json::to_string(&saved).map_err(Failure::failed)?;
+        let text = serde_json::to_string(&saved).map_err(CommandError::failed)?;
         files::replace(&self.path, text.as_bytes())?;
         let pair = Arc::new(pair);
         self.session = Some(Arc::clone(&pair));
@@ -90,9 +90,9 @@ impl Unfinished {
     }
 
     /// Deletes the session file. Call this once every outcome is known.
-    pub(super) fn end(&mut self) -> Result<(), Failure> {
+    pub(super) fn end(&mut self) -> Result<(), CommandError> {
         self.session = None;
-        std::fs::remove_file(&self.path).map_err(|error| files::cannot("remove", &self.path, &error))
+        std::fs::remove_file(&self.path).map_err(|error| files::cannot("remove", &self.path, &error).into())
     }
 }
 

@@ -1,10 +1,11 @@
 //! Opening the files of an import, within the limits on their size, and refusing other formats.
 
+use crate::error::CommandError;
 use outvote_chat::import::{DETECTION_BYTES, Format, decoded};
-use outvote_command::failure::Failure;
-use std::fs::{self, File};
-use std::io::{self, Read};
+use std::fs::File;
+use std::io::Read;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// The maximum total size of the files in one import, in bytes. They are held in memory.
 const BYTES_MAX: u64 = 256 << 20;
@@ -34,12 +35,12 @@ pub(super) struct Source {
 impl Source {
     /// Reads a file, a folder's message file, or standard input. `used` is the size of the files
     /// that this import has read already.
-    pub(super) fn read(path: &Path, encoding: Option<&str>, used: u64) -> Result<Self, Failure> {
+    pub(super) fn read(path: &Path, encoding: Option<&str>, used: u64) -> Result<Self, CommandError> {
         let path = if path.is_dir() { file_in(path)? } else { path.into() };
         let is_stdin = path == Path::new("-");
         let name = if is_stdin { "standard input".into() } else { path.display().to_string() };
         let cannot =
-            |error: io::Error| Failure::usage(format!("cannot read {name}: {error}: check the path"));
+            |error: io::Error| CommandError::usage(format!("cannot read {name}: {error}: check the path"));
         let (file, size): (Box<dyn Read>, u64) = if is_stdin {
             (Box::new(io::stdin()), 0)
         } else {
@@ -48,7 +49,9 @@ impl Source {
             (Box::new(file), size)
         };
         let mut reader = decoded(file, encoding).map_err(|encoding| {
-            Failure::usage(format!("the encoding `{encoding}` is unknown. Use a name like --encoding koi8-r"))
+            CommandError::usage(format!(
+                "the encoding `{encoding}` is unknown. Use a name like --encoding koi8-r"
+            ))
         })?;
         let mut bytes = Vec::new();
         reader.by_ref().take(DETECTION_BYTES as u64).read_to_end(&mut bytes).map_err(cannot)?;
@@ -61,7 +64,7 @@ impl Source {
             reader.take(rest).read_to_end(&mut bytes).map_err(cannot)?;
         }
         if size.max(bytes.len() as u64) > available {
-            return Err(Failure::usage(format!(
+            return Err(CommandError::usage(format!(
                 "{name} is too large: the files of one import are limited to {} MiB in total, and nothing was \
                  sent. Import fewer files at once, split the file, or export a shorter period or a single chat",
                 BYTES_MAX >> 20
@@ -72,7 +75,7 @@ impl Source {
 }
 
 /// The file that holds the messages of an exported folder.
-fn file_in(folder: &Path) -> Result<PathBuf, Failure> {
+fn file_in(folder: &Path) -> Result<PathBuf, CommandError> {
     let name = folder.display();
     if let Some(file) = IN_FOLDER.iter().map(|file| folder.join(file)).find(|file| file.is_file()) {
         return Ok(file);
@@ -88,13 +91,13 @@ fn file_in(folder: &Path) -> Result<PathBuf, Failure> {
     let files = fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     match <[PathBuf; 1]>::try_from(files.filter(is_whatsapp).take(2).collect::<Vec<_>>()) {
         Ok([file]) => Ok(file),
-        Err(_) => Err(Failure::usage(format!(
+        Err(_) => Err(CommandError::usage(format!(
             "{name} is a folder that contains no known export. Name the files in it, as in {name}/*.log"
         ))),
     }
 }
 
-fn check_supported(format: Format, name: &str, start: &[u8]) -> Result<(), Failure> {
+fn check_supported(format: Format, name: &str, start: &[u8]) -> Result<(), CommandError> {
     let problem = match format {
         Format::Unsupported(kind) => return Err(unsupported(name, kind)),
         Format::Zip => format!(
@@ -112,7 +115,7 @@ fn check_supported(format: Format, name: &str, start: &[u8]) -> Result<(), Failu
             .into(),
         _ => return Ok(()),
     };
-    Err(Failure::usage(format!("{name} {problem}. Nothing was sent")))
+    Err(CommandError::usage(format!("{name} {problem}. Nothing was sent")))
 }
 
 /// Guesses which program created a ZIP archive. This works because ZIP stores file names
@@ -127,8 +130,8 @@ fn origin_of_archive(name: &str, start: &[u8]) -> &'static str {
     }
 }
 
-fn unsupported(name: &str, kind: &str) -> Failure {
-    Failure::usage(format!(
+fn unsupported(name: &str, kind: &str) -> CommandError {
+    CommandError::usage(format!(
         "{name} looks like {kind}, which cannot be imported. Nothing was sent. {SUPPORTED}"
     ))
 }

@@ -1,17 +1,18 @@
 //! The `result.json` that Telegram Desktop writes for one chat or for a whole account.
 
 use super::capped::Capped;
-use super::logs::Parsed;
+use super::parsed::Parsed;
 use super::source::Source;
-use crate::told::counted;
+use crate::error::CommandError;
+use crate::output::counted;
 use outvote_chat::import::{LogTime, messenger_messages};
 use outvote_chat::terminal::escape_name;
-use outvote_command::failure::Failure;
 use outvote_command::output::note;
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
-use std::fmt::{self, Formatter};
+use std::fmt;
+use std::fmt::Formatter;
 
 /// The name that Telegram shows for a sender whose account no longer exists.
 const DELETED_ACCOUNT: &str = "Deleted Account";
@@ -221,10 +222,10 @@ impl RawEntry {
 }
 
 /// Reads the export. `wanted` is the name or id of a chat in the export of a whole account.
-pub(super) fn read(source: &Source, wanted: Option<&str>) -> Result<Parsed, Failure> {
+pub(super) fn read(source: &Source, wanted: Option<&str>) -> Result<Parsed, CommandError> {
     let file = &source.name;
     let Export { name, id, messages, chats, left_chats } = serde_json::from_slice(&source.bytes).map_err(|error| {
-        Failure::failed(format!(
+        CommandError::failed(format!(
             "cannot read {file} as a Telegram export: {error}. If the export was interrupted, repeat it; nothing \
              was sent"
         ))
@@ -267,7 +268,7 @@ impl Chat {
 
 /// Selects the one chat to import. Different conversations have different readers, so they are
 /// never merged into one room.
-fn choose(mut chats: Vec<Chat>, wanted: Option<&str>, file: &str) -> Result<Chat, Failure> {
+fn choose(mut chats: Vec<Chat>, wanted: Option<&str>, file: &str) -> Result<Chat, CommandError> {
     let is_wanted = |chat: &Chat| {
         wanted.is_none_or(|wanted| {
             chat.name.as_deref() == Some(wanted) || chat.id.is_some_and(|id| id.to_string() == wanted)
@@ -277,7 +278,7 @@ fn choose(mut chats: Vec<Chat>, wanted: Option<&str>, file: &str) -> Result<Chat
     let problem = match (&matching[..], wanted) {
         ([only], _) => return Ok(chats.swap_remove(*only)),
         _ if chats.is_empty() => {
-            return Err(Failure::failed(format!("the Telegram export {file} contains no messages")));
+            return Err(CommandError::failed(format!("the Telegram export {file} contains no messages")));
         }
         ([], Some(wanted)) => format!("has no chat called {}", escape_name(wanted)),
         _ => format!("contains {} chats", matching.len()),
@@ -287,7 +288,7 @@ fn choose(mut chats: Vec<Chat>, wanted: Option<&str>, file: &str) -> Result<Chat
     }
     chats.sort_by_key(|chat| std::cmp::Reverse(chat.messages.0.len()));
     let list: Vec<String> = chats.iter().take(CHATS_SHOWN).map(Chat::description).collect();
-    Err(Failure::usage(format!(
+    Err(CommandError::usage(format!(
         "the Telegram export {file} {problem}, and nothing was sent. Choose one with --chat NAME or --chat ID. The \
          largest are:\n  {}",
         list.join("\n  ")

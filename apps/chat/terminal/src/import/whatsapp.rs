@@ -1,21 +1,21 @@
 //! Reading a WhatsApp export, and telling the user how it was interpreted.
 
 use super::capped::{MESSAGES_MAX, too_many_messages};
-use super::logs::Parsed;
+use super::parsed::Parsed;
 use super::source::Source;
-use crate::told::counted;
+use crate::error::CommandError;
+use crate::output::counted;
 use outvote_chat::import::{DateOrder, WhatsAppChat, WhatsAppError};
-use outvote_command::failure::Failure;
 use outvote_command::output::note;
 
-pub(super) fn read(source: &Source, order: Option<DateOrder>) -> Result<Parsed, Failure> {
+pub(super) fn read(source: &Source, order: Option<DateOrder>) -> Result<Parsed, CommandError> {
     let file = &source.name;
     let chat = WhatsAppChat::read(&source.bytes, file, order, MESSAGES_MAX).map_err(|error| match error {
-        WhatsAppError::AmbiguousDates { line, date } => Failure::usage(format!(
+        WhatsAppError::AmbiguousDates { line, date } => CommandError::usage(format!(
             "{file}, line {line}: the date {date} in this WhatsApp export could have the day or the month first, so \
              nothing was sent. Pass --date-order dmy (day first) or --date-order mdy (month first)"
         )),
-        _ => Failure::usage(format!("{file}: {}", too_many_messages())),
+        _ => CommandError::usage(format!("{file}: {}", too_many_messages())),
     })?;
     if let (Some(order), Some(first), Some(last)) =
         (chat.date_order, chat.messages.first(), chat.messages.last())

@@ -8,21 +8,23 @@ mod input;
 mod keyboard;
 mod notices;
 mod rows;
+mod slash_commands;
 mod state;
 mod view;
 mod work;
 
-use crate::speaker::Speaker;
-use crate::{devices, sealing};
+use crate::context::CommandContext;
+use crate::devices::warn_during;
+use crate::error::{CommandError, queued_hint};
 use clap::Args;
 use keyboard::Wish;
 use notices::Notices;
 use outvote_chat::view::Outgoing;
-use outvote_command::failure::Failure;
+use outvote_chat_client::low_level::{maintain_keys_once, sync_from_other_devices};
 use outvote_command::output::{line, note, take_notes};
 use outvote_command::stopping::Stop;
-use ratatui::crossterm::event::{self, DisableBracketedPaste, EnableBracketedPaste, Event};
-use ratatui::crossterm::execute;
+use ratatui::crossterm::event::{DisableBracketedPaste, EnableBracketedPaste, Event};
+use ratatui::crossterm::{event, execute};
 use state::State;
 use std::io::{IsTerminal as _, stdout};
 use std::sync::Arc;
@@ -45,7 +47,7 @@ const QUEUE: usize = 256;
 #[command(after_help = "Example: outvote chat tui --as ada\n\
     Tab changes the room, PageUp and PageDown scroll, Enter sends, Alt-Enter begins a new line, Esc leaves.\n\
     What the other commands do is typed behind a slash, as in /reply 12 so do I. /help lists them.")]
-pub(super) struct Tui {
+pub(crate) struct Tui {
     /// The room to open first. Defaults to the room with the most recent message.
     #[arg(long)]
     room: Option<String>,
@@ -56,34 +58,34 @@ pub(super) struct Tui {
 }
 
 impl Tui {
-    pub(super) async fn run(self, speaker: Speaker) -> Result<(), Failure> {
+    pub(crate) async fn run(self, context: CommandContext) -> Result<(), CommandError> {
         if !std::io::stdout().is_terminal() || !std::io::stdin().is_terminal() {
-            return Err(Failure::usage(
+            return Err(CommandError::usage(
                 "`chat tui` needs a terminal; in scripts use `chat send`, `history` and `tail`",
             ));
         }
         let (updates, news) = mpsc::channel(QUEUE);
-        let speaker = Arc::new(speaker);
-        speaker.listen(work::listener(&updates));
-        let sender = speaker.sender()?;
-        let reader = speaker.reader().await?;
+        let context = Arc::new(context);
+        context.listen(work::listener(&updates));
+        let sender = context.sender()?;
+        let reader = context.reader().await?;
         let room = match &self.room {
-            Some(room) => Some(speaker.room(room).await?),
+            Some(room) => Some(context.resolve_room(room).await?),
             None => None,
         };
         // If the replicas do not respond, the interface still opens and displays the problem.
-        let _ = timeout(NEWS_MAX, sealing::learn_news(&speaker)).await;
-        let me = devices::kept_person(&speaker).unwrap_or(sender.key());
-        let mut state = State::new(sender.name().into(), me, speaker.read_marks()?, room.clone());
-        let drafts = speaker.drafts()?;
-        state.names = speaker.names();
+        let _ = timeout(NEWS_MAX, sync_from_other_devices(&context)).await;
+        let me = context.stored_person().unwrap_or(sender.key());
+        let mut state = State::new(sender.name().into(), me, context.read_marks()?, room.clone());
+        let drafts = context.drafts()?;
+        state.names = context.room_names();
         state.people = reader.known_people();
         state.take_drafts(drafts.clone());
-        let worker = Worker::start(Arc::clone(&speaker), reader, room, updates.clone());
+        let worker = Worker::start(Arc::clone(&context), reader, room, updates.clone());
         // Install the signal handlers before entering raw mode, so that a signal always restores
         // the terminal.
         let stop = Stop::listen()?;
-        let mut terminal = ratatui::try_init().map_err(Failure::failed)?;
+        let mut terminal = ratatui::try_init().map_err(CommandError::failed)?;
         let marks = PasteMarks::begin();
         let notices = Notices::begin(self.bell);
         take_notes(Some(Box::new(move |words| {
@@ -91,7 +93,7 @@ impl Tui {
             let _ = updates.try_send(Update::note(words));
         })));
         let ended = live(&mut terminal, &mut state, (&worker, notices), news, stop);
-        let ended = devices::tell_during(&speaker, ended).await;
+        let ended = warn_during(&context, ended).await;
         take_notes(None);
         drop(marks);
         ratatui::restore();
@@ -99,13 +101,16 @@ impl Tui {
             line(link)?;
         }
         if state.outbox.messages().iter().any(Outgoing::is_open) {
-            note(&format!("what you wrote last is not sent yet. {}", sender.promise()));
+            note(&format!(
+                "what you wrote last is not sent yet. {}",
+                queued_hint(context.folder.path(), sender.name(), context.chosen_name().is_none())
+            ));
         }
-        speaker.keep_read_marks(&state.rooms.marks())?;
+        context.save_read_marks(&state.rooms.marks())?;
         if state.drafts(&drafts) != drafts {
-            speaker.keep_drafts(&state.drafts(&drafts))?;
+            context.save_drafts(&state.drafts(&drafts))?;
         }
-        let _ = timeout(FAREWELL_MAX, sealing::after_command(&speaker)).await;
+        let _ = timeout(FAREWELL_MAX, maintain_keys_once(&context)).await;
         ended
     }
 }
@@ -135,11 +140,11 @@ async fn live(
     (worker, mut notices): (&Worker, Notices),
     mut news: mpsc::Receiver<Update>,
     mut stop: Stop,
-) -> Result<(), Failure> {
+) -> Result<(), CommandError> {
     let mut keys = listen();
     loop {
-        terminal.draw(|frame| view::draw(frame, state)).map_err(Failure::failed)?;
-        notices.tell(state, &worker.speaker);
+        terminal.draw(|frame| view::draw(frame, state)).map_err(CommandError::failed)?;
+        notices.tell(state, &worker.context);
         worker.note_read(state.rooms.marks());
         if let (Some(before), Some(room)) = (state.wanted_before(), &state.room) {
             worker.look_back(room.clone(), before);

@@ -2,10 +2,10 @@
 //! arrive while the user is not watching.
 
 use super::state::{News, State};
-use crate::notify::{Level, Levels};
-use crate::speaker::Speaker;
+use crate::context::CommandContext;
 use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
+use outvote_chat_client::low_level::{NotifyLevel, NotifyLevels};
 use outvote_command::home_folder::is_set;
 use ratatui::crossterm::event::{DisableFocusChange, EnableFocusChange};
 use ratatui::crossterm::execute;
@@ -34,7 +34,7 @@ impl Notices {
     }
 
     /// Updates the title, and sends notifications for messages that arrived since the last call.
-    pub(super) fn tell(&mut self, state: &mut State, speaker: &Speaker) {
+    pub(super) fn tell(&mut self, state: &mut State, context: &CommandContext) {
         let title = match state.unread() {
             0 => "Outvote".to_string(),
             unread => format!("({unread}) Outvote"),
@@ -47,7 +47,7 @@ impl Notices {
         if news.is_empty() || state.is_watched() {
             return;
         }
-        let levels = speaker.levels().unwrap_or_default();
+        let levels = context.notify_levels().unwrap_or_default();
         for one in news.iter().filter(|one| is_wanted(one, &levels)) {
             // Untrusted text is escaped so that it cannot end the sequence early. It also never
             // comes first, because some terminals treat a leading number as a command.
@@ -71,11 +71,11 @@ impl Drop for Notices {
     }
 }
 
-fn is_wanted(news: &News, levels: &Levels) -> bool {
-    match levels.get(&news.room).copied().unwrap_or(news.usual) {
-        Level::Always => true,
-        Level::Mentions => news.is_to_me,
-        Level::Never => false,
+fn is_wanted(news: &News, levels: &NotifyLevels) -> bool {
+    match levels.get(&news.room).copied().unwrap_or(news.default_level) {
+        NotifyLevel::Always => true,
+        NotifyLevel::Mentions => news.is_to_me,
+        _ => false,
     }
 }
 

@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 const INDENTED_FROM: usize = 30;
 
 /// Wraps a line into rows of at most `columns` columns, breaking between words where possible.
-pub(super) fn rows(line: &Line<'_>, columns: usize, indent: usize) -> Vec<Line<'static>> {
+pub(super) fn wrap_rows(line: &Line<'_>, columns: usize, indent: usize) -> Vec<Line<'static>> {
     let indent = if columns < INDENTED_FROM { 0 } else { indent };
     let mut rows = Rows { columns: columns.max(1), indent, done: Vec::new(), row: Vec::new(), taken: 0 };
     let (mut word, mut is_blank) = (Vec::new(), false);

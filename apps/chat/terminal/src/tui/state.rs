@@ -2,11 +2,10 @@
 
 use super::input::Input;
 use super::work::Update;
-use crate::notify::Level;
-use crate::rooms;
-use crate::sealing::Names;
+use crate::display::room_title;
 use outvote_chat::view::{Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
+use outvote_chat_client::low_level::{NotifyLevel, RoomNames};
 use outvote_types::PublicKey;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +31,7 @@ pub(super) struct News {
     pub(super) title: String,
     pub(super) is_direct: bool,
     /// The room's default notification level, which applies unless the user chose another.
-    pub(super) usual: Level,
+    pub(super) default_level: NotifyLevel,
     /// True if the message mentions the user.
     pub(super) is_to_me: bool,
     /// The message. `None` for an edit in a room that is not on screen, because the room list only
@@ -61,7 +60,7 @@ pub(super) struct State {
     /// When the last key was pressed.
     pub(super) typed_at: Option<Instant>,
     pub(super) people: People,
-    pub(super) names: Names,
+    pub(super) names: RoomNames,
     /// The rooms that this device knows to be end-to-end encrypted.
     pub(super) encrypted: BTreeSet<String>,
     /// For each room, the index after the last entry that was considered for a notification.
@@ -101,7 +100,7 @@ impl State {
             has_focus: None,
             typed_at: None,
             people: People::default(),
-            names: Names::default(),
+            names: RoomNames::default(),
             encrypted: BTreeSet::new(),
             heard: BTreeMap::new(),
             news: Vec::new(),
@@ -160,7 +159,7 @@ impl State {
                 self.settle();
             }
             Update::Trouble(trouble) => self.trouble = Some(trouble),
-            Update::Told { mut words, is_bad, room, link } => {
+            Update::Note { mut words, is_bad, room, link } => {
                 if link.is_some() {
                     words.push_str("\nEsc leaves the chat and prints the link, so that you can copy it");
                 }
@@ -203,9 +202,9 @@ impl State {
     }
 
     fn push_news(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
-        let (title, is_direct) = (rooms::title(room, &self.people, &self.names), room.direct.is_some());
-        let (usual, entry) = (Level::usual(room), entry.cloned());
-        self.news.push(News { room: room.room.clone(), title, is_direct, usual, is_to_me, entry });
+        let (title, is_direct) = (room_title(room, &self.people, &self.names), room.direct.is_some());
+        let (default_level, entry) = (NotifyLevel::default_for(room), entry.cloned());
+        self.news.push(News { room: room.room.clone(), title, is_direct, default_level, is_to_me, entry });
     }
 
     /// Queues notifications for the activity that a new room list shows.
@@ -313,7 +312,7 @@ impl State {
     /// Returns the display name of the current room.
     pub(super) fn title(&self) -> Option<String> {
         let room = self.room.as_ref()?;
-        let title = self.known(room).map(|known| rooms::title(known, &self.people, &self.names));
+        let title = self.known(room).map(|known| room_title(known, &self.people, &self.names));
         Some(title.unwrap_or_else(|| outvote_chat::terminal::escape_name(&self.names.of(room)).into()))
     }
 

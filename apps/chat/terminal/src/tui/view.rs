@@ -2,10 +2,9 @@
 //! terminal.
 
 use super::input::Input;
-use super::rows::rows as rows_of;
+use super::rows::wrap_rows;
 use super::state::State;
-use crate::rooms;
-use crate::transcript::{change_in_words, clock, day, day_line};
+use crate::display::{change_in_words, clock, day, day_line, room_title};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{Item, MessageItem, Outgoing, Sending};
@@ -112,7 +111,7 @@ fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
     let lines = rooms.iter().skip((here + 1).saturating_sub(rows)).map(|room| {
         let is_here = Some(&room.room) == state.room.as_ref();
         let style = if is_here { Style::new().add_modifier(Modifier::REVERSED) } else { Style::new() };
-        let title = rooms::title(room, &state.people, &state.names);
+        let title = room_title(room, &state.people, &state.names);
         let (count, style) = match (room.unread, room.mentions) {
             (0, _) => (String::new(), style),
             (unread, 0) => (format!(" ({unread})"), style),
@@ -170,7 +169,7 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
 }
 
 fn in_rows(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'static>> {
-    lines.iter().flat_map(|line| rows_of(line, width, indent)).collect()
+    lines.iter().flat_map(|line| wrap_rows(line, width, indent)).collect()
 }
 
 /// Yields each timeline item's index and rows, newest first. The first item of a day includes the
@@ -300,13 +299,13 @@ fn replicas(frame: &mut Frame<'_>, area: Rect, state: &State) {
 fn replica(entry: &Value, top: u64) -> Line<'static> {
     let is_reachable = entry["reachable"] == true;
     let behaviour = entry["behaviour"].as_str().unwrap_or_default().to_string();
-    let who = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
-    let who = who.trim_end();
+    let user_options = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
+    let user_options = user_options.trim_end();
     let lag = top.saturating_sub(entry["committed"].as_u64().unwrap_or(0));
     let mut words = match (is_reachable, entry["leader"] == true) {
-        (false, _) => format!("{who} away"),
-        (true, true) => format!("{who} leads view {}", entry["view"]),
-        (true, false) => format!("{who} view {}", entry["view"]),
+        (false, _) => format!("{user_options} away"),
+        (true, true) => format!("{user_options} leads view {}", entry["view"]),
+        (true, false) => format!("{user_options} view {}", entry["view"]),
     };
     if is_reachable && lag > 0 {
         words.push_str(&format!(", {lag} behind"));

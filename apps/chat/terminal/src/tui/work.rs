@@ -1,12 +1,12 @@
 //! The interface's background tasks, which poll the current room, the room list and the replicas'
 //! status, and send messages.
 
-use crate::reader::Reader;
-use crate::sealing::{self, Device, Names};
-use crate::speaker::{Listener, Speaker, check_name};
-use crate::{rooms, say, typed};
+use super::slash_commands;
+use crate::context::{CommandContext, Listener};
+use crate::error::CommandError;
 use outvote_chat::view::Sending;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
+use outvote_chat_client::low_level::{Device, Reader, RoomNames, check_name, maintain_keys_forever};
 use outvote_command::cluster_report;
 use serde_json::Value;
 use std::pin::pin;
@@ -29,7 +29,7 @@ pub(super) enum Update {
         /// The rooms that the user may enter.
         rooms: Vec<RoomSummary>,
         /// The titles of the encrypted rooms.
-        names: Names,
+        names: RoomNames,
         /// The ids of the encrypted rooms.
         encrypted: Vec<String>,
     },
@@ -52,7 +52,7 @@ pub(super) enum Update {
     /// An error from polling, which is shown until polling succeeds again.
     Trouble(String),
     /// The result of a slash command, or another note for the user.
-    Told {
+    Note {
         /// The text to display.
         words: String,
         /// True if the command failed.
@@ -67,12 +67,12 @@ pub(super) enum Update {
 impl Update {
     /// Creates an update that reports a failure.
     fn refused(why: impl ToString) -> Self {
-        Self::Told { words: why.to_string(), is_bad: true, room: None, link: None }
+        Self::Note { words: why.to_string(), is_bad: true, room: None, link: None }
     }
 
     /// Creates an update with an informational note.
     pub(super) fn note(words: impl Into<String>) -> Self {
-        Self::Told { words: words.into(), is_bad: false, room: None, link: None }
+        Self::Note { words: words.into(), is_bad: false, room: None, link: None }
     }
 }
 
@@ -90,7 +90,7 @@ pub(super) fn listener(updates: &mpsc::Sender<Update>) -> Listener {
 
 /// Talks to the cluster on background tasks, so that the interface never blocks.
 pub(super) struct Worker {
-    pub(super) speaker: Arc<Speaker>,
+    pub(super) context: Arc<CommandContext>,
     reader: Reader,
     room: watch::Sender<Option<String>>,
     marks: watch::Sender<Vec<ReadMark>>,
@@ -99,7 +99,7 @@ pub(super) struct Worker {
 
 impl Worker {
     pub(super) fn start(
-        speaker: Arc<Speaker>,
+        context: Arc<CommandContext>,
         reader: Reader,
         first: Option<String>,
         updates: mpsc::Sender<Update>,
@@ -107,15 +107,15 @@ impl Worker {
         let (room, looked_at) = watch::channel(first);
         let (marks, read) = watch::channel(Vec::new());
         tokio::spawn(follow(reader.clone(), looked_at, updates.clone()));
-        tokio::spawn(gather(reader.clone(), speaker.folder.machine_names(), read, updates.clone()));
-        let tending = Arc::clone(&speaker);
+        tokio::spawn(gather(reader.clone(), context.folder.machine_names(), read, updates.clone()));
+        let tending = Arc::clone(&context);
         tokio::spawn(async move {
-            while sealing::push(&tending).await.is_err() {
+            while tending.send_queued().await.is_err() {
                 tokio::time::sleep(GATHER_EVERY).await;
             }
-            sealing::keep_tending(&tending).await
+            maintain_keys_forever(&tending).await
         });
-        Self { speaker, reader, room, marks, updates }
+        Self { context, reader, room, marks, updates }
     }
 
     /// Switches polling to another room.
@@ -143,14 +143,14 @@ impl Worker {
 
     /// Creates a public room. It appears in the room list once it is committed.
     pub(super) fn create(&self, room: String) {
-        let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
+        let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
             let create = async {
                 check_name(&room)?;
                 let operation = ChatOperation::CreateRoom { room, access: Access::Public };
-                sealing::send(&speaker, &operation).await
+                context.send_without_deadline(&operation).await
             };
-            if let Err(failure) = create.await {
+            if let Err(failure) = create.await.map_err(CommandError::from) {
                 let _ = updates.send(Update::refused(failure)).await;
             }
         });
@@ -158,23 +158,23 @@ impl Worker {
 
     /// Runs a slash command. `room` and `title` are those of the room on screen.
     pub(super) fn carry_out(&self, line: String, room: Option<String>, title: Option<String>) {
-        let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
+        let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
             // Replace a direct message room's internal name with its title in the output.
             let (name, title) = (room.clone().unwrap_or_default(), title.unwrap_or_default());
             let in_titles = |words: String| {
                 if name.starts_with('@') { words.replace(&name, &title) } else { words }
             };
-            let room = room.map(|room| speaker.names().of(&room));
-            let update = match typed::read(&line, room.as_deref()) {
-                Ok(typed) => match typed.command.tell(&speaker).await {
+            let room = room.map(|room| context.room_names().of(&room));
+            let update = match slash_commands::read(&line, room.as_deref()) {
+                Ok(typed) => match typed.command.run(&context).await {
                     Ok(told) => {
                         let text = |field: &str| told.value[field].as_str().map(String::from);
                         let (room, link) = (
                             text("room_id").or_else(|| text("room")).filter(|_| typed.is_entering),
                             text("link"),
                         );
-                        Update::Told { words: in_titles(told.words), is_bad: false, room, link }
+                        Update::Note { words: in_titles(told.words), is_bad: false, room, link }
                     }
                     Err(failure) => Update::refused(in_titles(failure.to_string())),
                 },
@@ -186,10 +186,10 @@ impl Worker {
 
     /// Sends a message. Its delivery status arrives as an `Update::Fate`.
     pub(super) fn send(&self, id: u64, room: String, text: String) {
-        let (speaker, updates) = (Arc::clone(&self.speaker), self.updates.clone());
+        let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
-            let operation = say::saying(&speaker, room, text).await;
-            let mut submitted = pin!(sealing::send(&speaker, &operation));
+            let operation = context.compose_text(room, text).await;
+            let mut submitted = pin!(context.send_without_deadline(&operation));
             let finished = match timeout(PROMPT, &mut submitted).await {
                 Ok(finished) => finished,
                 Err(_) => {
@@ -197,15 +197,14 @@ impl Worker {
                     submitted.await
                 }
             };
-            let sending = match finished.map(|sent| sent.answer) {
+            let sending = match finished.map(|sent| sent.answer).map_err(CommandError::from) {
                 Ok(ChatAnswer::Posted { index, .. }) => Sending::Agreed { index },
                 // A newer chat may respond differently. With index 0, the message counts as
                 // displayed at the room's next update.
                 Ok(_) => Sending::Agreed { index: 0 },
                 Err(failure) => {
-                    let reason =
-                        failure.refusal().map_or_else(|| failure.to_string(), |(_, reason)| reason.into());
-                    Sending::Refused { reason: speaker.names().in_words(&reason) }
+                    let reason = failure.rejection_reason().map_or_else(|| failure.to_string(), String::from);
+                    Sending::Refused { reason: context.room_names().replace_in_text(&reason) }
                 }
             };
             let _ = updates.send(Update::Fate { id, sending }).await;
@@ -224,7 +223,7 @@ async fn follow(
         let room = looked_at.borrow().clone();
         if let Some(room) = room {
             // When more room keys arrive, reload the entries that could not be decrypted before.
-            let here = reader.keyring.as_ref().map_or(0, |keyring| keyring.key_count(&room));
+            let here = reader.keyring().map_or(0, |keyring| keyring.key_count(&room));
             if std::mem::replace(&mut keys, here) < here {
                 next = None;
             }
@@ -234,7 +233,7 @@ async fn follow(
                     next = entries.last().map(|entry| entry.index + 1).or(next).or(Some(next_index));
                     Update::Entries { room, entries }
                 }
-                Err(failure) => Update::Trouble(reader.names().in_words(&failure.to_string())),
+                Err(failure) => Update::Trouble(reader.room_names().replace_in_text(&failure.to_string())),
             };
             if updates.send(update).await.is_err() {
                 return;
@@ -263,22 +262,22 @@ async fn gather(
 ) {
     loop {
         let began = Instant::now();
-        let mut status = cluster_report::gather_with(&reader.client).await;
+        let mut status = cluster_report::gather_with(reader.client()).await;
         if let Ok(status) = &mut status {
             cluster_report::name_machines(status, &machines);
         }
         let marks = read.borrow().clone();
         let listing = async {
             if let Some(device) = Device::of(&reader) {
-                device.look_at_all().await?;
+                device.sync_rooms().await?;
             }
-            let rooms = rooms::all(&reader, &marks).await?;
+            let rooms = reader.all_rooms(&marks).await?;
             let is_encrypted =
-                |room: &String| reader.keyring.as_ref().is_some_and(|keyring| keyring.is_sealed(room));
+                |room: &String| reader.keyring().is_some_and(|keyring| keyring.is_encrypted(room));
             let encrypted = rooms.iter().map(|room| room.room.clone()).filter(is_encrypted).collect();
-            Ok(Update::Rooms { rooms, names: reader.names(), encrypted })
+            Ok(Update::Rooms { rooms, names: reader.room_names(), encrypted })
         };
-        let news = [listing.await, status.map(Update::Status)];
+        let news = [listing.await, status.map(Update::Status).map_err(CommandError::from)];
         for update in news {
             let update = update.unwrap_or_else(|failure| Update::Trouble(failure.to_string()));
             if updates.send(update).await.is_err() {

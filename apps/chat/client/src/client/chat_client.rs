@@ -1,0 +1,211 @@
+//! The chat client, and the descriptions of rooms and devices that it returns.
+
+use super::events::Events;
+use super::handle::{Handle, NoticeSink};
+use super::message::Message;
+use crate::devices::DeviceState;
+use crate::e2ee::{Device, maintain_keys_once};
+use crate::error::Error;
+use crate::notice::Notice;
+use crate::rooms::{install_committee, parse_link};
+use crate::session::ChatSession;
+use outvote_chat::view::Item;
+use outvote_chat::{Invitation, RoomSummary};
+use outvote_client_dir::ClientDir;
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, PoisonError};
+
+/// A user's connection to a chat.
+///
+/// The client stores its keys, its send queue and the position of its event stream in a directory,
+/// in the same format as `outvote chat --home DIRECTORY`. Keep that directory private, and back it
+/// up: it is the user's identity.
+///
+/// A background task sends what earlier runs left queued, renews the device's encryption key and
+/// shares room keys with members who ask for them. Clones share one connection and one task, which
+/// stops when the last clone, [`Message`] and [`Events`] is dropped.
+#[derive(Clone)]
+pub struct ChatClient {
+    handle: Arc<Handle>,
+}
+
+/// A room that the user is in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Room {
+    /// The room's permanent ID. The ID of an encrypted room is random.
+    pub id: String,
+    /// The name to show. For direct messages, it is `@` followed by the other user's name.
+    pub name: String,
+    /// True if the room is end-to-end encrypted.
+    pub is_encrypted: bool,
+    /// True if the room holds the direct messages with one user.
+    pub is_direct: bool,
+    /// The number of members.
+    pub member_count: u64,
+}
+
+/// A device or a recovery code that can act as the user.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DeviceInfo {
+    /// The device's public signing key, in hexadecimal.
+    pub key: String,
+    /// The label that the device chose for itself, which may be empty.
+    pub label: String,
+    /// True for the device that this client runs as.
+    pub is_this_device: bool,
+    /// True for a recovery code.
+    pub is_recovery_code: bool,
+}
+
+impl ChatClient {
+    /// Opens the user `name` in a directory that has already joined a chat.
+    ///
+    /// The client connects when it first needs to, so this succeeds while the replicas are offline.
+    ///
+    /// # Errors
+    /// Fails with [`ErrorKind::Directory`](crate::ErrorKind::Directory) if the directory belongs to
+    /// no chat, or has no key for this name.
+    pub async fn open(directory: impl AsRef<Path>, name: &str) -> Result<Self, Error> {
+        let (session, notices) = new_session(directory.as_ref(), name);
+        session.sender()?;
+        Ok(Self { handle: Arc::new(Handle::start(session, notices)) })
+    }
+
+    /// Opens the user `name`, and first joins with the invitation `link` unless it has done so
+    /// before.
+    ///
+    /// The first call creates the directory and a key, registers the name and enters the link's
+    /// room. It waits until the replicas have committed that, and can be repeated after a crash.
+    /// Later calls with the same link work like [`ChatClient::open`], even once the link has
+    /// expired. A call with another link to the same chat also enters that link's room.
+    ///
+    /// # Errors
+    /// Fails if the link is incomplete, no longer valid or for another chat than the directory, if
+    /// the name is taken, or if too few replicas can be reached.
+    pub async fn open_or_join(directory: impl AsRef<Path>, link: &str, name: &str) -> Result<Self, Error> {
+        let (session, notices) = new_session(directory.as_ref(), name);
+        let invitation = parse_link(link)?;
+        if !session.dir.has_committee()? {
+            install_committee(&session.dir, link, &[]).await?;
+        }
+        let link_key = invitation.ticket.public_key().to_hex();
+        if !session.keyring()?.is_some_and(|keyring| keyring.read(|data| data.redeemed.contains(&link_key))) {
+            session.join(&invitation, Invitation::title_in(link)).await?;
+            // Publish the encryption key now, so that the room's next key reaches this device.
+            maintain_keys_once(&session).await;
+            session.require_keyring()?.update(|data| data.redeemed.insert(link_key))?;
+        }
+        Ok(Self { handle: Arc::new(Handle::start(session, notices)) })
+    }
+
+    /// Passes each [`Notice`] to `callback` instead of logging it. The callback must not block.
+    pub fn on_notice(&self, callback: impl Fn(&Notice) + Send + Sync + 'static) {
+        *self.handle.notices.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(callback));
+    }
+
+    /// Returns the rooms that the user is in, starting with the most recently active.
+    ///
+    /// # Errors
+    /// Fails if too few replicas respond.
+    pub async fn rooms(&self) -> Result<Vec<Room>, Error> {
+        let device = Device::for_session(&self.handle.session).await?;
+        device.sync_rooms().await?;
+        let names = device.keyring.room_names();
+        let describe = |summary: RoomSummary| Room {
+            name: summary
+                .direct
+                .as_ref()
+                .map_or_else(|| names.of(&summary.room), |other| format!("@{}", other.name)),
+            is_encrypted: device.keyring.is_encrypted(&summary.room),
+            is_direct: summary.direct.is_some(),
+            member_count: summary.members,
+            id: summary.room,
+        };
+        Ok(device.reader.every_joined_room().await?.into_iter().map(describe).collect())
+    }
+
+    /// Posts a message, and returns its index in the room.
+    ///
+    /// `room` is a room's ID or name, or `@NAME` for a direct message. Users whom the text mentions
+    /// as `@NAME` are notified. The message is encrypted if the room is.
+    ///
+    /// The call saves the message and waits until the replicas have committed it, however long that
+    /// takes. If the future is dropped or the program stops after the message was saved, the
+    /// message is sent before the next one, or when the client is next opened. Do not send it
+    /// again.
+    ///
+    /// # Errors
+    /// Fails if the text is empty or too long, if the chat rejects the message, or if no replica
+    /// can be reached for the client's first connection.
+    pub async fn send(&self, room: &str, text: impl Into<String>) -> Result<u64, Error> {
+        let (session, text) = (&self.handle.session, text.into());
+        let room = session.resolve_room_for_sending(room).await?;
+        let operation = self.handle.compose(&room, text, None).await?;
+        session.send_without_deadline(&operation).await?.posted_index()
+    }
+
+    /// Returns up to `limit` of a room's latest messages, oldest first, with their edits applied.
+    ///
+    /// `room` is as for [`ChatClient::send`]. Deleted messages, and messages that this device
+    /// cannot decrypt, are left out.
+    ///
+    /// # Errors
+    /// Fails if the user cannot read the room, or if too few replicas respond.
+    pub async fn history(&self, room: &str, limit: usize) -> Result<Vec<Message>, Error> {
+        let session = &self.handle.session;
+        let room = session.resolve_room(room).await?;
+        let (timeline, ..) = session.reader().await?.latest_messages(&room, None, limit as u64).await?;
+        let as_message = |item| match item {
+            Item::Message(item) if !item.is_deleted => {
+                Some(Message::from_history(Arc::clone(&self.handle), room.clone(), *item))
+            }
+            _ => None,
+        };
+        let mut messages: Vec<_> = timeline.items().rev().filter_map(as_message).take(limit).collect();
+        messages.reverse();
+        Ok(messages)
+    }
+
+    /// Returns the stream of incoming messages, which continues where the previous run stopped.
+    ///
+    /// A user can have only one stream per directory at a time. A second one returns an error.
+    #[must_use]
+    pub fn events(&self) -> Events {
+        Events::new(Arc::clone(&self.handle))
+    }
+
+    /// Returns the user's current devices and recovery codes, verified against their signatures.
+    ///
+    /// # Errors
+    /// Fails if too few replicas respond, or if they contradict the signed device lists.
+    pub async fn devices(&self) -> Result<Vec<DeviceInfo>, Error> {
+        let session = &self.handle.session;
+        let (state, me) = (DeviceState::of(session).await?, session.sender()?.key());
+        let devices = state.chain.listed().map(|(key, record)| DeviceInfo {
+            key: key.to_hex(),
+            // The label of a recovery code is its owner tag, which is not meant for people.
+            label: if record.is_code { String::new() } else { record.label.clone() },
+            is_this_device: *key == me,
+            is_recovery_code: record.is_code,
+        });
+        Ok(devices.collect())
+    }
+}
+
+fn new_session(directory: &Path, name: &str) -> (ChatSession, Arc<NoticeSink>) {
+    let notices = Arc::new(NoticeSink::default());
+    (ChatSession::new(ClientDir::new(directory), Some(name.into()), notices.clone()), notices)
+}
+
+impl fmt::Debug for ChatClient {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let session = &self.handle.session;
+        f.debug_struct("ChatClient")
+            .field("directory", &session.dir.path())
+            .field("name", &session.name)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,250 @@
+//! The durable stream of incoming messages.
+
+use super::handle::Handle;
+use super::message::Message;
+use crate::e2ee::Device;
+use crate::error::Error;
+use crate::notice::Notice;
+use crate::session::{ChatSession, Reader};
+use crate::store::{EventCursor, RoomCursor};
+use outvote_chat::view::{Item, MessageItem, Timeline};
+use outvote_chat::{EntryView, MAX_PAGE, RoomSummary};
+use outvote_client_dir::identities::EVENTS;
+use outvote_types::PublicKey;
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::sleep;
+
+/// The delay between polls while nothing happens.
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
+
+/// Something that happened in one of the user's rooms.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Event {
+    /// Another user posted a message.
+    Message(Message),
+}
+
+/// The events of all rooms that the user is in. See
+/// [`ChatClient::events`](crate::ChatClient::events).
+///
+/// The stream's position is stored in the client directory. An event counts as handled only when
+/// you call [`Events::next`] again, so the event that was being handled during a crash is delivered
+/// once more. [`Message::reply`] makes that safe for replies. Other side effects can use the
+/// message's room ID and index to detect a repeat.
+///
+/// Each room's messages arrive in order, starting from when the user joined it. The exception is a
+/// message whose key has not reached this device yet, which is delivered when the key arrives. The
+/// user's own messages, edits, reactions and messages that are already deleted are skipped.
+pub struct Events {
+    handle: Arc<Handle>,
+    /// Opened by the first call of `next`.
+    cursor: Option<EventCursor>,
+    /// The entries that have been fetched, but not passed on yet.
+    fetched: VecDeque<Fetched>,
+    /// The room and index of the event that the caller is handling.
+    in_progress: Option<(String, u64)>,
+    /// The numbers of keys and rotations with which each room's deferred messages were last tried.
+    keys_tried: BTreeMap<String, (usize, u64)>,
+    has_failed: bool,
+}
+
+struct Fetched {
+    room: String,
+    index: u64,
+    action: Action,
+}
+
+enum Action {
+    Deliver(Box<MessageItem>),
+    /// The message's key has not arrived yet.
+    Defer,
+    Skip,
+}
+
+impl Events {
+    pub(super) fn new(handle: Arc<Handle>) -> Self {
+        Self {
+            handle,
+            cursor: None,
+            fetched: VecDeque::new(),
+            in_progress: None,
+            keys_tried: BTreeMap::new(),
+            has_failed: false,
+        }
+    }
+
+    /// Marks the previous event as handled, and waits for the next one.
+    ///
+    /// The stream retries [retryable](Error::is_retryable) errors by itself, so it waits while the
+    /// replicas are unreachable. It returns any other error once, and `None` after that. This
+    /// method is cancel safe: dropping its future loses no event.
+    pub async fn next(&mut self) -> Option<Result<Event, Error>> {
+        let mut last_reason = String::new();
+        while !self.has_failed {
+            match self.advance().await {
+                Ok(Some(event)) => return Some(Ok(event)),
+                Ok(None) => last_reason.clear(),
+                Err(error) if error.is_retryable() => {
+                    let reason = error.to_string();
+                    if std::mem::replace(&mut last_reason, reason.clone()) != reason {
+                        self.handle.session.frontend.notice(&Notice::Retrying { reason });
+                    }
+                }
+                Err(error) => {
+                    self.has_failed = true;
+                    return Some(Err(error));
+                }
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        None
+    }
+
+    /// Returns the next event, or `None` if there is none at the moment.
+    async fn advance(&mut self) -> Result<Option<Event>, Error> {
+        let session = Arc::clone(&self.handle.session);
+        let cursor = match &mut self.cursor {
+            Some(cursor) => cursor,
+            unopened => unopened.insert(EventCursor::open(session.user_file(EVENTS)?)?),
+        };
+        if let Some((room, index)) = &self.in_progress {
+            cursor.rooms.entry(room.clone()).or_default().mark_handled(*index);
+            cursor.save()?;
+            session.queue()?.forget_replies(room, |index| cursor.rooms[room].is_handled(index));
+            self.in_progress = None;
+        }
+        if self.fetched.is_empty() {
+            poll(&session, cursor, &mut self.keys_tried, &mut self.fetched).await?;
+        }
+        while let Some(Fetched { room, index, action }) = self.fetched.pop_front() {
+            let position = cursor.rooms.entry(room.clone()).or_default();
+            match action {
+                Action::Deliver(item) => {
+                    self.in_progress = Some((room.clone(), index));
+                    return Ok(Some(Event::Message(Message::from_event(
+                        Arc::clone(&self.handle),
+                        room,
+                        *item,
+                    ))));
+                }
+                Action::Skip => position.mark_handled(index),
+                Action::Defer if position.defer(index) => {}
+                // Too many messages are deferred, so the rest of this room has to wait.
+                Action::Defer => self.fetched.retain(|later| later.room != room),
+            }
+        }
+        cursor.save().map(|()| None)
+    }
+}
+
+impl fmt::Debug for Events {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Events").field("in_progress", &self.in_progress).finish_non_exhaustive()
+    }
+}
+
+/// Fetches the next page of each room that has new entries, and the deferred messages of each room
+/// that has new keys.
+async fn poll(
+    session: &ChatSession,
+    cursor: &mut EventCursor,
+    keys_tried: &mut BTreeMap<String, (usize, u64)>,
+    fetched: &mut VecDeque<Fetched>,
+) -> Result<(), Error> {
+    let device = Device::for_session(session).await?;
+    let rooms = device.reader.every_joined_room().await?;
+    if rooms.iter().any(|summary| !cursor.rooms.contains_key(&summary.room)) {
+        // K10: learn which new rooms are encrypted before accepting any plaintext from them.
+        device.sync_rooms().await?;
+    }
+    for RoomSummary { room, next_index, .. } in rooms {
+        let keys = device.keyring.room(&room, |record| (record.key_count(), record.progress.rotations));
+        let has_new_keys = keys_tried.get(&room) != Some(&keys);
+        match poll_room(&device, cursor, (&room, next_index), has_new_keys).await {
+            // The user was removed after the rooms were listed.
+            Err(error) if error.is_rejection() => {}
+            entries => {
+                fetched.extend(entries?);
+                keys_tried.insert(room, keys);
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn poll_room(
+    device: &Device,
+    cursor: &mut EventCursor,
+    (room, end): (&str, u64),
+    has_new_keys: bool,
+) -> Result<Vec<Fetched>, Error> {
+    let (reader, me) = (&device.reader, device.person().await?);
+    if !cursor.rooms.contains_key(room) {
+        let next = first_index_since_joining(reader, room, me).await?;
+        cursor.rooms.insert(room.into(), RoomCursor { next, ..RoomCursor::default() });
+    }
+    let (position, mut stored) = (&cursor.rooms[room], Vec::new());
+    if has_new_keys {
+        for &index in &position.deferred {
+            stored.push(reader.stored_entry(room, index).await?);
+        }
+    }
+    if position.next < end {
+        let after = Some(position.next.wrapping_sub(1));
+        let page = reader.stored_entries(room, (None, after), MAX_PAGE).await?.0;
+        stored.extend(page.into_iter().filter(|entry| entry.index >= position.next));
+    }
+    // The background task may store a key at any time, so a key that is present after decrypting
+    // may have been missing during it. Check before, and decrypt once more if keys have arrived.
+    let mut entries;
+    let awaiting = loop {
+        let before: Vec<bool> = stored.iter().map(|entry| device.awaits_key(room, entry)).collect();
+        entries = reader.decrypt(room, stored.clone()).await?;
+        if stored.iter().map(|entry| device.awaits_key(room, entry)).eq(before.iter().copied()) {
+            break before;
+        }
+    };
+    let classify = |(entry, awaits_key): (EntryView, bool)| {
+        let index = entry.index;
+        let action = match entry.key == me {
+            true => Action::Skip,
+            false if awaits_key => Action::Defer,
+            false => as_message(entry).map_or(Action::Skip, Action::Deliver),
+        };
+        Fetched { room: room.into(), index, action }
+    };
+    Ok(entries.into_iter().zip(awaiting).map(classify).collect())
+}
+
+fn as_message(entry: EntryView) -> Option<Box<MessageItem>> {
+    let (mut timeline, index) = (Timeline::default(), entry.index);
+    timeline.take(entry);
+    match timeline.item(index)? {
+        Item::Message(message) if !message.is_deleted && !message.is_unknown => Some(message),
+        _ => None,
+    }
+}
+
+/// Returns the index of the room's first entry that is not older than the user's membership.
+async fn first_index_since_joining(reader: &Reader, room: &str, me: PublicKey) -> Result<u64, Error> {
+    let (members, _) = reader.members(room).await?;
+    let member = members.iter().find(|member| member.key == me);
+    let since_us = member.ok_or_else(|| Error::refused("the user is no longer in this room"))?.since_us;
+    let mut before = None;
+    loop {
+        let (page, ..) = reader.stored_entries(room, (before, None), MAX_PAGE).await?;
+        if let Some(older) = page.iter().rfind(|entry| entry.time_us < since_us) {
+            return Ok(older.index.saturating_add(1));
+        }
+        match page.first() {
+            Some(first) if first.index > 0 && before.is_none_or(|before| first.index < before) => {
+                before = Some(first.index)
+            }
+            _ => return Ok(0),
+        }
+    }
+}

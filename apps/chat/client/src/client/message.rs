@@ -1,0 +1,101 @@
+//! A message in a room.
+
+use super::handle::Handle;
+use crate::error::Error;
+use crate::store::ReplyId;
+use outvote_chat::view::MessageItem;
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// A message in a room. In an encrypted room, it has been decrypted and its author's signature has
+/// been verified.
+pub struct Message {
+    handle: Arc<Handle>,
+    room: String,
+    item: MessageItem,
+    /// For a message from the event stream, the number of replies that have been started.
+    replies: Option<AtomicU32>,
+}
+
+impl Message {
+    pub(super) fn from_history(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
+        Self { handle, room, item, replies: None }
+    }
+
+    pub(super) fn from_event(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
+        Self { handle, room, item, replies: Some(AtomicU32::new(0)) }
+    }
+
+    /// Returns the ID of the message's room, which [`ChatClient::send`](crate::ChatClient::send)
+    /// accepts.
+    #[must_use]
+    pub fn room_id(&self) -> &str {
+        &self.room
+    }
+
+    /// Returns the message's position in its room. The room ID and the index identify a message.
+    #[must_use]
+    pub const fn index(&self) -> u64 {
+        self.item.index
+    }
+
+    /// Returns the author's name, which is unique in the chat and never changes.
+    #[must_use]
+    pub fn author(&self) -> &str {
+        &self.item.author
+    }
+
+    /// Returns the text, or the caption of a file.
+    #[must_use]
+    pub fn text(&self) -> &str {
+        &self.item.text
+    }
+
+    /// Returns the time at which the replicas committed the message.
+    #[must_use]
+    pub fn time(&self) -> SystemTime {
+        UNIX_EPOCH + Duration::from_micros(self.item.time_us)
+    }
+
+    /// Returns the index of the message to which this one replies.
+    #[must_use]
+    pub const fn in_reply_to(&self) -> Option<u64> {
+        self.item.reply
+    }
+
+    /// Replies to this message, and returns the index of the reply. It waits like
+    /// [`ChatClient::send`](crate::ChatClient::send).
+    ///
+    /// For a message from [`Events`](crate::Events), the reply is idempotent across restarts. If
+    /// the message is delivered again after a crash, the first call returns the first reply from
+    /// before the crash instead of posting another, even if the text differs. The same holds for
+    /// the second call and the second reply, and so on.
+    ///
+    /// # Errors
+    /// Fails if the text is empty or too long, if the reply cannot be saved, or if the chat rejects
+    /// it, for example because the user is muted.
+    pub async fn reply(&self, text: impl Into<String>) -> Result<u64, Error> {
+        let ordinal = self.replies.as_ref().map(|count| count.fetch_add(1, Ordering::Relaxed));
+        let operation = self.handle.compose(&self.room, text.into(), Some(self.index())).await?;
+        let session = &self.handle.session;
+        match ordinal {
+            Some(ordinal) => {
+                session.send_reply(&operation, ReplyId::new(&self.room, self.index(), ordinal)).await
+            }
+            None => session.send_without_deadline(&operation).await?.posted_index(),
+        }
+    }
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Message")
+            .field("room_id", &self.room)
+            .field("index", &self.index())
+            .field("author", &self.author())
+            .field("text", &self.text())
+            .finish_non_exhaustive()
+    }
+}

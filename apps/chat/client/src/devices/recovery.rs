@@ -1,0 +1,144 @@
+//! Creates recovery codes, and restores a user's name with one.
+
+use super::new_device::{NewDevice, make_default};
+use super::state::{DEVICE_RULES, DeviceState, catch_up, device_tampering, is_listed, next_list};
+use crate::e2ee::Device;
+use crate::error::{Error, Remedy};
+use crate::session::{ChatSession, upgrade_required};
+use outvote_chat::devices::{Chain, CodeOwner, DeviceRefusal, Known, Listed, MAX_DEVICES, RecoveryCode};
+use outvote_types::PublicKey;
+
+impl DeviceState {
+    /// Replaces the user's recovery codes with `code`. Call [`ChatSession::share_room_keys`] next.
+    pub async fn replace_recovery_code(
+        &mut self,
+        session: &ChatSession,
+        code: &RecoveryCode,
+    ) -> Result<(), Error> {
+        let me = session.sender()?.key();
+        let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !known.is_code;
+        let next =
+            |chain: &Chain| next_list((chain, me), stays, Vec::new(), vec![code.listed(&chain.person())]);
+        self.change(session, None, next).await.map(drop)
+    }
+
+    /// Finds the owner of a recovery code, and verifies their device lists. The flag is false for a
+    /// code from an older version, which cannot prove who its owner is.
+    pub async fn of_recovery_code(session: &ChatSession, code: &RecoveryCode) -> Result<(Self, bool), Error> {
+        let reader = session.reader_with(&code.keys()).await?;
+        let Some(report) = reader.own_devices().await? else {
+            if reader.rules().await? < DEVICE_RULES {
+                return Err(upgrade_required());
+            }
+            return Err(Error::refused(
+                "this chat does not know that recovery code: compare it with your paper. It may also be for another chat",
+            ));
+        };
+        // K2: lists that were verified in this directory before are never undone.
+        let stored = session.for_user(&report.name).stored_device_lists().map(|(chain, _)| chain);
+        let mut chain = stored
+            .filter(|chain| chain.person() == report.person)
+            .unwrap_or_else(|| Chain::new(report.person));
+        catch_up(session, &reader, &mut chain, report.number).await?;
+        let is_proven = match code.owner(&chain) {
+            CodeOwner::Proven => true,
+            CodeOwner::Unproven => false,
+            _ => {
+                return Err(device_tampering(
+                    "the replicas claim that this recovery code belongs to a person who did not make it",
+                ));
+            }
+        };
+        Ok((Self { report, chain, last_review: (0, 0) }, is_proven))
+    }
+}
+
+/// A request to restore a user's name in this directory with a recovery code.
+pub struct Recovery<'a> {
+    code: &'a RecoveryCode,
+    new_code: Option<&'a RecoveryCode>,
+    revokes_others: bool,
+}
+
+impl<'a> Recovery<'a> {
+    /// Prepares a recovery with `code`, which `new_code` replaces if given. `revokes_others` also
+    /// revokes all other devices and codes.
+    pub const fn new(
+        code: &'a RecoveryCode,
+        new_code: Option<&'a RecoveryCode>,
+        revokes_others: bool,
+    ) -> Self {
+        Self { code, new_code, revokes_others }
+    }
+
+    /// Adds this directory to the `devices` of the code's owner, and returns a session for the
+    /// restored user. Call [`Recovery::restore_room_keys`] with that session next.
+    pub async fn add_this_device(
+        &self,
+        session: &ChatSession,
+        devices: &mut DeviceState,
+        label: Option<&str>,
+    ) -> Result<ChatSession, Error> {
+        let here = session.for_user(&devices.report.name);
+        if self.list_old_key(&here, devices).await? {
+            return make_default(&here, devices).map(|()| here);
+        }
+        let new_device = NewDevice::new(session, (&devices.report.person, &devices.report.name), label)?;
+        match self.list(&new_device.session, devices, new_device.listed.clone()).await {
+            Ok(()) => new_device.commit(devices),
+            Err(error) => Err(new_device.roll_back(error)),
+        }
+    }
+
+    /// Fetches the room keys that were encrypted for the code, and shares them with the new code.
+    pub async fn restore_room_keys(&self, session: &ChatSession) -> Result<(), Error> {
+        let device = Device::for_session(session).await?;
+        let restored =
+            device.fetch_keys_of_code(self.code.keys().public_key(), self.code.decryption_key()).await;
+        match self.new_code {
+            Some(code) => restored.and(session.share_room_keys(code.keys().public_key()).await),
+            None => restored,
+        }
+    }
+
+    /// Adds this directory's existing key to the device list again, if the user ever had that key.
+    /// Returns true if the key is now listed. Reusing the key preserves its age, which counts in
+    /// recovery overrides.
+    async fn list_old_key(&self, here: &ChatSession, devices: &mut DeviceState) -> Result<bool, Error> {
+        let Some(key) =
+            here.sender().map(|sender| sender.key()).ok().filter(|key| devices.chain.ever_had(key))
+        else {
+            return Ok(false);
+        };
+        let is_current = |key: &PublicKey| devices.chain.listed().any(|(listed, _)| listed == key);
+        let (was_listed, is_code_listed) = (is_current(&key), is_current(&self.code.keys().public_key()));
+        let keeps_all = !self.revokes_others || devices.chain.listed().count() == 2;
+        // Nothing needs to change: the user is only testing the code.
+        if was_listed && is_code_listed && keeps_all && self.new_code.is_none() {
+            return Ok(true);
+        }
+        match self.list(here, devices, Listed::again(key)).await {
+            Err(error) if !was_listed && error.has_code(DeviceRefusal::Outvoted.code()) => Ok(false),
+            done => done.map(|()| true),
+        }
+    }
+
+    /// Signs a device list that includes `device` with the recovery code, and submits it from that
+    /// device.
+    async fn list(&self, here: &ChatSession, devices: &mut DeviceState, device: Listed) -> Result<(), Error> {
+        let keys = self.code.keys();
+        let code_key = keys.public_key();
+        let stays = |key: &PublicKey, known: &Known| {
+            !self.revokes_others && is_listed(key, known) && *key != code_key
+        };
+        let next = |chain: &Chain| {
+            let code =
+                self.new_code.map_or_else(|| Listed::again(code_key), |code| code.listed(&chain.person()));
+            chain.next(stays, vec![device.clone()], vec![code]).map_err(|_| {
+                let message = format!("you have reached the limit of {MAX_DEVICES} devices. Remove one on another device, or remove all others as part of the recovery");
+Error::refused(message).with_remedy(Remedy::RemoveDevice)
+            })
+        };
+        devices.change(here, Some(&keys), next).await.map(drop)
+    }
+}

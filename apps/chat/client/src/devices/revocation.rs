@@ -1,0 +1,49 @@
+//! Revokes devices and recovery codes, from one device or by a recovery override of two.
+
+use super::state::{DeviceState, device_limit, is_listed, next_list};
+use crate::error::Error;
+use crate::session::ChatSession;
+use outvote_chat::devices::{Chain, Known};
+use outvote_types::PublicKey;
+
+impl DeviceState {
+    /// Revokes these devices and recovery codes.
+    pub async fn revoke(&mut self, session: &ChatSession, keys: &[PublicKey]) -> Result<(), Error> {
+        let me = session.sender()?.key();
+        let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !keys.contains(key);
+        let next = |chain: &Chain| {
+            if chain.key(&me).is_none_or(|known| !is_listed(&me, known)) {
+                return Err(Error::refused("this device was removed, so it cannot remove other devices"));
+            }
+            if chain.listed().all(|(key, known)| stays(key, known)) {
+                return Err(Error::refused("another device has just made the same change"));
+            }
+            next_list((chain, me), stays, Vec::new(), Vec::new())
+        };
+        self.change(session, None, next).await.map(drop)
+    }
+
+    /// Signs a recovery override that keeps only these devices and codes. Returns true if it took
+    /// effect, and false if it awaits a second device's signature.
+    pub async fn sign_override(
+        &mut self,
+        session: &ChatSession,
+        retained: &[PublicKey],
+    ) -> Result<bool, Error> {
+        let me = session.sender()?.key();
+        // The list adds no label, because both devices must sign identical bytes.
+        let next = |chain: &Chain| {
+            chain.next(|key, _| retained.contains(key), Vec::new(), Vec::new()).map_err(|_| device_limit())
+        };
+        let is_current = |key: &PublicKey| self.chain.key(key).is_some_and(|known| is_listed(key, known));
+        // A list that this device may sign alone does not count towards an override, so submit that
+        // change first.
+        if is_current(&me)
+            && retained.iter().all(is_current)
+            && self.chain.listed().any(|(key, _)| !retained.contains(key))
+        {
+            self.change(session, None, next).await?;
+        }
+        self.change(session, None, next).await
+    }
+}

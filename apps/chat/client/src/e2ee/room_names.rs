@@ -1,0 +1,108 @@
+//! Assigns local names to encrypted rooms, and resolves those names.
+
+use super::device::Device;
+use crate::error::Error;
+use crate::notice::Notice;
+use crate::session::unexpected_response;
+use crate::store::{RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_plain_title, tagged};
+use outvote_chat::sealed::is_drawn_name;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{Access, ChatAnswer, ChatQuestion, composed};
+
+impl Device {
+    /// Assigns local names to those of these rooms whose titles are now known.
+    pub(crate) async fn name_rooms(&self, rooms: &[&str]) -> Result<(), Error> {
+        let lacks =
+            |room: &&str| self.keyring.room(room, |data| data.name.is_none() && data.title().is_some());
+        let rooms: Vec<&str> =
+            rooms.iter().copied().filter(|room| is_drawn_name(room)).filter(lacks).collect();
+        if rooms.is_empty() {
+            return Ok(());
+        }
+        // List all rooms, because querying one by its title would reveal the title to the replicas.
+        let listed = self.reader.visible_rooms().await?.into_iter().map(|view| view.room).collect();
+        let mut duplicates = Vec::new();
+        self.keyring.cache(|data| {
+            for room in rooms {
+                // Another process may have named it meanwhile.
+                if data.room(room).name.is_some() {
+                    continue;
+                }
+                let title = data.room(room).title().map(|line| line.title.title).unwrap_or_default();
+                let name = free_name(data, &listed, room, &title);
+                // Also tag an earlier room with this title whose name is still unused. Otherwise
+                // whoever invites the user first would receive messages meant for the second room.
+                let is_rival = |(other, known): &(&String, &mut RoomRecord)| {
+                    *other != room && !known.is_typed && known.name.as_ref() == Some(&title)
+                };
+                for (other, known) in data.rooms.iter_mut().filter(is_rival) {
+                    known.name = Some(tagged(&title, other, TAG_DIGITS));
+                }
+                if name != title && is_plain_title(&title) {
+                    duplicates.push((title, name.clone()));
+                }
+                data.room(room).name = Some(name);
+            }
+        })?;
+        for (title, name) in duplicates {
+            self.reader.notify(&Notice::DuplicateTitle { title, name });
+        }
+        Ok(())
+    }
+
+    /// Resolves a local name or title to an encrypted room. Returns `None` if no such room matches.
+    pub async fn find_encrypted_room(&self, typed: &str) -> Result<Option<String>, Error> {
+        self.sync_rooms().await?;
+        let (names, title) = (self.keyring.room_names(), composed(typed));
+        if let Some(room) = self.keyring.named_room(typed) {
+            return Ok(Some(room));
+        }
+        let has_title = |room: &&String| self.keyring.title(room).is_some_and(|known| known.title == title);
+        let titled: Vec<&String> = names.iter().map(|(room, _)| room).filter(has_title).collect();
+        if titled.is_empty() {
+            return Ok(None);
+        }
+        let unencrypted = self.reader.visible_rooms().await?.into_iter().find(|view| view.room == title);
+        match (&titled[..], unencrypted) {
+            ([room], None) => Ok(Some((*room).clone())),
+            // Prefer the existing private room, so that an inviter cannot take over a name that the
+            // user already uses.
+            (_, Some(view)) if view.access != Access::Public => Ok(None),
+            (_, unencrypted) => {
+                let others = unencrypted.map(|view| format!("{}{UNENCRYPTED_SUFFIX}", view.room));
+                let all: Vec<String> = titled.iter().map(|room| names.of(room)).chain(others).collect();
+                let all = escape_name(&all.join(" or ")).into_owned();
+                Err(Error::invalid_input(format!(
+                    "several rooms are called {}: use {all}",
+                    escape_name(typed)
+                )))
+            }
+        }
+    }
+
+    /// Resolves a typed room name by querying the replicas, for names that [`Keyring::known_room`]
+    /// cannot resolve.
+    pub async fn find_room(&self, typed: &str) -> Result<Option<String>, Error> {
+        let unencrypted = typed.strip_suffix(UNENCRYPTED_SUFFIX);
+        if unencrypted.is_none()
+            && let Some(room) = self.find_encrypted_room(typed).await?
+        {
+            return Ok(Some(room));
+        }
+        for room in [typed].into_iter().chain(unencrypted) {
+            match self.reader.query(&ChatQuestion::Room { room: room.into() }).await {
+                Ok((ChatAnswer::Room { room: view }, _)) if view.room == room => {
+                    if view.access == Access::Public {
+                        self.keyring.record_public(room);
+                    }
+                    return Ok(Some(view.room));
+                }
+                Ok((ChatAnswer::Room { .. }, _)) => {}
+                Ok(_) => return Err(unexpected_response()),
+                Err(error) if error.is_rejection() => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(None)
+    }
+}

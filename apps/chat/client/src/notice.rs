@@ -1,0 +1,125 @@
+//! Warnings that do not make a call fail.
+
+use outvote_chat::terminal::escape_name;
+use std::fmt;
+use std::fmt::Display;
+use std::path::PathBuf;
+
+/// A warning that does not make a call fail. Its `Display` text is written for people.
+///
+/// Notices are logged with `tracing` unless you pass a callback to
+/// [`ChatClient::on_notice`](crate::ChatClient::on_notice).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Notice {
+    /// The replicas contradict the members' signatures on an encrypted room. Its earlier messages
+    /// stay readable, but the client does not write to it.
+    #[non_exhaustive]
+    RoomTampering {
+        /// The room's name.
+        room: String,
+        /// A description of the contradiction.
+        reason: String,
+    },
+    /// The replicas reported names that contradict the signed member list of an encrypted room.
+    FalseNames,
+    /// Some messages cannot be decrypted until another member shares their keys.
+    #[non_exhaustive]
+    MissingKeys {
+        /// The number of messages.
+        count: usize,
+    },
+    /// The user was added to a second room with the same title, which got a different name.
+    #[non_exhaustive]
+    DuplicateTitle {
+        /// The title of both rooms.
+        title: String,
+        /// The name of the new room.
+        name: String,
+    },
+    /// The replicas list an encryption key for this device that the directory does not contain.
+    /// The directory was restored from a backup, or a copy of it is in use.
+    UnknownDeviceKey,
+    /// A new device key replaced an older key for the same name.
+    #[non_exhaustive]
+    KeyReplaced {
+        /// The path to which the older key was moved.
+        backup: PathBuf,
+    },
+    /// Room keys could not be saved, and are kept in memory instead.
+    #[non_exhaustive]
+    KeysNotSaved {
+        /// The error from the file system.
+        reason: String,
+    },
+    /// A request could not be saved. It is sent anyway, but would not survive a restart.
+    #[non_exhaustive]
+    RequestNotSaved {
+        /// The error from the file system.
+        reason: String,
+    },
+    /// Another process has locked the user's files, and this one is waiting for it.
+    #[non_exhaustive]
+    Locked {
+        /// The user's name.
+        user: String,
+    },
+    /// An attempt failed, and the client is retrying.
+    #[non_exhaustive]
+    Retrying {
+        /// The error of the failed attempt.
+        reason: String,
+    },
+    /// A message that an earlier run left in the send queue was rejected, and is dropped.
+    #[non_exhaustive]
+    QueuedMessageDropped {
+        /// The reason for the rejection.
+        reason: String,
+    },
+}
+
+impl Display for Notice {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::RoomTampering { room, reason } => write!(f, "{}: {reason}", escape_name(room)),
+            Self::FalseNames => f.write_str(
+                "warning: the replicas lie about names: they contradict the member list of an encrypted room. The \
+                 verified names are shown instead. Tell the people who run the replicas",
+            ),
+            Self::MissingKeys { count } => write!(
+                f,
+                "{count} message{} cannot be decrypted on this device yet. The missing keys arrive when another \
+                 member who has them opens the chat",
+                if *count == 1 { "" } else { "s" }
+            ),
+            Self::DuplicateTitle { title, name } => write!(
+                f,
+                "you are now in another room called {}: use the name {} for the new one",
+                escape_name(title),
+                escape_name(name)
+            ),
+            Self::UnknownDeviceKey => f.write_str(
+                "the replicas list an encryption key for this device that this directory does not contain. That is \
+                 normal after restoring a backup. Otherwise somebody has used a copy of the directory, and you \
+                 should revoke this device",
+            ),
+            Self::KeyReplaced { backup } => write!(
+                f,
+                "This directory already has a key for that name. It will no longer be used, and is moved to {}",
+                backup.display()
+            ),
+            Self::KeysNotSaved { reason } => {
+                write!(f, "{reason}. Reading still works, but this program saves nothing that it learns")
+            }
+            Self::RequestNotSaved { reason } => write!(
+                f,
+                "{reason}. The request is sent anyway, but is lost if this program stops before it is committed"
+            ),
+            Self::Locked { user } => {
+                write!(f, "another process is using the identity `{}`: waiting for it", escape_name(user))
+            }
+            Self::Retrying { reason } => write!(f, "{reason}; trying again"),
+            Self::QueuedMessageDropped { reason } => write!(f, "a queued message was not sent: {reason}"),
+        }
+    }
+}

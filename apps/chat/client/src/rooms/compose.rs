@@ -1,0 +1,58 @@
+//! Builds the operations that post messages.
+
+use super::mentions::mentioned_in;
+use crate::error::Error;
+use crate::session::{ChatSession, unexpected_response};
+use outvote_chat::{ChatAnswer, ChatOperation, Content, direct_name};
+use outvote_types::{Blob, BoundedVec, PublicKey};
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// The timeout for looking up mentioned users. After it, the message is sent without mentions.
+const MENTION_TIMEOUT: Duration = Duration::from_secs(6);
+
+impl ChatSession {
+    /// Builds the operation that posts `content` and notifies the users it mentions as `@NAME`.
+    pub async fn compose(&self, room: String, content: &Content) -> Result<ChatOperation, Error> {
+        self.compose_encoded(room, content, content.encode()).await
+    }
+
+    /// Like `compose`, but takes the encoded `bytes`, which may contain extra fields.
+    pub async fn compose_encoded(
+        &self,
+        room: String,
+        content: &Content,
+        bytes: Vec<u8>,
+    ) -> Result<ChatOperation, Error> {
+        let text = match content {
+            Content::Text { text, .. } | Content::Edit { text, .. } => text,
+            Content::File(file) => &file.text,
+            _ => "",
+        };
+        let mentioned = timeout(MENTION_TIMEOUT, mentioned_in(self, &room, text)).await;
+        let notify = BoundedVec::truncated(mentioned.unwrap_or_default());
+        let content = Blob::new(bytes)
+            .ok_or_else(|| Error::invalid_input("the message is too long. Send it in parts"))?;
+        Ok(ChatOperation::PostContent { room, notify, content })
+    }
+
+    /// Builds the operation that posts plain text. This also works under rules version 1, which has
+    /// no mentions.
+    pub async fn compose_text(&self, room: String, text: String) -> ChatOperation {
+        let compose = self.compose(room.clone(), &Content::text(text.clone())).await;
+        let has_mentions =
+            matches!(&compose, Ok(ChatOperation::PostContent { notify, .. }) if !notify.is_empty());
+        match compose {
+            Ok(compose) if has_mentions && self.has_rules_v2().await => compose,
+            _ => ChatOperation::Post { room, text },
+        }
+    }
+
+    /// Creates the direct message room with `person` if necessary, and returns its name.
+    pub async fn open_direct(&self, person: PublicKey) -> Result<String, Error> {
+        match self.execute(&ChatOperation::OpenDirect { person }).await?.0 {
+            ChatAnswer::DirectOpened { .. } => Ok(direct_name(&self.person().await?, &person)),
+            _ => Err(unexpected_response()),
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Joins a chat with an invitation link.
+
+use crate::e2ee::Device;
+use crate::error::{Error, ErrorKind, Remedy};
+use crate::session::{ChatSession, Sent, check_name};
+use outvote_chat::devices::OfferCode;
+use outvote_chat::{ChatOperation, Invitation, InvitationStatus};
+use outvote_client_dir::identities::Identities;
+use outvote_client_dir::{ClientDir, discovery, files};
+use outvote_crypto::KeyPair;
+use outvote_types::Digest;
+
+/// Parses an invitation link. Fails if it is incomplete, or is a link that adds a device.
+pub fn parse_link(link: &str) -> Result<Invitation, Error> {
+    Invitation::parse(link).ok_or_else(|| {
+        if OfferCode::parse(link).is_some() {
+            Error::invalid_input("this link adds a device to an existing name, and is not an invitation")
+                .with_remedy(Remedy::LinkDevice)
+        } else {
+            Error::invalid_input(
+                "this invitation link is incomplete. Copy all of it, or ask the sender for a new one",
+            )
+        }
+    })
+}
+
+/// Checks that an invitation is for the chat that this directory belongs to.
+pub fn check_same_chat(dir: &ClientDir, invitation: &Invitation) -> Result<(), Error> {
+    if dir.cluster_ids()?.contains(&invitation.cluster) {
+        return Ok(());
+    }
+    let message = format!(
+        "this invitation is for another chat than the one in {}. Each chat needs its own directory",
+        dir.path().display()
+    );
+    Err(Error::new(ErrorKind::Directory, message).with_remedy(Remedy::ChooseDirectory))
+}
+
+/// Fetches and verifies the committee file of the link's chat, and installs it in the directory.
+/// `replicas` are addresses to ask besides those in the link.
+pub async fn install_committee(dir: &ClientDir, link: &str, replicas: &[String]) -> Result<(), Error> {
+    let invitation = parse_link(link)?;
+    let replicas = [replicas, &Invitation::replicas_in(link)].concat();
+    let web_app = Invitation::web_address_in(link);
+    if replicas.is_empty() && web_app.is_none() {
+        let message =
+            "this link does not contain the chat's address. Copy the whole link, starting with http";
+        return Err(Error::invalid_input(message).with_remedy(Remedy::GiveReplicaAddress));
+    }
+    let text = discovery::fetch_committee_file(invitation.cluster, &replicas, web_app.as_deref()).await?;
+    files::create_private_folder(dir.path())?;
+    // A URL that had to be repaired may be wrong, and later links would take their secrets there.
+    if let Some(url) = web_app.filter(|url| link.contains(&format!("{url}/#"))) {
+        dir.set_web_address(&url)?;
+    }
+    Ok(dir.install_committee(&text)?)
+}
+
+impl ChatSession {
+    /// Redeems an invitation, and creates a key for the session's name if the directory has none.
+    /// `title` is the title of an encrypted room, as the link states it. Also returns the link's
+    /// status from before it was redeemed.
+    pub async fn join(
+        &self,
+        invitation: &Invitation,
+        title: Option<String>,
+    ) -> Result<(Sent, InvitationStatus), Error> {
+        check_same_chat(&self.dir, invitation)?;
+        let identities = Identities::of(&self.dir);
+        let is_new = match &self.name {
+            Some(name) => {
+                check_name(name)?;
+                identities.load_or_create(name)?.1
+            }
+            None if identities.names().is_empty() => {
+                let message = "a name is required, and it cannot be changed later";
+                return Err(Error::invalid_input(message).with_remedy(Remedy::ChooseUser));
+            }
+            None => false,
+        };
+        let (sender, status) = (self.sender()?, self.invitation_status(&invitation.ticket).await?);
+        if is_new {
+            // A newly generated key is its own user's identity, whatever the replicas claim.
+            self.require_keyring()?.record_person(&sender.key());
+        }
+        let device = Device::for_session(self).await?;
+        let sent = match self.with_deadline(device.redeem_invitation(self, invitation, &status, title)).await
+        {
+            // Delete the new key, since it is certain that no name was registered for it.
+            Err(error)
+                if is_new && error.is_rejection() && matches!(self.registered_name().await, Ok(None)) =>
+            {
+                sender.forget_identity();
+                return Err(error);
+            }
+            sent => sent?,
+        };
+        if is_new {
+            identities.set_default(sender.name())?;
+        }
+        Ok((sent, status))
+    }
+
+    /// Redeems the invitation with this key, which must be for a room that is not encrypted.
+    pub async fn join_unencrypted(&self, link: &KeyPair) -> Result<(), Error> {
+        let (name, salt) = (self.sender()?.name().into(), self.name_salt().await?);
+        let operation = ChatOperation::RedeemTicket { name, encryption_key: salt, previous: Digest::ZERO };
+        self.execute_plain(Some(link), &operation).await.map(drop)
+    }
+}

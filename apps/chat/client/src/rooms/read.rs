@@ -1,0 +1,66 @@
+//! Fetches single messages, and the latest messages of a room.
+
+use crate::e2ee::HIDDEN_CONTENT;
+use crate::error::Error;
+use crate::session::{Reader, unexpected_response};
+use outvote_chat::view::Timeline;
+use outvote_chat::{EntryView, MAX_PAGE};
+use outvote_types::Sequence;
+
+impl Reader {
+    /// Fetches the latest `limit` messages before the index `before`, with their edits and
+    /// reactions. Also returns the index of the room's next entry, and the block at which the first
+    /// page was read.
+    pub async fn latest_messages(
+        &self,
+        room: &str,
+        mut before: Option<u64>,
+        limit: u64,
+    ) -> Result<(Timeline, u64, Sequence), Error> {
+        let (mut timeline, mut newest, mut found) = (Timeline::default(), None, 0);
+        loop {
+            let (entries, next_index, sequence) = self.entries(room, (before, None), MAX_PAGE).await?;
+            let newest = *newest.get_or_insert((next_index, sequence));
+            let first = entries.first().map(|entry| entry.index);
+            found += entries.iter().filter(|entry| entry.is_message()).count() as u64;
+            entries.into_iter().for_each(|entry| timeline.take(entry));
+            match first {
+                Some(first) if first > 0 && found < limit => before = Some(first),
+                _ => return Ok((timeline, newest.0, newest.1)),
+            }
+        }
+    }
+
+    /// Fetches and decrypts one entry of a room.
+    pub async fn entry(&self, room: &str, index: u64) -> Result<EntryView, Error> {
+        let stored = self.stored_entry(room, index).await?;
+        self.decrypt(room, vec![stored]).await?.pop().ok_or_else(unexpected_response)
+    }
+
+    /// Fetches one entry of a room without decrypting it.
+    pub async fn stored_entry(&self, room: &str, index: u64) -> Result<EntryView, Error> {
+        let around = (Some(index.saturating_add(1)), index.checked_sub(1));
+        let found = self.stored_entries(room, around, 1).await?.0.pop().filter(|entry| entry.index == index);
+        found.ok_or_else(|| Error::refused(format!("the room has no message {index}")))
+    }
+
+    /// Fetches an entry and checks that it is a readable message. Replicas do not check this for
+    /// replies, edits or reactions.
+    pub async fn message(&self, room: &str, index: u64) -> Result<EntryView, Error> {
+        let entry = self.entry(room, index).await?;
+        if entry.hidden {
+            return Err(Error::refused(format!("message {index} was deleted")));
+        }
+        if entry.content == HIDDEN_CONTENT {
+            return Err(Error::invalid_input(format!(
+                "entry {index} is not a message that this device can read"
+            )));
+        }
+        if !entry.is_message() {
+            return Err(Error::invalid_input(format!(
+                "entry {index} is an edit, a reaction or a notice, not a message"
+            )));
+        }
+        Ok(entry)
+    }
+}

@@ -1,0 +1,218 @@
+//! One attempt to send a queued operation, in the form that its room requires at that moment.
+
+use crate::e2ee::{Device, KeyState};
+use crate::error::Error;
+use crate::session::{ChatSession, Sent, unexpected_response};
+use crate::store::{Attempt, QueueDir, QueuedOperation, is_direct};
+use outvote_chat::sealed::FROM_NOW_ON;
+use outvote_chat::{
+    ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, MAX_NOTIFIED, MAX_PAGE, Opens,
+};
+use outvote_types::{Blob, BoundedVec, Digest, PublicKey};
+
+impl Device {
+    /// Sends a queued operation in the form that its room currently requires.
+    pub(crate) async fn attempt(
+        &self,
+        session: &ChatSession,
+        queued: &QueuedOperation,
+    ) -> Result<Sent, Error> {
+        use ChatOperation::{Admit, CreateRoom, CreateTicket, Invite, Post, PostContent, RenameRoom};
+        let mut operation = queued.operation.clone();
+        self.resolve(&mut operation, queued.is_unresolved).await?;
+        let attempt = Attempt { after: 0, content: Digest::ZERO };
+        let room = room_of(&operation).unwrap_or_default().to_string();
+        match operation {
+            Post { ref text, .. } => {
+                let content = Content::text(text).encode();
+                return self
+                    .post(session, queued, (&room, BoundedVec::default(), &content), &operation)
+                    .await;
+            }
+            PostContent { ref notify, ref content, .. } => {
+                return self.post(session, queued, (&room, notify.clone(), content), &operation).await;
+            }
+            CreateRoom { .. } if self.keyring.is_encrypted(&room) => {
+                return self.create_room(session, &operation, &room).await;
+            }
+            Invite { .. } | Admit { .. } | CreateTicket { .. } | RenameRoom { .. } => {}
+            _ => {
+                queued.record_attempt(attempt)?;
+                return session.submit(None, &operation).await;
+            }
+        }
+        let state = match self.key_state_for_writing(session, &room).await? {
+            Some(state) => Some(self.make_usable(session, state).await?),
+            None => None,
+        };
+        queued.record_attempt(attempt)?;
+        match (operation, state) {
+            (Invite { member, .. }, Some(state)) => self.admit(session, state, member, false).await,
+            (Admit { person, .. }, Some(state)) => self.admit(session, state, person, true).await,
+            (Admit { person: member, .. }, None) => session.submit(None, &Invite { room, member }).await,
+            (RenameRoom { shown, .. }, Some(state)) => self.rename_room(session, state, shown).await,
+            (CreateTicket { key, opens: Opens::Room { first_key, uses, .. }, until, label }, state) => {
+                let Some(KeyState { seal, .. }) = state else {
+                    return session
+                        .submit(None, &CreateTicket { key, opens: Opens::room(room, uses), until, label })
+                        .await;
+                };
+                if !label.is_empty() {
+                    self.keyring.update(|data| data.labels.insert(key.to_hex(), label))?;
+                }
+                let first_key = if first_key == FROM_NOW_ON { FROM_NOW_ON } else { seal.first_key };
+                let opens = Opens::Room { room, previous: seal.id, first_key, uses };
+                session
+                    .submit(Some(&self.keys), &CreateTicket { key, opens, until, label: String::new() })
+                    .await
+            }
+            (operation, _) => session.submit(None, &operation).await,
+        }
+    }
+
+    /// Resolves a room name that was typed while the replicas were unreachable.
+    async fn resolve(&self, operation: &mut ChatOperation, is_unresolved: bool) -> Result<(), Error> {
+        let Some(room) = room_mut(operation) else { return Ok(()) };
+        // Check encrypted rooms first, because a query would reveal the title, and an unencrypted
+        // room may have the same name.
+        if is_unresolved && let Some(found) = self.find_room(room).await? {
+            *room = found;
+            return Ok(());
+        }
+        if self.keyring.read(|data| data.public.contains(room) || data.rooms.contains_key(room))
+            || is_direct(room)
+        {
+            return Ok(());
+        }
+        match self.reader.query(&ChatQuestion::Room { room: room.clone() }).await {
+            Err(error) if error.has_code("no-such-room") => {
+                *room = self.find_encrypted_room(room).await?.ok_or(error)?;
+                Ok(())
+            }
+            Err(error) if !error.is_rejection() => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// K8: encrypts a message for the room's current members and sends it, unless an earlier
+    /// attempt was committed.
+    async fn post(
+        &self,
+        session: &ChatSession,
+        queued: &QueuedOperation,
+        (room, notify, content): (&str, BoundedVec<PublicKey, MAX_NOTIFIED>, &[u8]),
+        plain: &ChatOperation,
+    ) -> Result<Sent, Error> {
+        let (queue, attempts) = (session.queue()?, queued.attempts());
+        if queued.reply.is_some() && !queue.unrejected(&attempts).is_empty() {
+            self.skip_stale_replicas(session, room).await?;
+        }
+        if let Some(sent) = self.find_committed(room, &attempts, &queue).await? {
+            return Ok(sent);
+        }
+        let record_if_rejected = |error: &Error, content: &Digest| {
+            if error.is_rejection() {
+                queue.record_rejection(content);
+            }
+        };
+        let number = |sequence| session.dir.origin().number_of(sequence).0;
+        let Some(state) = self.key_state_for_writing(session, room).await? else {
+            let (_, sequence) = self.reader.query(&ChatQuestion::Room { room: room.into() }).await?;
+            queued.record_attempt(Attempt { after: number(sequence), content: Digest::of(content) })?;
+            return session
+                .submit(None, plain)
+                .await
+                .inspect_err(|error| record_if_rejected(error, &Digest::of(content)));
+        };
+        let state = self.make_usable(session, state).await?;
+        let sealed = self.encrypt(&state, content)?;
+        let digest = Digest::of(&sealed);
+        queued.record_attempt(Attempt { after: number(state.sequence), content: digest })?;
+        let content = Blob::new(sealed).ok_or_else(unexpected_response)?;
+        let operation = ChatOperation::PostContent { room: room.into(), notify, content };
+        session.submit(None, &operation).await.inspect_err(|error| record_if_rejected(error, &digest))
+    }
+
+    /// Commits a `Join`, which changes nothing for a member, so that later queries see every
+    /// earlier block. After a restart, slow replicas could otherwise hide an attempt that was
+    /// committed.
+    async fn skip_stale_replicas(&self, session: &ChatSession, room: &str) -> Result<(), Error> {
+        if self.reader.summary(room).await?.role.is_some() {
+            session.submit(None, &ChatOperation::Join { room: room.into() }).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the entry that one of these attempts created, if any. All of the attempts must
+    /// already have an outcome.
+    async fn find_committed(
+        &self,
+        room: &str,
+        attempts: &[Attempt],
+        queue: &QueueDir,
+    ) -> Result<Option<Sent>, Error> {
+        let Some(after) = attempts.iter().map(|attempt| attempt.after).min() else { return Ok(None) };
+        let unrejected = queue.unrejected(attempts);
+        let (me, mut before) = (self.person().await?, None);
+        loop {
+            let (entries, _, sequence) = self.reader.stored_entries(room, (before, None), MAX_PAGE).await?;
+            let found =
+                entries.iter().filter(|entry| entry.key == me && entry.sequence > after).find(|entry| {
+                    // A deleted entry cannot be compared. Assume that it was this message, so that
+                    // it is not posted again.
+                    entry.hidden && unrejected.iter().any(|attempt| entry.sequence > attempt.after)
+                        || attempts.iter().any(|attempt| attempt.content == Digest::of(&entry.content))
+                });
+            if let Some(entry) = found {
+                let EntryView { index, position, time_us, .. } = *entry;
+                let answer = ChatAnswer::Posted {
+                    room: room.into(),
+                    index,
+                    sequence: entry.sequence,
+                    position,
+                    time_us,
+                };
+                let payload = entry.payloads(room).swap_remove(0);
+                return Ok(Some(Sent {
+                    answer,
+                    sequence: self.reader.block(entry.sequence).unwrap_or(sequence),
+                    payload,
+                }));
+            }
+            match entries.first() {
+                Some(first) if first.index > 0 && first.sequence > after => before = Some(first.index),
+                _ => return Ok(None),
+            }
+        }
+    }
+}
+
+/// Returns the room that an operation refers to.
+pub(crate) fn room_of(operation: &ChatOperation) -> Option<&str> {
+    match operation {
+        ChatOperation::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
+        operation => operation.room(),
+    }
+}
+
+/// Returns the room name in an operation that refers to an existing room.
+fn room_mut(operation: &mut ChatOperation) -> Option<&mut String> {
+    use ChatOperation as Op;
+    match operation {
+        Op::Join { room }
+        | Op::Leave { room }
+        | Op::Invite { room, .. }
+        | Op::Admit { room, .. }
+        | Op::Remove { room, .. }
+        | Op::Post { room, .. }
+        | Op::PostContent { room, .. }
+        | Op::PutPiece { room, .. }
+        | Op::HideMessage { room, .. }
+        | Op::SetRole { room, .. }
+        | Op::Restrict { room, .. }
+        | Op::ClaimRoom { room }
+        | Op::RenameRoom { room, .. }
+        | Op::CreateTicket { opens: Opens::Room { room, .. }, .. } => Some(room),
+        _ => None,
+    }
+}

@@ -1,0 +1,174 @@
+//! Submits operations unchanged through the user's outbox, which executes each exactly once.
+
+use super::chat_session::ChatSession;
+use super::freshness::FRESH;
+use super::responses::{complete_outcome, parse_answer, unexpected_response, upgrade_required};
+use crate::error::{Error, ErrorKind, Remedy};
+use crate::notice::Notice;
+use crate::store::QueueDir;
+use outvote_chat::sealed::Sealed;
+use outvote_chat::terminal::escape_name;
+use outvote_chat::{ChatAnswer, ChatOperation};
+use outvote_client::{OutboxEvent, Outcome};
+use outvote_client_dir::connection::settled;
+use outvote_client_dir::identities::UNSENT;
+use outvote_client_dir::sending::Sender;
+use outvote_crypto::KeyPair;
+use outvote_types::{Digest, Sequence};
+use std::path::Path;
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+/// The outcomes of earlier operations that were pending for less than this are not reported.
+const REPORT_AFTER: Duration = Duration::from_secs(2);
+
+/// A committed operation.
+#[non_exhaustive]
+pub struct Sent {
+    /// The operation's result.
+    pub answer: ChatAnswer,
+    /// The block that contains the operation.
+    pub sequence: Sequence,
+    /// The operation's bytes as they appear in the block.
+    pub payload: Vec<u8>,
+}
+
+/// Returns true for operations that the encryption layer generated. Their outcomes are not
+/// reported, because the user hears about the operation that they asked for instead.
+fn is_internal(operation: &[u8]) -> bool {
+    use ChatOperation::{Admit, PostContent, RequestKeys, RotateKey, SetEncryptionKey, ShareKeys};
+    match ChatOperation::decode(operation) {
+        Ok(PostContent { content, .. }) => Sealed::is_kind_of(&content),
+        Ok(
+            Admit { .. } | RotateKey { .. } | RequestKeys { .. } | ShareKeys { .. } | SetEncryptionKey { .. },
+        ) => true,
+        _ => false,
+    }
+}
+
+/// K8: returns a substitute for a stale encrypted message, which consumes its nonce and is always
+/// rejected. Replicas would also reject the message if a member has left since, but a lying replica
+/// could pass it on to that member.
+fn expired_substitute(operation: &[u8]) -> Option<Vec<u8>> {
+    match ChatOperation::decode(operation) {
+        Ok(ChatOperation::PostContent { room, content, .. }) if Sealed::is_kind_of(&content) => {
+            Some(ChatOperation::HideMessage { room, index: u64::MAX }.encode())
+        }
+        _ => None,
+    }
+}
+
+/// Records in the queue directory `queue` that an operation from the outbox was rejected.
+fn record_rejection(queue: &Path, operation: &[u8]) {
+    if let Ok(ChatOperation::PostContent { content, .. }) = ChatOperation::decode(operation) {
+        QueueDir(queue.into()).record_rejection(&Digest::of(&content));
+    }
+}
+
+impl ChatSession {
+    /// Returns the sender that submits requests as the current user. Fails if there is no user.
+    pub fn sender(&self) -> Result<Arc<Sender>, Error> {
+        if let Some(sender) = self.sender.get() {
+            return Ok(Arc::clone(sender));
+        }
+        // Check for a cluster first: in a directory without one, an error about a missing name
+        // would mislead.
+        self.dir.committee_path()?;
+        let identity = self.identity()?;
+        let person = self.stored_person().unwrap_or(identity.keys.public_key());
+        let (frontend, keyring, queue) =
+            (Arc::clone(&self.frontend), self.keyring()?, self.user_file(UNSENT)?);
+        let user = identity.name.clone();
+        let on_event = move |event: OutboxEvent<'_>| match event {
+            OutboxEvent::Delivered { operation, outcome, waited } if waited >= REPORT_AFTER => {
+                if matches!(outcome, Some(Outcome::Rejected(_))) {
+                    record_rejection(&queue, operation);
+                }
+                if !is_internal(operation) {
+                    let mut outcome = outcome.cloned();
+                    outcome.iter_mut().for_each(|outcome| complete_outcome(&person, operation, outcome));
+                    let names = keyring.as_ref().map(|keyring| keyring.room_names()).unwrap_or_default();
+                    frontend.outbox_outcome(operation, outcome.as_ref(), &names);
+                }
+            }
+            OutboxEvent::Locked => frontend.notice(&Notice::Locked { user: user.clone() }),
+            OutboxEvent::NotWritten(error) => {
+                frontend.notice(&Notice::RequestNotSaved { reason: error.to_string() })
+            }
+            _ => {}
+        };
+        let sender = Sender::new(&self.dir, identity, self.connection.get().cloned(), on_event)?;
+        let sender =
+            Arc::new(sender.completing(person, complete_outcome).expiring(FRESH, expired_substitute));
+        Ok(Arc::clone(self.sender.get_or_init(|| sender)))
+    }
+
+    /// Awaits a write, and fails as pending at the [frontend's
+    /// deadline](super::Frontend::write_deadline).
+    pub async fn with_deadline<T>(&self, write: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let sender = self.sender()?;
+        // Keep the write alive until the error is built, so that its queue entry stays locked.
+        let mut write = std::pin::pin!(write);
+        tokio::select! {
+            biased;
+            result = &mut write => result,
+            () = self.frontend.write_deadline() => Err(self.explain(sender.timeout_error().await.into())),
+        }
+    }
+
+    /// Submits an operation that involves no encrypted room, additionally signed by `author` if
+    /// given. Returns its result and the number of its block.
+    pub async fn execute_plain(
+        &self,
+        author: Option<&KeyPair>,
+        operation: &ChatOperation,
+    ) -> Result<(ChatAnswer, Sequence), Error> {
+        let sent = self.with_deadline(self.submit(author, operation)).await?;
+        Ok((sent.answer, sent.sequence))
+    }
+
+    /// Passes an operation to the outbox unchanged, and waits for the result without a deadline.
+    pub(crate) async fn submit(
+        &self,
+        author: Option<&KeyPair>,
+        operation: &ChatOperation,
+    ) -> Result<Sent, Error> {
+        let payload = operation.encode();
+        let finished = self.sender()?.submit_by(author, payload.clone()).await.and_then(settled);
+        let committed = match finished.map_err(Error::from) {
+            Err(error) if error.is_rejection() && self.needs_newer_rules(operation).await => {
+                return Err(upgrade_required());
+            }
+            finished => finished.map_err(|error| self.explain(error))?.1,
+        };
+        let answer = committed.answer().ok_or_else(unexpected_response)?;
+        let answer = parse_answer(answer).map_err(|error| self.explain(error))?;
+        Ok(Sent { answer, sequence: committed.sequence, payload })
+    }
+
+    /// Replaces the keys in a rejection with the names that they were resolved from, and says whose
+    /// queue holds a pending request.
+    fn explain(&self, error: Error) -> Error {
+        let Some(sender) = self.sender.get() else { return error };
+        if error.kind() == ErrorKind::Pending {
+            let (directory, user) = (self.dir.path().into(), sender.name().into());
+            return error.with_remedy(Remedy::SendQueued {
+                directory,
+                user,
+                is_default_user: self.name.is_none(),
+            });
+        }
+        let Some((code, reason)) = error.rejection() else { return error };
+        let mut names = self.resolved_names.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        names.entry(sender.key()).or_insert_with(|| sender.name().into());
+        let reason = names.iter().fold(reason.to_owned(), |reason, (key, name)| {
+            reason.replace(&format!("the key {}", key.to_hex()), &escape_name(name))
+        });
+        Error::rejected(code, &reason)
+    }
+
+    /// Returns true if the operation needs a newer rules version than the chat has.
+    async fn needs_newer_rules(&self, operation: &ChatOperation) -> bool {
+        !operation.is_of_first_rules() && operation.rules() > self.rules().await
+    }
+}

@@ -1,0 +1,21 @@
+//! The files in which a device keeps its keys, its send queue and its preferences.
+
+mod cursor;
+mod json_file;
+mod keyring;
+mod preferences;
+mod queue;
+mod replies;
+mod room_names;
+mod verified_names;
+
+pub(crate) use cursor::{EventCursor, RoomCursor};
+pub(crate) use json_file::write_json;
+pub use keyring::Keyring;
+pub(crate) use keyring::{Hex, KeyringData, OwnSecret, RoomRecord};
+pub(crate) use preferences::load_by_room;
+pub use preferences::{NotifyLevel, NotifyLevels};
+pub(crate) use queue::{Attempt, QueueDir, QueuedOperation};
+pub(crate) use replies::ReplyId;
+pub use room_names::RoomNames;
+pub(crate) use room_names::{TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged};

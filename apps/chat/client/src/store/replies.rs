@@ -1,0 +1,86 @@
+//! Records which replies have been sent, so that an event that is delivered again after a crash is
+//! not answered twice.
+//!
+//! A record is a small file in the queue directory. It is written before the reply leaves the
+//! queue, so at every moment a reply that was accepted is in the queue or has a record.
+
+use super::json_file::write_json;
+use super::queue::QueueDir;
+use crate::error::{Error, ErrorKind};
+use outvote_client_dir::files;
+use outvote_types::Digest;
+use std::fmt::Display;
+use std::path::PathBuf;
+use std::{fmt, fs};
+
+const EXTENSION: &str = ".sent";
+/// The size limit of a record, which contains one message index.
+const RECORD_BYTES_MAX: u64 = 64;
+
+/// Identifies the n-th reply of this device to one message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ReplyId {
+    /// The digest of the room's ID, which is safe in a file name.
+    room: Digest,
+    index: u64,
+    ordinal: u32,
+}
+
+impl ReplyId {
+    pub(crate) fn new(room: &str, index: u64, ordinal: u32) -> Self {
+        Self { room: Digest::of(room.as_bytes()), index, ordinal }
+    }
+
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let (room, rest) = text.split_once('-')?;
+        let (index, ordinal) = rest.split_once('-')?;
+        Some(Self {
+            room: Digest::from_hex(room)?,
+            index: index.parse().ok()?,
+            ordinal: ordinal.parse().ok()?,
+        })
+    }
+}
+
+impl Display for ReplyId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}-{}", self.room.to_hex(), self.index, self.ordinal)
+    }
+}
+
+impl QueueDir {
+    fn record_path(&self, reply: &ReplyId) -> PathBuf {
+        self.0.join(format!("{reply}{EXTENSION}"))
+    }
+
+    /// Records durably that a reply was committed as the message with this index.
+    pub(crate) fn record_reply(&self, reply: &ReplyId, index: u64) -> Result<(), Error> {
+        write_json(&self.record_path(reply), &index)
+    }
+
+    /// Returns the index of a reply that has been committed.
+    pub(crate) fn sent_reply(&self, reply: &ReplyId) -> Result<Option<u64>, Error> {
+        let path = self.record_path(reply);
+        if !files::is_there(&path)? {
+            return Ok(None);
+        }
+        let index = files::read(&path, RECORD_BYTES_MAX)?.parse().map_err(|_| {
+            let message = format!("{} is damaged. Remove it, and the reply is sent again", path.display());
+            Error::new(ErrorKind::Directory, message)
+        })?;
+        Ok(Some(index))
+    }
+
+    /// Deletes the records of replies to the messages of `room` that will not be delivered again.
+    pub(crate) fn forget_replies(&self, room: &str, is_handled: impl Fn(u64) -> bool) {
+        let room = Digest::of(room.as_bytes());
+        for file in fs::read_dir(&self.0).into_iter().flatten().flatten() {
+            let reply =
+                file.file_name().to_str().and_then(|name| ReplyId::parse(name.strip_suffix(EXTENSION)?));
+            if reply.is_some_and(|reply| reply.room == room && is_handled(reply.index)) {
+                // A record that stays behind is harmless, and the next call tries again.
+                let _ = fs::remove_file(file.path());
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! The entry point of `outvote chat`.
+
+use crate::commands::{Command, JoinRoom, prepare_join, set_up_from_link};
+use crate::context::{CommandContext, UserOptions};
+use crate::devices::{warn_after, warn_during};
+use crate::error::CommandError;
+use crate::tui::Tui;
+use clap::{Args, Subcommand};
+use outvote_chat_client::low_level::{check_same_chat, maintain_keys_once, parse_link};
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::home_folder::HomeFolder;
+use outvote_command::output::Output;
+use std::path::PathBuf;
+
+/// Reads and writes the group chat from the command line.
+#[derive(Debug, Args)]
+pub struct Chat {
+    #[command(flatten)]
+    user_options: UserOptions,
+    #[command(subcommand)]
+    command: AnyCommand,
+}
+
+// The full-screen view runs the other commands, so it is not one of them.
+#[derive(Debug, Subcommand)]
+enum AnyCommand {
+    #[command(flatten)]
+    Simple(Command),
+    Tui(Tui),
+}
+
+impl Chat {
+    /// Builds the command `outvote chat join LINK` for the given directory and user name.
+    #[must_use]
+    pub const fn join(link: String, home: PathBuf, name: Option<String>) -> Self {
+        Self {
+            user_options: UserOptions { home: Some(home), name },
+            command: AnyCommand::Simple(Command::Join(JoinRoom { room: link })),
+        }
+    }
+
+    /// Runs the parsed command and prints its result.
+    pub fn run(self, output: Output) -> Result<(), Failure> {
+        Ok(self.execute(output)?)
+    }
+
+    fn execute(self, output: Output) -> Result<(), CommandError> {
+        let (mut user_options, runtime) = (self.user_options, runtime()?);
+        if let AnyCommand::Simple(Command::Join(JoinRoom { room })) = &self.command {
+            runtime.block_on(prepare_join(&mut user_options.home, room))?;
+        }
+        let context = CommandContext::from(user_options);
+        let command = match self.command {
+            AnyCommand::Simple(command) => command,
+            AnyCommand::Tui(command) => return runtime.block_on(command.run(context)),
+        };
+        let done = match command {
+            Command::History(command) => runtime.block_on(command.run(&context, output)),
+            Command::Tail(command) => {
+                let done = runtime.block_on(warn_during(&context, command.run(&context, output)));
+                return done.map_err(|failure| failure.with_room_names(&context.room_names()));
+            }
+            Command::Import(command) => return command.run(context, output),
+            command => runtime.block_on(command.run(&context)).and_then(|told| told.print(output)),
+        };
+        let done = runtime.block_on(warn_after(&context, done));
+        if done.is_ok() && context.is_connected() {
+            runtime.block_on(maintain_keys_once(&context));
+        }
+        done.map_err(|failure| failure.with_room_names(&context.room_names()))
+    }
+}
+
+/// Fetches the committee file of the link's chat into the directory, unless it already has one.
+/// `replicas` are addresses to ask besides those in the link.
+///
+/// # Errors
+/// When the link is incomplete, or too few replicas of its chat can be reached.
+pub async fn set_up_folder(folder: &HomeFolder, link: &str, replicas: &[String]) -> Result<(), Failure> {
+    Ok(set_up_from_link(folder, link, replicas).await?)
+}
+
+/// Checks that the link is for the chat that this directory belongs to.
+///
+/// # Errors
+/// When the link is incomplete, or is for another chat.
+pub fn check_link_matches(folder: &HomeFolder, link: &str) -> Result<(), Failure> {
+    let checked = parse_link(link).and_then(|invitation| check_same_chat(&folder.dir(), &invitation));
+    Ok(checked.map_err(CommandError::from)?)
+}

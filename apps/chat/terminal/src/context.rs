@@ -1,0 +1,160 @@
+//! The chat session of a command, and the way in which it reports to the terminal.
+
+use crate::error::{CommandError, REPLACE_ROOM_HINT};
+use crate::output::CommandOutput;
+use crate::pending::{describe_outbox_outcome, describe_queue_outcome};
+use clap::Args;
+use outvote::{Committee, Home, KeyPair, Outcome};
+use outvote_chat::{ChatAnswer, ChatOperation};
+use outvote_chat_client::low_level::{ChatSession, Frontend, RoomNames};
+use outvote_chat_client::{Error, Notice};
+use outvote_client_dir::ClientDir;
+use outvote_command::home_folder::{HomeFolder, default_client_home};
+use outvote_command::output::note;
+use outvote_command::sending::with_timeout;
+use outvote_command::web_address;
+use std::ops::Deref;
+use std::path::{Path, PathBuf};
+use std::pin::Pin;
+use std::sync::{Arc, OnceLock};
+
+/// A callback for the outcome of an earlier pending request. It receives whether the request was
+/// rejected, and a description.
+pub(crate) type Listener = Arc<dyn Fn(bool, String) + Send + Sync>;
+
+/// The options that select the directory and the user. Every chat command accepts them.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct UserOptions {
+    /// A replica directory, or the directory of a demo, a test network or `outvote join`. Defaults
+    /// to `outvote-chat` if that exists and no demo is running here, and otherwise `outvote-demo`.
+    #[arg(id = "home", long, global = true, env = "OUTVOTE_HOME")]
+    pub(crate) home: Option<PathBuf>,
+    /// The name to act as, if this directory has several. Defaults to the most recently registered
+    /// name.
+    #[arg(id = "as", long = "as", value_name = "NAME", global = true)]
+    pub(crate) name: Option<String>,
+}
+
+/// Everything that a command works with. It dereferences to the user's chat session.
+pub(crate) struct CommandContext {
+    session: ChatSession,
+    pub(crate) folder: HomeFolder,
+    /// True if the user did not specify a directory.
+    is_folder_assumed: bool,
+    frontend: Arc<TerminalFrontend>,
+}
+
+impl From<UserOptions> for CommandContext {
+    fn from(UserOptions { home, name }: UserOptions) -> Self {
+        let is_folder_assumed = home.is_none();
+        let home = home.unwrap_or_else(|| default_client_home().into());
+        Self { is_folder_assumed, ..Self::new(HomeFolder { home }, name) }
+    }
+}
+
+impl Deref for CommandContext {
+    type Target = ChatSession;
+
+    fn deref(&self) -> &ChatSession {
+        &self.session
+    }
+}
+
+impl CommandContext {
+    pub(crate) fn new(folder: HomeFolder, name: Option<String>) -> Self {
+        let frontend = Arc::new(TerminalFrontend::default());
+        let session = ChatSession::new(folder.dir(), name, frontend.clone());
+        Self { session, folder, is_folder_assumed: false, frontend }
+    }
+
+    /// Returns the directory for a command that may create keys. Fails if the directory has no
+    /// committee file, or if the user may have meant another directory, so that no key is left in
+    /// the wrong place.
+    pub(crate) fn folder_for_keys(&self) -> Result<&HomeFolder, CommandError> {
+        self.folder.committee()?;
+        if self.is_folder_assumed {
+            self.folder.check_it_is_the_only_one()?;
+        }
+        Ok(&self.folder)
+    }
+
+    /// Returns the URL of the web app that links made here lead to, if one is known.
+    pub(crate) fn web_address(&self) -> Result<Option<String>, CommandError> {
+        Ok(web_address::of_folder(&self.folder)?)
+    }
+
+    /// Sends the outcomes of earlier pending requests to `listener` instead of standard error.
+    pub(crate) fn listen(&self, listener: Listener) {
+        let _ = self.frontend.listener.set(listener);
+    }
+
+    /// Submits one operation, and returns the command's output with `words` as its text.
+    pub(crate) async fn run_operation(
+        &self,
+        operation: &ChatOperation,
+        words: String,
+    ) -> Result<CommandOutput, CommandError> {
+        let (answer, sequence) = self.execute(operation).await?;
+        let mut output = CommandOutput::of(&answer, words)?;
+        output.value["sequence"] = self.folder.origin().number_of(sequence).0.into();
+        Ok(output)
+    }
+}
+
+/// Prints the session's notices to standard error, and limits how long a command waits.
+#[derive(Default)]
+struct TerminalFrontend {
+    listener: OnceLock<Listener>,
+}
+
+impl TerminalFrontend {
+    fn report(&self, is_rejected: bool, text: String) {
+        match self.listener.get() {
+            Some(listener) => listener(is_rejected, text),
+            None => note(&text),
+        }
+    }
+}
+
+impl Frontend for TerminalFrontend {
+    fn notice(&self, notice: &Notice) {
+        match notice {
+            Notice::RoomTampering { .. } => note(&format!("{notice}. {REPLACE_ROOM_HINT}")),
+            Notice::UnknownDeviceKey => note(&format!("{notice} with `outvote chat devices remove`")),
+            _ => note(&notice.to_string()),
+        }
+    }
+
+    fn outbox_outcome(&self, operation: &[u8], outcome: Option<&Outcome>, names: &RoomNames) {
+        let text = names.replace_in_text(&describe_outbox_outcome(operation, outcome));
+        self.report(matches!(outcome, Some(Outcome::Rejected(_))), text);
+    }
+
+    fn queue_outcome(&self, operation: &ChatOperation, result: Result<ChatAnswer, Error>, names: &RoomNames) {
+        let is_rejected = result.is_err();
+        let text = describe_queue_outcome(operation, result.map_err(Into::into));
+        self.report(is_rejected, names.replace_in_text(&text));
+    }
+
+    fn write_deadline(&self) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        Box::pin(async {
+            // Only the delay and its note are needed, because the session builds the error.
+            let _ = with_timeout::<()>(std::future::pending(), async {
+                CommandError::pending("timed out").into()
+            })
+            .await;
+        })
+    }
+
+    fn replica_key(&self, directory: &ClientDir, committee: &Committee) -> Option<KeyPair> {
+        replica_keys(directory.path(), committee).into_iter().next()
+    }
+}
+
+/// The consensus keys of the members whose replica directory is this directory, or is inside it.
+pub(crate) fn replica_keys(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
+    // Usually it is not a replica directory, or its keys belong to another user.
+    let homes = HomeFolder { home: folder.into() }.homes().into_iter();
+    let keys = homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus));
+    keys.filter(|own| committee.members.iter().any(|one| one.consensus_key == own.public_key())).collect()
+}

@@ -1,0 +1,28 @@
+//! Formats devices and recovery codes for messages.
+
+use outvote_chat::devices::{Chain, Known};
+use outvote_chat::terminal::escape_name;
+use outvote_types::PublicKey;
+
+/// How many hexadecimal digits of a key are displayed.
+const SHORT: usize = 8;
+
+pub(super) fn short_key(key: &PublicKey) -> String {
+    key.to_hex()[..SHORT].into()
+}
+
+pub(super) fn label(known: &Known) -> String {
+    match (known.is_code, &*known.label) {
+        (true, _) => "Recovery code".into(),
+        (false, "") if known.age == 0 => "First device".into(),
+        (false, "") => "Device".into(),
+        (false, label) => escape_name(label).into(),
+    }
+}
+
+/// Formats keys for a message. Labels can be chosen freely, so each is followed by its key's first
+/// digits.
+pub(super) fn describe_keys(chain: &Chain, keys: &[PublicKey]) -> String {
+    let one = |key| format!("{} ({})", chain.key(key).map(label).unwrap_or_default(), short_key(key));
+    keys.iter().map(one).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,32 @@
+//! The options and checks for setting up a new device.
+
+use crate::context::CommandContext;
+use crate::error::CommandError;
+use clap::Args;
+use outvote_chat::devices::MAX_DEVICE_LABEL_BYTES;
+
+/// The `--label` option of a new device.
+#[derive(Debug, Args)]
+pub(super) struct Label {
+    /// A name for this device, which everybody in the chat can see.
+    #[arg(long, value_name = "TEXT", value_parser = short_enough)]
+    pub(super) label: Option<String>,
+}
+
+fn short_enough(label: &str) -> Result<String, String> {
+    if label.len() <= MAX_DEVICE_LABEL_BYTES {
+        Ok(label.into())
+    } else {
+        Err(format!("at most {MAX_DEVICE_LABEL_BYTES} bytes"))
+    }
+}
+
+/// Fails with setup instructions if the directory has no committee file, which is the initial state
+/// of a new device.
+pub(super) fn check_folder(context: &CommandContext) -> Result<(), CommandError> {
+    let cure = "A new device must first learn where the chat is. Run `outvote join LINK --setup-only` with any invitation \
+        link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that file into a \
+        directory here, and pass the directory with --home";
+    let usual = outvote_command::home_folder::NO_COMMITTEE_HINT;
+    context.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
+}

@@ -1,0 +1,175 @@
+//! The error type of the chat's commands. It gives the chat client's errors their exit codes, and
+//! adds advice that names commands and flags.
+
+use outvote::ClientError;
+use outvote_chat::terminal::escape_name;
+use outvote_chat_client::low_level::{ErrorDetails, Remedy, RoomNames};
+use outvote_chat_client::{Error, ErrorKind};
+use outvote_client_dir::Error as DirError;
+use outvote_command::failure::{Failure, USAGE};
+use outvote_command::home_folder::HomeFolder;
+use outvote_crypto::shell::shell_word;
+use std::fmt;
+use std::fmt::Display;
+use std::path::Path;
+
+pub(crate) const REPLACE_ROOM_HINT: &str =
+    "`outvote chat go-on ROOM` creates a new room with the same members";
+
+/// The failure of a chat command.
+#[derive(Debug)]
+pub(crate) struct CommandError {
+    failure: Failure,
+    /// The code and the reason, if the replicas rejected the request.
+    rejection: Option<(String, String)>,
+}
+
+impl CommandError {
+    pub(crate) fn failed(message: impl Display) -> Self {
+        Failure::failed(message).into()
+    }
+
+    pub(crate) fn usage(message: impl Display) -> Self {
+        Failure::usage(message).into()
+    }
+
+    pub(crate) fn rejected(message: impl Display) -> Self {
+        Failure::rejected(message).into()
+    }
+
+    pub(crate) fn pending(message: impl Display) -> Self {
+        Failure::pending(message).into()
+    }
+
+    /// Creates a rejection with an error code, like those that replicas send.
+    pub(crate) fn with_code(code: &str, reason: &str) -> Self {
+        DirError::rejected(code, reason).into()
+    }
+
+    pub(crate) fn is_usage_error(&self) -> bool {
+        self.failure.code() == USAGE
+    }
+
+    pub(crate) fn is_rejection(&self) -> bool {
+        self.failure.is_rejection()
+    }
+
+    pub(crate) fn is_pending(&self) -> bool {
+        self.failure.is_pending()
+    }
+
+    pub(crate) fn has_code(&self, code: &str) -> bool {
+        self.rejection.as_ref().is_some_and(|(own, _)| own == code)
+    }
+
+    /// Returns the replicas' reason for a rejection.
+    pub(crate) fn rejection_reason(&self) -> Option<&str> {
+        self.rejection.as_ref().map(|(_, reason)| &**reason)
+    }
+
+    /// Replaces every occurrence of `old` in the message.
+    pub(crate) fn with(self, old: &str, new: &str) -> Self {
+        Self { failure: self.failure.with(old, new), ..self }
+    }
+
+    /// Replaces the IDs of encrypted rooms in the message with their local names.
+    pub(crate) fn with_room_names(self, names: &RoomNames) -> Self {
+        names.iter().fold(self, |error, (room, name)| error.with(room, &escape_name(name)))
+    }
+}
+
+impl Display for CommandError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.failure.fmt(f)
+    }
+}
+
+impl From<CommandError> for Failure {
+    fn from(error: CommandError) -> Self {
+        error.failure
+    }
+}
+
+impl From<Failure> for CommandError {
+    fn from(failure: Failure) -> Self {
+        Self { failure, rejection: None }
+    }
+}
+
+impl From<ClientError> for CommandError {
+    fn from(error: ClientError) -> Self {
+        Failure::from(error).into()
+    }
+}
+
+impl From<DirError> for CommandError {
+    fn from(error: DirError) -> Self {
+        let rejection = error.rejection().map(|(code, reason)| (code.into(), reason.into()));
+        Self { failure: error.into(), rejection }
+    }
+}
+
+impl From<Error> for CommandError {
+    fn from(error: Error) -> Self {
+        let ErrorDetails { kind, message, source, remedy, .. } = error.into();
+        let error = match (source, kind) {
+            (Some(source), _) => source.into(),
+            (None, ErrorKind::InvalidInput | ErrorKind::Directory | ErrorKind::QueueFull) => {
+                Self::usage(message)
+            }
+            (None, ErrorKind::Rejected | ErrorKind::Unsupported | ErrorKind::Tampering) => {
+                Self::rejected(message)
+            }
+            (None, ErrorKind::Pending) => Self::pending(message),
+            (None, _) => Self::failed(message),
+        };
+        let (Some(hint), message) = (remedy.and_then(hint), error.to_string()) else { return error };
+        error.with(&message, &format!("{message}. {hint}"))
+    }
+}
+
+/// Returns the command or flag that carries out a remedy.
+fn hint(remedy: Remedy) -> Option<String> {
+    let hint = match remedy {
+        Remedy::ChooseUser => "Pass the name with --as NAME",
+        Remedy::ChooseDirectory => "Choose a new one with --home DIR",
+        Remedy::JoinWithLink => {
+            "Run `outvote chat join LINK --as NAME`. A user creates a link with `outvote chat invite lobby`, and a \
+             replica's owner can run `outvote chat register NAME` in the replica directory"
+        }
+        Remedy::GiveReplicaAddress => {
+            "You can also pass a replica's address to `outvote join` with --from HOST:PORT"
+        }
+        Remedy::ReplaceRoom => REPLACE_ROOM_HINT,
+        Remedy::CheckCluster => "Run `outvote doctor` to check the cluster",
+        Remedy::LinkDevice => {
+            "To link a device, run `outvote chat devices join CODE` or `outvote chat recover`. On a new machine, \
+             first run `outvote join --setup-only` with any invitation link"
+        }
+        Remedy::NewPairingCode => "Run `outvote chat devices add` on a linked device for a new code",
+        Remedy::RemoveDevice => {
+            "`outvote chat devices` lists them, `outvote chat devices remove` removes one, and `outvote chat recover \
+             --alone` removes all others"
+        }
+        Remedy::SendQueued { directory, user, is_default_user } => {
+            return Some(queued_hint(&directory, &user, is_default_user));
+        }
+        _ => return None,
+    };
+    Some(hint.into())
+}
+
+/// Says when a user's queued requests will be sent.
+pub(crate) fn queued_hint(directory: &Path, user: &str, is_default_user: bool) -> String {
+    let mut command = "outvote chat send".to_string();
+    if directory != HomeFolder::for_clients().path() {
+        command.push_str(&format!(" --home {}", shell_word(directory)));
+    }
+    if !is_default_user {
+        command.push_str(&format!(" --as {}", shell_word(user)));
+    }
+    format!(
+        "It is saved and will be sent with your next command as {}. To send it now, run `{command}`",
+        escape_name(user)
+    )
+}

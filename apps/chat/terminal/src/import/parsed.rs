@@ -1,0 +1,30 @@
+//! The result of parsing one file.
+
+use outvote_chat::import::Message;
+
+/// How many unreadable lines are shown.
+pub(super) const EXAMPLES_MAX: usize = 10;
+
+/// The contents of one file.
+#[derive(Default)]
+pub(super) struct Parsed {
+    pub(super) messages: Vec<Message>,
+    /// The number of joins, notices and deleted messages, which are left out.
+    pub(super) events: u64,
+    /// The number of lines or messages that could not be read.
+    pub(super) unreadable: u64,
+    /// Descriptions of the first few of those.
+    pub(super) examples: Vec<String>,
+    pub(super) has_twelve_hours: bool,
+    /// Whether the messages were public where they came from. False if that is not known.
+    pub(super) is_public: bool,
+}
+
+impl Parsed {
+    pub(super) fn add_unreadable(&mut self, description: impl FnOnce() -> String) {
+        self.unreadable += 1;
+        if self.examples.len() < EXAMPLES_MAX {
+            self.examples.push(description());
+        }
+    }
+}
