@@ -7,13 +7,16 @@ use crate::error::BenchError;
 use crate::load::{connect, open_sessions, outcome, reach_all};
 use crate::measurements::median;
 use outvote::prelude::*;
-use outvote::{Answer, Blob, Operation, Outcome, Tunables};
+use outvote::{Answer, Blob, ClientError, Operation, Outcome, SubmitError, Tunables};
 use std::fmt::Display;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 /// The number of commands per request when batching by hand.
 pub(super) const HAND_BATCH: usize = 50;
+
+/// The timeout for `execute`. It is long, because the other variants retry indefinitely.
+const EXECUTE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A client, and the method with which it sends commands.
 #[derive(Clone)]
@@ -96,14 +99,21 @@ impl Caller {
     async fn send(&self, number: usize) -> Result<(), BenchError> {
         match self {
             Self::Submit(client) => {
-                let mut finished = client.submit_bytes(Post::numbered(number).to_bytes()).await?;
+                let mut finished = loop {
+                    match client.submit_bytes(Post::numbered(number).to_bytes()).await {
+                        // After a timeout, the client refuses submissions that it has not sent yet.
+                        Err(ClientError::Submit(SubmitError::WindowFull)) => {}
+                        finished => break finished?,
+                    }
+                };
                 while finished.outcome == Outcome::Pending {
                     finished = client.retry(finished.ticket).await?;
                 }
                 check_outcome(finished.outcome)
             }
             Self::Execute(client) => {
-                check_answer(&client.execute(Post::numbered(number).to_bytes()).await.map_err(failed)?.answer)
+                let execution = client.execute(Post::numbered(number).to_bytes()).timeout(EXECUTE_TIMEOUT);
+                check_answer(&execution.await.map_err(failed)?.answer)
             }
             Self::ByHand(client) => {
                 let payloads = (number..number + HAND_BATCH)
@@ -111,7 +121,12 @@ impl Caller {
                 let operations = payloads.map(|payload| Operation { author: None, query: false, payload });
                 check_outcome(outcome(client, client.start(operations.collect()), || ()).await?)
             }
-            Self::Typed(client) => client.execute(Post::numbered(number)).await.map(drop).map_err(failed),
+            Self::Typed(client) => client
+                .execute(Post::numbered(number))
+                .timeout(EXECUTE_TIMEOUT)
+                .await
+                .map(drop)
+                .map_err(failed),
         }
     }
 }

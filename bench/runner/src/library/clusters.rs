@@ -2,10 +2,15 @@
 
 use super::applications::{BytesChat, TypedChat};
 use crate::error::BenchError;
-use outvote::{Cluster, ClusterError, StateMachine as _};
+use outvote::{Cluster, ClusterError, ReplicaId, ReplicaReport, StateMachine as _};
+use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Runtime};
 
 const REPLICAS: usize = 4;
+/// How long slower replicas may take to catch up after a phase.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(120);
+/// Longer than the interval at which a replica refreshes its report.
+const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
 /// Three clusters in this process. They have their own runtime, so that thousands of calling tasks
 /// do not delay the replicas' network tasks.
@@ -31,6 +36,35 @@ impl Clusters {
         let typed =
             runtime.block_on(Cluster::start(REPLICAS, || TypedChat.into_application())).map_err(failed)?;
         Ok(Self { sending, bytes, typed, runtime })
+    }
+
+    /// Waits until all replicas have caught up. A client needs only two results, so the other two
+    /// replicas could otherwise still be working when the next variant starts.
+    pub(super) async fn settle(&self) -> Result<(), BenchError> {
+        let deadline = Instant::now() + SETTLE_TIMEOUT;
+        let is_settled = |replicas: &Vec<ReplicaReport>| {
+            replicas.windows(2).all(|pair| pair[0].executed == pair[1].executed)
+        };
+        while Instant::now() < deadline {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            if self.reports().iter().all(is_settled) {
+                return Ok(());
+            }
+        }
+        Err(BenchError::Cluster("has a replica that does not catch up. Try a less busy machine".into()))
+    }
+
+    /// Returns the number of view changes so far. They occur only if the machine is overloaded.
+    pub(super) fn view_changes(&self) -> u64 {
+        self.reports().iter().filter_map(|replicas| replicas.iter().map(|replica| replica.view).max()).sum()
+    }
+
+    /// Returns each replica's report about itself, for each cluster.
+    fn reports(&self) -> [Vec<ReplicaReport>; 3] {
+        [&self.sending, &self.bytes, &self.typed].map(|cluster| {
+            let own = |id: ReplicaId| cluster.report(id)?.replicas.get(id.index()).cloned();
+            (0..).map(ReplicaId).take(REPLICAS).filter_map(own).collect()
+        })
     }
 
     /// Stops the replicas and deletes their files. This blocks, like [`Clusters::start`].

@@ -56,7 +56,7 @@ pub fn measure<'a>(
             let name =
                 if number == 0 { "warm-up".into() } else { format!("round {number} of {}", plan.rounds) };
             let report = |line: &str| progress(&format!("{name}: {line}"));
-            rounds.push(run_round(&callers, plan, number % 2 == 1, &report).await?);
+            rounds.push(run_round(clusters, &callers, plan, number % 2 == 1, &report).await?);
         }
         rounds.remove(0);
         Ok(LibraryReport::new(plan, rounds, (load_before, load_average())))
@@ -66,6 +66,7 @@ pub fn measure<'a>(
 /// Measures each variant once. Every other round runs them in reverse, so that background work left
 /// by one variant does not always slow down the same successor.
 async fn run_round(
+    clusters: &Clusters,
     callers: &Callers,
     plan: Plan,
     is_reversed: bool,
@@ -84,7 +85,12 @@ async fn run_round(
     }
     for (name, caller, result) in variants {
         *result = caller.throughput(plan).await?;
-        progress(&format!("{name}: {result:.0} commands/s"));
+        clusters.settle().await?;
+        let warning = match clusters.view_changes() {
+            0 => String::new(),
+            count => format!(" (the machine is overloaded: {count} view changes so far)"),
+        };
+        progress(&format!("{name}: {result:.0} commands/s{warning}"));
     }
     (round.submit_p50_ms, round.execute_p50_ms) = callers.latencies(plan).await?;
     progress(&format!(
