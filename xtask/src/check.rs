@@ -1,5 +1,6 @@
 //! Parses the `cargo xtask` command line and runs the chosen command.
 
+use crate::api;
 use crate::bugs::{self, Selection};
 use crate::fault_book::with_prefix;
 use crate::faults::{Shown, print_faults};
@@ -10,6 +11,7 @@ use crate::history;
 use crate::nightly;
 use crate::peers::peers;
 use crate::proof;
+use crate::report::Report;
 use crate::results::Results;
 use crate::rooms;
 use crate::schedules;
@@ -25,6 +27,8 @@ cargo xtask check --quick      for every day: all that only reads the tree, clip
                                since main those tests that end within three minutes
 cargo xtask check --only STEP  one step of it
 cargo xtask check --list       the steps
+cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
+cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
 cargo xtask bugs               every planted mistake, and what catches it
 cargo xtask bugs --quick       those that the gate tries
 cargo xtask bugs --only BUG    one of them
@@ -55,6 +59,10 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["check"] => run(&Tree::own(), None, &mut io::stdout().lock()),
         ["check", "--quick"] => quick(&Tree::own(), &mut io::stdout().lock()),
         ["check", "--only", step] => run(&Tree::own(), Some(step), &mut io::stdout().lock()),
+        ["api", "--list", directory @ ..] if directory.len() < 2 => {
+            api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
+        }
+        ["api", "--check", directory] => timed("api", || api::check(&Tree::own(), directory.as_ref())),
         ["bugs"] => plant(Selection::All, &mut io::stdout().lock()),
         ["bugs", "--quick"] => plant(Selection::Quick, &mut io::stdout().lock()),
         ["bugs", "--only", bug] => plant(Selection::One(bug), &mut io::stdout().lock()),
@@ -98,6 +106,13 @@ fn help(out: &mut impl Write) -> io::Result<()> {
     nightly::ALL
         .iter()
         .try_for_each(|command| writeln!(out, "cargo xtask {:<18} {}", command.name, command.about))
+}
+
+/// Runs one check and prints its result like a CI step.
+fn timed(name: &str, check: impl FnOnce() -> Report) -> io::Result<bool> {
+    let (start, report) = (Instant::now(), check());
+    print(&mut io::stdout().lock(), name, &report, start.elapsed().as_secs_f64())?;
+    Ok(report.is_good())
 }
 
 fn plant(selection: Selection<'_>, out: &mut impl Write) -> io::Result<bool> {

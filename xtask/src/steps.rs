@@ -16,6 +16,7 @@ mod scenarios;
 pub mod tests;
 pub mod tidy;
 
+use crate::api;
 use crate::proof;
 use crate::quick;
 use crate::report::Report;
@@ -75,6 +76,7 @@ pub(crate) const ALL: &[Step] = &[
         &["build"],
     ),
     working("docs", "documentation of everything: warnings are errors, examples run", docs::run, &["clippy"]),
+    working("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
     working("mistakes", "planted mistakes that are caught within seconds", mistakes::run, &["clippy"]),
     // Its replicas and pages keep real time. Beside compilers they stand still for seconds, and
     // then rightly replace leaders and call machines away.
@@ -82,7 +84,7 @@ pub(crate) const ALL: &[Step] = &[
         "browser",
         "the page in a real browser, at the real program",
         page::tests,
-        &["page", "tests", "docs", "mistakes"],
+        &["page", "tests", "api", "mistakes"],
     ),
     working("measuring", "tests that measure, with nothing beside them", tests::measuring, &["browser"]),
 ];

@@ -2,6 +2,7 @@
 //! second to build.
 
 mod absences;
+mod api;
 mod bugs;
 mod dependencies;
 mod fault_book;

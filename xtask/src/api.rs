@@ -1,0 +1,73 @@
+//! Checks that programs written for a release still compile, and that new types can grow.
+//!
+//! [`list`] turns rustdoc's JSON into a listing with one fact per line, such as a function's
+//! signature or the variants of an exhaustive enum. `xtask/released-api/` holds the listing of
+//! each release, and [`compare`] requires that each of its lines still holds.
+
+mod compare;
+mod index;
+mod listing;
+mod signature;
+
+pub use compare::compare;
+pub use index::Index;
+pub use listing::list;
+
+use crate::process::{cargo, run_behind};
+use crate::report::Report;
+use crate::tree::Tree;
+use std::fs;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+/// The compatibility promise covers everything that is reachable from these crates.
+const PROMISED_CRATES: &[&str] = &["outvote", "outvote_sdk", "outvote_operator", "outvote_chat_client"];
+/// It also covers these items of internal crates, because released documents name them.
+const PROMISED_ITEMS: &[&str] =
+    &["outvote_chat::Chat", "outvote_chat::routes", "outvote_chat::devices::Chain", "outvote_client::Outbox"];
+/// The directory with the listing of each release.
+const LISTINGS: &str = "xtask/released-api/";
+const RUSTDOC_JSON: &str = "xtask/scripts/rustdoc-json";
+
+/// The CI step.
+pub(crate) fn run(tree: &Tree) -> Report {
+    document(tree).map_or_else(Report::one_failed, |directory| check(tree, &directory))
+}
+
+/// Compares the API in `directory`, which holds rustdoc's JSON files, with every release.
+pub(crate) fn check(tree: &Tree, directory: &Path) -> Report {
+    let current = match Index::read(directory) {
+        Ok(index) => list(&index, PROMISED_CRATES, PROMISED_ITEMS),
+        Err(error) => return Report::one_failed(error),
+    };
+    let paths = tree.files().into_iter().filter(|path| path.starts_with(LISTINGS) && path.ends_with(".txt"));
+    let releases: Vec<String> = paths.filter_map(|path| tree.read(&path)).collect();
+    if releases.is_empty() {
+        return Report::one_failed(format!("{LISTINGS} contains no listing of a released API"));
+    }
+    let mut report = Report::default();
+    report.check(compare(&releases, &current));
+    report
+}
+
+/// Prints the listing of the API in `directory`, or else of the working tree.
+pub(crate) fn print(tree: &Tree, directory: Option<&str>, out: &mut impl Write) -> io::Result<()> {
+    let directory = directory.map_or_else(|| document(tree), |directory| Ok(directory.into()));
+    let index = directory.and_then(|directory| Index::read(&directory)).map_err(io::Error::other)?;
+    out.write_all(list(&index, PROMISED_CRATES, PROMISED_ITEMS).as_bytes())
+}
+
+/// Writes rustdoc's JSON for every library, and returns the directory that holds it.
+fn document(tree: &Tree) -> Result<PathBuf, String> {
+    let directory = tree.target().join("doc");
+    // Cargo does not know the JSON files, so it would neither remove nor refresh them.
+    let _ = fs::remove_dir_all(&directory);
+    let rustdoc = tree.path(RUSTDOC_JSON);
+    // Selecting the whole workspace reuses the dependencies that the other steps have checked.
+    let arguments = ["doc", "--quiet", "--workspace", "--lib", "--no-deps", "--release"];
+    match run_behind(tree.root(), &cargo(), &arguments, &[("RUSTDOC", &rustdoc.to_string_lossy())]) {
+        Ok(finished) if finished.success => Ok(directory),
+        Ok(finished) => Err(format!("rustdoc could not write JSON\n{}", finished.tail())),
+        Err(error) => Err(format!("cannot start cargo doc: {error}")),
+    }
+}
