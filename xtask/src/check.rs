@@ -9,6 +9,7 @@ use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
 use crate::history;
 use crate::nightly;
+use crate::packages;
 use crate::peers::peers;
 use crate::proof;
 use crate::report::Report;
@@ -22,34 +23,36 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 use std::time::Instant;
 
-const HELP: &str = "cargo xtask check              the whole gate, as CI runs it
-cargo xtask check --quick      for every day: all that only reads the tree, clippy, and of the crates that changed
-                               since main those tests that end within three minutes
-cargo xtask check --only STEP  one step of it
-cargo xtask check --list       the steps
+const HELP: &str = "cargo xtask check              run all CI checks
+cargo xtask check --quick      run the source checks, clippy, and up to three minutes of tests of the crates
+                               that changed since main
+cargo xtask check --only STEP  run one step
+cargo xtask check --list       list the steps
 cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
 cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
-cargo xtask bugs               every planted mistake, and what catches it
-cargo xtask bugs --quick       those that the gate tries
-cargo xtask bugs --only BUG    one of them
-cargo xtask proof [MISTAKE]    how each mistake of testing/proof/epoch.model breaks safety, step by step
-cargo xtask torture            real processes under every fault that this host can make:
+cargo xtask packages [DIR]     build every package, and test the project in DIR (default: examples/tutorial)
+                               outside the checkout, against the packages and against a git URL
+cargo xtask bugs               enable each injected bug in turn, and show which test detects it
+cargo xtask bugs --quick       try only the bugs that CI tries
+cargo xtask bugs --only BUG    try one bug
+cargo xtask proof [BUG]        show, step by step, how each bug in testing/proof/epoch.model breaks safety
+cargo xtask torture            run real replicas under every fault that this host can inject:
                                [--mode federated] [--minutes M] [--replicas N] [--only ROW] [--seed S] [--list]
-cargo xtask bench peers        what a user would pick instead, beside ours and in one run, into docs/reference/benchmarks.md:
+cargo xtask bench peers        compare Outvote with other systems, and update docs/reference/benchmarks.md:
                                [--ladder | --reads | --all | --only SYSTEM,...] [--rounds N] [--seconds S] [--warm-up S]
                                [--quick] [--output text|json]
-cargo xtask bench growth       how it grows: members, payload, batch, clients, history, a replica that comes back;
-                               real processes, into docs/reference/benchmarks.md:
+cargo xtask bench growth       measure the effect of cluster size, payload, batch size, clients, history and
+                               catching up, and update docs/reference/benchmarks.md:
                                [--quick] [--only SERIES,...] [--seconds S] [--operations N] [--missed S] [--rate N]
-cargo xtask bench history      the time of `chat show` and the memory of `chat history` in long rooms:
+cargo xtask bench history      measure the time of `chat show` and the memory of `chat history` in long rooms:
                                [--messages N] [--port PORT] [--program PATH]
-cargo xtask faults             each fault of testing/faults.md: which tests play it, and what came of them
-cargo xtask faults --open      those that have no test yet, or not for all of it
-cargo xtask faults --settle    empties the state of rows that are open and have a test by now
-cargo xtask faults --row F-N01 one of them, with what is expected
-cargo xtask schedules          the orders in which threads may take turns: [--count N] [--seed S] [--only TEST]
-cargo xtask rooms [SEEDS]      a search over sealed rooms with lying replicas, and once without each of their rules
-cargo xtask fuzz               every target under a fuzzer: [--executions N | --minutes M] [--only TARGET]";
+cargo xtask faults             list each fault in testing/faults.md with its tests and their last results
+cargo xtask faults --open      list the faults that have no test, or only a partial one
+cargo xtask faults --settle    clear the open status of the faults that now have a test
+cargo xtask faults --row F-N01 show one fault and its required outcome
+cargo xtask schedules          test random thread interleavings: [--count N] [--seed S] [--only TEST]
+cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and again with each rule disabled
+cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.
 #[must_use]
@@ -63,6 +66,10 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
             api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
         }
         ["api", "--check", directory] => timed("api", || api::check(&Tree::own(), directory.as_ref())),
+        ["packages", project @ ..] if project.len() < 2 => {
+            let project = project.first().unwrap_or(&"examples/tutorial");
+            packages::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
+        }
         ["bugs"] => plant(Selection::All, &mut io::stdout().lock()),
         ["bugs", "--quick"] => plant(Selection::Quick, &mut io::stdout().lock()),
         ["bugs", "--only", bug] => plant(Selection::One(bug), &mut io::stdout().lock()),
@@ -85,16 +92,16 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         [] | ["help" | "--help" | "-h"] => help(&mut io::stdout().lock()).map(|()| true),
         other => match nightly::ALL.iter().find(|command| other.first() == Some(&command.name)) {
             Some(command) => nightly::run(&Tree::own(), command, &other[1..]),
-            None => writeln!(io::stderr(), "unknown: {}\n\n{HELP}", other.join(" ")).map(|()| false),
+            None => writeln!(io::stderr(), "unknown command: {}\n\n{HELP}", other.join(" ")).map(|()| false),
         },
     };
     match outcome {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
-        // Whoever reads no further need not hear why.
+        // The reader of the output, such as `head`, has exited.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::FAILURE,
         Err(error) => {
-            // Where nobody can be told, the exit code says it.
+            // If stderr is closed, the exit code still reports the failure.
             let _ = writeln!(io::stderr(), "cargo xtask {}: {error}", words.join(" "));
             ExitCode::FAILURE
         }

@@ -21,6 +21,7 @@ mod layers;
 mod libtest;
 mod metadata;
 mod nightly;
+pub mod packages;
 mod peers;
 mod process;
 mod programs;

@@ -17,6 +17,7 @@ pub mod tests;
 pub mod tidy;
 
 use crate::api;
+use crate::packages;
 use crate::proof;
 use crate::quick;
 use crate::report::Report;
@@ -65,6 +66,12 @@ pub(crate) const ALL: &[Step] = &[
     reading("glossary", "each word of docs/reference/glossary.md is in the code", glossary::run),
     reading("tidy", "lengths, widths, leftovers, links, names, dates, decisions", tidy::run),
     working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
+    working(
+        "packages",
+        "every published crate can be packaged, and is complete",
+        packages::check,
+        &["licences"],
+    ),
     working("proof", "Z3 proves agreement for every size, and each mistake breaks it", proof::run, &[]),
     working("build", "the binary and every test program", tests::build, &[]),
     working("page", "the page: types, lint, freshness of its build, tests of its parts", page::run, &[]),

@@ -95,7 +95,8 @@ fn is_rust_in(name: &str, tops: &[&str], part: &str) -> bool {
         && parts.skip(1).find(|directory| TARGET_DIRECTORIES.contains(directory)) == Some(part)
 }
 
-fn walk(root: &Path, folder: &Path, found: &mut Vec<String>) {
+/// Adds the path of every file below `folder` to `found`, relative to `root`.
+pub(crate) fn walk(root: &Path, folder: &Path, found: &mut Vec<String>) {
     let Ok(entries) = fs::read_dir(folder) else { return };
     for entry in entries.flatten() {
         let path = entry.path();

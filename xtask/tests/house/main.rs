@@ -11,6 +11,7 @@ mod gate;
 mod glossary;
 mod layers;
 mod libtest;
+mod packages;
 mod programs;
 mod purity;
 mod results;
