@@ -148,6 +148,8 @@ impl NodeHandle {
 
     /// The open membership changes and the announced addresses, with their signatures.
     #[must_use]
+    // Only the chat's routes need this, and its types are not part of the public API.
+    #[doc(hidden)]
     pub fn signed_changes(&self) -> Tidings {
         self.state.changes.known().tidings(Epoch(u64::MAX))
     }
