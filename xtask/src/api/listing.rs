@@ -14,8 +14,8 @@ const AUTO_TRAITS: &[&str] = &["Send", "Sync", "Unpin", "UnwindSafe", "RefUnwind
 const UNSTABLE_TRAITS: &[&str] = &["StructuralPartialEq", "TrivialClone"];
 const HIDDEN: &str = "#[doc(hidden)]";
 
-/// Lists everything that is reachable from `crates`, and the `items` with their own members. A crate
-/// or item that does not exist contributes no lines, because an earlier release may lack it.
+/// Lists everything that is reachable from `crates`, and the `items` with their own members. A
+/// missing crate or item contributes no lines, because an earlier release may lack it.
 #[must_use]
 pub fn list(index: &Index, crates: &[&str], items: &[&str]) -> String {
     let mentioned = Mentioned::default();
