@@ -83,8 +83,8 @@ impl Display for Notice {
         match self {
             Self::RoomTampering { room, reason } => write!(f, "{}: {reason}", escape_name(room)),
             Self::FalseNames => f.write_str(
-                "warning: the replicas lie about names: they contradict the member list of an encrypted room. The \
-                 verified names are shown instead. Tell the people who run the replicas",
+                "warning: the replicas are lying about names: they contradict the member list of an encrypted room. \
+                 The verified names are shown instead. Tell the people who run the replicas",
             ),
             Self::MissingKeys { count } => write!(
                 f,

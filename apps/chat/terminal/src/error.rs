@@ -14,7 +14,7 @@ use std::fmt::Display;
 use std::path::Path;
 
 pub(crate) const REPLACE_ROOM_HINT: &str =
-    "`outvote chat go-on ROOM` creates a new room with the same members";
+    "To create a new room with the same members, run `outvote chat recreate ROOM`";
 
 /// The failure of a chat command.
 #[derive(Debug)]
@@ -148,8 +148,8 @@ fn hint(remedy: Remedy) -> Option<String> {
         }
         Remedy::NewPairingCode => "Run `outvote chat devices add` on a linked device for a new code",
         Remedy::RemoveDevice => {
-            "`outvote chat devices` lists them, `outvote chat devices remove` removes one, and `outvote chat recover \
-             --alone` removes all others"
+            "List them with `outvote chat devices`. Remove one with `outvote chat devices remove`, or all others \
+             with `outvote chat recover --alone`"
         }
         Remedy::SendQueued { directory, user, is_default_user } => {
             return Some(queued_hint(&directory, &user, is_default_user));

@@ -17,10 +17,10 @@ pub(crate) fn describe_outbox_outcome(operation: &[u8], outcome: Option<&Outcome
             sent(&what, committed.answer().and_then(|answer| ChatAnswer::parse(answer).ok()))
         }
         Some(Outcome::Rejected(why)) => {
-            format!("{what} had waited and was rejected ({}): {}", why.code, escape(&why.reason))
+            format!("{what} was pending and has been rejected ({}): {}", why.code, escape(&why.reason))
         }
         _ => format!(
-            "{what} was dealt with earlier, and too few replicas still say how: see `outvote chat history`"
+            "{what} was processed earlier, but its result is no longer available. Check `outvote chat history`"
         ),
     }
 }
@@ -34,9 +34,9 @@ pub(crate) fn describe_queue_outcome(
     match outcome {
         Ok(answer) => sent(&what, Some(answer)),
         Err(failure) if failure.rejection_reason().is_some() => {
-            format!("{what} had waited and was {}", escape(&failure.to_string()))
+            format!("{what} was pending and has been {}", escape(&failure.to_string()))
         }
-        Err(failure) => format!("{what} had waited and is not sent: {}", escape(&failure.to_string())),
+        Err(failure) => format!("{what} was pending and could not be sent: {}", escape(&failure.to_string())),
     }
 }
 
@@ -44,11 +44,11 @@ fn sent(what: &str, answer: Option<ChatAnswer>) -> String {
     match answer {
         Some(ChatAnswer::Posted { room, index, .. }) => {
             format!(
-                "{what} had waited and is sent now: message {index} (its receipt: {})",
+                "{what} was pending and has now been sent: message {index} (its receipt: {})",
                 receipt_command(&room, index)
             )
         }
-        _ => format!("{what} had waited and is sent now"),
+        _ => format!("{what} was pending and has now been sent"),
     }
 }
 
@@ -60,25 +60,25 @@ fn what(operation: &[u8]) -> String {
         Ok(ChatOperation::PostContent { room, content, .. }) => match Content::read(&content) {
             Some(Content::Text { text, .. }) => format!("{} in {}", beginning(&text), escape_name(&room)),
             Some(Content::File(file)) => format!("{} in {}", escape(&file.name), escape_name(&room)),
-            _ => format!("what you wrote in {}", escape_name(&room)),
+            _ => format!("your message in {}", escape_name(&room)),
         },
         Ok(ChatOperation::Register { name }) => format!("the name {}", escape_name(&name)),
         Ok(ChatOperation::CreateRoom { room, .. }) => format!("the room {}", escape_name(&room)),
-        Ok(ChatOperation::Join { room }) => format!("your joining {}", escape_name(&room)),
-        Ok(ChatOperation::Leave { room }) => format!("your leaving {}", escape_name(&room)),
+        Ok(ChatOperation::Join { room }) => format!("your request to join {}", escape_name(&room)),
+        Ok(ChatOperation::Leave { room }) => format!("your request to leave {}", escape_name(&room)),
         Ok(ChatOperation::Invite { room, .. } | ChatOperation::Admit { room, .. }) => {
             format!("your invitation to {}", escape_name(&room))
         }
         Ok(ChatOperation::Remove { room, .. }) => {
-            format!("your removing somebody from {}", escape_name(&room))
+            format!("your request to remove a member from {}", escape_name(&room))
         }
         Ok(ChatOperation::CreateTicket { opens: Opens::Room { room, .. }, .. }) => {
             format!("your invitation link to {}", escape_name(&room))
         }
-        Ok(ChatOperation::RedeemTicket { .. }) => "your coming in by an invitation".into(),
-        Ok(ChatOperation::Revoke { .. }) => "the end of an invitation link".into(),
-        Ok(ChatOperation::SetDevices { .. }) => "the change of your devices".into(),
-        _ => "something that you did".into(),
+        Ok(ChatOperation::RedeemTicket { .. }) => "your request to join with an invitation".into(),
+        Ok(ChatOperation::Revoke { .. }) => "your request to revoke an invitation link".into(),
+        Ok(ChatOperation::SetDevices { .. }) => "your change to your devices".into(),
+        _ => "an earlier request".into(),
     }
 }
 

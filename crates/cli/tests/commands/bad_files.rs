@@ -81,7 +81,7 @@ fn a_damaged_import_is_named_with_the_cure_and_nothing_is_written_over() {
         for bad in misspelt(whole) {
             fs::write(&path, &bad).unwrap();
             set_mode(&path, 0o600);
-            assert_says(&import(), 2, &[name, "from a copy"]);
+            assert_says(&import(), 2, &[name, "from a backup"]);
             assert!(fs::read(&path).unwrap() == bad, "it is left as it was");
         }
         make_enormous(&path);

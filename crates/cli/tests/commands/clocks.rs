@@ -96,5 +96,5 @@ fn dates_that_run_ahead_are_explained() {
     says(&stage, "doctor", &["note  dates: new messages are dated 20", agree]);
     running[0].says(&["WARN", "a timestamp in the future"]);
     let history = stage.done_at_last(&["chat", "history", "lobby", "--home", "net"]).err;
-    assert!(history.contains("the dates run ahead of the clocks"), "{history}");
+    assert!(history.contains("some messages are dated in the future"), "{history}");
 }

@@ -158,5 +158,5 @@ fn a_released_chat_shuts_its_door_and_cuts_nobody_off() {
         assert!(holds(&serde_json::from_str::<Value>(&now).unwrap(), &before), "{room}");
         chat(&stage, "net", &["send", room, "still here", "--as", name]);
     }
-    assert!(chat(&stage, "net", &["join", &link, "--as", "ben"]).contains("its machine's owner"));
+    assert!(chat(&stage, "net", &["join", &link, "--as", "ben"]).contains("the operator of a replica"));
 }

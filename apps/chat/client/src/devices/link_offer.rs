@@ -15,12 +15,12 @@ use tokio::time::{sleep, timeout};
 /// How long each device waits for the other.
 pub(crate) const LINK_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-const OLDER_PROGRAM: &str = "the new device runs an older version of Outvote, which cannot be linked safely, so it was \
-    not added. Upgrade it (for a browser, the replica that serves its web app) and try again. If it is up to date, the \
-    replicas have changed its answer";
+const OLDER_PROGRAM: &str = "the new device runs an older version of Outvote, which cannot be linked safely, so it \
+    was not added. Upgrade it (for a browser, the replica that serves its web app) and try again. If it is up to \
+    date, the replicas have tampered with its response";
 
-const FORGED: &str = "the answer was forged or changed on its way, so no device was added. Either somebody else has \
-    seen the code, or too many replicas are lying. Try again with a new code";
+const FORGED: &str = "the new device's response was forged or modified, so no device was added. Either somebody \
+    else has seen the code, or too many replicas are lying. Try again with a new code";
 
 /// An offer to link one new device to the user, which is valid for ten minutes.
 pub struct LinkOffer {

@@ -133,7 +133,7 @@ impl ChatSession {
         };
         if !key.to_hex().starts_with(tag) {
             return Err(Error::invalid_input(format!(
-                "{text} is somebody else: copy the name as it is shown"
+                "{text} does not match that user's key. Copy the name exactly as it is shown"
             )));
         }
         self.resolved_names.lock().unwrap_or_else(PoisonError::into_inner).insert(key, name.clone());
@@ -166,8 +166,8 @@ impl ChatSession {
                     return Err(Error::new(
                         ErrorKind::Tampering,
                         format!(
-                            "the replicas lie: when asked for {}, they named somebody else. Nothing was sent. Tell the people who \
-                         run the replicas",
+                            "the replicas are lying: a lookup of {} returned a different user. Nothing was sent. \
+                             Tell the people who run the replicas",
                             escape_name(&name)
                         ),
                     ));

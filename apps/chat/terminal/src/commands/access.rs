@@ -97,9 +97,9 @@ pub(super) async fn explain_refusal(
         return CommandError::with_code("not-allowed", &advice);
     }
     let otherwise = if context.is_encrypted(room) {
-        format!("continue in a new room with `outvote chat go-on {room_word} --without {name_word}`")
+        format!("continue in a new room with `outvote chat recreate {room_word} --without {name_word}`")
     } else {
-        "open a new room with `outvote chat create`".into()
+        "create a new room with `outvote chat create`".into()
     };
     let reason = format!(
         "{name} is also an owner of {}, and owners cannot remove, ban, mute or demote each other. Ask {name} to leave or to step \

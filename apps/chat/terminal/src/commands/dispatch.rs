@@ -102,7 +102,7 @@ impl Command {
             Self::Notify(command) => Box::pin(command.run(context)),
             Self::Export(command) => Box::pin(command.run(context)),
             Self::History(_) | Self::Tail(_) | Self::Import(_) => Box::pin(async {
-                Err(CommandError::usage("this shows more than one answer: run it by itself"))
+                Err(CommandError::usage("this command cannot be used here. Run it from the shell instead"))
             }),
         }
     }

@@ -43,7 +43,7 @@ impl Export {
         if folder.exists() {
             let shown = folder.display();
             return Err(CommandError::usage(format!(
-                "{shown} is there already: name another folder with -o"
+                "{shown} already exists. Choose another directory with -o"
             )));
         }
         let (answer, _) = reader.query(&ChatQuestion::Room { room: room.clone() }).await?;
@@ -89,7 +89,7 @@ impl Export {
         json.finish()?;
         if earlier > 0 {
             let earlier = counted(earlier, "message");
-            note(&format!("{earlier} without a receipt here: the committee before this one agreed on them"));
+            note(&format!("{earlier} exported without a receipt, because an earlier cluster committed them"));
         }
         let value = json!({"folder": folder.to_string_lossy(), "messages": count, "receipts": receipts});
         Ok(CommandOutput::new(value, format!("{} in {}", counted(count, "message"), folder.display())))
@@ -112,7 +112,7 @@ async fn save_attachment(
             write(&folder.join("files").join(&digest), &bytes)?;
             value["file"]["file"] = digest.into();
         }
-        Err(why) => note(&format!("the file of message {} is left out: {why}", message.index)),
+        Err(why) => note(&format!("the attachment of message {} was not exported: {why}", message.index)),
     }
     Ok(())
 }

@@ -38,7 +38,7 @@ impl Fetch {
         let entry = reader.entry(&room, message).await?;
         let Some(Content::File(file)) = Content::read(&entry.content).filter(|_| !entry.hidden) else {
             return Err(CommandError::usage(format!(
-                "message {message} brings no file: `outvote chat history` shows which do"
+                "message {message} has no attachment. Run `outvote chat history` to see which messages have one"
             )));
         };
         let bytes = reader.download(&room, &entry, &file).await?;
@@ -49,7 +49,7 @@ impl Fetch {
             json!({"path": path.to_string_lossy(), "size": bytes.len(), "file": Digest::of(&bytes).to_hex()});
         Ok(CommandOutput::new(
             value,
-            format!("{} by {} is in {shown}", escape_name(&file.name), escape_name(&entry.author)),
+            format!("saved {} from {} as {shown}", escape_name(&file.name), escape_name(&entry.author)),
         ))
     }
 }

@@ -17,14 +17,14 @@ use std::path::Path;
 fn read(path: &Path) -> Result<Vec<u8>, CommandError> {
     let (shown, most) = (path.display(), u64::from(MAX_FILE_BYTES));
     let cannot =
-        |error: io::Error| CommandError::usage(format!("cannot read {shown}: {error}: check the path"));
+        |error: io::Error| CommandError::usage(format!("cannot read {shown}: {error}. Check the path"));
     let mut bytes = Vec::new();
     File::open(path).and_then(|file| file.take(most + 1).read_to_end(&mut bytes)).map_err(cannot)?;
     match bytes.len() as u64 {
         0 => Err(CommandError::usage(format!("{shown} is empty, so there is nothing to send"))),
         length if length > most => Err(CommandError::usage(format!(
-            "{shown} is larger than 1 MiB, and a chat takes no more: make it smaller first (a picture with `magick {shown} -resize \
-             1600x1600 small.jpg`)"
+            "{shown} is larger than 1 MiB, which is the limit for attachments. Make it smaller first (for a \
+             picture, try `magick {shown} -resize 1600x1600 small.jpg`)"
         ))),
         _ => Ok(bytes),
     }
@@ -61,15 +61,16 @@ pub(super) fn prepare(
 /// that the user can reconsider. A script gets a warning and continues.
 fn warn(path: &Path) -> Result<(), CommandError> {
     let what = format!(
-        "{} may tell the place where it was taken, and this program cannot take that out",
+        "{} may contain the location where it was taken, which this program cannot remove",
         path.display()
     );
     if !io::stdin().is_terminal() {
-        note(&format!("{what}: it goes as it is"));
+        note(&format!("{what}. It is sent unchanged"));
         return Ok(());
     }
     Err(CommandError::usage(format!(
-        "{what}, so it was not sent. Make a JPEG of it (`magick {} photo.jpg`), or send it as it is with `outvote chat send ROOM --original PATH`",
+        "{what}, so it was not sent. Convert it to JPEG (`magick {} photo.jpg`), or send it unchanged with `outvote \
+         chat send ROOM --original PATH`",
         shell_word(path)
     )))
 }

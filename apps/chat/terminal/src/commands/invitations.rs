@@ -92,7 +92,7 @@ impl Invite {
         let Some(person) = &self.person else { return self.make_link(context).await };
         let (member, room) =
             (context.resolve_recipient(person).await?, context.resolve_room(&self.room).await?);
-        let words = format!("{} may enter {}", escape_name(person), escape_name(&room));
+        let words = format!("invited {} to {}", escape_name(person), escape_name(&room));
         // The extra fields that an encrypted room needs are filled in when the operation is sent.
         let operation = match self.history {
             true => {
@@ -109,8 +109,12 @@ impl Invite {
             Some(page) => page,
             None => context.web_address()?.unwrap_or_else(|| web_address::DEFAULT_URL.into()),
         };
-        let keys =
-            KeyPair::generate().map_err(|error| CommandError::failed(format!("no random bytes: {error}")))?;
+        let keys = KeyPair::generate().map_err(|error| {
+            CommandError::failed(format!(
+                "the operating system's random number \
+                generator failed: {error}"
+            ))
+        })?;
         let (room, key) = (context.resolve_room(&self.room).await?, keys.public_key());
         let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = WallTime(u64::try_from(until.as_micros()).unwrap_or(u64::MAX));
@@ -129,13 +133,14 @@ impl Invite {
         }
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
         let left = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
-        let words = format!("{link}\nlets {people} into {}, for {left}", escape_name(&room));
+        let words =
+            format!("{link}\nThis link admits {people} to {} and expires in {left}", escape_name(&room));
         let operation = ChatOperation::CreateTicket { key, opens, until, label: self.label };
         match context.run_operation(&operation, words).await {
             // The request will be sent later, so print the link now: its secret is not stored
             // anywhere else.
             Err(failure) if failure.is_pending() => {
-                let words = format!("{link}\nworks once that is sent");
+                let words = format!("{link}\nThis link works once the pending request is committed");
                 Ok(CommandOutput {
                     failure: Some(failure),
                     ..CommandOutput::new(json!({"link": link}), words)
@@ -169,7 +174,8 @@ impl Invitations {
         let mut lines: Vec<String> = invitations.iter().map(|one| line(one, now_us)).collect();
         if lines.is_empty() {
             lines.push(
-                "no invitation links that are shown to you: `outvote chat invite ROOM` makes one".into(),
+                "there are no invitation links that you can see. Create one with `outvote chat invite ROOM`"
+                    .into(),
             );
         }
         Ok(CommandOutput::new(json!({"invitations": invitations}), lines.join("\n")))
@@ -182,13 +188,13 @@ fn line(invitation: &InvitationView, now_us: u64) -> String {
     let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
     let state = match invitation.state {
         InvitationState::Open => {
-            format!("works for {} more", span(invitation.until_us.saturating_sub(now_us)))
+            format!("expires in {}", span(invitation.until_us.saturating_sub(now_us)))
         }
         over => over.in_words().into(),
     };
     let (key, by) = (invitation.key.to_hex(), escape_name(&invitation.by.name));
     let (label, came) = (escape_name(label), invitation.came.len());
-    format!("{label}, by {by}: {came} of {} came{names}, {state}  {key}", invitation.uses)
+    format!("{label}, by {by}: {came} of {} joined{names}, {state}  {key}", invitation.uses)
 }
 
 impl Withdraw {
@@ -196,10 +202,10 @@ impl Withdraw {
         let of_link = || Invitation::parse(&self.invitation).map(|invitation| invitation.ticket.public_key());
         let key = PublicKey::from_hex(&self.invitation).or_else(of_link).ok_or_else(|| {
             CommandError::usage(
-                "that is neither a whole invitation link nor the key of one: `outvote chat invitations ROOM` lists them",
+                "expected a complete invitation link or its key. Run `outvote chat invitations ROOM` to list the keys",
             )
         })?;
-        context.run_operation(&ChatOperation::Revoke { key }, "the link lets nobody in any more".into()).await
+        context.run_operation(&ChatOperation::Revoke { key }, "the invitation link is revoked".into()).await
     }
 }
 
@@ -223,12 +229,13 @@ pub(super) async fn redeem(
     let words = match (opens.room, opens.by) {
         (Some(opened), by) => {
             *room = opened;
-            let by =
-                by.map_or("its machine's owner".into(), |by| format!("invited by {}", escape_name(&by.name)));
+            let by = by.map_or("the operator of a replica".into(), |by| {
+                format!("invited by {}", escape_name(&by.name))
+            });
             format!("you are in {} as {name}, {by}", escape_name(room))
         }
         // Replicas do not reveal the room of a link that is no longer valid.
-        (None, _) => format!("you are in already, as {name}"),
+        (None, _) => format!("you have already joined as {name}"),
     };
     let mut told = CommandOutput::of(&answer, words)?;
     told.value["sequence"] = context.folder.origin().number_of(sequence).0.into();

@@ -20,7 +20,10 @@ const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
 pub(super) async fn own_link(context: &CommandContext) -> Result<KeyPair, CommandError> {
     match link_of_machine(context).await? {
         Some(link) => {
-            note("this comes in by a machine's own link, which is for one person: the machine's owner");
+            note(
+                "registering with the replica's owner invitation, which can be used only once and is meant for the \
+                replica's operator",
+            );
             Ok(link)
         }
         None => link_of_inviter(context).await?.ok_or_else(|| invitation_required().into()),
@@ -52,8 +55,12 @@ async fn link_of_inviter(context: &CommandContext) -> Result<Option<KeyPair>, Co
         if !may_invite(&inviter).await? {
             continue;
         }
-        let link =
-            KeyPair::generate().map_err(|error| CommandError::failed(format!("no random bytes: {error}")))?;
+        let link = KeyPair::generate().map_err(|error| {
+            CommandError::failed(format!(
+                "the operating system's random number \
+                generator failed: {error}"
+            ))
+        })?;
         let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), 1));
         let until = WallTime(context.cluster_now_us().await.saturating_add(INTERNAL_LINK_US));
         inviter.execute(&ChatOperation::CreateTicket { key, opens, until, label: String::new() }).await?;

@@ -63,11 +63,11 @@ impl Members {
         let now_us = if is_timed { context.cluster_now_us().await } else { 0 };
         let mut lines: Vec<String> = people.iter().map(|one| line(one, &known, now_us)).collect();
         if lines.is_empty() {
-            lines.push("there is no member yet".into());
+            lines.push("this room has no members yet".into());
         }
         lines.extend(banned.iter().map(|one| {
             let left = span(one.until_us.saturating_sub(now_us));
-            format!("{}, banned for {left} more  {}", known.shown(&one.key, &one.name), one.key.to_hex())
+            format!("{}, banned for another {left}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
         }));
         Ok(CommandOutput::new(json!({"members": people, "banned": banned}), lines.join("\n")))
     }
@@ -89,7 +89,7 @@ fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
     };
     let muted = match one.muted_until_us.saturating_sub(now_us) {
         0 => String::new(),
-        left => format!(", may not write for {} more", span(left)),
+        left => format!(", muted for another {}", span(left)),
     };
     format!("{}{role}{muted}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
 }
@@ -98,7 +98,7 @@ impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let PersonArgs { room, person } = self.somebody;
         let (member, room) = (context.find_person(&person).await?, context.resolve_room(&room).await?);
-        let words = format!("{} is out of {}", escape_name(&person), escape_name(&room));
+        let words = format!("removed {} from {}", escape_name(&person), escape_name(&room));
         access::warn_of_removal(context, &room, &person).await;
         match context.run_operation(&ChatOperation::Remove { room: room.clone(), member }, words).await {
             Err(failure) => Err(access::explain_refusal(context, &room, (member, &person), failure).await),

@@ -65,11 +65,11 @@ impl Notify {
             }
         };
         let what = match level {
-            NotifyLevel::Always => "each message",
-            NotifyLevel::Mentions => "messages that name you",
-            _ => "no message",
+            NotifyLevel::Always => "every message",
+            NotifyLevel::Mentions => "messages that mention you",
+            _ => "no messages",
         };
-        let words = format!("you are told of {what} in {}", escape_name(&self.room));
+        let words = format!("you will be notified of {what} in {}", escape_name(&self.room));
         Ok(CommandOutput::new(json!({"room": room, "level": level}), words))
     }
 }

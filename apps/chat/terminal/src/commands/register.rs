@@ -26,7 +26,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// else needs an invitation link: `outvote chat join LINK --as NAME`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Example: outvote chat register ada\nThe key stays in client/identities/ada.key of the home: everybody who has that file is ada."
+    after_help = "Example: outvote chat register ada\nThe key is saved as client/identities/ada.key in the --home \
+        directory. Anyone who has that file can act as ada."
 )]
 pub(crate) struct Register {
     /// The name to register. It cannot be changed later.

@@ -50,7 +50,7 @@ fn sign(typed: &str) -> Result<String, String> {
     if is_name(typed) && typed.len() <= MAX_SIGN_BYTES && letters <= 1 {
         return Ok(typed.into());
     }
-    Err("a room's sign is one letter or one emoji".into())
+    Err("a room's icon must be one letter or one emoji".into())
 }
 
 impl Rename {

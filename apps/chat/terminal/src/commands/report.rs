@@ -50,7 +50,8 @@ impl Report {
         staff.retain(|person| person.key != message.key);
         if staff.is_empty() {
             return Err(CommandError::usage(format!(
-                "nobody else looks after {}: it has no owner and no moderator but you or the message's author",
+                "there is nobody to report this to: {} has no owner or moderator other than you and the message's \
+                 author",
                 escape_name(&typed)
             )));
         }
@@ -66,13 +67,17 @@ impl Report {
         let content = secret.map_or_else(|| about.content(&words), |secret| secret.report(&about, &words));
         for person in &staff {
             let room = context.open_direct(person.key).await?;
-            let content =
-                Blob::new(content.clone()).ok_or_else(|| CommandError::usage("say it in fewer words"))?;
+            let content = Blob::new(content.clone()).ok_or_else(|| {
+                CommandError::usage(
+                    "the report is too long. Shorten the \
+                    reason",
+                )
+            })?;
             let notify = BoundedVec::truncated(vec![person.key]);
             context.execute(&ChatOperation::PostContent { room, notify, content }).await?;
         }
         let names: Vec<_> = staff.iter().map(|person| escape_name(&person.name)).collect();
-        let words = format!("{} can see your report, in the direct room with you", names.join(" and "));
+        let words = format!("your report was sent to {} as a direct message", names.join(" and "));
         Ok(CommandOutput::new(json!({"told": staff}), words))
     }
 }
@@ -95,7 +100,7 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
                 escape(&Content::as_text(&content))
             )
         }
-        None => "not proven: the message that it names is not the one that it brings".into(),
+        None => "not proven: the report's evidence does not match the reported message".into(),
     })
 }
 

@@ -14,8 +14,11 @@ use std::time::Duration;
 
 /// Makes somebody an owner, a moderator or a member of a room.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat role plans ben moderator\n\
-    Moderators invite, delete, stop from writing, remove and ban. Owners do that with moderators, too, and give roles. A room can have several owners.")]
+#[command(
+    after_help = "Example: outvote chat role plans ben moderator\nModerators can invite, mute, remove and ban \
+    members, and delete messages. Owners can also do this to moderators, and can assign roles. A room can have \
+    several owners."
+)]
 pub(crate) struct Role {
     #[command(flatten)]
     somebody: PersonArgs,
@@ -73,7 +76,9 @@ pub(crate) struct Claim {
 }
 
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
-    let bad = || format!("`{text}` is no time: take a number with m, h or d, such as 30m, 2h or 7d");
+    let bad = || {
+        format!("`{text}` is not a valid duration. Use a number followed by m, h or d, such as 30m, 2h or 7d")
+    };
     let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(bad)?;
     let seconds = match unit {
         "m" => 60,
@@ -113,11 +118,11 @@ impl Limit {
         let time = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words = match (what, self.off) {
             (Restriction::Mute, false) => {
-                format!("{user_options} is stopped from writing in {shown} for {time}")
+                format!("{user_options} is muted in {shown} for {time}")
             }
             (Restriction::Mute, true) => format!("{user_options} may write in {shown} again"),
             (Restriction::Ban, false) => format!("{user_options} is banned from {shown} for {time}"),
-            (Restriction::Ban, true) => format!("{user_options} may come back to {shown}"),
+            (Restriction::Ban, true) => format!("{user_options} is no longer banned from {shown}"),
         };
         let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
         if what == Restriction::Ban && !self.off {
@@ -146,7 +151,8 @@ impl Ban {
 impl Claim {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let words = format!(
-            "you asked for {}: ask again in a week, and it belongs to the member with the best right who asked",
+            "you have claimed {}. Run this command again in a week. The room then goes to one of the members who \
+             claimed it: moderators first, then the longest-standing member",
             escape_name(&self.room)
         );
         let room = context.resolve_room(&self.room).await?;

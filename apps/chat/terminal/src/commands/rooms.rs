@@ -118,7 +118,7 @@ fn in_words(
     mut people: People,
 ) -> String {
     if rooms.is_empty() {
-        return "no rooms yet: `outvote chat create ROOM` opens one".into();
+        return "no rooms yet. Create one with `outvote chat create ROOM`".into();
     }
     rooms.iter().for_each(|room| people.note_room(room));
     let mut lines: Vec<String> =
@@ -126,7 +126,7 @@ fn in_words(
     if let [lobby] = rooms
         && lobby.members == 0
     {
-        lines.push("this one is there from the beginning; `outvote chat create ROOM` opens another".into());
+        lines.push("this is the default room. Create another with `outvote chat create ROOM`".into());
     }
     lines.join("\n")
 }
@@ -178,12 +178,12 @@ impl Create {
             }
             return Err(CommandError::with_code(
                 "room-exists",
-                &format!("you are in a room {room:?} already: take another name"),
+                &format!("you are already in a room called {room:?}. Choose another name"),
             ));
         }
         let operation = ChatOperation::CreateRoom { room: room.clone(), access };
         let opened =
-            context.run_operation(&operation, format!("the room {} is open", escape_name(&room))).await;
+            context.run_operation(&operation, format!("created the room {}", escape_name(&room))).await;
         // Creating one's own room again succeeds.
         if opened.as_ref().is_err_and(CommandError::is_rejection)
             && is_done(context, &room, access).await.unwrap_or(false)
@@ -195,7 +195,7 @@ impl Create {
 }
 
 fn already(room: &str) -> CommandOutput {
-    let words = format!("the room {} is open already, and yours", escape_name(room));
+    let words = format!("the room {} already exists, and you own it", escape_name(room));
     CommandOutput::new(json!({"kind": "room-created", "room": room}), words)
 }
 
@@ -210,7 +210,8 @@ async fn closed_room(context: &CommandContext, typed: &str) -> Result<String, Co
     }
     if !device.supports_encryption().await? {
         note(
-            "this chat cannot seal rooms yet, so its machines can read this one: `outvote chat seal` mends that once all are upgraded",
+            "this chat does not support end-to-end encryption yet, so the replicas' operators can read this room. \
+             Once all replicas are upgraded, run `outvote chat encrypt ROOM`",
         );
         return Ok(context.resolve_room_name(typed).await?);
     }

@@ -33,14 +33,16 @@ pub(super) struct MessageArgs {
 /// Parses a message number, written as `#12` or `12`.
 fn number(text: &str) -> Result<u64, String> {
     let number = text.strip_prefix('#').unwrap_or(text).parse();
-    number.map_err(|_| "a message is named by its number, as `outvote chat history ROOM` shows it".into())
+    number.map_err(|_| "expected a message number, as shown by `outvote chat history ROOM`".into())
 }
 
 /// Validates a reaction, which must be short and contain no white space.
 fn sign(text: &str) -> Result<String, String> {
     let is_sign = (1..=MAX_SYMBOL_BYTES).contains(&text.len()) && !text.contains(char::is_whitespace);
     let sign = is_sign.then(|| text.into());
-    sign.ok_or_else(|| "a sign is one picture or a short word; `outvote chat reply` says more".into())
+    sign.ok_or_else(|| {
+        "a reaction must be one emoji or one short word. For longer text, use `outvote chat reply`".into()
+    })
 }
 
 /// Replies to a message.
@@ -94,8 +96,10 @@ pub(crate) struct Delete {
 /// The conversation is created if it does not exist yet. You can keep notes by sending direct
 /// messages to yourself.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat direct ben 'lunch?'\n\
-    All other commands know the same room as @ben.")]
+#[command(
+    after_help = "Example: outvote chat direct ben 'lunch?'\nIn other commands, refer to this conversation as \
+    @ben."
+)]
 pub(crate) struct Direct {
     /// The other person's name.
     #[arg(value_name = "NAME")]
@@ -141,7 +145,7 @@ impl Reply {
         let answer = post(context, &room, &content).await?;
         let whom = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
         let whom = whom.unwrap_or_default();
-        CommandOutput::of(&answer, format!("sent: your answer{whom} stands in {}", escape_name(&typed)))
+        CommandOutput::of(&answer, format!("sent: your reply{whom} in {}", escape_name(&typed)))
     }
 }
 
@@ -152,7 +156,7 @@ impl React {
         subject(context, &room, index).await?;
         let content = Content::Reaction { index, symbol: self.sign, is_on: !self.off };
         let answer = post(context, &room, &content).await?;
-        let what = if self.off { "your sign is gone from" } else { "your sign stands under" };
+        let what = if self.off { "removed your reaction from" } else { "added your reaction to" };
         CommandOutput::of(&answer, format!("sent: {what} message {index}"))
     }
 }
@@ -168,7 +172,7 @@ impl Edit {
         {
             let whose = escape_name(&entry.author).into_owned();
             return Err(CommandError::usage(format!(
-                "message {index} is {whose}'s: only its author can edit it"
+                "message {index} was written by {whose}, and only its author can edit it"
             )));
         }
         let mut edit = context.compose(room, &Content::Edit { index, text }).await?;
@@ -179,7 +183,7 @@ impl Edit {
             );
         }
         let (answer, _) = context.execute(&edit).await?;
-        CommandOutput::of(&answer, format!("sent: message {index} has its new text"))
+        CommandOutput::of(&answer, format!("sent: edited message {index}"))
     }
 }
 
@@ -227,7 +231,8 @@ pub(super) async fn warn_if_no_key(context: &CommandContext, room: &str) {
         && let Some(name) = device.member_without_key(room).await
     {
         note(&format!(
-            "{} has an older program, and can read this once that is updated and you have opened the chat again",
+            "{} uses an older version of Outvote. They can read this message after they have updated and you have \
+             opened the chat again",
             escape_name(&name)
         ));
     }
@@ -240,12 +245,15 @@ impl Direct {
         if let Some(text) = text {
             let answer = post(context, &room, &Content::text(text)).await?;
             warn_if_no_key(context, &room).await;
-            return CommandOutput::of(&answer, format!("sent: {} can read it", escape_name(&self.person)));
+            return CommandOutput::of(
+                &answer,
+                format!("sent: direct message to {}", escape_name(&self.person)),
+            );
         }
         let timeline = context.reader().await?.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
         let messages = shown_messages(&timeline, &room, DIRECT_SHOWN);
         let words = if messages.is_empty() {
-            format!("nothing was said yet: `outvote chat direct {} TEXT`", self.person)
+            format!("no messages yet. Send one with `outvote chat direct {} TEXT`", self.person)
         } else {
             format_messages(&messages)
         };

@@ -53,7 +53,8 @@ fn names(seats: &[Seat]) -> String {
 
 fn not_sealed(typed: &str) -> CommandError {
     CommandError::rejected(format!(
-        "{} is no sealed room of yours: the machines can read it, if it is there. An owner seals an invite-only room with `outvote chat seal`",
+        "{} is not one of your end-to-end encrypted rooms. If it exists, the replicas' operators can read it. An \
+         owner can encrypt a private room with `outvote chat encrypt`",
         escape_name(typed)
     ))
 }
@@ -64,7 +65,8 @@ impl Seal {
         let (answer, _) = context.reader().await?.query(&ChatQuestion::Room { room: room.clone() }).await?;
         if matches!(answer, ChatAnswer::Room { room } if room.access == Access::Public) {
             return Err(CommandError::usage(format!(
-                "{} is public, so all may read it: `outvote chat create ROOM --invite-only` opens a sealed room",
+                "{} is public, so it cannot be encrypted. Create an encrypted room with `outvote chat create ROOM \
+                 --invite-only`",
                 escape_name(&room)
             )));
         }
@@ -78,11 +80,13 @@ impl Seal {
         let (since, shown) = (look.seal.since, escape_name(&self.room));
         let readers = device.plan(&room, &look.checked).await?.0;
         let mut words = format!(
-            "{shown} is sealed {how}: what is said there only {} can read",
+            "{shown} is {how} end-to-end encrypted: only {} can read new messages",
             names(&readers.roster().seats)
         );
         if since > 0 {
-            words.push_str(&format!(". The machines can still read what stands before message {since}"));
+            words.push_str(&format!(
+                ". The replicas' operators can still read everything before message {since}"
+            ));
         }
         Ok(CommandOutput::new(json!({"kind": "room-sealed", "room": room, "since": since}), words))
     }
@@ -95,8 +99,8 @@ impl Digits {
         let (checked, seats) = (&look.checked, &look.checked.roster().seats);
         let (digits, number) = (checked.digits(), checked.number());
         let mut words = format!(
-            "{digits}\nThese are the digits of key {number}, which was made for {}. All of them see the same, unless the key \
-             has changed in between. If two differ for one key, the machines lie",
+            "{digits}\nThis is the safety number of room key {number}, which is shared by {}. Compare it with the \
+             other members. If two of you see different safety numbers for the same room key, the replicas are lying",
             names(seats)
         );
         let missing = device.missing(&look.seal, checked);
@@ -106,7 +110,8 @@ impl Digits {
                 .seat(&key.person)
                 .map_or("somebody who has left".into(), |seat| escape_name(&seat.name));
             words.push_str(&format!(
-                "\nKey {number}, made by {maker}, did not open here: the others are asked for it"
+                "\nKey {number}, created by {maker}, could not be decrypted on this device. It has been requested \
+                 from the other members"
             ));
         }
         let readers: Vec<&str> = seats.iter().map(|seat| &*seat.name).collect();

@@ -60,7 +60,8 @@ impl Send {
             && failure.is_pending()
         {
             note(&format!(
-                "no receipt is in {} yet: what sends the message says how to get it",
+                "no receipt was saved to {}, because the message is still pending. The command that sends it later \
+                 will show how to get the receipt",
                 file.display()
             ));
         }
@@ -87,7 +88,7 @@ impl Send {
             // Make clear that the message was sent, or the user would send it a second time.
             kept.map_err(|why| {
                 CommandError::failed(format!(
-                    "the message stands, and only its receipt is missing: {why}. {} fetches it",
+                    "the message was sent, but its receipt could not be saved: {why}. Get the receipt with {}",
                     receipt_command(&typed, *index)
                 ))
             })?;
@@ -111,10 +112,11 @@ impl Send {
             (Some(text), true) => text::read(&text),
             (None, _) if self.file.is_some() || self.original.is_some() => Ok(String::new()),
             (None, _) => Err(CommandError::usage(
-                "what is to be said? Give the text behind the room, in quotes, or `-` to take it from standard input",
+                "the message text is missing. Put it in quotes after the room name, or pass `-` to read it from \
+                 standard input",
             )),
             (Some(_), false) => Err(CommandError::usage(
-                "the text is more than one word, so it needs quotes: outvote chat send ROOM 'all of it'",
+                "the text is more than one word, so it needs quotes: outvote chat send ROOM 'your message'",
             )),
         }
     }
@@ -132,11 +134,12 @@ async fn push(context: &CommandContext) -> Result<CommandOutput, CommandError> {
     let (rejected, lines): (Vec<bool>, Vec<String>) = heard.into_iter().unzip();
     if lines.is_empty() && pushed.is_ok() {
         return Err(CommandError::usage(
-            "nothing waits to be sent. To say something, name the room and the text: outvote chat send ROOM 'TEXT'",
+            "there are no pending messages. To send a new one, give the room and the text: outvote chat send ROOM \
+             'TEXT'",
         ));
     }
     let words = lines.join("\n");
-    let refusal = || CommandError::rejected("some of it was rejected, and is not sent again");
+    let refusal = || CommandError::rejected("some pending requests were rejected and will not be sent again");
     let failure = pushed.err().or_else(|| rejected.contains(&true).then(refusal));
     Ok(CommandOutput { failure, ..CommandOutput::new(json!({"sent": lines}), words) })
 }

@@ -26,8 +26,8 @@ const SEARCHED_AFTER: u64 = 1000;
 const SEARCHED_LATEST: u64 = 500;
 /// The indentation of a text's continuation lines.
 const INDENT: usize = 2;
-const FROM_BEFORE: &str = "it is from before the chat moved, so these replicas have no receipt for it. One that was saved then \
-                           holds, with the committee file of that time";
+const FROM_BEFORE: &str = "this message is from before the chat moved to this cluster, so these replicas have no \
+    receipt for it. A receipt that was saved earlier can still be verified with the old committee file";
 
 /// Shows the details of a message: its original text, its reactions and its receipt.
 ///
@@ -167,18 +167,18 @@ fn in_words(
         format!("  {}", text(&message.said())),
     ];
     lines.extend(
-        message.nick.as_ref().map(|nick| format!("brought in from a log, as said by {}", escape_name(nick))),
+        message.nick.as_ref().map(|nick| format!("imported, originally written by {}", escape_name(nick))),
     );
-    lines.extend(answered.map(|answered| format!("answers {answered}")));
-    lines.extend(message.first_text.as_ref().map(|first| format!("said at first: {}", text(first))));
+    lines.extend(answered.map(|answered| format!("in reply to {answered}")));
+    lines.extend(message.first_text.as_ref().map(|first| format!("original text: {}", text(first))));
     let reactions = message.reactions.iter();
     lines.extend(reactions.map(|one| format!("{} by {}", text(&one.symbol), called(&one.keys))));
     if !message.notify.is_empty() {
-        lines.push(format!("names {}", called(&message.notify)));
+        lines.push(format!("mentions {}", called(&message.notify)));
     }
     if let Some(file) = &message.file {
         let media = escape_name(&file.media);
-        lines.push(format!("{} bytes, {media}: `outvote chat fetch` keeps the file", file.size));
+        lines.push(format!("{} bytes, {media}. Download it with `outvote chat fetch`", file.size));
     }
     lines.join("\n")
 }

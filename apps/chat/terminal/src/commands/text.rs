@@ -29,7 +29,7 @@ fn too_long(bytes: &str) -> CommandError {
 fn from_stdin() -> Result<String, CommandError> {
     let input = io::stdin();
     if input.is_terminal() {
-        note("write your message; Ctrl-D at the beginning of a line sends it");
+        note("type your message, then press Ctrl-D at the beginning of a line to send it");
     }
     let mut bytes = Vec::new();
     input
@@ -42,12 +42,13 @@ fn from_stdin() -> Result<String, CommandError> {
     let text = String::from_utf8(bytes).map_err(|error| {
         let at = error.utf8_error().valid_up_to();
         CommandError::usage(format!(
-            "standard input is no text in UTF-8 from byte {at} on, so nothing was sent: convert it first, as with `iconv`"
+            "standard input is not valid UTF-8 at byte {at}, so nothing was sent. Convert it first, for example \
+             with `iconv`"
         ))
     })?;
     let text = text.trim_end_matches(['\r', '\n']);
     if text.is_empty() {
-        return Err(CommandError::usage("nothing came on standard input, so nothing was sent"));
+        return Err(CommandError::usage("standard input was empty, so nothing was sent"));
     }
     Ok(text.into())
 }

@@ -29,10 +29,11 @@ impl Add {
         let code = offer.code();
         if let Some(page) = self.page.or(context.web_address()?) {
             qr_code::show(&code.link(&page));
-            note(&format!("A browser: open {}", code.link(&page)));
+            note(&format!("In a browser, open {}", code.link(&page)));
         }
         note(&format!(
-            "A terminal: outvote chat devices join {code}\nGood for ten minutes, and for one device."
+            "In a terminal, run: outvote chat devices join {code}\nThe code is valid for ten minutes and for one \
+             device."
         ));
 
         let name = escape_name(&own.report.name).into_owned();
@@ -40,7 +41,8 @@ impl Add {
         let (raw_label, digits) = (candidate.label().to_owned(), candidate.digits());
         let label = escape_name(&raw_label);
         note(&format!(
-            "{label} wants to be {name}, too. It must show this number: {digits}\nThe same number? [y/N]"
+            "{label} wants to be linked to {name}. It must show this number: {digits}\nDoes it show the same \
+             number? [y/N]"
         ));
         if !["y", "yes", &digits.replace(' ', "")].contains(&&*input::reply().await) {
             offer.cancel(context).await;
@@ -49,6 +51,6 @@ impl Add {
         let key = own.add_device(context, candidate).await?;
         let value = json!({"device": key.to_hex(), "label": raw_label, "list": own.chain.number()});
         let failure = context.share_room_keys(key).await.err().map(Into::into);
-        Ok(CommandOutput { failure, ..CommandOutput::new(value, format!("{label} is {name}, too")) })
+        Ok(CommandOutput { failure, ..CommandOutput::new(value, format!("{label} is now linked to {name}")) })
     }
 }

@@ -37,14 +37,14 @@ impl Join {
         let value =
             json!({"name": own.report.name, "person": own.report.person.to_hex(), "device": device.to_hex()});
         let name = escape_name(&own.report.name);
-        Ok(CommandOutput::new(value, format!("you are {name} at this terminal, too")))
+        Ok(CommandOutput::new(value, format!("this device is now linked to {name}")))
     }
 }
 
 fn show_progress(progress: LinkProgress<'_>) {
     match progress {
         LinkProgress::Compare { digits, name } => note(&format!(
-            "{digits}\nIf your other device shows this number, say yes there, and you are {} here, too.",
+            "{digits}\nIf your other device shows this number, confirm it there to link this device to {}.",
             escape_name(name)
         )),
         _ => note("Waiting for your other device."),

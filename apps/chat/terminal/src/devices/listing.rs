@@ -21,7 +21,11 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
         own.chain.code_uses().iter().map(|used| notices::code_used(&own.chain, used)).collect();
     lines.extend(own.report.ballots.iter().filter_map(|ballot| waiting(&own.chain, ballot)));
     if !own.chain.listed().any(|(_, known)| known.is_code) {
-        lines.push("no recovery code: if all devices are lost, so is your name. `outvote chat devices code` makes one".into());
+        lines.push(
+            "you have no recovery code, so losing all your devices would mean losing your name. Create one \
+            with `outvote chat devices code`"
+                .into(),
+        );
     }
     if own.chain.listed().any(|(_, known)| known.is_code && known.label.is_empty()) {
         lines.push(OLDER_CODE.into());
@@ -56,14 +60,15 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
     let line = |(key, known): &(&PublicKey, &Known)| {
         let state = match (known.struck, used(key)) {
             (Some(struck), _) => {
-                let votes = if chain.has_vote(key, now) { "; it still has a vote" } else { "" };
+                let votes =
+                    if chain.has_vote(key, now) { "; it can still vote in a recovery override" } else { "" };
                 format!(
                     "removed {} UTC by {}{votes}",
                     LogTime::of_agreed(struck.time.0),
                     describe_keys(chain, &[struck.by])
                 )
             }
-            _ if known.is_code => format!("made {} UTC", LogTime::of_agreed(known.since.0)),
+            _ if known.is_code => format!("created {} UTC", LogTime::of_agreed(known.since.0)),
             (None, Some(time_us)) => format!("last used {} UTC", LogTime::of_agreed(time_us)),
             (None, None) => "in use".into(),
         };

@@ -49,9 +49,9 @@ impl Devices {
         match (self.change, self.of) {
             (None, None) => listing::own(context).await,
             (None, Some(person)) => listing::of(context, &person).await,
-            (Some(_), Some(_)) => {
-                Err(CommandError::usage("--of only lists: nobody changes the devices of another"))
-            }
+            (Some(_), Some(_)) => Err(CommandError::usage(
+                "--of can only list devices. You cannot change another person's devices",
+            )),
             (Some(Change::Add(command)), _) => command.run(context).await,
             (Some(Change::Join(command)), _) => command.run(context).await,
             (Some(Change::Remove(command)), _) => command.run(context).await,

@@ -69,12 +69,13 @@ fn in_words(own: &DeviceState, me: &PublicKey) -> Vec<String> {
     let (DeviceState { report: told, chain, .. }, (list, seen_us)) = (own, own.last_review());
     // K2: report every use of the recovery code, even if the device list ended up unchanged.
     let uses = chain.code_uses().iter().filter(|used| used.list > list);
-    let advice = "Not you? `outvote chat devices` shows what to remove";
+    let advice =
+        "If this was not you, run `outvote chat devices` and remove the devices that you do not recognise";
     let mut notices: Vec<_> = uses.map(|used| format!("{}. {advice}", code_used(chain, used))).collect();
     if let Some(struck) = chain.key(me).and_then(|known| known.struck) {
         notices.push(format!(
-            "this device was removed by {}, {} UTC. Not by you? `outvote chat recover --alone` takes your name back, and so \
-             does `outvote chat devices vote` on two older devices",
+            "this device was removed by {}, {} UTC. If you did not remove it, get your name back with `outvote chat \
+             recover --alone`, or with `outvote chat devices vote` on two older devices",
             describe_keys(chain, &[struck.by]),
             LogTime::of_agreed(struck.time.0),
         ));
@@ -85,7 +86,8 @@ fn in_words(own: &DeviceState, me: &PublicKey) -> Vec<String> {
         told.used.iter().filter(|used| (seen_us..now_us()).contains(&used.time_us.saturating_add(UNUSED_US)));
     notices.extend(unused.filter(|used| is_other_device(&used.key)).map(|used| {
         let (device, key) = (describe_keys(chain, &[used.key]), short_key(&used.key));
-        format!("{device} was not used for 90 days. `outvote chat devices remove {key}` removes it, `outvote chat devices` keeps it")
+        format!("{device} has not been used for 90 days. Remove it with `outvote chat devices remove {key}`, or run \
+            `outvote chat devices` to keep it and dismiss this notice")
     }));
     notices
 }

@@ -15,7 +15,8 @@ use outvote_command::output::note;
 use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
 
-const NOT_YOURS: &str = "that is not your code: compare it with your paper. It has 28 letters and digits";
+const NOT_YOURS: &str =
+    "that is not your recovery code. Check it for typing mistakes: it has 28 letters and digits";
 pub(super) const OLDER_CODE: &str = "Your recovery code was made by an older version of Outvote. It works, but it cannot \
     detect replicas that conspire to restore the wrong person. Replace it with `outvote chat devices code`.";
 
@@ -56,7 +57,7 @@ fn too_young(chain: &Chain, code: &RecoveryCode) -> Option<String> {
     let is_ready = chain.key(&code.keys().public_key()).is_some_and(|known| known.votes_at_once);
     (!is_ready).then(|| {
         "The code restores your name from now on, but it protects you against a thief only after seven days. Until \
-         then, anyone who steals one of your devices can remove the code for good."
+         then, anyone who steals one of your devices can remove the code permanently."
             .into()
     })
 }
@@ -65,7 +66,10 @@ fn too_young(chain: &Chain, code: &RecoveryCode) -> Option<String> {
 /// the code is not stored anywhere else.
 fn shown_anyway(code: Option<&RecoveryCode>, failure: CommandError) -> Result<CommandOutput, CommandError> {
     let Some(code) = code.filter(|_| failure.is_pending()) else { return Err(failure) };
-    let words = format!("{}\nIt works once that is sent. Keep the old one until then.", in_words(code));
+    let words = format!(
+        "{}\nThis code works once the pending request is committed. Keep your old code until then.",
+        in_words(code)
+    );
     Ok(CommandOutput {
         failure: Some(failure),
         ..CommandOutput::new(json!({"code": code.to_string()}), words)
@@ -122,7 +126,10 @@ fn announce_removal(here: &ChatSession, chain: &Chain, code: &RecoveryCode) {
     let removed: Vec<_> =
         chain.listed().map(|(key, _)| *key).filter(|key| !staying.contains(&Some(*key))).collect();
     if !removed.is_empty() {
-        note(&format!("These will lose access to your name: {}", describe_keys(chain, &removed)));
+        note(&format!(
+            "These devices and codes will lose access to your name: {}",
+            describe_keys(chain, &removed)
+        ));
     }
 }
 
@@ -136,7 +143,7 @@ fn welcome(
         chain.listed().filter(|(key, known)| **key != me && !known.is_code).map(|(key, _)| *key).collect();
     if !others.is_empty() {
         lines.push(format!(
-            "you also have {}. Lost? `outvote chat devices remove DEVICE`",
+            "your other devices: {}. If one is lost, remove it with `outvote chat devices remove DEVICE`",
             describe_keys(chain, &others)
         ));
     }

@@ -68,12 +68,12 @@ fn find(
         match found[..] {
             [(key, _)] => Ok(*key),
             [] => Err(CommandError::usage(format!(
-                "you have no device `{typed}`: `outvote chat devices` lists them"
+                "you have no device `{typed}`. Run `outvote chat devices` to list your devices"
             ))),
             _ => {
                 let keys: Vec<_> = found.iter().map(|(key, _)| key.to_hex()).collect();
                 Err(CommandError::usage(format!(
-                    "`{typed}` fits several devices: name one of {}",
+                    "`{typed}` matches several devices. Use one of these keys: {}",
                     keys.join(", ")
                 )))
             }
@@ -96,8 +96,8 @@ pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> 
     let command = vote_command(chain.listed().map(|(key, _)| key));
     (!codes.is_empty()).then(|| {
         format!(
-            "{} still works for 90 days, in case a thief removed it. To end it now, run {command} on two devices that are older \
-             than it, or use it yourself: `outvote chat recover --new-code`",
+            "{} still works for 90 days, in case a thief removed it. To disable it now, run {command} on two \
+             devices that are older than it, or use it yourself: `outvote chat recover --new-code`",
             describe_keys(chain, &codes)
         )
     })
@@ -151,7 +151,7 @@ impl Remove {
         own.revoke(context, &gone).await?;
         let chain = &own.chain;
         let mut lines = vec![format!(
-            "removed {}: what it has already received may stay on it",
+            "removed {}. Data that it has already received may remain on it",
             describe_keys(chain, &gone)
         )];
         let mut guests: Vec<_> =
@@ -159,7 +159,10 @@ impl Remove {
         guests.sort_unstable();
         guests.dedup();
         if !guests.is_empty() {
-            lines.push(format!("it let in {}: remove what is not yours", describe_keys(chain, &guests)));
+            lines.push(format!(
+                "it had added {}. Remove any of these that are not yours",
+                describe_keys(chain, &guests)
+            ));
         }
         lines.extend(still_voting(chain, &gone, WallTime(context.cluster_now_us().await)));
         let hex = |keys: &[PublicKey]| keys.iter().map(PublicKey::to_hex).collect::<Vec<_>>();
@@ -177,28 +180,39 @@ impl Vote {
         let now = WallTime(context.cluster_now_us().await);
         if !own.chain.has_vote(&me, now) {
             return Err(CommandError::rejected(
-                "this device has no vote: it was listed for less than seven days, or removed for good. `outvote chat recover` may help",
+                "this device cannot vote in a recovery override, because it was linked for less than seven days or \
+                 has been removed permanently. If you have a recovery code, use `outvote chat recover`",
             ));
         }
         confirm_loss(&own, me, &kept, self.yes)?;
         let removed: Vec<_> =
             own.chain.listed().map(|(key, _)| *key).filter(|key| !kept.contains(key)).collect();
         if !removed.is_empty() {
-            note(&format!("These will lose access to your name: {}", describe_keys(&own.chain, &removed)));
+            note(&format!(
+                "These devices and codes will lose access to your name: {}",
+                describe_keys(&own.chain, &removed)
+            ));
         }
         let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
         let left_out: Vec<_> = codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
         let holds = own.sign_override(context, &kept).await?;
         let mut words = if holds {
-            format!("two devices have voted: you have {}", describe_keys(&own.chain, &kept))
+            format!(
+                "two devices have voted, so the override took effect. You now have {}",
+                describe_keys(&own.chain, &kept)
+            )
         } else {
-            format!("this counts once a second device says {}", vote_command(kept.iter()))
+            format!(
+                "your vote is recorded. It takes effect when a second device runs {}",
+                vote_command(kept.iter())
+            )
         };
         if !left_out.is_empty() {
             let codes = describe_keys(&own.chain, &left_out);
-            words
-                .push_str(&format!("\nthis leaves out {codes}: `outvote chat devices code` makes a new one"));
+            words.push_str(&format!(
+                "\nthis removes {codes}. Create a new one with `outvote chat devices code`"
+            ));
         }
         Ok(CommandOutput::new(json!({"waits": !holds, "list": own.chain.number()}), words))
     }

@@ -17,16 +17,16 @@ fn short_enough(label: &str) -> Result<String, String> {
     if label.len() <= MAX_DEVICE_LABEL_BYTES {
         Ok(label.into())
     } else {
-        Err(format!("at most {MAX_DEVICE_LABEL_BYTES} bytes"))
+        Err(format!("the label must be at most {MAX_DEVICE_LABEL_BYTES} bytes long"))
     }
 }
 
 /// Fails with setup instructions if the directory has no committee file, which is the initial state
 /// of a new device.
 pub(super) fn check_folder(context: &CommandContext) -> Result<(), CommandError> {
-    let cure = "A new device must first learn where the chat is. Run `outvote join LINK --setup-only` with any invitation \
-        link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that file into a \
-        directory here, and pass the directory with --home";
+    let cure = "A new device must first be set up for the chat. Run `outvote join LINK --setup-only` with any \
+        invitation link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that \
+        file into a directory here, and pass the directory with --home";
     let usual = outvote_command::home_folder::NO_COMMITTEE_HINT;
     context.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
 }

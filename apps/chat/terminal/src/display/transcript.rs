@@ -84,7 +84,7 @@ impl Transcript {
     pub(crate) fn tell_message(&mut self, message: &MessageItem) -> String {
         if is_to_come(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
             // Warn on stderr, so that the transcript's format stays unchanged.
-            note("the dates run ahead of the clocks: `outvote status` says why");
+            note("some messages are dated in the future. Run `outvote status` to see why");
         }
         // An imported message gets a separate heading, and shows the time from its original log.
         let words = self.words(message);

@@ -103,7 +103,7 @@ impl Audience {
             Some(_) => {
                 "this chat cannot encrypt rooms until all replicas are upgraded. Try again after the upgrade"
             }
-            None => "you have no name here yet. Run `outvote chat register NAME` first",
+            None => "you have not registered a name yet. Run `outvote chat register NAME` first",
         };
         Err(CommandError::usage(format!(
             "nothing was sent: these messages belong in an end-to-end encrypted room, but {obstacle}, or pass \

@@ -12,7 +12,8 @@ pub(super) fn note_deleted(count: usize) {
     if count > 0 {
         let count = counted(count as u64, "deleted message");
         note(&format!(
-            "{count} of yours in this encrypted room cannot be compared. If the files contain them, they are posted again"
+            "{count} of yours in this encrypted room cannot be checked for duplicates. If the files contain them, \
+             they will be posted again"
         ));
     }
 }

@@ -37,8 +37,8 @@ impl NickKeys {
         let Some(text) = files::read_secret(path)? else { return Ok(keys) };
         let damaged = |what: String| {
             CommandError::usage(format!(
-                "{} is no file of nicks' keys: {what}; put it back from a copy. If it is moved away, the names of these nicks \
-                 are lost to new keys",
+                "{} is not a valid file of imported users' keys: {what}. Restore it from a backup. Without it, \
+                 later imports cannot post under the same names",
                 path.display()
             ))
         };
@@ -57,8 +57,12 @@ impl NickKeys {
             if self.pairs.contains_key(nick) {
                 continue;
             }
-            let pair = KeyPair::generate()
-                .map_err(|error| CommandError::failed(format!("no random bytes: {error}")))?;
+            let pair = KeyPair::generate().map_err(|error| {
+                CommandError::failed(format!(
+                    "the operating system's random number generator \
+                    failed: {error}"
+                ))
+            })?;
             let secret = hex::encode(&pair.seed()[..]);
             let entry = NickKey { secret, public: pair.public_key().to_hex(), registered: false };
             self.entries.insert(nick.clone(), entry);
@@ -106,7 +110,7 @@ impl NickKeys {
         if text.len() as u64 > files::SECRETS_BYTES_MAX {
             // A larger file could be written, but `load` would reject it.
             return Err(CommandError::usage(format!(
-                "{} nicks are more than {} may hold: import fewer logs into this home",
+                "{} imported users are too many for the key file {}. Import fewer logs from this directory",
                 self.entries.len(),
                 self.path.display()
             )));

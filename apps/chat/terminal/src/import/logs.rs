@@ -137,8 +137,8 @@ fn read_log(source: &Source, options: &Reading) -> Result<Parsed, CommandError> 
     if let Some(line) = lines.first_guessed() {
         let example = parsed.messages.iter().find(|message| message.line >= line);
         note(&format!(
-            "{}: line {line} and maybe others are not UTF-8 and are read as Windows-1252: `{}`. If that looks wrong, name the \
-             encoding, as in --encoding koi8-r",
+            "{}: line {line} and maybe others are not UTF-8 and are read as Windows-1252: `{}`. If that looks \
+             wrong, pass the encoding, for example --encoding koi8-r",
             lines.file(),
             escape(example.map_or("", |message| &message.text))
         ));
@@ -158,15 +158,16 @@ fn has_twelve_hours<R: BufRead>(lines: &LogLines<R>, clock: Option<Clock>) -> bo
         }
         (None, Some(ClockTurn { line, is_evident: true })) => {
             note(&format!(
-                "{file}: its clock has 12 hours, and wraps around at line {line}. The first line is taken to be from before \
-                 noon. Pass --clock pm if it is from after noon, or --clock 24 if the clock has 24 hours"
+                "{file}: this log uses a 12-hour clock, which wraps around at line {line}. The first line is \
+                 assumed to be before noon. Pass --clock pm if it is after noon, or --clock 24 if the log uses a \
+                 24-hour clock"
             ));
             true
         }
         (None, Some(ClockTurn { line, .. })) => {
             note(&format!(
-                "{file}: the time falls back at line {line}, so the day is not known from there on. If its clock has 12 hours, \
-                 pass --clock am or --clock pm for its first line"
+                "{file}: the time goes backwards at line {line}, so the date is unknown from there on. If the log \
+                 uses a 12-hour clock, pass --clock am or --clock pm for its first line"
             ));
             false
         }

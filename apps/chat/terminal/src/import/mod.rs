@@ -166,7 +166,7 @@ impl Import {
         match run.outcome.refused.values().sum::<u64>() {
             0 => Ok(()),
             refused => Err(CommandError::rejected(format!(
-                "{refused} operations were refused: run the same command again, which posts what is missing"
+                "{refused} operations were rejected. Run the same command again to post the missing messages"
             ))),
         }
     }
@@ -203,7 +203,8 @@ impl Import {
     fn check(&self) -> Result<(), CommandError> {
         if !is_name(&self.room) {
             return Err(CommandError::usage(
-                "the room name must have 1 to 64 bytes, no control characters, and more than white space",
+                "the room name must be 1 to 64 bytes long, must not contain control characters, and must not be \
+                 only white space",
             ));
         }
         if self.reading.date.is_some() && self.files.len() > 1 {
@@ -351,7 +352,7 @@ fn lock(folder: &Path) -> Result<File, CommandError> {
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(_) => Err(CommandError::failed(format!(
-            "another import into this home is running ({}): wait for its end",
+            "another import is running in this directory ({}). Wait for it to finish",
             path.display()
         ))),
     }

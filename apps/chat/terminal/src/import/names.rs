@@ -68,7 +68,7 @@ impl NickNames {
                     open.push((nick, attempt + 1));
                 } else {
                     return Err(CommandError::failed(format!(
-                        "there is no free name for `{nick}`: `{name}` is taken, too"
+                        "cannot find an unused name for `{nick}`: `{name}` is also taken"
                     )));
                 }
             }

@@ -34,7 +34,8 @@ pub(super) struct Found {
 /// Returns the error for a private room in which the nicks' messages would be rejected.
 pub(super) fn is_for_others(room: &str) -> CommandError {
     CommandError::usage(format!(
-        "the room {} is for invited people, and each nick has to be let in: ask one of its owners or moderators to import this",
+        "the room {} is private, so each imported user must be invited to it. Ask one of its owners or moderators \
+         to run this import",
         escape_name(room)
     ))
 }
@@ -83,7 +84,8 @@ pub(super) async fn read(
     if forgotten > 0 {
         let count = counted(forgotten, "deleted message");
         note(&format!(
-            "{count} of an earlier committee cannot be compared. If the files contain them, they are posted again"
+            "{count} from an earlier cluster cannot be checked for duplicates. If the files contain them, they will \
+             be posted again"
         ));
     }
     Ok(Found { posted, is_closed, deleted })

@@ -78,7 +78,7 @@ impl ImportRun {
             let fate = tokio::select! {
                 fate = self.settle(submission, &mut outcome) => fate?,
                 () = stop.told() => {
-                    return Err(CommandError::failed("stopped; run the same command again to go on"));
+                    return Err(CommandError::failed("stopped; run the same command again to resume the import"));
                 }
             };
             match fate {
@@ -186,10 +186,13 @@ impl ImportRun {
                 Err(error) => return Err(error.into()),
             };
             outcome.asked_again += 1;
-            note("no outcome yet: asking again (the cluster may be changing its leader)");
+            note("no response yet, retrying (the cluster may be changing its leader)");
             finished = self.client.ask_again(ticket).await;
         }
-        Err(CommandError::pending("the cluster does not answer; run the same command again later to go on"))
+        Err(CommandError::pending(
+            "the cluster is not responding; run the same command again later to resume the \
+            import",
+        ))
     }
 }
 
@@ -205,7 +208,7 @@ pub(super) fn progress_bar(output: Output, operations: u64) -> ProgressBar {
 fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<Fate, CommandError> {
     match code.as_str() {
         "nonce-reused" | "too-far" | "invalid" => {
-            Err(CommandError::failed(format!("envelope {} was refused ({code}): {reason}", ticket.nonce.0)))
+            Err(CommandError::failed(format!("request {} was rejected ({code}): {reason}", ticket.nonce.0)))
         }
         _ => Ok(Fate::Refused(ticket.nonce, code)),
     }

@@ -38,8 +38,8 @@ impl Unfinished {
             let saved = serde_json::from_str(&text).map_err(|error| error.to_string());
             saved.and_then(|saved: Saved| pair_of(&saved).ok_or_else(|| "its key is damaged".into())).map_err(|what: String| {
                 CommandError::usage(format!(
-                    "{} is no record of an import: {what}; put it back from a copy. Without it, messages of an import that was \
-                     interrupted a moment ago could be posted twice",
+                    "{} is not a valid import session file: {what}. Restore it from a backup. Without it, messages \
+                     from a recently interrupted import could be posted twice",
                     path.display()
                 ))
             })
@@ -78,8 +78,12 @@ impl Unfinished {
 
     /// Creates a new session key, and saves it before anything is sent with it.
     pub(super) fn begin(&mut self) -> Result<Arc<KeyPair>, CommandError> {
-        let pair =
-            KeyPair::generate().map_err(|error| CommandError::failed(format!("no random bytes: {error}")))?;
+        let pair = KeyPair::generate().map_err(|error| {
+            CommandError::failed(format!(
+                "the operating system's random number \
+                generator failed: {error}"
+            ))
+        })?;
         let saved =
             Saved { session_secret: hex::encode(&pair.seed()[..]), session_key: pair.public_key().to_hex() };
         let text = serde_json::to_string(&saved).map_err(CommandError::failed)?;

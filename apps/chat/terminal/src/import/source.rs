@@ -40,7 +40,7 @@ impl Source {
         let is_stdin = path == Path::new("-");
         let name = if is_stdin { "standard input".into() } else { path.display().to_string() };
         let cannot =
-            |error: io::Error| CommandError::usage(format!("cannot read {name}: {error}: check the path"));
+            |error: io::Error| CommandError::usage(format!("cannot read {name}: {error}. Check the path"));
         let (file, size): (Box<dyn Read>, u64) = if is_stdin {
             (Box::new(io::stdin()), 0)
         } else {
@@ -92,7 +92,8 @@ fn file_in(folder: &Path) -> Result<PathBuf, CommandError> {
     match <[PathBuf; 1]>::try_from(files.filter(is_whatsapp).take(2).collect::<Vec<_>>()) {
         Ok([file]) => Ok(file),
         Err(_) => Err(CommandError::usage(format!(
-            "{name} is a folder that contains no known export. Name the files in it, as in {name}/*.log"
+            "{name} is a directory that contains no known export. Pass the files in it instead, for example \
+             {name}/*.log"
         ))),
     }
 }

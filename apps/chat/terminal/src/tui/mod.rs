@@ -44,9 +44,11 @@ const QUEUE: usize = 256;
 
 /// Opens a full-screen view of the chat, with rooms, live messages and the replicas' status.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat tui --as ada\n\
-    Tab changes the room, PageUp and PageDown scroll, Enter sends, Alt-Enter begins a new line, Esc leaves.\n\
-    What the other commands do is typed behind a slash, as in /reply 12 so do I. /help lists them.")]
+#[command(
+    after_help = "Example: outvote chat tui --as ada\nTab changes the room, PageUp and PageDown scroll, Enter \
+    sends, Alt-Enter starts a new line, Esc quits.\nTo run another chat command, start it with a slash, for example \
+    `/reply 12 so do I`. Type /help to list the commands."
+)]
 pub(crate) struct Tui {
     /// The room to open first. Defaults to the room with the most recent message.
     #[arg(long)]
@@ -102,7 +104,7 @@ impl Tui {
         }
         if state.outbox.messages().iter().any(Outgoing::is_open) {
             note(&format!(
-                "what you wrote last is not sent yet. {}",
+                "your last message has not been sent yet. {}",
                 queued_hint(context.folder.path(), sender.name(), context.chosen_name().is_none())
             ));
         }

@@ -80,7 +80,7 @@ fn is_wanted(news: &News, levels: &NotifyLevels) -> bool {
 }
 
 fn in_words(News { title, is_direct, entry, .. }: &News) -> String {
-    let Some(entry) = entry else { return format!("an edit in {title} names you") };
+    let Some(entry) = entry else { return format!("an edited message in {title} mentions you") };
     let said: String = Content::as_text(&entry.content).chars().take(SHOWN).collect();
     let room = if *is_direct { String::new() } else { format!(" in {title}") };
     format!("{}{room}: {}", escape_name(&entry.author), escape(&said))

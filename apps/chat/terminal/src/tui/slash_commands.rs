@@ -44,7 +44,10 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
     let mut arguments = split(rest, single).into_iter();
     let mut words = vec![name.to_string()];
     if is_file {
-        words.push(format!("--file={}", arguments.next().ok_or("which file? /file PATH [TEXT]")?));
+        words.push(format!(
+            "--file={}",
+            arguments.next().ok_or("the file's path is missing. Usage: /file PATH [TEXT]")?
+        ));
     }
     words.extend(before_text.map(|_| "--".into()));
     if is_here {
@@ -116,13 +119,15 @@ fn tell(command: &clap::Command) -> String {
 fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
     let head = match typed {
         "" | "help" | "?" => match about.trim_start_matches('/') {
-            FILE => return format!("{FILE_USAGE}: Sends a file or picture, of 1 MiB at most"),
+            FILE => return format!("{FILE_USAGE}: Sends a file or picture of up to 1 MiB"),
             about => match grammar.find_subcommand(meant(about)) {
                 Some(command) => return tell(command),
-                None => "MESSAGE is the number before a message, and /help COMMAND says more:".into(),
+                None => {
+                    "MESSAGE is the number shown before a message. Type /help COMMAND for details:".into()
+                }
             },
         },
-        other => format!("there is no /{}, but", escape(other)),
+        other => format!("there is no command /{}. The commands are:", escape(other)),
     };
     let commands = grammar.get_subcommands().filter(|command| !ELSEWHERE.contains(&command.get_name()));
     let usages = std::iter::once(FILE_USAGE.into()).chain(commands.map(usage));

@@ -161,7 +161,7 @@ impl State {
             Update::Trouble(trouble) => self.trouble = Some(trouble),
             Update::Note { mut words, is_bad, room, link } => {
                 if link.is_some() {
-                    words.push_str("\nEsc leaves the chat and prints the link, so that you can copy it");
+                    words.push_str("\nPress Esc to quit and print the link, so that you can copy it");
                 }
                 // The answer may arrive in the middle of the next sentence, which is meant for the
                 // room that is on the screen.
@@ -333,7 +333,8 @@ impl State {
         // Terminals send pasted line breaks as carriage returns, like the Enter key.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         if !self.input.insert(text.trim_end_matches('\n')) {
-            let words = format!("too long to be pasted: a message has at most {MAX_TEXT_BYTES} bytes");
+            let words =
+                format!("the pasted text is too long: a message is limited to {MAX_TEXT_BYTES} bytes");
             self.notice = Some(Notice { words, is_bad: true });
         }
     }

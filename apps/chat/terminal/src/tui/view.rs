@@ -48,12 +48,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
     messages(frame, middle, state);
     replicas(frame, right, state);
     let title = if state.has_no_room() {
-        " the first room's name (Enter opens it, Esc leaves) ".to_string()
+        " name of the first room (Enter creates it, Esc quits) ".to_string()
     } else {
-        format!(
-            " {} says (Enter sends, /help lists more, Tab changes the room, Esc leaves) ",
-            escape_name(&state.me)
-        )
+        format!(" writing as {} (Enter sends, Tab changes room, Esc quits, /help) ", escape_name(&state.me))
     };
     let (columns, rows) = (input.width.saturating_sub(3), input.height.saturating_sub(2).max(1));
     let written = written(&state.input, columns.into(), rows.into());
@@ -161,7 +158,7 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
         }
     };
     let title = match state.title().map(label) {
-        Some(room) if back > 0 => format!(" {room}, further back (PageDown returns) "),
+        Some(room) if back > 0 => format!(" {room}, scrolled up (PageDown returns) "),
         Some(room) => format!(" {room} "),
         None => " no room ".to_string(),
     };
@@ -188,7 +185,7 @@ fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line
         };
         if items.peek().is_none_or(|earlier| day(time_of(earlier)) != today) {
             let is_ahead = is_to_come(time_of(&item));
-            let remark = if is_ahead { " ahead of the clocks: see `outvote status`" } else { "" };
+            let remark = if is_ahead { " is in the future: see `outvote status`" } else { "" };
             lines.insert(0, Line::styled(day_line(today) + remark, GREY));
         }
         Some((item.index(), in_rows(&lines, width, INDENT.len())))
@@ -224,7 +221,7 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
         }
         if let Some(file) = &message.file {
             let size = file.size.div_ceil(1000);
-            last.push_span(Span::styled(format!(" {size} KB: /save {} keeps it", message.index), GREY));
+            last.push_span(Span::styled(format!(" {size} KB: /save {} downloads it", message.index), GREY));
         }
     }
     if let Some(Item::Message(answered)) = answered {
@@ -255,7 +252,7 @@ fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
     let (word, colour) = match &outgoing.sending {
         Sending::Sending => ("sending".to_string(), Color::Yellow),
         Sending::Waiting => {
-            ("pending: it is kept, and sent as soon as that works".to_string(), Color::Magenta)
+            ("pending: saved, and will be sent as soon as possible".to_string(), Color::Magenta)
         }
         Sending::Refused { reason } => (format!("rejected: {}", escape(reason)), Color::Red),
         Sending::Agreed { .. } => ("sent".to_string(), Color::Green),
@@ -303,7 +300,7 @@ fn replica(entry: &Value, top: u64) -> Line<'static> {
     let user_options = user_options.trim_end();
     let lag = top.saturating_sub(entry["committed"].as_u64().unwrap_or(0));
     let mut words = match (is_reachable, entry["leader"] == true) {
-        (false, _) => format!("{user_options} away"),
+        (false, _) => format!("{user_options} offline"),
         (true, true) => format!("{user_options} leads view {}", entry["view"]),
         (true, false) => format!("{user_options} view {}", entry["view"]),
     };

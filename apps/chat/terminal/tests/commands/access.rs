@@ -102,7 +102,7 @@ fn an_owner_is_told_why_an_owner_stays(demo: &Demo) {
         let refused = run(demo, "ada", words);
         let is_explained = refused.err.contains("(not-allowed): ben is also an owner of plans");
         assert!(refused.code == 3 && is_explained, "{refused:?}");
-        assert!(refused.err.contains("`outvote chat go-on plans --without ben`"), "{refused:?}");
+        assert!(refused.err.contains("`outvote chat recreate plans --without ben`"), "{refused:?}");
     }
     assert!(run(demo, "cy", &["remove", "plans", "ben"]).err.contains("only a moderator or an owner"));
 }

@@ -262,7 +262,7 @@ fn false_names_are_replaced(demo: &Demo, replicas: &LyingReplicas<'_>, ben: Publ
     });
     for name in ["ada", "cy"] {
         let shown = reads(replicas, name, "by Ben");
-        assert!(shown.out.contains("ben: by Ben") && shown.err.contains("lie about names"), "{shown:?}");
+        assert!(shown.out.contains("ben: by Ben") && shown.err.contains("lying about names"), "{shown:?}");
     }
     let index = replicas.json("cy", &["history", "plans"])["messages"][0]["index"].to_string();
     assert_eq!(replicas.json("cy", &["show", "plans", &index])["author"], "ben");

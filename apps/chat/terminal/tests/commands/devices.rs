@@ -78,7 +78,7 @@ impl Friends {
         let code = add.says("outvote chat devices join ");
         let join =
             Waiting::start(&self.0, PHONE, &["devices", "join", &code.to_uppercase(), "--label", "Phone"]);
-        let digits = add.says("Phone wants to be ada, too. It must show this number: ");
+        let digits = add.says("Phone wants to be linked to ada. It must show this number: ");
         join.says(&digits);
         let photographed = self.run(FINDER, &["devices", "join", &code]);
         assert!(photographed.code == 3 && photographed.err.contains("show a new one"), "{photographed:?}");
@@ -113,7 +113,7 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
 
     let (add, join) = friends.add_phone("123 45");
     assert!(
-        add.code == 3 && join.code == 3 && join.err.contains("did not let this one in"),
+        add.code == 3 && join.code == 3 && join.err.contains("did not confirm this one"),
         "{add:?} {join:?}"
     );
     assert!(!friends.0.path(PHONE).join("client/identities/ada.key").exists());
@@ -123,7 +123,7 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
 
     let first = friends.json(PHONE, &["devices"])["person"].as_str().unwrap()[..8].to_string();
     let removed = friends.done(PHONE, &["devices", "remove", &first]);
-    assert!(removed.out.contains("it let in Recovery code"), "{removed:?}");
+    assert!(removed.out.contains("it had added Recovery code"), "{removed:?}");
     for command in
         [&["send", "attic", "still here"][..], &["history", "attic"], &["devices", "remove", "Phone"]]
     {
@@ -133,10 +133,10 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
     friends.is_told(LAPTOP, "this device was removed by Phone");
 
     let mistyped = friends.recover(FINDER, &code[1..], &[]);
-    assert!(mistyped.code == 2 && mistyped.err.contains("compare it with your paper"), "{mistyped:?}");
+    assert!(mistyped.code == 2 && mistyped.err.contains("Check it for typing mistakes"), "{mistyped:?}");
     let quoted = format!("> {}", code.replace(' ', "\r\n> "));
     let found = friends.recover(FINDER, &quoted, &["--label", "Finder"]);
-    assert!(found.out.starts_with("welcome back, ada\nyou also have Phone"), "{found:?}");
+    assert!(found.out.starts_with("welcome back, ada\nyour other devices: Phone"), "{found:?}");
     assert!(friends.done(FINDER, &["history", "attic"]).out.contains("an old line"));
     let left = friends.done(FINDER, &["devices", "remove", "Finder"]);
     assert!(left.err.contains("This removes the device that you are using"), "{left:?}");

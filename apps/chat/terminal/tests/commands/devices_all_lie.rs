@@ -131,10 +131,10 @@ fn the_old_device_refuses_forged_answers(scene: &Scene<'_>) {
     let _join = scene.join(SPARE, &code);
     let ended = add.end("y");
     assert!(!ended.err.contains(DIGITS), "{ended:?}");
-    scene.expect_refusal(&ended, "the answer was forged");
+    scene.expect_refusal(&ended, "response was forged");
 
     // They invent both answers, or one that looks like an older program's.
-    for (label, words) in [(COMMITMENT_LABEL, "the answer was forged"), ("Phone", "Upgrade it")] {
+    for (label, words) in [(COMMITMENT_LABEL, "response was forged"), ("Phone", "Upgrade it")] {
         let answer = Proposal { label: label.into(), ..scene.intruder() };
         scene.lie_about_offers(move |_, offer| offer.answer = Some(answer.clone()));
         scene.expect_refusal(&scene.add(DECEIVED).0.end("y"), words);
@@ -198,7 +198,7 @@ fn the_new_device_refuses_a_list_from_another_signer(scene: &Scene<'_>) {
         }
     });
     let linked = link(DECEIVED, PHONE);
-    assert!(linked.code == 0 && linked.out.contains("you are ada"), "{linked:?}");
+    assert!(linked.code == 0 && linked.out.contains("linked to ada"), "{linked:?}");
     scene.replicas.stop_lying();
     // The first device stands for a stolen one, whose key the replicas have.
     scene.lie_about_list(2, &scene.ada, |_| {});

@@ -170,7 +170,7 @@ fn a_transcript_puts_nothing_into_peoples_mouths() {
 
     write(&demo, "2026-12-14.log", "[11:58] <oak> one\n[12:59] <oak> two\n[01:00] <oak> three\n");
     let looked = demo.done(&["chat", "import", "2026-12-14.log", "--room", "noon", "--dry-run"]);
-    assert!(looked.err.contains("12 hours") && looked.err.contains("--clock pm"), "{looked:?}");
+    assert!(looked.err.contains("12-hour clock") && looked.err.contains("--clock pm"), "{looked:?}");
     import(&demo, "noon", &["2026-12-14.log"]);
     assert_eq!(transcript(&demo, "noon"), ["11:58 oak: one", "12:59 oak: two", "13:00 oak: three"]);
     import(&demo, "night", &["2026-12-14.log", "--clock", "pm"]);

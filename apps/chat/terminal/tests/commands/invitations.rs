@@ -36,7 +36,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
         (listed["came"][0]["name"] == "ben" && listed["label"] == "For the hut").then_some(())
     });
     let listed = demo.done(&["chat", "invitations", "attic"]).out;
-    assert!(listed.contains("For the hut, by ada: 1 of 1 came (ben), is used up"), "{listed}");
+    assert!(listed.contains("For the hut, by ada: 1 of 1 joined (ben), is used up"), "{listed}");
 
     let other = invite(&demo, &[]);
     demo.done(&["chat", "withdraw", &other]);
@@ -58,7 +58,7 @@ fn a_link_lets_in_so_many_people_until_it_is_withdrawn() {
         ];
         for command in commands {
             let refused = demo.run(&command);
-            assert!(refused.code == 2 && refused.err.contains("and no name"), "{refused:?}");
+            assert!(refused.code == 2 && refused.err.contains("not a name"), "{refused:?}");
         }
     }
 

@@ -57,5 +57,5 @@ fn a_photo_loses_its_place_and_keeps_which_way_is_up() {
         assert_eq!(terminal.ended(), Some(2));
     }
     let script = demo.done(&["chat", "send", "lobby", "--file", "IMG_1.HEIC"]);
-    assert!(script.err.contains("may tell the place"), "{script:?}");
+    assert!(script.err.contains("may contain the location"), "{script:?}");
 }

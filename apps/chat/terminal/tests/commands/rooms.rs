@@ -47,7 +47,7 @@ fn rooms_are_listed_entered_left_and_read_backwards() {
 /// Who asks for a name or a room of theirs again has it; nobody else's room is taken for one.
 fn opened_twice(demo: &Demo) {
     demo.done(&["chat", "register", "ada"]);
-    assert!(demo.done(&["chat", "create", "lobby"]).out.contains("already, and yours"));
+    assert!(demo.done(&["chat", "create", "lobby"]).out.contains("already exists, and you own it"));
     for other in [&["lobby", "--as", "ben"][..], &["attic"], &["lobby", "--invite-only"]] {
         let refused = demo.run(&[&["chat", "create"], other].concat());
         assert!(refused.code == 3 && refused.err.contains("room-exists"), "{refused:?}");
@@ -57,7 +57,7 @@ fn opened_twice(demo: &Demo) {
 /// A message stands also if its receipt finds no place, and what was refused has one, too.
 fn receipts_that_come_later(demo: &Demo) {
     let sent = demo.run(&["chat", "send", "lobby", "six", "--receipt", "nowhere/six.json"]);
-    assert!(sent.code == 1 && sent.err.contains("the message stands"), "{sent:?}");
+    assert!(sent.code == 1 && sent.err.contains("the message was sent"), "{sent:?}");
     let last = until("the message is shown", PATIENCE, || {
         let last = demo.json(&["chat", "history", "lobby", "--limit", "1"])["messages"][0].clone();
         (last["text"] == "six").then_some(last)

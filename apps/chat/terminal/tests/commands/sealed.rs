@@ -311,10 +311,10 @@ fn a_lie_stops_writing_and_the_others_go_on(friends: &Friends, said: &[&str]) {
     friends.run("dan", &["join", &format!("https://chat.example.org/#{link}")]);
     let warned = friends.run("dan", &["send", "attic", "is this safe?"]);
     assert!(
-        warned.code == 3 && warned.err.contains("another room") && warned.err.contains("go-on"),
+        warned.code == 3 && warned.err.contains("another room") && warned.err.contains("chat recreate"),
         "{warned:?}"
     );
-    friends.done("ada", &["go-on", "attic", "--without", "dan"]);
+    friends.done("ada", &["recreate", "attic", "--without", "dan"]);
     friends.says("ada", "attic", "anew");
     let rooms = friends.json("cy", &["rooms"]);
     let mut names = rooms["rooms"].as_array().unwrap().iter().filter_map(|room| room["room"].as_str());
@@ -422,9 +422,9 @@ fn a_room_of_a_release_is_sealed_by_its_owner_and_goes_on() {
     let friends = Friends(Demo::start_in(unpacked(&second_release(), "demo"), &[]));
     let history = |name| texts_in(&friends.done(name, &["history", "circle", "--output", "json"]));
     let sealed = until("the newest rules", PATIENCE, || {
-        Some(friends.run("ben", &["seal", "circle"])).filter(|done| !done.err.contains("not yet"))
+        Some(friends.run("ben", &["seal", "circle"])).filter(|done| !done.err.contains("not yet available"))
     });
-    assert!(sealed.code == 0 && sealed.out.contains("can still read what stands before"), "{sealed:?}");
+    assert!(sealed.code == 0 && sealed.out.contains("can still read everything before"), "{sealed:?}");
     let mut said = history("ben");
     assert!(!said.is_empty());
     // Ada has not been here with this program yet.
@@ -477,7 +477,7 @@ fn a_year_old_message_comes_back_by_the_recovery_code() {
     let secrets = || keyring(&own_file(&stage.path(ben), "ben", "keyring").unwrap())["secrets"].clone();
     let old = secrets();
     let back = stage.done_at_last(&["chat", "send", "attic", "today", "--home", ben]);
-    assert!(!back.err.contains("machines") && !back.err.contains("backup"), "{back:?}");
+    assert!(!back.err.contains("Tell the people") && !back.err.contains("backup"), "{back:?}");
     until("the old secret is gone", PATIENCE, || {
         stage.run(&["chat", "rooms", "--home", ben]);
         (secrets().as_array().unwrap().len() == 1 && secrets()[0]["secret"] != old[0]["secret"]).then_some(())

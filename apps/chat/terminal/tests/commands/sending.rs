@@ -45,7 +45,7 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
     demo.done(&["chat", "register", "ada"]);
     demo.done(&["chat", "create", "lobby"]);
     let idle = demo.run(&["chat", "send"]);
-    assert!(idle.code == 2 && idle.err.contains("nothing waits to be sent"), "{idle:?}");
+    assert!(idle.code == 2 && idle.err.contains("no pending messages"), "{idle:?}");
     let stopped = pids(&demo, [1, 2]);
     stopped.iter().for_each(|pid| signal(*pid, "STOP"));
     for (before, text) in ["one", "two", "three"].iter().enumerate() {
@@ -67,7 +67,7 @@ fn what_was_said_while_the_cluster_waited_arrives_in_order_also_if_its_commands_
         // 2: nothing waits.
         matches!(sent.code, 0 | 2).then_some(())
     });
-    assert!(told.contains("\"one\" in lobby had waited and is sent now"), "{told}");
+    assert!(told.contains("\"one\" in lobby was pending and has now been sent"), "{told}");
     demo.done(&["chat", "send", "lobby", "last"]);
     until_is(&["one", "two", "three", "last"], || history(&demo, "lobby"));
     assert_eq!(waiting(&demo), 0);

@@ -49,13 +49,13 @@ fn files_and_pictures_go_and_come_back_whole() {
 
     fs::write(demo.stage.path("large"), vec![0; (1 << 20) + 1]).unwrap();
     fs::write(demo.stage.path("empty"), "").unwrap();
-    for (file, words) in [("large", "1 MiB"), ("empty", "is empty"), ("nowhere", "check the path")] {
+    for (file, words) in [("large", "1 MiB"), ("empty", "is empty"), ("nowhere", "Check the path")] {
         let refused = demo.run(&["chat", "send", "lobby", "--file", file]);
         assert!(refused.code == 2 && refused.err.contains(words), "{refused:?}");
     }
     demo.done(&["chat", "send", "lobby", "no file"]);
     let none = demo.run(&["chat", "fetch", "lobby", "2"]);
-    assert!(none.code == 2 && none.err.contains("brings no file"), "{none:?}");
+    assert!(none.code == 2 && none.err.contains("has no attachment"), "{none:?}");
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     assert!(foreign.code == 2 && foreign.err.contains("eve's"), "{foreign:?}");
     demo.done(&["chat", "edit", "plans", &number, "buy clocks", "--as", "eve"]);
     let told = demo.done(&["chat", "report", "plans", &number, "sells things", "--as", "ada"]);
-    assert!(told.out.starts_with("ben can see your report"), "the owner reports it: {told:?}");
+    assert!(told.out.starts_with("your report was sent to ben as"), "the owner reports it: {told:?}");
     let report = messages(&demo, "@ada", "ben").pop().unwrap();
     assert_eq!(
         report["reported"],
@@ -91,18 +91,18 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     let text = report["text"].as_str().unwrap();
     assert!(text.contains("by eve: \"@ben buy watches\"\nsells things"), "{text}");
     let nobody = demo.run(&["chat", "report", "@ben", "1", "--as", "ada"]);
-    assert!(nobody.code == 2 && nobody.err.contains("nobody else looks after"), "{nobody:?}");
+    assert!(nobody.code == 2 && nobody.err.contains("nobody to report this to"), "{nobody:?}");
     // The moderator hears of no report about himself.
     demo.done(&["chat", "send", "plans", "buy rings", "--as", "ben"]);
     let his = messages(&demo, "plans", "ada").pop().unwrap()["index"].to_string();
     let told = demo.done(&["chat", "report", "plans", &his, "--as", "eve"]);
-    assert!(told.out.starts_with("ada can see your report"), "{told:?}");
+    assert!(told.out.starts_with("your report was sent to ada as"), "{told:?}");
 
     demo.done(&["chat", "stop-writing", "plans", "eve", "--for", "2h", "--as", "ben"]);
     let muted = demo.run(&["chat", "send", "plans", "buy", "--as", "eve"]);
     assert!(muted.code == 3 && muted.err.contains("until"), "{muted:?}");
     let members = demo.done(&["chat", "members", "plans"]).out;
-    for beginning in ["ada, owner  ", "ben, moderator  ", "eve, may not write for 1"] {
+    for beginning in ["ada, owner  ", "ben, moderator  ", "eve, muted for another 1"] {
         assert!(members.lines().any(|line| line.starts_with(beginning)), "{beginning:?}: {members}");
     }
     all_about(&demo, &number);
@@ -120,7 +120,7 @@ fn people_answer_mend_report_and_are_kept_quiet() {
 /// What a list of messages has no place for.
 fn all_about(demo: &Demo, number: &str) {
     let shown = demo.done(&["chat", "show", "plans", number]).out;
-    let lines = ["  buy clocks", "said at first: @ben buy watches", "\u{1f44e} by ada", "names ben"];
+    let lines = ["  buy clocks", "original text: @ben buy watches", "\u{1f44e} by ada", "mentions ben"];
     for line in lines {
         assert!(shown.lines().any(|shown| shown == line), "{line:?}: {shown}");
     }
@@ -140,7 +140,7 @@ fn alike(demo: &Demo) {
     assert!(called("ben").is_some(), "{members}");
     let shown = called("b\u{435}n").unwrap().split("  ").next().unwrap();
     let wrong = demo.run(&["chat", "remove", "plans", &shown.replace('\u{435}', "e"), "--as", "ada"]);
-    assert!(wrong.code == 2 && wrong.err.contains("is somebody else"), "{wrong:?}");
+    assert!(wrong.code == 2 && wrong.err.contains("does not match that user's key"), "{wrong:?}");
     // A stranger may have a name as others are shown, and a room as others are written to.
     let bens = called("ben").unwrap().split(',').next().unwrap();
     for stranger in [bens, "@ben"] {
@@ -178,7 +178,7 @@ fn nothing_is_said_about_nothing(demo: &Demo, deleted: &str) {
         }
     }
     let long = demo.run(&["chat", "react", "plans", deleted, &"long".repeat(17)]);
-    assert!(long.code == 2 && long.err.contains("a short word"), "{long:?}");
+    assert!(long.code == 2 && long.err.contains("one short word"), "{long:?}");
     let nobody = demo.run(&["chat", "send", "@noel", "hm"]);
     assert!(nobody.code == 3 && nobody.err.contains("nobody is registered as \"noel\""), "{nobody:?}");
     alike(demo);
@@ -196,7 +196,7 @@ fn a_room_is_exported_and_brought_into_a_closed_one() {
     demo.done(&["chat", "send", "lobby", "--file", "cat.gif"]);
     demo.done(&["chat", "export", "lobby", "-o", "kept", "--receipts"]);
     let again = demo.run(&["chat", "export", "lobby", "-o", "kept"]);
-    assert!(again.code == 2 && again.err.contains("is there already"), "{again:?}");
+    assert!(again.code == 2 && again.err.contains("already exists"), "{again:?}");
     let receipt = ["receipt", "verify", "kept/receipts/1.json", "--committee", "demo/committee.toml"];
     assert_eq!(demo.stage.json(&receipt)["message"]["text"], "two\nlines");
     assert_eq!(fs::read_dir(demo.stage.path("kept/files")).unwrap().count(), 1);

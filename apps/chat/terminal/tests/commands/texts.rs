@@ -55,15 +55,14 @@ fn texts_that_look_like_options_come_from_a_pipe_or_have_lines_are_said_as_they_
         Some(history(&demo, "lobby")).filter(|said| said[0] == "--help")
     });
 
-    for (input, words) in [(&b"\n"[..], "nothing came"), (b"a\xffb", "byte 1"), (&[b'x'; 20_000], "in parts")]
-    {
+    for (input, words) in [(&b"\n"[..], "was empty"), (b"a\xffb", "byte 1"), (&[b'x'; 20_000], "in parts")] {
         let refused = piped(&demo, &["chat", "send", "lobby", "-"], input);
         assert!(refused.code == 2 && refused.err.contains(words), "{refused:?}");
     }
     let unquoted = demo.run(&["chat", "send", "lobby", "good", "morning"]);
     assert!(unquoted.code == 2 && unquoted.err.contains("quotes"), "{unquoted:?}");
     let nothing = demo.run(&["chat", "send", "lobby", "--as", "ben"]);
-    assert!(nothing.code == 2 && nothing.err.contains("what is to be said?"), "{nothing:?}");
+    assert!(nothing.code == 2 && nothing.err.contains("the message text is missing"), "{nothing:?}");
     let help = demo.done(&["chat", "send", "--help"]);
     assert!(help.out.contains("Usage:"), "{help:?}");
     assert_eq!(history(&demo, "lobby"), before, "none of these said anything");

@@ -108,7 +108,7 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
     assert_eq!(terminal.ended(), Some(0));
     // Where replicas stood still just then it is kept, and that is said.
     until("it is said", PATIENCE, || {
-        if terminal.has_received(b"not sent yet") {
+        if terminal.has_received(b"not been sent yet") {
             demo.all_is_sent();
         }
         history(demo, "lobby").last().is_some_and(|text| text == "good night").then_some(())
@@ -122,7 +122,7 @@ fn the_last_word(demo: &Demo, terminal: &mut Terminal) {
 fn whoever_ends_it_from_outside_gets_the_terminal_back_and_other_commands_use_the_name_meanwhile() {
     let demo = demo_with_a_lobby();
     let mut terminal = tui(&demo, Some((30, 120)), &["--as", "ada", "--room", "lobby"]);
-    terminal.until_shown("ada says");
+    terminal.until_shown("writing as ada");
     demo.done(&["chat", "send", "lobby", "one\n\ttwo\tthree", "--as", "ada"]);
     terminal.until_shown("      two     three");
     terminal.type_in("and here\r");
@@ -185,12 +185,12 @@ fn commands(demo: &Demo, terminal: &Terminal) {
         shown.contains("to ben: was here before") && shown.contains("ada so  was I")
     });
     terminal.type_in("/react #0 +1\r");
-    terminal.until_shown("your sign stands under message 0");
+    terminal.until_shown("added your reaction to message 0");
     terminal.type_in("/reply 0\r");
     terminal.until_shown("/reply MESSAGE TEXT");
     terminal.type_in("/dance\r");
     terminal.until_screen("what there is", |shown| {
-        shown.contains("there is no /dance") && shown.contains("/file\u{a0}PATH")
+        shown.contains("there is no command /dance") && shown.contains("/file\u{a0}PATH")
     });
     terminal.type_in("//not a command\r");
     is_last(demo, "/not a command");
@@ -285,7 +285,7 @@ fn sizes(terminal: &Terminal) {
     // Narrow, the messages have it to themselves.
     terminal.resize(12, 60);
     terminal.until_screen("messages alone", |shown| {
-        shown.contains("@ada soup") && !shown.contains(" rooms ") && shown.contains("ada says")
+        shown.contains("@ada soup") && !shown.contains(" rooms ") && shown.contains("writing as ada")
     });
 }
 
@@ -313,7 +313,7 @@ fn a_refused_message_says_why_and_a_terminal_without_a_size_gets_one_later() {
     until("it takes the screen", PATIENCE, || terminal.is_taken().then_some(()));
     assert!(terminal.is_running());
     terminal.resize(20, 100);
-    terminal.until_shown("ada says");
+    terminal.until_shown("writing as ada");
     terminal.type_in("anybody?\r");
     let shown = terminal.until_shown("[rejected:");
     assert!(row(&shown, "[rejected:").is_some_and(|row| row.contains("anybody?")), "{shown}");
@@ -366,7 +366,7 @@ fn the_bell_rings_in_tmux_for_each_message_of_a_small_room() {
     assert!(!terminal.has_received(b"in shed: rake"));
     demo.done(&["chat", "edit", "shed", &rake, "rake, @ada", "--as", "ben"]);
     until("also in another room", PATIENCE, || {
-        terminal.has_received(b"an edit in shed names you").then_some(())
+        terminal.has_received(b"an edited message in shed mentions you").then_some(())
     });
 }
 

@@ -183,7 +183,7 @@ pub(super) fn pasted_vectors() -> Value {
         link.replace('#', "%2523").replace('=', "%253D"),
         link.replace('=', "=3D"),
         link.replace("vice", "\n> vice").replace("2x", "2\n> x"),
-        format!("A terminal: outvote chat devices join {OFFER}\nGood for ten minutes"),
+        format!("In a terminal, run: outvote chat devices join {OFFER}\nThe code is valid for ten minutes"),
     ]);
     let mut codes = altered(RECOVERY);
     codes.extend([
