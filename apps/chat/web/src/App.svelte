@@ -1,14 +1,14 @@
 <script lang="ts">
   import ChatPage from './components/ChatPage.svelte';
   import { escapeName } from './lib/escape.ts';
-  import { later } from './state/later.svelte.ts';
+  import { lazy } from './state/later.svelte.ts';
   import { Startup } from './state/startup.svelte.ts';
 
   const startup = new Startup();
   let { phase } = $derived(startup);
 
   void startup.start();
-  later.loadWhenIdle();
+  lazy.loadWhenIdle();
 </script>
 
 {#if phase.kind === 'starting'}
@@ -20,10 +20,10 @@
     <button class="btn main" onclick={() => startup.start()}>Try again</button>
   </main>
 {:else if phase.kind === 'waiting'}
-  {#if later.parts !== null}<later.parts.Waiting description={phase.description} committee={phase.committee} />{/if}
+  {#if lazy.parts !== null}<lazy.parts.Waiting description={phase.description} committee={phase.committee} />{/if}
 {:else if phase.kind === 'alarm'}
   {@const { change, cluster } = phase}
-  {#if later.parts !== null}<later.parts.Alarm {change} onaccept={() => startup.acceptChange(cluster)} />{/if}
+  {#if lazy.parts !== null}<lazy.parts.IdentityWarning {change} onaccept={() => startup.acceptChange(cluster)} />{/if}
 {:else}
   {#key phase.chat}<ChatPage ready={phase.chat} />{/key}
 {/if}

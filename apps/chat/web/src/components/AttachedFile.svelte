@@ -1,11 +1,11 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
-  import { isPicture, sizeOf } from '../lib/files.ts';
+  import { isPicture, formatSize } from '../lib/files.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import type { Upload } from '../state/upload.svelte.ts';
   import Icon from './Icon.svelte';
-  import UploadTrouble from './UploadTrouble.svelte';
+  import UploadError from './UploadTrouble.svelte';
 
   const chat = getChat();
 
@@ -21,13 +21,13 @@
   <div class="grow">
     {#if !upload.isStuck}<div class="t13 cut"><bdi>{escapeName(upload.name)}</bdi></div>{/if}
     {#if upload.isStuck}
-      <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadTrouble {upload} /></div>
+      <div class="t13" role="alert"><b><bdi>{escapeName(upload.name)}</bdi></b> <UploadError {upload} /></div>
     {:else if ready === null}
       <div class="t12 dim">Preparing</div>
     {:else if sent >= ready.size}
-      <div class="t12 dim">{sizeOf(ready.size)}, ready to be sent</div>
+      <div class="t12 dim">{formatSize(ready.size)}, ready to be sent</div>
     {:else}
-      <div class="t12 dim">{sizeOf(sent)} of {sizeOf(ready.size)}</div>
+      <div class="t12 dim">{formatSize(sent)} of {formatSize(ready.size)}</div>
       <progress max={ready.size} value={sent} aria-label="Preparing {escapeName(upload.name)}"></progress>
     {/if}
   </div>
@@ -35,7 +35,7 @@
     type="button"
     class="icon"
     aria-label="Do not send {escapeName(upload.name)}"
-    onclick={() => room.writing.detach(upload)}
+    onclick={() => room.composer.detach(upload)}
   >
     <Icon name="x" />
   </button>

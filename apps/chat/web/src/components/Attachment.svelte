@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { File } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { fileName, isPicture, sizeOf } from '../lib/files.ts';
+  import { fileName, isPicture, formatSize } from '../lib/files.ts';
   import { saveBytes } from '../lib/save.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -17,7 +17,7 @@
     onopen?: () => void;
   };
   let { room, author, file, isStop = true, onopen }: Props = $props();
-  const [MOST_WIDTH, MOST_HEIGHT] = [248, 240];
+  const [MAX_WIDTH, MAX_HEIGHT] = [248, 240];
   /**
    * The minimum width. A tall screenshot is cropped to its top instead of shrinking to a thin
    * strip.
@@ -25,18 +25,18 @@
   const LEAST_WIDTH = 120;
 
   let isShown = $derived(isPicture(file.media) && file.width > 0 && file.height > 0);
-  let scale = $derived(Math.min(1, MOST_WIDTH / file.width, MOST_HEIGHT / file.height));
+  let scale = $derived(Math.min(1, MAX_WIDTH / file.width, MAX_HEIGHT / file.height));
   let width = $derived(Math.max(file.width * scale, Math.min(file.width, LEAST_WIDTH)));
   let source = $derived(isShown ? chat.attachments.picture(room.name, author, file) : null);
   let name = $derived(escapeName(file.name) || 'a file');
-  let trouble = $state('');
+  let errorText = $state('');
 
   async function save() {
     try {
-      trouble = '';
+      errorText = '';
       saveBytes(await chat.attachments.bytes(room.name, author, file), fileName(file.name, file.media));
     } catch (error) {
-      trouble = error instanceof Error ? error.message : String(error);
+      errorText = error instanceof Error ? error.message : String(error);
     }
   }
 </script>
@@ -46,7 +46,7 @@
     class="pic"
     tabindex={isStop ? 0 : -1}
     style:width="{Math.round(width)}px"
-    style:height="{Math.round(Math.min(MOST_HEIGHT, (file.height * width) / file.width))}px"
+    style:height="{Math.round(Math.min(MAX_HEIGHT, (file.height * width) / file.width))}px"
     aria-label="Open the picture: {name}"
     onclick={onopen}
   >
@@ -58,7 +58,7 @@
   <button class="paper" tabindex={isStop ? 0 : -1} onclick={save}>
     <Icon name="file" /><span class="grow">
       <span class="cut"><bdi>{name}</bdi></span><br /><span class="t12 dim">
-        {trouble === '' ? `${sizeOf(file.size)} · Download` : trouble}
+        {errorText === '' ? `${formatSize(file.size)} · Download` : errorText}
       </span>
     </span>
   </button>

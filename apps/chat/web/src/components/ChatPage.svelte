@@ -3,7 +3,7 @@
   import { MediaQuery } from 'svelte/reactivity';
   import Conversation from './Conversation.svelte';
   import Dialog from './Dialog.svelte';
-  import Door from './Door.svelte';
+  import InvitationRequired from './Door.svelte';
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
@@ -11,8 +11,8 @@
   import { blocked } from '../state/blocked.svelte.ts';
   import type { Chat } from '../state/chat.svelte.ts';
   import { setChat } from '../state/context.ts';
-  import { later } from '../state/later.svelte.ts';
-  import { notices } from '../state/notices.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
+  import { notificationSettings } from '../state/notices.svelte.ts';
   import { PHONE, view } from '../state/view.svelte.ts';
 
   let { ready }: { ready: Chat } = $props();
@@ -22,7 +22,7 @@
   const phone = new MediaQuery(PHONE, false);
   /** Counts unread messages, except in rooms whose notifications are turned off. */
   const newsIn = (list: readonly RoomInfo[]) =>
-    list.reduce((sum, room) => sum + (notices.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
+    list.reduce((sum, room) => sum + (notificationSettings.level(room) === 'never' ? 0 : rooms.unread(room)), 0);
   let news = $derived(newsIn(rooms.list));
   let newsElsewhere = $derived(newsIn(rooms.list.filter(({ name }) => name !== rooms.current?.name)));
   let at = $derived(view.isAtList ? 'list' : view.panel === 'stage' ? 'sheet' : view.panel === 'details' ? 'details' : 'room');
@@ -36,19 +36,19 @@
   /**
    * Whether this browser is being added to an existing account, or was revoked from its account.
    */
-  let isElsewhere = $derived(chat.devices.way !== null || chat.devices.isStruckOff);
+  let isElsewhere = $derived(chat.devices.way !== null || chat.devices.isRevoked);
   let isWaiting = $derived(
-    later.parts === null &&
+    lazy.parts === null &&
       (isElsewhere ||
         chat.devices.warning !== null ||
         view.dialog !== null ||
         view.panel === 'details' ||
         view.isAskingMachines ||
-        chat.arrival.isAsking),
+        chat.invitationFlow.isAsking),
   );
   $effect(() => {
     if (isWaiting) {
-      later.load();
+      lazy.load();
     }
   });
   $effect(() => {
@@ -64,11 +64,11 @@
       rooms.reading.take(rooms.list);
     }
     blocked.read();
-    notices.read();
+    notificationSettings.read();
   }
 
   function focused() {
-    notices.read();
+    notificationSettings.read();
     void chat.notifier.follow();
   }
 
@@ -101,16 +101,16 @@
 />
 
 {#if isElsewhere}
-  {#if later.parts !== null}
-    <later.parts.Entrance />
-  {:else if later.hasFailed}
+  {#if lazy.parts !== null}
+    <lazy.parts.SignInScreen />
+  {:else if lazy.hasFailed}
     <main class="alone">
       <h1>This screen could not be loaded</h1>
       <p>Check your connection and reload the page.</p>
     </main>
   {/if}
-{:else if chat.isOutside && chat.arrival.invitation === null && !chat.arrival.isEntering}
-  <Door />
+{:else if chat.isOutside && chat.invitationFlow.invitation === null && !chat.invitationFlow.isEntering}
+  <InvitationRequired />
 {:else if chat.name === null}
   <Welcome />
 {:else}
@@ -119,7 +119,7 @@
     {#if rooms.current !== null}
       <Conversation room={rooms.current} {newsElsewhere} />
       {#if view.panel === 'details'}
-        {#key rooms.current}{#if later.parts !== null}<later.parts.Details
+        {#key rooms.current}{#if lazy.parts !== null}<lazy.parts.Details
               room={rooms.current}
               isAlone={phone.current}
             />{/if}{/key}
@@ -132,9 +132,9 @@
       <main></main>
     {/if}
   </div>
-  {#if later.parts !== null}
-    <later.parts.Dialogs />
-  {:else if later.hasFailed && isWaiting}
+  {#if lazy.parts !== null}
+    <lazy.parts.Dialogs />
+  {:else if lazy.hasFailed && isWaiting}
     <Dialog
       title="This screen could not be loaded"
       onclose={() => (view.close(), ([view.isAskingMachines, view.dialog] = [false, null]))}

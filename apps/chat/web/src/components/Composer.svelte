@@ -2,12 +2,12 @@
   import { untrack } from 'svelte';
   import { utf8 } from '../lib/bytes.ts';
   import { mentionsIn } from '../lib/chat/markup.ts';
-  import { AT, begunName } from '../lib/chat/mentions.ts';
-  import { isTouched, leadTo } from '../lib/fields.ts';
-  import { isTextMeant, sizeOf } from '../lib/files.ts';
-  import { say, show } from '../state/actions.ts';
+  import { AT, partialMention } from '../lib/chat/mentions.ts';
+  import { isTouchDevice, leadTo } from '../lib/fields.ts';
+  import { isTextMeant, formatSize } from '../lib/files.ts';
+  import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { later } from '../state/later.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -16,23 +16,23 @@
   const chat = getChat();
 
   let { room, title, canSend, onsend }: { room: Room; title: string; canSend: boolean; onsend: () => void } = $props();
-  let { writing } = $derived(room);
-  const MOST_BYTES = 16 * 1024;
-  const MOST_NAMES = 6;
+  let { composer } = $derived(room);
+  const MAX_BYTES = 16 * 1024;
+  const MAX_NAMES = 6;
   let field = $state<HTMLTextAreaElement | null>(null);
   let picker = $state<HTMLInputElement | null>(null);
   let isChoosing = $state(false);
   let chosen = $state(0);
   let caret = $state(0);
 
-  let bytes = $derived(utf8(writing.text).length);
+  let bytes = $derived(utf8(composer.text).length);
   /** The attached files. They are sent with a new message, never with an edit. */
-  let attached = $derived(writing.editing === null ? writing.attached : []);
+  let attached = $derived(composer.editing === null ? composer.attached : []);
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
-  let isReady = $derived(canSend && (writing.text.trim() !== '' || files.length > 0) && bytes <= MOST_BYTES);
-  let reply = $derived(writing.reply === null ? undefined : room.lines.item(writing.reply));
+  let isReady = $derived(canSend && (composer.text.trim() !== '' || files.length > 0) && bytes <= MAX_BYTES);
+  let reply = $derived(composer.reply === null ? undefined : room.lines.item(composer.reply));
   /** The partial name between an `@` and the caret, if the user may be typing a mention. */
-  let asked = $derived(begunName(writing.text.slice(0, caret)));
+  let asked = $derived(partialMention(composer.text.slice(0, caret)));
   let names = $derived(
     asked === undefined || chat.version === 1
       ? []
@@ -41,7 +41,7 @@
             ({ key, name }) =>
               key !== chat.me && name !== asked && name.toLocaleLowerCase().startsWith(asked.toLocaleLowerCase()),
           )
-          .slice(0, MOST_NAMES),
+          .slice(0, MAX_NAMES),
   );
 
   $effect(() => {
@@ -49,7 +49,7 @@
   });
 
   // Load the room's members, because a mention may be pasted or name a member who never wrote.
-  let hasAt = $derived(chat.version > 1 && AT.test(writing.text));
+  let hasAt = $derived(chat.version > 1 && AT.test(composer.text));
   let members = $state.raw<readonly { key: string; name: string }[]>([]);
   $effect(() => {
     if (hasAt) {
@@ -60,12 +60,12 @@
     }
   });
   $effect(() => {
-    const named = hasAt ? mentionsIn(writing.text, members) : [];
+    const named = hasAt ? mentionsIn(composer.text, members) : [];
     members.filter(({ key }) => named.includes(key)).forEach(({ key, name }) => chat.people.hear(key, name));
   });
 
   $effect(() => {
-    writing.dropEditIf((index) => {
+    composer.dropEditIf((index) => {
       const item = room.lines.item(index);
       return item?.kind === 'message' && item.isDeleted;
     });
@@ -76,7 +76,7 @@
   }
 
   $effect(() => {
-    const isAsked = writing.reply !== null || writing.editing !== null || chat.isNew;
+    const isAsked = composer.reply !== null || composer.editing !== null || chat.isNew;
     untrack(() => (isAsked ? field?.focus() : leadTo(field)));
     chat.isNew = false;
   });
@@ -84,7 +84,7 @@
   // The field grows with its text, up to eight lines. While a phone shows another screen, the
   // hidden field has no height, so it is measured again when it reappears.
   $effect(() => {
-    void [writing.text, view.isAtList, view.panel];
+    void [composer.text, view.isAtList, view.panel];
     if (field !== null) {
       field.style.height = '';
       const height = Math.min(190, Math.max(field.clientHeight, field.scrollHeight));
@@ -100,22 +100,22 @@
     isChoosing = false;
     onsend();
     if (files.length > 0) {
-      void show(chat, room, files, writing.text);
+      void sendFiles(chat, room, files, composer.text);
     } else {
-      say(chat, room, writing.text);
+      sendDraft(chat, room, composer.text);
     }
   }
 
   function take(name: string) {
     const start = caret - (asked?.length ?? 0);
-    writing.text = `${writing.text.slice(0, start)}${name} ${writing.text.slice(caret)}`;
+    composer.text = `${composer.text.slice(0, start)}${name} ${composer.text.slice(caret)}`;
     caret = start + name.length + 1;
     field?.focus();
   }
 
   function insert(symbol: string) {
-    const at = field?.selectionStart ?? writing.text.length;
-    writing.text = writing.text.slice(0, at) + symbol + writing.text.slice(field?.selectionEnd ?? at);
+    const at = field?.selectionStart ?? composer.text.length;
+    composer.text = composer.text.slice(0, at) + symbol + composer.text.slice(field?.selectionEnd ?? at);
     isChoosing = false;
     field?.focus();
   }
@@ -130,7 +130,7 @@
   function editLatest() {
     const item = room.lines.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
     if (item?.kind === 'message' && chat.version > 1) {
-      writing.change(item.index, item.text);
+      composer.change(item.index, item.text);
     }
   }
 
@@ -149,15 +149,15 @@
       } else {
         chosen = (chosen + (event.key === 'ArrowDown' ? 1 : names.length - 1)) % names.length;
       }
-    } else if (event.key === 'Enter' && !event.shiftKey && !isTouched) {
+    } else if (event.key === 'Enter' && !event.shiftKey && !isTouchDevice) {
       void send(event);
-    } else if (event.key === 'ArrowUp' && writing.text === '') {
+    } else if (event.key === 'ArrowUp' && composer.text === '') {
       event.preventDefault();
       editLatest();
     } else if (event.key === 'Escape' && isChoosing) {
       isChoosing = false;
-    } else if (event.key === 'Escape' && (writing.reply !== null || writing.editing !== null)) {
-      writing.cancel();
+    } else if (event.key === 'Escape' && (composer.reply !== null || composer.editing !== null)) {
+      composer.cancel();
     }
   }
 
@@ -178,7 +178,7 @@
       return true;
     }
     view.isTyping = true;
-    writing.attached = [...writing.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
+    composer.attached = [...composer.attached, ...Array.from(chosen, (file) => new Upload(chat, room.name, file))];
     // Focus the text field, so that Enter sends the file.
     leadTo(field);
     return true;
@@ -210,10 +210,10 @@
       {/each}
     </div>
   {/if}
-  {#if writing.reply !== null || writing.editing !== null}
+  {#if composer.reply !== null || composer.editing !== null}
     <div class="tray">
-      <div class={['grow quote', { cut: writing.editing === null }]}>
-        {#if writing.editing !== null}<b>Edit your message.</b> Others can still see the original by pressing “edited”.{:else if reply?.kind === 'message'}<b>
+      <div class={['grow quote', { cut: composer.editing === null }]}>
+        {#if composer.editing !== null}<b>Edit your message.</b> Others can still see the original by pressing “edited”.{:else if reply?.kind === 'message'}<b>
             <bdi>{chat.people.shown(reply.key, reply.author)}</bdi>
           </b>
           {reply.isDeleted ? 'A deleted message' : (reply.text || reply.file?.name)?.slice(0, 160)}{:else}An earlier message{/if}
@@ -221,23 +221,23 @@
       <button
         type="button"
         class="icon"
-        aria-label={writing.editing === null ? 'Cancel reply' : 'Cancel editing'}
-        onclick={() => writing.cancel()}
+        aria-label={composer.editing === null ? 'Cancel reply' : 'Cancel editing'}
+        onclick={() => composer.cancel()}
       >
         <Icon name="x" />
       </button>
     </div>
   {/if}
   {#each attached as upload (upload)}
-    {#if later.parts !== null}<later.parts.AttachedFile {room} {upload} />{/if}
+    {#if lazy.parts !== null}<lazy.parts.AttachedFile {room} {upload} />{/if}
   {/each}
-  {#if isChoosing && later.parts !== null}<div class="tray" role="none" onkeydown={leave}>
-      <later.parts.EmojiPicker onpick={insert} />
+  {#if isChoosing && lazy.parts !== null}<div class="tray" role="none" onkeydown={leave}>
+      <lazy.parts.EmojiPicker onpick={insert} />
     </div>{/if}
-  {#if bytes > MOST_BYTES}<div class="tray t13" role="alert">
-      This message is too long ({sizeOf(bytes)}). Send it in parts.
+  {#if bytes > MAX_BYTES}<div class="tray t13" role="alert">
+      This message is too long ({formatSize(bytes)}). Send it in parts.
     </div>{/if}
-  {#if chat.version > 1 && writing.editing === null}
+  {#if chat.version > 1 && composer.editing === null}
     <input class="sr" type="file" multiple tabindex="-1" aria-hidden="true" bind:this={picker} onchange={choose} />
     <button type="button" class="icon" aria-label="Add a picture or a file" onclick={() => picker?.click()}>
       <Icon name="picture" />
@@ -253,7 +253,7 @@
     aria-controls={names.length > 0 ? 'names' : undefined}
     aria-activedescendant={names.length > 0 ? `name-${chosen}` : undefined}
     bind:this={field}
-    bind:value={writing.text}
+    bind:value={composer.text}
     onkeydown={keyed}
     onkeyup={() => (caret = field?.selectionStart ?? 0)}
     oninput={() => ([caret, chosen, view.isTyping] = [field?.selectionStart ?? 0, 0, true])}

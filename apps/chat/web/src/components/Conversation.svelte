@@ -3,14 +3,14 @@
   import { isChipShown } from '../lib/trust.ts';
   import { plural } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
-  import { later } from '../state/later.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Composer from './Composer.svelte';
   import Icon from './Icon.svelte';
-  import Mark from './Mark.svelte';
+  import StatusIcon from './Mark.svelte';
   import Messages from './Messages.svelte';
   import StatusLine from './StatusLine.svelte';
 
@@ -37,7 +37,7 @@
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
-  let isEncrypted = $derived(chat.sealed.mustBeSealed(room.name) && chat.version > 1);
+  let isEncrypted = $derived(chat.sealed.mustBeEncrypted(room.name) && chat.version > 1);
   let about = $derived(
     info === undefined
       ? ''
@@ -49,7 +49,7 @@
   );
   let canSend = $derived(silenced === null && !room.isClosed);
   /** A user who loses access keeps the text field, with its focus and draft, but cannot send. */
-  let hasComposer = $derived(canSend || room.writing.text !== '');
+  let hasComposer = $derived(canSend || room.composer.text !== '');
 
   function back() {
     if (view.panel === null) {
@@ -91,7 +91,7 @@
       aria-expanded={view.isAskingMachines}
       onclick={() => (view.isAskingMachines = !view.isAskingMachines)}
     >
-      <Mark marks={shown?.marks ?? ['agrees', 'agrees', 'agrees', 'agrees']} />
+      <StatusIcon marks={shown?.marks ?? ['agrees', 'agrees', 'agrees', 'agrees']} />
       <span class="desk" aria-hidden="true">{shown?.trust.words ?? 'All agree'}</span>
       {#if shown?.trust.short}<span class="phone" aria-hidden="true">{shown.trust.short}</span>{/if}
       <span class="sr">{shown?.trust.spoken}</span>
@@ -118,8 +118,8 @@
       </p>
     {/if}
     {#if silenced === null && chat.sealed.known(room.name)?.isHalted}
-      {#if later.parts !== null}<later.parts.Halt room={room.name} />{/if}
+      {#if lazy.parts !== null}<lazy.parts.SendingBlocked room={room.name} />{/if}
     {:else if hasComposer}<Composer bind:this={composer} {room} {title} {canSend} onsend={() => messages?.toEnd()} />{/if}
   {/key}
-  {#if view.isAskingMachines && later.parts !== null}<later.parts.Machines />{/if}
+  {#if view.isAskingMachines && lazy.parts !== null}<lazy.parts.Machines />{/if}
 </main>

@@ -6,20 +6,20 @@
   import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
   import { plural, sentence } from '../lib/words.ts';
-  import { act } from '../state/actions.ts';
+  import { submitOperation } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Members } from '../state/members.svelte.ts';
-  import { type Level, notices } from '../state/notices.svelte.ts';
+  import { type Level, notificationSettings } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Choice from './Choice.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
   import Icon from './Icon.svelte';
   import JumpTo from './JumpTo.svelte';
-  import NoticesHelp from './NoticesHelp.svelte';
-  import Readers from './sealed/Readers.svelte';
+  import NotificationHelp from './NoticesHelp.svelte';
+  import EncryptionDetails from './sealed/Readers.svelte';
 
   const chat = getChat();
 
@@ -36,7 +36,7 @@
   let people = $derived(members.all);
   let own = $derived(members.find(me));
   let isGroup = $derived(info?.direct === null);
-  let trouble = $state('');
+  let errorText = $state('');
   let saving = $state('');
 
   function tag({ key, role, mutedUntilUs, bannedUntilUs }: Person): string {
@@ -50,12 +50,12 @@
   }
 
   async function change(operation: Operation) {
-    trouble = await act(chat, operation);
+    errorText = await submitOperation(chat, operation);
   }
 
   async function save() {
-    [saving, trouble] = ['Collecting the messages …', ''];
-    trouble = await import('../state/export.ts')
+    [saving, errorText] = ['Collecting the messages …', ''];
+    errorText = await import('../state/export.ts')
       .then(({ exportRoom }) => exportRoom(chat, room.name, title, (words) => (saving = words)))
       .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
     saving = '';
@@ -72,7 +72,7 @@
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="scroll" tabindex="0" role="region" aria-label={title}>
     <div class="card">
-      <Face name={title} kind={isGroup ? 'room' : 'person'} size="l" look={chat.rooms.looks.of(room.name)} />
+      <Avatar name={title} kind={isGroup ? 'room' : 'person'} size="l" look={chat.rooms.appearances.of(room.name)} />
       <h2><bdi>{title}</bdi></h2>
       <p class="t13 dim">
         {info?.access === 'public'
@@ -97,17 +97,17 @@
                 class="sr"
                 type="radio"
                 name="notify"
-                checked={notices.level(info) === level}
-                onchange={() => notices.set(room.name, level)}
+                checked={notificationSettings.level(info) === level}
+                onchange={() => notificationSettings.set(room.name, level)}
               />{words}
             </label>
           {/each}
         </div>
-        {#if notices.permission === 'granted'}
-          <label class="t13 sound"><input type="checkbox" bind:checked={notices.isLoud} />Play a sound (all rooms)</label>
+        {#if notificationSettings.permission === 'granted'}
+          <label class="t13 sound"><input type="checkbox" bind:checked={notificationSettings.hasSound} />Play a sound (all rooms)</label>
         {/if}
-        {#if notices.level(info) !== 'never'}
-          <p class="t13 dim help"><NoticesHelp /></p>
+        {#if notificationSettings.level(info) !== 'never'}
+          <p class="t13 dim help"><NotificationHelp /></p>
         {/if}
       </fieldset>
     {/if}
@@ -120,7 +120,7 @@
               'person',
               'people',
             )}
-          </b>{#if chat.sealed.isSealed(room.name)}<span class="only dim"> Only they can read this room. </span>{/if}
+          </b>{#if chat.sealed.isRoomEncrypted(room.name)}<span class="only dim"> Only they can read this room. </span>{/if}
         </h2>
         {#if isGroup}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
             Invite
@@ -131,7 +131,7 @@
           {@const { key, name } = person}
           <li>
             <button onclick={() => (view.dialog = key === me ? { kind: 'profile' } : { kind: 'person', room: room.name, key })}>
-              <Face {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+              <Avatar {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
               <span class="tag">{tag(person)}</span>
             </button>
           </li>
@@ -141,8 +141,8 @@
           And {(info?.members ?? 0) - people.length} more.
         </p>{/if}
     </div>
-    {#if info?.access === 'invite-only'}<Readers room={room.name} />{/if}
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    {#if info?.access === 'invite-only'}<EncryptionDetails room={room.name} />{/if}
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <JumpTo room={room.name} onjump={() => isAlone && view.close()} />
     <ul class="rows">
       <Choice icon="save" words={saving || 'Export messages and files'} disabled={saving !== ''} onclick={save} />

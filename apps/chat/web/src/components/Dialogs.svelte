@@ -2,7 +2,7 @@
   import { escapeName } from '../lib/escape.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { notices } from '../state/notices.svelte.ts';
+  import { notificationSettings } from '../state/notices.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import AddDevice from './devices/AddDevice.svelte';
   import CodeUsed from './devices/CodeUsed.svelte';
@@ -19,12 +19,12 @@
   import MessageText from './MessageText.svelte';
   import Change from './machines/Change.svelte';
   import NewRoom from './NewRoom.svelte';
-  import NoticesHelp from './NoticesHelp.svelte';
+  import NotificationHelp from './NoticesHelp.svelte';
   import Person from './Person.svelte';
   import Profile from './Profile.svelte';
   import Proof from './Proof.svelte';
   import Reactors from './Reactors.svelte';
-  import Refusal from './Refusal.svelte';
+  import RejectionProof from './Refusal.svelte';
   import Rename from './Rename.svelte';
   import Report from './Report.svelte';
   import Search from './Search.svelte';
@@ -54,12 +54,12 @@
   }
 </script>
 
-{#if chat.arrival.isAsking}
+{#if chat.invitationFlow.isAsking}
   <Join />
 {:else if chat.devices.warning !== null && dialog === null}
   {#key chat.devices.warning}<CodeUsed number={chat.devices.warning} />{/key}
-{:else if chat.arrival.trouble !== '' && dialog === null}
-  <Dialog title="Invitation" onclose={() => (chat.arrival.trouble = '')}><p>{escapeName(chat.arrival.trouble)}</p></Dialog>
+{:else if chat.invitationFlow.errorText !== '' && dialog === null}
+  <Dialog title="Invitation" onclose={() => (chat.invitationFlow.errorText = '')}><p>{escapeName(chat.invitationFlow.errorText)}</p></Dialog>
 {/if}
 {#key dialog}
   {#if dialog?.kind === 'search'}
@@ -81,7 +81,7 @@
   {:else if dialog?.kind === 'change'}
     <Change id={dialog.id} />
   {:else if dialog?.kind === 'notices'}
-    <Dialog title="Notifications" onclose={() => (notices.isRefused = false)}><p><NoticesHelp /></p></Dialog>
+    <Dialog title="Notifications" onclose={() => (notificationSettings.isRefused = false)}><p><NotificationHelp /></p></Dialog>
   {:else if dialog?.kind === 'leave'}
     <Leave room={dialog.room} />
   {:else if dialog?.kind === 'rename'}
@@ -93,7 +93,7 @@
   {:else if dialog?.kind === 'evidence'}
     <Evidence id={dialog.id} />
   {:else if dialog?.kind === 'refusal'}
-    <Refusal nonce={dialog.nonce} />
+    <RejectionProof nonce={dialog.nonce} />
   {:else if dialog?.kind === 'proof' && room !== undefined}
     <Proof {room} index={dialog.index} />
   {:else if dialog?.kind === 'actions' && room !== undefined && item?.kind === 'message'}

@@ -1,10 +1,10 @@
 <script lang="ts">
-  import { EMOJI, emojiIn, wordFor } from '../lib/emoji.ts';
+  import { EMOJI, emojiIn, emojiName } from '../lib/emoji.ts';
 
   let { onpick }: { onpick: (symbol: string) => void } = $props();
   let wanted = $state('');
   /** Emoji typed into the search field. This lets the user pick emoji that are not in the list. */
-  let typed = $derived(emojiIn(wanted).map((symbol) => ({ symbol, word: wordFor(symbol) })));
+  let typed = $derived(emojiIn(wanted).map((symbol) => ({ symbol, word: emojiName(symbol) })));
   let found = $derived(
     typed.length > 0 ? typed : EMOJI.filter(({ word }) => word.toLowerCase().includes(wanted.trim().toLowerCase())),
   );

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { home, isLocal } from '../lib/home.ts';
+  import { baseUrl, isLocal } from '../lib/home.ts';
   import { sentence } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
@@ -18,7 +18,7 @@
   let info = $derived(chat.rooms.info(room.name));
   let direct = $derived(info?.direct);
   /** Whether anyone can join with only the room's URL, without an invitation. */
-  let isPublic = $derived(info?.access === 'public' && !chat.isShut);
+  let isPublic = $derived(info?.access === 'public' && !chat.isInviteOnly);
   let hasLink = $derived(isPublic || (chat.version > 2 && (info?.role ?? 'member') !== 'member'));
   let isCopied = $state(false);
   let isLocalLink = $state(false);
@@ -27,7 +27,7 @@
   async function copyInvitation() {
     const links = isPublic ? null : new (await import('./later.ts')).Links(room.name, chat);
     await links?.begin();
-    const url = links === null ? `${home()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
+    const url = links === null ? `${baseUrl()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
     if (url !== undefined && (await copy(url))) {
       links?.give();
       [isCopied, isLocalLink] = [true, isLocal(url)];

@@ -1,7 +1,7 @@
 <script lang="ts">
-  import { within } from '../lib/machine-names.ts';
+  import { midSentence } from '../lib/machine-names.ts';
   import { saveBytes } from '../lib/save.ts';
-  import { storiesIn } from '../lib/stories.ts';
+  import { conflictingBlocksIn } from '../lib/stories.ts';
   import type { Told } from '../stage/lines.ts';
   import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';
@@ -13,7 +13,7 @@
   let proven = $derived(shown?.check?.kind === 'proven' ? shown.check : null);
 
   let liar = $derived(chat.cluster.nameOf(proven?.accused ?? shown?.said.accused ?? 0));
-  let ids = $derived(storiesIn(shown?.said.proof ?? ''));
+  let ids = $derived(conflictingBlocksIn(shown?.said.proof ?? ''));
 
   const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
   /** The recipients of each conflicting message, if the web app recorded them. */
@@ -60,9 +60,9 @@
     {/each}
   </ul>
   <p>
-    Both versions claim the same position in the chat’s history, and {within(liar)} signed both. An honest machine never does that,
+    Both versions claim the same position in the chat’s history, and {midSentence(liar)} signed both. An honest machine never does that,
     so anybody can check that it lied.
   </p>
-  <p>The other machines keep this proof, and will never choose {within(liar)} as their leader again.</p>
+  <p>The other machines keep this proof, and will never choose {midSentence(liar)} as their leader again.</p>
   <div class="ends"><button class="btn main" onclick={save}>Save the evidence</button></div>
 </Dialog>

@@ -1,15 +1,15 @@
 <script lang="ts">
-  import type { Look } from '../lib/chat/rooms.ts';
-  import { signOf } from '../lib/chat/titles.ts';
+  import type { Appearance } from '../lib/chat/rooms.ts';
+  import { iconTextOf } from '../lib/chat/titles.ts';
 
-  type Props = { name: string; kind?: 'person' | 'room'; size?: '' | 's' | 'l'; look?: Look | undefined };
+  type Props = { name: string; kind?: 'person' | 'room'; size?: '' | 's' | 'l'; look?: Appearance | undefined };
   let { name, kind = 'person', size = '', look }: Props = $props();
   const HUES = 11;
   /** The avatar's hue. It depends only on the name, so it is the same on every device. */
   let hue = $derived(
     (([...name].reduce((sum, character) => (sum * 59 + (character.codePointAt(0) ?? 0)) % 3_600, 7) % HUES) * 360) / HUES,
   );
-  let sign = $derived(signOf(name, look?.sign));
+  let sign = $derived(iconTextOf(name, look?.sign));
 </script>
 
 <span

@@ -23,7 +23,7 @@
 </script>
 
 <Dialog title="Invite to {title}">
-  {#if (isPublic && !chat.isShut) || !hasLinks}
+  {#if (isPublic && !chat.isInviteOnly) || !hasLinks}
     {#if !isPublic}<InviteByName {room} />{/if}
     <LinkBox url={roomUrl} isMain={isPublic}>
       <p>

@@ -29,7 +29,7 @@
   let days = $state<number>(7);
   let label = $state('');
   let hasHistory = $state(false);
-  let isSealed = $derived(chat.sealed.isSealed(room));
+  let isRoomEncrypted = $derived(chat.sealed.isRoomEncrypted(room));
   let members = $derived(chat.rooms.info(room)?.members);
 
   // Refresh the links when the member count changes, because someone may join while the dialog is
@@ -42,7 +42,7 @@
   async function change(event: SubmitEvent) {
     event.preventDefault();
     await links.make({ uses, untilUs: inDays(days), label: label.trim(), hasHistory });
-    isChanging = links.trouble !== '';
+    isChanging = links.errorText !== '';
   }
 
   function titleOf({ label, by, came }: IssuedInvitation): string {
@@ -58,7 +58,7 @@
 
 {#if isChanging}
   <form onsubmit={change} style:display="contents">
-    {#if isSealed}
+    {#if isRoomEncrypted}
       <fieldset>
         <legend>What can they read?</legend>
         <div class="seg">
@@ -94,12 +94,12 @@
         class="field"
         id="label"
         bind:value={label}
-        placeholder={isSealed ? 'A note for yourself' : 'A note for this room’s owners and moderators'}
+        placeholder={isRoomEncrypted ? 'A note for yourself' : 'A note for this room’s owners and moderators'}
         maxlength="64"
         autocomplete="off"
       />
     </div>
-    {#if links.trouble !== ''}<p role="alert">{escapeName(links.trouble)}</p>{/if}
+    {#if links.errorText !== ''}<p role="alert">{escapeName(links.errorText)}</p>{/if}
     <div class="ends">
       <button type="button" class="btn" onclick={() => (isChanging = false)}>Cancel</button>
       <button class="btn main">Make the link</button>
@@ -108,7 +108,7 @@
   <InviteByName {room} {hasHistory} label="Or invite somebody by name" />
 {:else}
   <LinkBox url={links.shown?.url ?? ''} ongive={() => links.give()}>
-    {#if isSealed}
+    {#if isRoomEncrypted}
       <p>
         Whoever opens this link can write in this room, and read {terms.hasHistory
           ? 'all messages that you can read'
@@ -122,7 +122,7 @@
       <button class="link" onclick={() => (isChanging = true)}>{isGiven ? 'Make another link' : 'Change'}</button>
     </p>
   </LinkBox>
-  {#if links.trouble !== ''}<p role="alert">{escapeName(links.trouble)}</p>{/if}
+  {#if links.errorText !== ''}<p role="alert">{escapeName(links.errorText)}</p>{/if}
   {#if links.inUse.length > 0}
     <div>
       <h3 class="t13">Links in use</h3>

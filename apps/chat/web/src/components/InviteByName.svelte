@@ -1,7 +1,7 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
   import { getChat } from '../state/context.ts';
-  import { findInvitee, letIn } from '../state/sealed/inviting.ts';
+  import { findInvitee, admitMember } from '../state/sealed/inviting.ts';
 
   const chat = getChat();
 
@@ -11,18 +11,18 @@
     hasHistory = false,
   }: { room: string; label?: string; hasHistory?: boolean } = $props();
   let who = $state('');
-  let [trouble, done] = $state(['', '']);
+  let [errorText, done] = $state(['', '']);
 
   async function invite(event: SubmitEvent) {
     event.preventDefault();
-    [trouble, done] = ['', ''];
+    [errorText, done] = ['', ''];
     const found = await findInvitee(chat, who.trim());
     if (typeof found === 'string') {
-      trouble = found;
+      errorText = found;
       return;
     }
-    trouble = await letIn(chat, room, [found.key], hasHistory);
-    if (trouble === '') {
+    errorText = await admitMember(chat, room, [found.key], hasHistory);
+    if (errorText === '') {
       const history = hasHistory ? ' They can also read the earlier messages.' : '';
       [done, who] = [`${found.name} can read and write here now.${history}`, ''];
     }
@@ -44,5 +44,5 @@
     />
     <button class="btn">Invite</button>
   </div>
-  <p class="t13" role="status">{escapeName(trouble || done)}</p>
+  <p class="t13" role="status">{escapeName(errorText || done)}</p>
 </form>

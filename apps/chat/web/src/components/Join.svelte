@@ -10,9 +10,9 @@
    * Asks a registered user who opened an invitation link to confirm, because others will see that
    * they joined.
    */
-  const { arrival } = chat;
-  let inviter = $derived(chat.people.shown(arrival.inviter));
-  let room = $derived(arrival.room === '' ? 'the room' : titleOf({ name: arrival.room, direct: null }, arrival.look));
+  const { invitationFlow } = chat;
+  let inviter = $derived(chat.people.shown(invitationFlow.inviter));
+  let room = $derived(invitationFlow.room === '' ? 'the room' : titleOf({ name: invitationFlow.room, direct: null }, invitationFlow.look));
   let isBusy = $state(false);
 
   function join() {
@@ -21,14 +21,14 @@
   }
 
   function decline() {
-    arrival.end();
+    invitationFlow.end();
     chat.follow();
   }
 </script>
 
-<Dialog title={arrival.isSeat ? 'Is this your machine?' : `Join ${room}?`} onclose={decline}>
+<Dialog title={invitationFlow.isOwnerLink ? 'Is this your machine?' : `Join ${room}?`} onclose={decline}>
   <p>
-    {#if arrival.isSeat}
+    {#if invitationFlow.isOwnerLink}
       This link is for the machine’s owner, and works only once. Everybody here will see that the machine is yours.
     {:else}
       {#if inviter === ''}You are invited.{:else}<bdi>{inviter}</bdi> invites you.{/if} Everybody there will see that you joined.
@@ -36,6 +36,6 @@
   </p>
   <div class="ends">
     <button class="btn" onclick={() => view.dismiss()}>Not now</button>
-    <button class="btn main" disabled={isBusy} data-first onclick={join}>{arrival.isSeat ? 'It is mine' : 'Join'}</button>
+    <button class="btn main" disabled={isBusy} data-first onclick={join}>{invitationFlow.isOwnerLink ? 'It is mine' : 'Join'}</button>
   </div>
 </Dialog>

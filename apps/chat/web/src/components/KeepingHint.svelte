@@ -1,8 +1,8 @@
 <script lang="ts">
-  import { later } from '../state/later.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
 
   // The warning must appear before the visitor has typed a name.
-  $effect(() => void later.load());
+  $effect(() => void lazy.load());
 </script>
 
-{#if later.parts !== null}<later.parts.StorageWarning />{/if}
+{#if lazy.parts !== null}<lazy.parts.StorageWarning />{/if}

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { heirsOf } from '../lib/chat/moderation.ts';
+  import { ownerCandidates } from '../lib/chat/moderation.ts';
   import type { Person } from '../lib/chat/rooms.ts';
   import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
@@ -11,21 +11,21 @@
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
 
   const chat = getChat();
 
   let { room }: { room: string } = $props();
   const members = untrack(() => new Members(chat, room));
   let picked = $state('');
-  let trouble = $state('');
+  let errorText = $state('');
   let isBusy = $state(false);
   let info = $derived(chat.rooms.info(room));
   /** Returns a reason not to make this person the room's owner, or `''` if there is none. */
   const doubtOf = ({ key, mutedUntilUs }: Person) =>
     blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'muted' : '';
-  let heirs = $derived(chat.version > 1 ? heirsOf(members.all, chat.me, (person) => doubtOf(person) !== '') : []);
-  let heir = $derived((heirs.find(({ key }) => key === picked) ?? heirs[0])?.key);
+  let candidates = $derived(chat.version > 1 ? ownerCandidates(members.all, chat.me, (person) => doubtOf(person) !== '') : []);
+  let heir = $derived((candidates.find(({ key }) => key === picked) ?? candidates[0])?.key);
   let after = $derived.by(() => {
     if (info?.access === 'public') {
       return 'You can join again.';
@@ -38,22 +38,22 @@
   async function submit(event: SubmitEvent) {
     event.preventDefault();
     isBusy = true;
-    trouble = await leave(chat, room, heir);
+    errorText = await leave(chat, room, heir);
     isBusy = false;
   }
 </script>
 
 <Dialog title="Leave {titleByName(chat, room)}?">
   <form onsubmit={submit} style:display="contents">
-    {#if heirs.length > 0}
+    {#if candidates.length > 0}
       <fieldset>
         <legend>Choose the room’s new owner</legend>
         <div class="rows long">
-          {#each heirs as person (person.key)}
+          {#each candidates as person (person.key)}
             {@const { key, name } = person}
             <div class="whole">
               <label class="act">
-                <Face {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
+                <Avatar {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
                 {#if doubtOf(person) !== ''}<span class="t13 dim">{doubtOf(person)}</span>{/if}
                 <input type="radio" name="heir" checked={key === heir} onchange={() => (picked = key)} />
               </label>
@@ -62,8 +62,8 @@
         </div>
       </fieldset>
     {/if}
-    <p class={{ 't13 dim': heirs.length > 0 }}>{after}</p>
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    <p class={{ 't13 dim': candidates.length > 0 }}>{after}</p>
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
       <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
       <button class="btn main" disabled={isBusy || (info?.role === 'owner' && !members.isKnown)}>Leave</button>

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { type Snippet, untrack } from 'svelte';
   import { copy } from '../lib/copy.ts';
-  import { home, isLocal as isLocalAddress } from '../lib/home.ts';
+  import { baseUrl, isLocal as isLocalAddress } from '../lib/home.ts';
   import Icon from './Icon.svelte';
   import Qr from './Qr.svelte';
 
@@ -11,7 +11,7 @@
    */
   type Props = { url: string; isMain?: boolean; ongive?: () => void; children: Snippet };
   let { url, isMain = true, ongive, children }: Props = $props();
-  let address = $derived(url || home());
+  let address = $derived(url || baseUrl());
   /** A phone cannot open a link to a local address, so such a link gets no QR code. */
   let isLocal = $derived(isLocalAddress(address));
   /** A browser does not need the replicas' addresses, and a shorter code is easier to scan. */

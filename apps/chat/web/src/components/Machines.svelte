@@ -1,20 +1,20 @@
 <script lang="ts">
   import { BEHAVIOURS, MORE_BEHAVIOURS } from '../lib/behaviours.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { bears } from '../lib/guarantees.ts';
-  import { within } from '../lib/machine-names.ts';
+  import { describeFaultTolerance } from '../lib/guarantees.ts';
+  import { midSentence } from '../lib/machine-names.ts';
   import { clock, fullDate, machineTime } from '../lib/times.ts';
   import { isLying, markOf } from '../lib/trust.ts';
   import { capital, number } from '../lib/words.ts';
   import { changesOf } from '../state/changes.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { stateOfMachine, titleOfChange, whoBroke } from '../state/machines.ts';
-  import { tellReplica } from '../state/behaviours.ts';
+  import { stateOfMachine, titleOfChange, describeFaultOrigin } from '../state/machines.ts';
+  import { setReplicaBehaviour } from '../state/behaviours.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
-  import Borders from './machines/Borders.svelte';
-  import Mark from './Mark.svelte';
+  import MembershipNotice from './machines/Borders.svelte';
+  import StatusIcon from './Mark.svelte';
   import StartOver from './StartOver.svelte';
 
   const chat = getChat();
@@ -53,7 +53,7 @@
   let about = $derived.by(() => {
     const { n, quorum } = committee;
     if (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies'))) {
-      return bears(committee);
+      return describeFaultTolerance(committee);
     }
     if (agreeing > quorum) {
       return 'That is more than enough, so the chat keeps working.';
@@ -65,7 +65,7 @@
 
   async function ask(id: number, behaviour: string) {
     refused = { why: '', broken };
-    const why = await tellReplica(chat, id, behaviour);
+    const why = await setReplicaBehaviour(chat, id, behaviour);
     refused = { why, broken };
   }
 
@@ -124,18 +124,18 @@
     {#each replicas as replica (replica.id)}
       {@const side = cluster.side(replica)}
       <li data-replica={replica.id} data-side={side}>
-        <Mark marks={[markOf(side)]} size={9} />
-        <span class="grow t13">{cluster.nameOf(replica.id)}<small class="t12 dim">{whoBroke(chat, replica)}</small></span>
+        <StatusIcon marks={[markOf(side)]} size={9} />
+        <span class="grow t13">{cluster.nameOf(replica.id)}<small class="t12 dim">{describeFaultOrigin(chat, replica)}</small></span>
         <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(chat, replica, side)}</span>
         {#if lost.includes(replica)}{:else if committee.demo && isLying(replica)}
-          <button class="link t13" aria-label="Fix it: {within(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
+          <button class="link t13" aria-label="Fix it: {midSentence(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
             Fix it
           </button>
         {:else if committee.demo}
           <button
             class="link t13"
             aria-expanded={chosen === replica.id}
-            aria-label="Break it: {within(cluster.nameOf(replica.id))}"
+            aria-label="Break it: {midSentence(cluster.nameOf(replica.id))}"
             onclick={() => ([chosen, refused] = [chosen === replica.id ? null : replica.id, { why: '', broken }])}
           >
             Break it
@@ -143,7 +143,7 @@
         {:else if changes.isOwner}
           <button
             class="link t13"
-            aria-label="Replace it: {within(cluster.nameOf(replica.id))}"
+            aria-label="Replace it: {midSentence(cluster.nameOf(replica.id))}"
             onclick={() => show({ kind: 'replace', leave: replica.id })}
           >
             Replace it
@@ -165,7 +165,7 @@
       {/if}
     {/each}
   </ul>
-  <Borders />
+  <MembershipNotice />
   {#each changes.open as change, at (at)}<p class="t13 about">
       {titleOfChange(chat, change)}.
       {changes.delayOf(change) || `It has ${change.approvedBy.length} of the ${committee.quorum} approvals that it needs.`}
@@ -205,7 +205,7 @@
         <dt>{addressOf(replica) ?? 'A former machine'}</dt>
         <dd class="bad" data-address>No machine has confirmed that this address is its own. Rejected: {escapeName(why)}.</dd>
       {/each}
-      {#each cluster.happened as one (one)}
+      {#each cluster.recentEvents as one (one)}
         <dt><time datetime={machineTime(one.atMs * 1_000)}>{clock(one.atMs * 1_000)}</time></dt>
         <dd>{escapeName(one.text)}</dd>
       {/each}

@@ -24,7 +24,7 @@
     <button class="icon" tabindex="-1" aria-label="Other reaction" onclick={() => (view.dialog = { kind: 'react', ...place })}>
       <Icon name="smile" />
     </button>
-    <button class="icon" tabindex="-1" aria-label="Reply" onclick={() => room.writing.answer(item.index)}>
+    <button class="icon" tabindex="-1" aria-label="Reply" onclick={() => room.composer.answer(item.index)}>
       <Icon name="reply" />
     </button>
   {/if}

@@ -50,7 +50,7 @@
   {/if}
   <ul class="rows">
     {#if isNew}<li>
-        <button class="grow" onclick={() => then(() => room.writing.answer(item.index))}><Icon name="reply" />Reply</button>
+        <button class="grow" onclick={() => then(() => room.composer.answer(item.index))}><Icon name="reply" />Reply</button>
       </li>{/if}
     {#if item.text !== ''}<li>
         <button class="grow" onclick={() => then(() => copy(item.text))}><Icon name="copy" />Copy</button>
@@ -62,7 +62,7 @@
     </li>
     {#if isNew && isOwn && clusterNowMs() - item.timeUs / 1_000 < DAY_MS}
       <li>
-        <button class="grow" onclick={() => then(() => room.writing.change(item.index, item.text))}>
+        <button class="grow" onclick={() => then(() => room.composer.change(item.index, item.text))}>
           <Icon name="pen" />Edit
         </button>
       </li>

@@ -1,18 +1,18 @@
 <script lang="ts">
   import { isPlain } from '../lib/chat/markup.ts';
-  import { noteOf } from '../lib/chat/notes.ts';
+  import { systemMessageOf } from '../lib/chat/notes.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/escape.ts';
   import { placeOf } from '../lib/rows.ts';
   import { clock, dayName, dayOf, machineTime, saidTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { later } from '../state/later.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
   import Reactions from './Reactions.svelte';
@@ -84,9 +84,9 @@
   {#if isFirstNew}<div class="new">New</div>{/if}
 {/if}
 {#if item.kind === 'change'}
-  <div class="note">{noteOf({ ...item, name: called(item.person, item.name), author: called(item.key, item.author) })}</div>
+  <div class="note">{systemMessageOf({ ...item, name: called(item.person, item.name), author: called(item.key, item.author) })}</div>
 {:else if item.kind === 'renaming'}
-  <div class="note">{noteOf({ ...item, author: shown })}</div>
+  <div class="note">{systemMessageOf({ ...item, author: shown })}</div>
 {:else if isBlocked}
   <div class="note">
     Hidden: you blocked <bdi>{shown}</bdi>.
@@ -150,7 +150,7 @@
       )}{/if}
   {/snippet}
   {#snippet actions(message: MessageItem)}
-    {#if later.parts !== null}<later.parts.MessageActions {room} item={message} />{/if}
+    {#if lazy.parts !== null}<lazy.parts.MessageActions {room} item={message} />{/if}
   {/snippet}
   {#snippet marks(message: MessageItem)}
     {#if message.reactions.length > 0}<Reactions {room} item={message} isStop={isActive} />{/if}
@@ -176,7 +176,7 @@
     {:else if place.isJoined}
       <div class="body"><span class="sr">{spoken()}</span>{@render body(item)}{@render marks(item)}</div>
     {:else}
-      <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Face name={nick ?? name} /></button>
+      <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Avatar name={nick ?? name} /></button>
       <div class="body">
         <div class="by">
           <button class="who" tabindex={isActive ? 0 : -1} onclick={meet}>

@@ -6,8 +6,8 @@
   import { plural } from '../lib/words.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { Finger } from '../state/finger.svelte.ts';
-  import { later } from '../state/later.svelte.ts';
+  import { Gestures } from '../state/finger.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
@@ -174,7 +174,7 @@
   }
 
   $effect(() => {
-    void [items, pending, room.writing.leaving, width, viewport.height];
+    void [items, pending, room.composer.leaving, width, viewport.height];
     untrack(() => viewport.isAtEnd && !room.hasLater && viewport.follow());
   });
   $effect(() => {
@@ -186,7 +186,7 @@
       viewport.height,
       width,
       pending,
-      room.writing.leaving,
+      room.composer.leaving,
       room.isLoading,
       room.error,
       visibility,
@@ -265,7 +265,7 @@
         i: () => (view.dialog = { kind: 'proof', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
         ...(chat.version > 1 &&
-          !item.isDeleted && { r: () => room.writing.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
+          !item.isDeleted && { r: () => room.composer.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
       }),
     };
     const action = actions[event.key];
@@ -290,10 +290,10 @@
     }
   }
 
-  const finger = untrack(() => new Finger(room));
+  const gestures = untrack(() => new Gestures(room));
   function pressed(event: PointerEvent) {
     wanted = undefined;
-    finger.press(event, indexOf(event.target), chat.version > 1);
+    gestures.press(event, indexOf(event.target), chat.version > 1);
   }
 </script>
 
@@ -315,16 +315,16 @@
   onpointerleave={() => ([active, pointed] = [null, undefined])}
   onfocusin={(event) => (active = indexOf(event.target))}
   onpointerdown={pressed}
-  onpointermove={(event) => finger.move(event)}
-  onpointerup={() => finger.lift()}
-  onpointercancel={() => finger.cancel()}
+  onpointermove={(event) => gestures.move(event)}
+  onpointerup={() => gestures.lift()}
+  onpointercancel={() => gestures.cancel()}
 >
-  {#if items.length === 0 && pending.length === 0 && room.writing.leaving.length === 0}
+  {#if items.length === 0 && pending.length === 0 && room.composer.leaving.length === 0}
     <Empty {room} />
   {:else}
     <ol bind:this={list} style:padding-top="{viewport.above}px">
       {#each viewport.shown as item (item.index)}
-        {@const pulled = finger.pulled?.index === item.index ? finger.pulled : null}
+        {@const pulled = gestures.pulled?.index === item.index ? gestures.pulled : null}
         <li
           data-index={item.index}
           class={{ found: item.index === wanted, pulled }}
@@ -346,7 +346,7 @@
       {/each}
       {#if viewport.below > 0}<li aria-hidden="true" style:height="{viewport.below}px"></li>{/if}
       {#each pending as one (one)}<PendingRow {room} {one} />{/each}
-      {#each room.hasLater ? [] : room.writing.leaving as one (one)}{#if later.parts !== null}<later.parts.UploadRow
+      {#each room.hasLater ? [] : room.composer.leaving as one (one)}{#if lazy.parts !== null}<lazy.parts.UploadRow
             {room}
             {one}
           />{/if}{/each}

@@ -1,10 +1,10 @@
 <script lang="ts">
   import type { Access } from '../lib/chat/operations.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
-  import { act } from '../state/actions.ts';
+  import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { createSealed } from '../state/sealed/inviting.ts';
-  import { SEALING_RULES } from '../state/sealed/sealed.svelte.ts';
+  import { createEncryptedRoom } from '../state/sealed/inviting.ts';
+  import { ENCRYPTION_RULES } from '../state/sealed/sealed.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
 
@@ -12,7 +12,7 @@
 
   let name = $state('');
   let access = $state<Access>('invite-only');
-  let trouble = $state('');
+  let errorText = $state('');
   let isBusy = $state(false);
 
   async function create(event: SubmitEvent) {
@@ -21,15 +21,15 @@
     if (room === '' || isBusy) {
       return;
     }
-    [isBusy, trouble] = [true, ''];
+    [isBusy, errorText] = [true, ''];
     await chat.learnVersion();
     if (access === 'invite-only' && chat.sealed.isPossible) {
-      ({ room, trouble } = await createSealed(chat, { title: room, sign: '', hue: null }));
+      ({ room, errorText } = await createEncryptedRoom(chat, { title: room, sign: '', hue: null }));
     } else {
-      trouble = await act(chat, { kind: 'create-room', room, access });
+      errorText = await submitOperation(chat, { kind: 'create-room', room, access });
     }
     isBusy = false;
-    if (trouble === '' && view.dialog?.kind === 'new-room') {
+    if (errorText === '' && view.dialog?.kind === 'new-room') {
       view.dismiss();
       await chat.rooms.learn(room);
       chat.open(room);
@@ -48,7 +48,7 @@
       <label>
         <input type="radio" name="access" value="invite-only" bind:group={access} /><span>
           <b>Only people I invite</b><small>
-            {chat.version >= SEALING_RULES
+            {chat.version >= ENCRYPTION_RULES
               ? 'A private, end-to-end encrypted room. Nobody else can read or find it.'
               : 'Only they see it in their list of rooms. It is not encrypted, so whoever runs a machine can read it.'}
           </small>
@@ -60,7 +60,7 @@
         </span>
       </label>
     </fieldset>
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
       <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
       <button class="btn main" disabled={isBusy}>Create room</button>

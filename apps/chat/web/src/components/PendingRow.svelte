@@ -4,7 +4,7 @@
   import { ordinal } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
-  import type { Sending } from '../state/sending.svelte.ts';
+  import type { OutgoingRequest } from '../state/sending.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';
@@ -16,7 +16,7 @@
    * A message of the user's that the replicas have not committed yet. It appears immediately, and
    * shows a status only if sending is slow.
    */
-  let { room, one }: { room: Room; one: Sending } = $props();
+  let { room, one }: { room: Room; one: OutgoingRequest } = $props();
   let text = $derived(one.said.kind === 'text' || one.said.kind === 'file' ? one.said.text : '');
   let trust = $derived(chat.cluster.shown?.trust);
   let isOffline = $derived(trust?.words === 'Offline');
@@ -42,7 +42,7 @@
 
   /** Moves the text back into the composer, in front of any newer draft. */
   function edit() {
-    room.writing.putBack(text);
+    room.composer.putBack(text);
     dismiss();
   }
 </script>

@@ -6,17 +6,17 @@
   import type { Operation, Role } from '../lib/chat/operations.ts';
   import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { act, directWith } from '../state/actions.ts';
+  import { submitOperation, openDirectMessage } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { Links } from '../state/links.svelte.ts';
   import { Members } from '../state/members.svelte.ts';
-  import { goOnInNewRoom, letIn } from '../state/sealed/inviting.ts';
+  import { continueInNewRoom, admitMember } from '../state/sealed/inviting.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import BlockChoice from './BlockChoice.svelte';
   import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
 
   const chat = getChat();
 
@@ -40,7 +40,7 @@
   let step = $state<'first' | 'role' | 'stop' | 'out' | 'history' | 'without'>('first');
   let hours = $state(1);
   let role = $state<Role>('member');
-  let trouble = $state('');
+  let errorText = $state('');
   let isBusy = $state(false);
 
   let info = $derived(chat.rooms.info(room));
@@ -83,27 +83,27 @@
   });
 
   function ask(next: typeof step) {
-    [step, trouble, hours, role] = [next, '', next === 'stop' ? 1 : 24, person?.role ?? 'member'];
+    [step, errorText, hours, role] = [next, '', next === 'stop' ? 1 : 24, person?.role ?? 'member'];
   }
 
   async function write() {
-    const direct = await directWith(chat, key);
+    const direct = await openDirectMessage(chat, key);
     if (direct === null) {
-      trouble = 'That did not work. Try again in a moment.';
+      errorText = 'That did not work. Try again in a moment.';
     } else {
       view.dismiss();
       chat.open(direct);
     }
   }
 
-  const change = (operation: Operation) => run(() => act(chat, operation));
+  const change = (operation: Operation) => run(() => submitOperation(chat, operation));
 
   async function run(work: () => Promise<string>) {
     const shown = view.dialog;
     isBusy = true;
-    trouble = await work();
+    errorText = await work();
     isBusy = false;
-    if (trouble === '' && view.dialog === shown) {
+    if (errorText === '' && view.dialog === shown) {
       view.dismiss();
     }
   }
@@ -114,7 +114,7 @@
     event.preventDefault();
     const untilUs = Math.min(clusterNowMs() * 1_000 + hours * HOUR_US, NO_END_US);
     if (step === 'history' || step === 'without') {
-      void run(step === 'history' ? () => letIn(chat, room, [key], true) : () => goOnInNewRoom(chat, room, key));
+      void run(step === 'history' ? () => admitMember(chat, room, [key], true) : () => continueInNewRoom(chat, room, key));
     } else if (step === 'role') {
       void change({ kind: 'set-role', room, person: bytes, role });
     } else if (step === 'stop' || isPublic) {
@@ -129,7 +129,7 @@
 <Dialog {title} {step}>
   {#if step === 'first'}
     <div class="person">
-      <Face name={chat.people.nameOf(key) || name} size="l" />
+      <Avatar name={chat.people.nameOf(key) || name} size="l" />
       <p class="grow t13 dim">{about}</p>
     </div>
     <ul class="rows">
@@ -210,5 +210,5 @@
       </div>
     </form>
   {/if}
-  {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+  {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
 </Dialog>

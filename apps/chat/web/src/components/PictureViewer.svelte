@@ -50,7 +50,7 @@
   let zoom = $state.raw(WHOLE);
   /** How far the user has dragged the picture while it is not zoomed. */
   let pull = $state.raw(MIDDLE);
-  let trouble = $state('');
+  let errorText = $state('');
   const fingers = new Map<number, Point>();
   let press = { from: MIDDLE, isPinch: false };
   let tappedAtMs = -Infinity;
@@ -77,7 +77,7 @@
   function turn(by: number) {
     const next = pictures[pictures.findIndex((one) => one.index === index) + by];
     if (next !== undefined) {
-      [index, zoom, trouble] = [next.index, WHOLE, ''];
+      [index, zoom, errorText] = [next.index, WHOLE, ''];
     }
   }
 
@@ -139,13 +139,13 @@
     try {
       saveBytes(await chat.attachments.bytes(room.name, key, file), fileName(file.name, file.media), file.media);
     } catch {
-      trouble = 'Not saved: the picture could not be loaded. Try again later.';
+      errorText = 'Not saved: the picture could not be loaded. Try again later.';
     }
   }
 
   /** Starts a reply before closing the dialog, because closing it clears the `room` prop. */
   function answer() {
-    room.writing.answer(index);
+    room.composer.answer(index);
     view.dismiss();
   }
 
@@ -188,7 +188,7 @@
       <button class="icon" aria-label="Back to the room" onclick={() => view.dismiss()}><Icon name="back" /></button>
       <div class="grow">
         <h2 id="photo-title" class="cut"><bdi>{chat.people.shown(item.key, item.author)}</bdi></h2>
-        <p class="t12 dim" role="status">{trouble || `${dayName(item.timeUs)} at ${clock(item.timeUs)}`}</p>
+        <p class="t12 dim" role="status">{errorText || `${dayName(item.timeUs)} at ${clock(item.timeUs)}`}</p>
       </div>
       <button class="icon" aria-label="Reply" onclick={answer}><Icon name="reply" /></button>
       <button class="icon" aria-label="Save the picture" onclick={() => save(item)}><Icon name="save" /></button>

@@ -1,7 +1,7 @@
 <script lang="ts">
-  import { VOTE_AFTER_US, wasListedLongEnough } from '../lib/devices/votes.ts';
+  import { OVERRIDE_AFTER_US, wasListedLongEnough } from '../lib/devices/votes.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { forgetful } from '../lib/home-screen.ts';
+  import { storageEvictingBrowser } from '../lib/home-screen.ts';
   import { dayName, fullDate } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
@@ -11,7 +11,7 @@
   import SafariHint from './devices/SafariHint.svelte';
   import SignOut from './devices/SignOut.svelte';
   import Dialog from './Dialog.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
   import Icon from './Icon.svelte';
 
   const chat = getChat();
@@ -29,7 +29,7 @@
       return `${since}. Please make a new one: this code is from an older version, and lying machines could link it to the wrong account`;
     }
     const isYoung = !wasListedLongEnough(code, chat.source.nowUs);
-    return isYoung ? `${since}. Protects you if a device is stolen, starting ${fullDate(code.sinceUs + VOTE_AFTER_US)}` : since;
+    return isYoung ? `${since}. Protects you if a device is stolen, starting ${fullDate(code.sinceUs + OVERRIDE_AFTER_US)}` : since;
   });
   let isSigningOut = $state(false);
 
@@ -43,7 +43,7 @@
 
 {#snippet profile()}
   <div class="person">
-    <Face {name} size="l" />
+    <Avatar {name} size="l" />
     <div class="grow">
       <b data-testid="own-name"><bdi>{escapeName(name)}</bdi></b>
       <p class="t13 dim">
@@ -55,7 +55,7 @@
     <p>This window cannot store your account, so you lose it when you close the window.</p>
   {:else if !chat.hasDevices}
     <p>If you clear this site’s data in your browser, you lose your account.</p>
-  {:else if forgetful(navigator) !== null}
+  {:else if storageEvictingBrowser(navigator) !== null}
     <p class="t13"><SafariHint /></p>
   {/if}
   {#if chat.hasDevices}<DeviceRows />{/if}

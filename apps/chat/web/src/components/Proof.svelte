@@ -1,7 +1,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { fullTime } from '../lib/times.ts';
-  import { worthOf } from '../lib/guarantees.ts';
+  import { describeSignatures } from '../lib/guarantees.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import Dialog from './Dialog.svelte';
@@ -43,7 +43,7 @@
       receipt={check.receipt}
       person={line?.entry.key ?? ''}
       line={{ room: room.name, index }}
-      about={worthOf(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your message' : 'this message')}
+      about={describeSignatures(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your message' : 'this message')}
       secret={line?.entry.secret}
       hint={line?.entry.secret === undefined
         ? 'The proof shows who wrote it, and when. Everybody in this room can save it.'

@@ -1,28 +1,28 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
-  import { isTouched } from '../lib/fields.ts';
+  import { isTouchDevice } from '../lib/fields.ts';
   import { list } from '../lib/words.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { later } from '../state/later.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
 
   const chat = getChat();
 
   let { room, item, isStop }: { room: Room; item: MessageItem; isStop: boolean } = $props();
-  const MOST_NAMED = 8;
+  const MAX_NAMED = 8;
   /** The reaction emoji that is hovered or has the keyboard focus. */
   let pointed = $state<string | null>(null);
   /**
    * Returns an emoji's name. Until the names have loaded, a screen reader gets the emoji itself.
    */
-  const wordFor = (symbol: string) => later.parts?.wordFor(symbol) ?? symbol;
+  const emojiName = (symbol: string) => lazy.parts?.emojiName(symbol) ?? symbol;
   const isMine = (keys: readonly string[]) => keys.includes(chat.me);
-  const named = (keys: readonly string[]) => keys.filter((key) => key !== chat.me).slice(0, MOST_NAMED);
+  const named = (keys: readonly string[]) => keys.filter((key) => key !== chat.me).slice(0, MAX_NAMED);
 
   function point(symbol: string, keys: readonly string[]) {
-    pointed = isTouched ? null : symbol;
+    pointed = isTouchDevice ? null : symbol;
     named(keys).forEach((key) => chat.people.hear(key, ''));
   }
 
@@ -33,7 +33,7 @@
 
   /** Touch screens have no hover, so a tap first shows who reacted. */
   function press(symbol: string) {
-    if (isTouched) {
+    if (isTouchDevice) {
       view.dialog = { kind: 'reactors', room: room.name, index: item.index, symbol };
     } else {
       react(chat, room, item, symbol);
@@ -47,7 +47,7 @@
       tabindex={isStop ? 0 : -1}
       data-symbol={symbol}
       aria-pressed={isMine(keys)}
-      aria-label="{wordFor(symbol)}, {keys.length}{isMine(keys) ? ', one is yours' : ''}"
+      aria-label="{emojiName(symbol)}, {keys.length}{isMine(keys) ? ', one is yours' : ''}"
       aria-describedby={pointed === symbol ? `reactors-${item.index}` : undefined}
       onpointerenter={() => point(symbol, keys)}
       onfocus={() => point(symbol, keys)}

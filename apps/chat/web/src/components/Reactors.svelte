@@ -1,24 +1,24 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { isSameEmoji } from '../lib/emoji-comparison.ts';
-  import { wordFor } from '../lib/emoji.ts';
+  import { emojiName } from '../lib/emoji.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
 
   const chat = getChat();
 
   /** Lists the people who reacted to a message with `symbol`. */
   let { room, item, symbol }: { room: Room; item: MessageItem; symbol: string } = $props();
-  const MOST_NAMED = 50;
+  const MAX_NAMED = 50;
   let keys = $derived(item.reactions.find((one) => isSameEmoji(one.symbol, symbol))?.keys ?? []);
   let others = $derived(keys.filter((key) => key !== chat.me));
   let isMine = $derived(others.length < keys.length);
 
-  $effect(() => others.slice(0, MOST_NAMED).forEach((key) => chat.people.hear(key, '')));
+  $effect(() => others.slice(0, MAX_NAMED).forEach((key) => chat.people.hear(key, '')));
 
   function change() {
     react(chat, room, item, symbol);
@@ -26,20 +26,20 @@
   }
 </script>
 
-<Dialog title={wordFor(symbol) === symbol ? symbol : `${symbol} ${wordFor(symbol)}`}>
+<Dialog title={emojiName(symbol) === symbol ? symbol : `${symbol} ${emojiName(symbol)}`}>
   <ul class="rows long">
     {#if isMine}
       <li>
-        <Face name={chat.name ?? ''} size="s" /><span class="grow">You</span>
+        <Avatar name={chat.name ?? ''} size="s" /><span class="grow">You</span>
         <button class="btn small" onclick={change}>Remove yours</button>
       </li>
     {/if}
-    {#each others.slice(0, MOST_NAMED) as key (key)}
+    {#each others.slice(0, MAX_NAMED) as key (key)}
       <li>
-        <Face name={chat.people.nameOf(key)} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key) || '…'}</bdi></span>
+        <Avatar name={chat.people.nameOf(key)} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key) || '…'}</bdi></span>
       </li>
     {/each}
-    {#if others.length > MOST_NAMED}<li class="dim">And {others.length - MOST_NAMED} more.</li>{/if}
+    {#if others.length > MAX_NAMED}<li class="dim">And {others.length - MAX_NAMED} more.</li>{/if}
   </ul>
   {#if !isMine}<div class="ends"><button class="btn" onclick={change}>Add yours</button></div>{/if}
 </Dialog>

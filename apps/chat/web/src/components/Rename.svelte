@@ -1,15 +1,15 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { plainTitle, signOf } from '../lib/chat/titles.ts';
-  import { wordFor } from '../lib/emoji.ts';
+  import { plainTitle, iconTextOf } from '../lib/chat/titles.ts';
+  import { emojiName } from '../lib/emoji.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
-  import { act } from '../state/actions.ts';
+  import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { nameSealed } from '../state/sealed/inviting.ts';
+  import { nameEncryptedRoom } from '../state/sealed/inviting.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
   import Icon from './Icon.svelte';
 
   const chat = getChat();
@@ -17,8 +17,8 @@
   let { room }: { room: string } = $props();
   const SIGNS = ['🧗', '🏔️', '📚', '🍕'];
   const HUES = { Green: 152, Blue: 212, Violet: 280, Pink: 340, Orange: 24, Yellow: 46 };
-  const MOST_SIGN_BYTES = 32;
-  const [before, plain] = untrack(() => [chat.rooms.looks.of(room), plainTitle(room)] as const);
+  const MAX_SIGN_BYTES = 32;
+  const [before, plain] = untrack(() => [chat.rooms.appearances.of(room), plainTitle(room)] as const);
 
   let typed = $state(before?.title || plain);
   let sign = $state(before?.sign ?? '');
@@ -26,7 +26,7 @@
   /** The suggested emoji. A chosen emoji that is not among them replaces the last suggestion. */
   let signs = $state(offered(before?.sign ?? ''));
   let isPicking = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
   let isBusy = $state(false);
   let title = $derived(typedName(typed) || plain);
 
@@ -36,24 +36,24 @@
 
   function pick(symbol: string) {
     isPicking = false;
-    trouble =
-      new TextEncoder().encode(symbol).length > MOST_SIGN_BYTES
+    errorText =
+      new TextEncoder().encode(symbol).length > MAX_SIGN_BYTES
         ? 'This emoji cannot be used as a room picture. Pick another one.'
         : '';
-    if (trouble === '') {
+    if (errorText === '') {
       [sign, signs] = [symbol, offered(symbol)];
     }
   }
 
   async function save(event: SubmitEvent) {
     event.preventDefault();
-    const isSealed = chat.sealed.mustBeSealed(room);
-    const look = { title: title === plain && !isSealed ? '' : title, sign, hue };
+    const isRoomEncrypted = chat.sealed.mustBeEncrypted(room);
+    const look = { title: title === plain && !isRoomEncrypted ? '' : title, sign, hue };
     const isSame = look.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
     isBusy = true;
-    trouble = isSame ? '' : await (isSealed ? nameSealed(chat, room, look) : act(chat, { kind: 'rename-room', room, ...look }));
+    errorText = isSame ? '' : await (isRoomEncrypted ? nameEncryptedRoom(chat, room, look) : submitOperation(chat, { kind: 'rename-room', room, ...look }));
     isBusy = false;
-    if (trouble === '' && view.dialog?.kind === 'rename') {
+    if (errorText === '' && view.dialog?.kind === 'rename') {
       view.dismiss();
     }
   }
@@ -66,7 +66,7 @@
   {:else}
     <form onsubmit={save} style:display="contents">
       <div class="person">
-        <Face name={title} kind="room" size="l" look={{ title, sign, hue }} />
+        <Avatar name={title} kind="room" size="l" look={{ title, sign, hue }} />
         <input
           class="field grow"
           aria-label="Name"
@@ -86,10 +86,10 @@
                 class="sr"
                 type="radio"
                 name="sign"
-                aria-label={value === '' ? 'First letter' : wordFor(value)}
+                aria-label={value === '' ? 'First letter' : emojiName(value)}
                 {value}
                 bind:group={sign}
-              />{signOf(title, value)}
+              />{iconTextOf(title, value)}
             </label>
           {/each}
           <button type="button" class="icon" aria-label="Other emoji" onclick={() => (isPicking = true)}>
@@ -110,7 +110,7 @@
           {/each}
         </div>
       </fieldset>
-      {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+      {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
       <div class="ends">
         <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>
         <button class="btn main" disabled={isBusy}>Save</button>

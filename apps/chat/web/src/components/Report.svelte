@@ -12,7 +12,7 @@
   const chat = getChat();
 
   let { room, item }: { room: Room; item: MessageItem } = $props();
-  const MOST_NAMED = 3;
+  const MAX_NAMED = 3;
   let why = $state('');
   let isBusy = $state(false);
   /** The recipients of the report, or `null` until it has been sent. */
@@ -29,11 +29,11 @@
     return isDone ? 'Reported' : `Report to ${named(recipients)}`;
   });
 
-  $effect(() => recipients.slice(0, MOST_NAMED).forEach((key) => chat.people.hear(key, '')));
+  $effect(() => recipients.slice(0, MAX_NAMED).forEach((key) => chat.people.hear(key, '')));
 
   function named(keys: readonly string[]): string {
     const names = keys.map((key) => chat.people.shown(key));
-    return keys.length > MOST_NAMED || names.includes('') ? 'the room’s moderators' : list(names);
+    return keys.length > MAX_NAMED || names.includes('') ? 'the room’s moderators' : list(names);
   }
 
   async function send(event: SubmitEvent) {

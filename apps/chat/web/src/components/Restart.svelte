@@ -2,13 +2,13 @@
   import { escapeName } from '../lib/escape.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { keepChat } from '../state/traitor.ts';
+  import { cancelReset } from '../state/traitor.ts';
 
   /**
    * Warns every user that the demo is about to restart, and lets any of them cancel the restart.
    */
   const chat = getChat();
-  let trouble = $state('');
+  let errorText = $state('');
 </script>
 
 {#if demo.restart !== null && demo.restart.inS > 0}
@@ -19,9 +19,9 @@
         &nbsp;in {demo.restart.inS} s
       </span>.
     </b>
-    {trouble === '' ? 'All messages and rooms will be deleted for everybody.' : `${escapeName(trouble)}.`}
+    {errorText === '' ? 'All messages and rooms will be deleted for everybody.' : `${escapeName(errorText)}.`}
   </span>
-  <button class="link" onclick={async () => (trouble = await keepChat(chat))}>Keep them</button>
+  <button class="link" onclick={async () => (errorText = await cancelReset(chat))}>Keep them</button>
 {:else}
   The demo is restarting …
 {/if}

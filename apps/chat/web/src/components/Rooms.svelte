@@ -7,16 +7,16 @@
   import { machineTime, shortTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { later } from '../state/later.svelte.ts';
-  import { notices } from '../state/notices.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
+  import { notificationSettings } from '../state/notices.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Rooms } from '../state/rooms.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
-  import Told from './devices/Told.svelte';
-  import Face from './Face.svelte';
+  import LazySignedInNotice from './devices/Told.svelte';
+  import Avatar from './Face.svelte';
   import Icon from './Icon.svelte';
-  import Mark from './Mark.svelte';
+  import StatusIcon from './Mark.svelte';
 
   const chat = getChat();
 
@@ -38,7 +38,7 @@
 
   function preview(room: RoomInfo): string {
     const opened = rooms.opened.find((other) => other.name === room.name);
-    const draft = (opened?.writing.draft ?? readDraft(room.name, sessionStorage).text).trim();
+    const draft = (opened?.composer.draft ?? readDraft(room.name, sessionStorage).text).trim();
     if (draft !== '' && opened !== rooms.current) {
       return `Draft: ${draft.slice(0, 80)}`;
     }
@@ -82,10 +82,10 @@
 <div class="rooms" role={isAlone ? 'main' : undefined}>
   <header class="bar" role={isAlone ? 'none' : undefined}>
     <svelte:element this={isAlone ? 'h1' : 'h2'} class="brand">
-      <Mark marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote
+      <StatusIcon marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote
     </svelte:element>
     <button class="icon" aria-label="Your profile, {escapeName(name)}" onclick={() => (view.dialog = { kind: 'profile' })}>
-      <Face {name} size="s" />
+      <Avatar {name} size="s" />
     </button>
   </header>
   <button class="find" onclick={() => (view.dialog = { kind: 'search' })}>
@@ -105,13 +105,13 @@
             tabindex={room.name === stop ? 0 : -1}
             onclick={(event) => opened(event, room.name)}
           >
-            <Face
+            <Avatar
               name={shownTitle(chat, room)}
               kind={room.direct === null ? 'room' : 'person'}
-              look={rooms.looks.of(room.name)}
+              look={rooms.appearances.of(room.name)}
             />
             <b class="cut">
-              {#if chat.sealed.mustBeSealed(room.name)}<Icon name="lock" />{/if}<bdi>
+              {#if chat.sealed.mustBeEncrypted(room.name)}<Icon name="lock" />{/if}<bdi>
                 {shownTitle(chat, room)}
               </bdi>
             </b>
@@ -127,7 +127,7 @@
             {:else if room.mentions > 0 && !blocked.has(room.direct?.key ?? '')}
               <span class="count"><span class="sr">You are mentioned</span><span aria-hidden="true">@</span></span>
             {:else}
-              <span class={['count', { quiet: notices.level(room) === 'never' }]}>
+              <span class={['count', { quiet: notificationSettings.level(room) === 'never' }]}>
                 {unread > 99 ? '99+' : unread} <span class="sr">unread</span>
               </span>
             {/if}
@@ -136,8 +136,8 @@
       {/each}
     </ul>
   </nav>
-  {#if isAlone && !chat.committee.demo && later.parts !== null}<p class="told" role="status"><later.parts.Asked /></p>{/if}
-  <Told />
+  {#if isAlone && !chat.committee.demo && lazy.parts !== null}<p class="told" role="status"><lazy.parts.ApprovalPrompt /></p>{/if}
+  <LazySignedInNotice />
   <div class="foot">
     <button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button>
   </div>

@@ -1,20 +1,20 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
   import { placeIn } from '../lib/chat/invitation.ts';
-  import type { Look } from '../lib/chat/rooms.ts';
-  import { MOST_ROOMS } from '../lib/chat/source.ts';
+  import type { Appearance } from '../lib/chat/rooms.ts';
+  import { MAX_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
   import { escapeName } from '../lib/escape.ts';
   import { fullDate, fullTime, saidTime } from '../lib/times.ts';
   import { plural } from '../lib/words.ts';
-  import { directWith } from '../state/actions.ts';
+  import { openDirectMessage } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Searching } from '../state/searching.svelte.ts';
   import { shownTitle, titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
-  import Face from './Face.svelte';
+  import Avatar from './Face.svelte';
   import Icon from './Icon.svelte';
   import JumpTo from './JumpTo.svelte';
 
@@ -25,12 +25,12 @@
     group: string;
     name: string;
     kind: 'room' | 'person';
-    look?: Look | undefined;
+    look?: Appearance | undefined;
     text: string;
     about: string;
     go: () => unknown;
   };
-  const [MOST_ROOMS_FOUND, MOST_PEOPLE, MOST_MESSAGES] = [8, 5, 20];
+  const [MAX_ROOMS_FOUND, MAX_PEOPLE, MAX_MESSAGES] = [8, 5, 20];
 
   let wanted = $state('');
   let chosen = $state(0);
@@ -42,7 +42,7 @@
   let rooms = $derived(
     chat.rooms.list
       .filter((room) => fits(shownTitle(chat, room)))
-      .slice(0, MOST_ROOMS_FOUND)
+      .slice(0, MAX_ROOMS_FOUND)
       .map((room): Hit => {
         const about = room.direct === null ? plural(room.members, 'person', 'people') : 'Direct message';
         return {
@@ -50,7 +50,7 @@
           group: 'Rooms and people',
           name: shownTitle(chat, room),
           kind: room.direct === null ? 'room' : 'person',
-          look: chat.rooms.looks.of(room.name),
+          look: chat.rooms.appearances.of(room.name),
           text: shownTitle(chat, room),
           about,
           go: () => chat.open(room.name),
@@ -62,7 +62,7 @@
       ? []
       : chat.people.all
           .filter(({ key, name }) => key !== chat.me && fits(name) && !chat.rooms.list.some((room) => room.direct?.key === key))
-          .slice(0, MOST_PEOPLE)
+          .slice(0, MAX_PEOPLE)
           .map(({ key, name }): Hit => ({
             id: `person ${key}`,
             group: 'Rooms and people',
@@ -76,7 +76,7 @@
   const searching = new Searching(chat.rooms, chat.source);
   let isSearching = $derived(sought.length >= 2);
   let matches = $derived(searching.matches.filter(({ key }) => !blocked.has(key)));
-  let shownMatches = $state(MOST_MESSAGES);
+  let shownMatches = $state(MAX_MESSAGES);
   let messages = $derived(
     !isSearching
       ? []
@@ -115,7 +115,7 @@
         },
       ];
     }
-    return name === '' || chat.rooms.list.length < MOST_ROOMS || chat.rooms.info(name) !== undefined
+    return name === '' || chat.rooms.list.length < MAX_ROOMS || chat.rooms.info(name) !== undefined
       ? []
       : [
           {
@@ -169,7 +169,7 @@
   }
 
   async function write(key: string) {
-    const direct = await directWith(chat, key);
+    const direct = await openDirectMessage(chat, key);
     if (direct !== null) {
       chat.open(direct);
     }
@@ -219,7 +219,7 @@
       autocomplete="off"
       bind:value={wanted}
       bind:this={field}
-      oninput={() => ([chosen, shownMatches] = [0, MOST_MESSAGES])}
+      oninput={() => ([chosen, shownMatches] = [0, MAX_MESSAGES])}
       onkeydown={keyed}
       data-first
     />
@@ -232,7 +232,7 @@
       <!-- Keyboard users choose a result from the search field. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>
-        <Face name={hit.name} kind={hit.kind} look={hit.look} />
+        <Avatar name={hit.name} kind={hit.kind} look={hit.look} />
         <div class="grow">
           <div class="cut">{before}<mark>{found}</mark>{behind}</div>
           <div class="t13 dim cut">{hit.about}</div>
@@ -243,7 +243,7 @@
   </div>
   {#if isSearching && matches.length > shownMatches}
     <p class="extra t13">
-      <button class="link" onclick={() => press(() => (shownMatches += 5 * MOST_MESSAGES))}>Show more results</button>
+      <button class="link" onclick={() => press(() => (shownMatches += 5 * MAX_MESSAGES))}>Show more results</button>
     </p>
   {/if}
   {#if sought === '' && chat.rooms.current !== null}

@@ -2,10 +2,10 @@
   import type { Snippet } from 'svelte';
   import { placeIn } from '../lib/borders.ts';
   import { toHex } from '../lib/bytes.ts';
-  import type { LineAddress } from '../lib/chat/content.ts';
+  import type { MessageAddress } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
   import { formatJson, type Json } from '../lib/json.ts';
-  import { within } from '../lib/machine-names.ts';
+  import { midSentence } from '../lib/machine-names.ts';
   import { saveBytes } from '../lib/save.ts';
   import { explanationOf } from '../lib/verify/conclusion.ts';
   import type { VerifiedReceipt } from '../lib/verify/receipt.ts';
@@ -22,7 +22,7 @@
     receipt: Json;
     about: string;
     hint?: string;
-    line?: LineAddress;
+    line?: MessageAddress;
     person?: string;
     /**
      * The key for this message alone. It is saved with the receipt, which then proves the plain
@@ -120,7 +120,7 @@
     <dt>Block</dt>
     <dd>{verdict.sequence}, <code>{grouped(verdict.block)}</code></dd>
     <dt>Proposed by</dt>
-    <dd>{within(chat.cluster.nameOf(placeNow(verdict.leader)))}, in view {verdict.view}</dd>
+    <dd>{midSentence(chat.cluster.nameOf(placeNow(verdict.leader)))}, in view {verdict.view}</dd>
     <dt>Sender’s key</dt>
     <dd><code>{grouped(verdict.author)}</code></dd>
     <dt>Name</dt>

@@ -1,8 +1,8 @@
 <script lang="ts">
   import { LOBBY } from '../lib/chat/rooms.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { within } from '../lib/machine-names.ts';
-  import { tellReplica } from '../state/behaviours.ts';
+  import { midSentence } from '../lib/machine-names.ts';
+  import { setReplicaBehaviour } from '../state/behaviours.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
   import { startOver } from '../state/traitor.ts';
@@ -15,8 +15,8 @@
    * restart.
    */
   const { cluster } = chat;
-  let trouble = $state('');
-  let mendable = $derived(cluster.broken.filter((replica) => !cluster.isLost(replica)));
+  let errorText = $state('');
+  let fixable = $derived(cluster.broken.filter((replica) => !cluster.isLost(replica)));
   let isLost = $derived(cluster.broken.some((replica) => cluster.isLost(replica)));
 
   /**
@@ -28,15 +28,15 @@
 </script>
 
 <div class="again" role="status">
-  {#if trouble !== ''}<span class="t13">{escapeName(trouble)}.</span>{/if}
-  {#each mendable as replica (replica.id)}<button
+  {#if errorText !== ''}<span class="t13">{escapeName(errorText)}.</span>{/if}
+  {#each fixable as replica (replica.id)}<button
       class="btn small"
-      onclick={async () => (trouble = await tellReplica(chat, replica.id, 'honest'))}
+      onclick={async () => (errorText = await setReplicaBehaviour(chat, replica.id, 'honest'))}
     >
-      Fix {within(cluster.nameOf(replica.id))}
+      Fix {midSentence(cluster.nameOf(replica.id))}
     </button>{/each}
   {#if isLost && owner === null}
-    <button class="btn small" disabled={demo.restart !== null} onclick={async () => (trouble = await startOver(chat))}>
+    <button class="btn small" disabled={demo.restart !== null} onclick={async () => (errorText = await startOver(chat))}>
       Start over
     </button>
   {:else if isLost}

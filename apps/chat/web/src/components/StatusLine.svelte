@@ -1,13 +1,13 @@
 <script lang="ts">
-  import { within } from '../lib/machine-names.ts';
+  import { midSentence } from '../lib/machine-names.ts';
   import { capital } from '../lib/words.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { later } from '../state/later.svelte.ts';
-  import { notices } from '../state/notices.svelte.ts';
+  import { lazy } from '../state/later.svelte.ts';
+  import { notificationSettings } from '../state/notices.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
-  import Reminder from './devices/Reminder.svelte';
+  import LazyDeviceReminder from './devices/Reminder.svelte';
   import Icon from './Icon.svelte';
 
   const chat = getChat();
@@ -26,7 +26,7 @@
   let other = $derived(
     cluster.reporter === null || cluster.reporter.id === cluster.me || !cluster.isAtOwnAddress(cluster.reporter.id)
       ? 'another machine'
-      : within(cluster.nameOf(cluster.reporter.id)),
+      : midSentence(cluster.nameOf(cluster.reporter.id)),
   );
   /**
    * In a demo, the user's first committed message, as long as it is the room's latest message and
@@ -52,13 +52,13 @@
 </script>
 
 <div class="slot" role="status">
-  {#if demo.restart !== null && later.parts !== null}
-    <later.parts.Restart />
-  {:else if chat.following.fork !== null}
+  {#if demo.restart !== null && lazy.parts !== null}
+    <lazy.parts.Restart />
+  {:else if chat.committeeFollower.fork !== null}
     <span class="desk">The machines contradict each other about which of them run the chat. Neither version is trusted.</span>
     <span class="phone">The machines contradict each other.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
-  {:else if chat.following.hasLeft}
+  {:else if chat.committeeFollower.hasLeft}
     <span>The machine at this address has left the chat.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
   {:else if shown?.trust.words === 'Offline'}
@@ -91,8 +91,8 @@
   {:else if cluster.unattributed.length > 0}
     <span>A server sent false data, which was ignored.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
-  {:else if chat.sealed.ownKey.doubt !== null && later.parts !== null}
-    <later.parts.Copied />
+  {:else if chat.sealed.ownKey.doubt !== null && lazy.parts !== null}
+    <lazy.parts.CopiedKeyWarning />
   {:else if demo.news !== null}
     <span>{demo.news}</span>
     <button class="link" onclick={() => view.open('stage', 'news')}>Watch the replay</button>
@@ -102,25 +102,25 @@
     </span>
     <span class="phone">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>Watch the replay</button>{/if}
-  {:else if !isDemo && later.parts !== null}
-    <later.parts.Asked>{@render calm()}</later.parts.Asked>
+  {:else if !isDemo && lazy.parts !== null}
+    <lazy.parts.ApprovalPrompt>{@render calm()}</lazy.parts.ApprovalPrompt>
   {:else}
     {@render calm()}
   {/if}
 </div>
 
 {#snippet calm()}
-  {#if notices.isRefused && notices.permission === 'denied'}
+  {#if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
-  {:else if chat.agreed !== null && notices.isUndecided && !notices.isRefused}
+  {:else if chat.agreed !== null && notificationSettings.isUndecided && !notificationSettings.isRefused}
     <span class="desk">Get a notification when somebody replies?</span>
     <span class="phone">Get notified of replies?</span>
-    <button class="link wide" onclick={() => notices.allow()}>Yes</button>
-    <button class="link wide" onclick={() => notices.decline()}>No</button>
-  {:else if !isDemo && chat.sealed.canSeal(room.name) && later.parts !== null}
-    <later.parts.Offer room={room.name}><Reminder /></later.parts.Offer>
+    <button class="link wide" onclick={() => notificationSettings.allow()}>Yes</button>
+    <button class="link wide" onclick={() => notificationSettings.decline()}>No</button>
+  {:else if !isDemo && chat.sealed.canEncrypt(room.name) && lazy.parts !== null}
+    <lazy.parts.EncryptionOffer room={room.name}><LazyDeviceReminder /></lazy.parts.EncryptionOffer>
   {:else}
-    <Reminder />
+    <LazyDeviceReminder />
   {/if}
 {/snippet}

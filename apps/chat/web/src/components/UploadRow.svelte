@@ -1,13 +1,13 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
-  import { isPicture, sizeOf } from '../lib/files.ts';
+  import { isPicture, formatSize } from '../lib/files.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import type { Upload } from '../state/upload.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
-  import UploadTrouble from './UploadTrouble.svelte';
+  import UploadError from './UploadTrouble.svelte';
 
   const chat = getChat();
 
@@ -28,10 +28,10 @@
   </div>
   <div class="state" role="status">
     {#if one.isStuck}
-      <UploadTrouble upload={one} /> <button class="link" onclick={() => room.writing.detach(one)}>Remove</button>
+      <UploadError upload={one} /> <button class="link" onclick={() => room.composer.detach(one)}>Remove</button>
     {:else}
-      <Icon name="clock" small />{ready === null ? 'Preparing' : `${sizeOf(one.sent)} of ${sizeOf(ready.size)}`}
-      <button class="link" onclick={() => room.writing.detach(one)}>Cancel</button>
+      <Icon name="clock" small />{ready === null ? 'Preparing' : `${formatSize(one.sent)} of ${formatSize(ready.size)}`}
+      <button class="link" onclick={() => room.composer.detach(one)}>Cancel</button>
     {/if}
   </div>
 </li>

@@ -6,8 +6,8 @@
   let { upload }: { upload: Upload } = $props();
 </script>
 
-{#if upload.trouble !== ''}
-  Not sent: {escapeName(upload.trouble)}.
+{#if upload.errorText !== ''}
+  Not sent: {escapeName(upload.errorText)}.
 {:else}
   Not sent yet: the picture may contain the location where it was taken, and this browser cannot remove that.
   <button type="button" class="link" onclick={() => upload.allow()}>Use it anyway</button>

@@ -3,27 +3,27 @@
   import { readRegistered } from '../lib/chat/entries.ts';
   import { titleOf } from '../lib/chat/titles.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
-  import { home } from '../lib/home.ts';
-  import { whyNot } from '../state/actions.ts';
+  import { baseUrl } from '../lib/home.ts';
+  import { failureMessage } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { nameFromBefore } from '../state/restart-name.ts';
-  import type { Sending } from '../state/sending.svelte.ts';
-  import Face from './Face.svelte';
-  import KeepingHint from './KeepingHint.svelte';
-  import Hello from './Hello.svelte';
+  import type { OutgoingRequest } from '../state/sending.svelte.ts';
+  import Avatar from './Face.svelte';
+  import LazyStorageWarning from './KeepingHint.svelte';
+  import WelcomeLayout from './Hello.svelte';
 
   const chat = getChat();
 
   /** Limits the search for a numbered alternative to a name that is taken. */
-  const MOST_TRIES = 20;
-  const MOST_OTHERS = 3;
+  const MAX_TRIES = 20;
+  const MAX_OTHERS = 3;
 
   let name = $state(chat.nameBefore);
   let field = $state<HTMLInputElement | null>(null);
-  let registering = $state.raw<Sending | null>(null);
-  let sending = $derived(registering ?? chat.arrival.sending);
+  let registering = $state.raw<OutgoingRequest | null>(null);
+  let sending = $derived(registering ?? chat.invitationFlow.sending);
   let isBusy = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
   /** An available name that is similar to the requested name. */
   let free = $state('');
   let taken = $state('');
@@ -33,16 +33,16 @@
    * The URLs of other replicas. Browser storage is per origin, so the visitor's key may be stored
    * under one of them.
    */
-  let others = $derived(chat.replicas.origins.filter(({ url }) => url !== home()).slice(0, MOST_OTHERS));
+  let others = $derived(chat.replicas.origins.filter(({ url }) => url !== baseUrl()).slice(0, MAX_OTHERS));
 
   const { committee } = chat;
   let isTrusting = $derived(committee.mode === 'federated');
 
   /** The inviter's display name, if it is known. */
-  let inviter = $derived(chat.people.shown(chat.arrival.inviter));
-  let isGuest = $derived(chat.arrival.invitation !== null);
-  let { isSeat } = $derived(chat.arrival);
-  let room = $derived(titleOf({ name: chat.arrival.room, direct: null }, chat.arrival.look));
+  let inviter = $derived(chat.people.shown(chat.invitationFlow.inviter));
+  let isGuest = $derived(chat.invitationFlow.invitation !== null);
+  let { isOwnerLink } = $derived(chat.invitationFlow);
+  let room = $derived(titleOf({ name: chat.invitationFlow.room, direct: null }, chat.invitationFlow.look));
 
   $effect(() => untrack(() => field)?.focus());
 
@@ -51,7 +51,7 @@
    * taken name.
    */
   async function findFree(wanted: string): Promise<string> {
-    for (let at = 2; at < MOST_TRIES; at += 1) {
+    for (let at = 2; at < MAX_TRIES; at += 1) {
       const free = `${wanted}${at}`;
       if ((await chat.people.keyOf(free)) === null && (await chat.findAlike(free)).length === 0) {
         return free;
@@ -66,19 +66,19 @@
   }
 
   async function take(wanted: string) {
-    const { arrival } = chat;
+    const { invitationFlow } = chat;
     if (wanted === '' || isBusy) {
       return;
     }
-    [trouble, free, taken, isSame, isBusy, arrival.trouble] = ['', '', '', false, true, ''];
+    [errorText, free, taken, isSame, isBusy, invitationFlow.errorText] = ['', '', '', false, true, ''];
     const [alike] = await chat.findAlike(wanted);
     if (alike !== undefined) {
       [taken, free] = [alike, await findFree(alike)];
       isBusy = false;
       return;
     }
-    const { invitation } = arrival;
-    const { end, room } = invitation === null ? await register(wanted) : await arrival.redeem(chat, invitation, wanted);
+    const { invitation } = invitationFlow;
+    const { end, room } = invitation === null ? await register(wanted) : await invitationFlow.redeem(chat, invitation, wanted);
     if (end.kind === 'agreed') {
       // Replicas normalize names. Their reply to redeeming an invitation omits the normalized name,
       // so it is queried in that case.
@@ -87,8 +87,8 @@
       await chat.welcome(kept ?? wanted, room);
     } else if (end.kind === 'rejected' && end.code === 'name-taken') {
       [taken, free] = [wanted, await findFree(wanted)];
-    } else if (arrival.trouble === '') {
-      trouble = whyNot(end);
+    } else if (invitationFlow.errorText === '') {
+      errorText = failureMessage(end);
     }
     isBusy = false;
   }
@@ -108,13 +108,13 @@
   }
 </script>
 
-<Hello>
-  {#if isGuest && isSeat}
+<WelcomeLayout>
+  {#if isGuest && isOwnerLink}
     <h1 aria-live="polite">Join as this machine’s owner</h1>
   {:else if isGuest}
     <div class="pair">
-      {#if inviter !== ''}<Face name={chat.people.nameOf(chat.arrival.inviter)} size="l" />{/if}
-      {#if room !== ''}<Face name={room} kind="room" size="l" look={chat.arrival.look} />{/if}
+      {#if inviter !== ''}<Avatar name={chat.people.nameOf(chat.invitationFlow.inviter)} size="l" />{/if}
+      {#if room !== ''}<Avatar name={room} kind="room" size="l" look={chat.invitationFlow.look} />{/if}
     </div>
     <h1 class="invitation" aria-live="polite">
       {#if inviter === ''}You are invited{:else}<bdi>{inviter}</bdi> invites you{/if}
@@ -152,12 +152,12 @@
         : 'A group chat that no single machine can rewrite'}
     </h1>
   {/if}
-  {#if chat.arrival.trouble !== '' || (chat.isAnew && !isGuest)}
+  {#if chat.invitationFlow.errorText !== '' || (chat.wasReset && !isGuest)}
     <p class="invited" role="status">
-      {escapeName(chat.arrival.trouble) || 'The demo was reset, and the chat is empty. Pick your name again.'}
+      {escapeName(chat.invitationFlow.errorText) || 'The demo was reset, and the chat is empty. Pick your name again.'}
     </p>
   {/if}
-  <KeepingHint />
+  <LazyStorageWarning />
   <form onsubmit={submit}>
     <input
       class="field"
@@ -172,7 +172,7 @@
       required
     />
     <button
-      class={['btn', { main: chat.arrival.trouble === '' }]}
+      class={['btn', { main: chat.invitationFlow.errorText === '' }]}
       disabled={isBusy && (sending === null || sending.state.kind === 'sending')}
     >
       {isGuest ? 'Join' : 'Start chatting'}
@@ -191,8 +191,8 @@
             </a>{/each}.
         </span>
       {/if}
-    {:else if trouble !== ''}
-      {escapeName(trouble)}
+    {:else if errorText !== ''}
+      {escapeName(errorText)}
     {:else if isBusy && (sending?.state.kind === 'pending' || sending?.state.kind === 'unproven')}
       Waiting for the other machines. You will join as soon as enough of them are online.
     {:else if !isBusy}
@@ -210,7 +210,7 @@
     </div>
   {/if}
   <small>
-    {#if isGuest && chat.arrival.isSealed}
+    {#if isGuest && chat.invitationFlow.isRoomEncrypted}
       {isSecureContext
         ? 'This room is end-to-end encrypted: only its members can read what you write.'
         : 'This room is end-to-end encrypted. But this address has no HTTPS, so an attacker in your network could change the web app to read your messages.'}
@@ -231,4 +231,4 @@
       <button class="link" onclick={() => (chat.devices.way = 'code')}>Use a recovery code</button>
     </small>
   {/if}
-</Hello>
+</WelcomeLayout>

@@ -48,7 +48,7 @@ const TAG = / · ([0-9a-f]{4,})$/;
 const LEAST_DIGITS = 4;
 
 /** Returns a normalized form that is equal for all names that are easily confused. */
-export function lookOf(name: string): string {
+export function skeletonOf(name: string): string {
   const letters = name.normalize('NFKD').replace(UNSEEN, '').replace(ACCENTS, '$1');
   return Array.from(letters, (letter) => LATIN.get(letter) ?? letter.toLowerCase()).join('');
 }
@@ -71,7 +71,7 @@ export function looksTagged(name: string): boolean {
 }
 
 /** Splits a typed or copied name into the name itself and its key tag, which may be empty. */
-export function meant(text: string): { name: string; tag: string } {
+export function splitNameAndTag(text: string): { name: string; tag: string } {
   const typed = typedName(text).replace(/^@/, '');
   const tag = TAG.exec(typed.normalize('NFKC'))?.[1];
   // The tag and its separator are the last two words.

@@ -7,13 +7,13 @@
 import { toHex } from './bytes.ts';
 import type { Json } from './json.ts';
 import { describeRejection } from './rejections.ts';
-import { type OnLie, type Origin, type Replicas, Unreachable } from './replicas.ts';
+import { type OnLie, type Origin, type Replicas, UnreachableError } from './replicas.ts';
 import type { Statements } from './statements.ts';
 import { checkAnswer, convicted, provenBlock, readAnswer, type SignedAnswer } from './verify/answer.ts';
 import type { Committee } from './verify/committee.ts';
 
 /** The chat rejected a query. The rejection is signed and verified like any other response. */
-export class Refused extends Error {
+export class RejectedError extends Error {
   readonly code: string;
   constructor({ code, message }: { code: string; message: string }) {
     super(message);
@@ -21,16 +21,16 @@ export class Refused extends Error {
   }
 }
 
-/** Returns the application's result from a verified response, or throws `Refused`. */
+/** Returns the application's result from a verified response, or throws `RejectedError`. */
 function done({ bytes }: SignedAnswer): Uint8Array {
   const answer = readAnswer(bytes);
   if ('refused' in answer) {
-    throw new Refused({ code: answer.refused.code, message: describeRejection(answer.refused) });
+    throw new RejectedError({ code: answer.refused.code, message: describeRejection(answer.refused) });
   }
   return answer.done;
 }
 
-export class Asker {
+export class QueryClient {
   readonly #replicas: Replicas;
   readonly #committee: Committee;
   readonly #statements: Statements;
@@ -55,8 +55,8 @@ export class Asker {
   }
 
   /**
-   * Returns the verified response to a query. Throws `Refused` if the chat rejects the query, or
-   * `Unreachable` if no replica has a fresh, valid response.
+   * Returns the verified response to a query. Throws `RejectedError` if the chat rejects the query, or
+   * `UnreachableError` if no replica has a fresh, valid response.
    */
   async ask(question: Uint8Array, hedgeMs?: number): Promise<Uint8Array> {
     const others: SignedAnswer[] = [];
@@ -69,13 +69,13 @@ export class Asker {
       const block = this.#judge(signed, origin, from);
       if (block === null) {
         others.push(signed);
-        throw new Unreachable('the response could not be verified');
+        throw new UnreachableError('the response could not be verified');
       }
       return block < (await markAtStart) ? attempt(origin) : signed;
     };
     const proven = await this.#replicas.first(attempt, hedgeMs).catch(() => {
       // The error messages of individual replicas are unsigned, so they are not shown.
-      throw new Unreachable('too few machines are responding. Try again later');
+      throw new UnreachableError('too few machines are responding. Try again later');
     });
     for (const { replica, sequence } of others.flatMap((other) => convicted(other, proven, this.#committee))) {
       this.#onLie(replica, `it signed a response that contradicts the verified one, for block ${sequence}`, true);

@@ -54,11 +54,11 @@ export const MORE_BEHAVIOURS: readonly Behaviour[] = [
  * Returns the label of the action that ends a behaviour. A muted replica never lied, so its label
  * differs.
  */
-export function againOf(behaviour: string | undefined): string {
+export function restoreLabel(behaviour: string | undefined): string {
   return behaviour === 'mute' ? 'speak again' : 'be honest again';
 }
 
 /** Returns the explanation of whether ending the behaviour fully restores the replica. */
-export function aboutAgain(behaviour: string | undefined): string {
+export function restoreHint(behaviour: string | undefined): string {
   return behaviour === 'mute' ? 'It lost nothing' : 'A vote that it lost does not come back';
 }

@@ -7,21 +7,21 @@ import { type Committee, CommitteeError } from './verify/committee.ts';
 import { type Fork, forkOf } from './verify/lineage.ts';
 
 /** The replica ID used for a replica that is not in the committee. */
-export const NO_PLACE = 65_535;
+export const NO_REPLICA_ID = 65_535;
 
 /**
  * H12: returns the committee from an `/api/v1/cluster` response, after verifying that the included
  * membership change proofs lead to it.
  */
-export async function provenIn(description: Json): Promise<Committee> {
+export async function verifyCommitteeChain(description: Json): Promise<Committee> {
   const shown = committeeIn(description);
   if (shown.epoch === 0n) {
     return shown;
   }
-  const { followBorders, readBorder } = await import('./verify/border.ts');
+  const { followEpochChanges, readEpochChangeProof } = await import('./verify/border.ts');
   const borders = field(description, 'borders');
-  const proofs = (Array.isArray(borders) ? borders : []).map((one) => readBorder(bytesOf(String(one))));
-  const proven = await followBorders(fromHex(String(field(description, 'first_committee'))) ?? shown.bytes, proofs);
+  const proofs = (Array.isArray(borders) ? borders : []).map((one) => readEpochChangeProof(bytesOf(String(one))));
+  const proven = await followEpochChanges(fromHex(String(field(description, 'first_committee'))) ?? shown.bytes, proofs);
   if (!areEqual(proven.digest, shown.digest)) {
     throw new CommitteeError('the server could not prove which machines run the chat');
   }
@@ -32,7 +32,7 @@ export async function provenIn(description: Json): Promise<Committee> {
  * H20, H22: returns the latest of these verified committees of one cluster, preferring the first on
  * a tie. Returns the fork instead if their histories conflict.
  */
-export function latestOf(known: Committee, shown: readonly Committee[]): Committee | { fork: Fork } {
+export function latestCommitteeOf(known: Committee, shown: readonly Committee[]): Committee | { fork: Fork } {
   let latest = known;
   for (const one of shown) {
     const fork = forkOf(latest, one);
@@ -44,9 +44,9 @@ export function latestOf(known: Committee, shown: readonly Committee[]): Committ
   return latest;
 }
 
-/** Translates a member's replica ID in `committee` to its ID in `other`, or to `NO_PLACE`. */
+/** Translates a member's replica ID in `committee` to its ID in `other`, or to `NO_REPLICA_ID`. */
 export function placeIn(other: Committee, committee: Committee, place: number): number {
   const key = committee.members[place]?.consensusKey ?? new Uint8Array();
   const found = other.members.findIndex(({ consensusKey }) => areEqual(consensusKey, key));
-  return found < 0 ? NO_PLACE : found;
+  return found < 0 ? NO_REPLICA_ID : found;
 }

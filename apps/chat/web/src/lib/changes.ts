@@ -2,34 +2,34 @@
 
 import { Writer } from './borsh.ts';
 import { fromHex, toHex, utf8 } from './bytes.ts';
-import { LETTERS } from './chat/invitation.ts';
+import { BASE32_ALPHABET } from './chat/invitation.ts';
 import { isLocal } from './home.ts';
 import { count, field, type Json, parseJson } from './json.ts';
 import type { Signer } from './request.ts';
 import { listIn, textIn } from './verify/attestation.ts';
-import { type Committee, MOST_MEMBERS } from './verify/committee.ts';
+import { type Committee, MAX_MEMBERS } from './verify/committee.ts';
 import { digest } from './verify/digest.ts';
 import { Kind, signingBytes } from './verify/signing.ts';
 
 const CODE_SIGNS = 12;
 
 /** A new replica's public identity, as printed by `outvote init`. */
-export type PublicPart = { consensus_key: string; link_key: string; address: string; http: string; name: string };
-export type Wish = { approve: string } | { replace: PublicPart & { leave: number } };
+export type PublicIdentity = { consensus_key: string; link_key: string; address: string; http: string; name: string };
+export type MembershipChangeRequest = { approve: string } | { replace: PublicIdentity & { leave: number } };
 
 /**
  * Returns, for each member, the time since which the sender of this `/status` response has been
  * unable to reach it.
  */
-export function awayIn(status: Json): (number | null)[] {
-  return listIn(field(status, 'replicas'), MOST_MEMBERS).map((replica) => count(field(replica, 'away_since_us')));
+export function readOfflineSince(status: Json): (number | null)[] {
+  return listIn(field(status, 'replicas'), MAX_MEMBERS).map((replica) => count(field(replica, 'away_since_us')));
 }
 
 /**
  * Parses a public identity in JSON or one-line form, ignoring line breaks added by mail programs.
  * Returns `null` if it is invalid.
  */
-export function readPart(pasted: string): PublicPart | null {
+export function readPublicIdentity(pasted: string): PublicIdentity | null {
   const line = pasted.replace(/\s/g, '');
   let parts = line.replace(/@rules=\d+$/, '').split('@');
   if (line.startsWith('{')) {
@@ -51,17 +51,17 @@ export function readPart(pasted: string): PublicPart | null {
  * Returns the confirmation code that a new replica displays and its owner reads out. The code is a
  * prefix of the digest of the replica's keys.
  */
-export function codeOf({ consensus_key, link_key }: Pick<PublicPart, 'consensus_key' | 'link_key'>): string {
+export function codeOf({ consensus_key, link_key }: Pick<PublicIdentity, 'consensus_key' | 'link_key'>): string {
   const bits = BigInt(`0x${toHex(digest(fromHex(consensus_key + link_key) ?? new Uint8Array())).slice(0, 16)}`);
-  return Array.from({ length: CODE_SIGNS }, (_, at) => LETTERS.charAt(Number((bits >> BigInt(59 - 5 * at)) & 31n))).join('');
+  return Array.from({ length: CODE_SIGNS }, (_, at) => BASE32_ALPHABET.charAt(Number((bits >> BigInt(59 - 5 * at)) & 31n))).join('');
 }
 
 /**
  * Signs a membership request. The signature is bound to one replica, this committee and the current
  * time. See `apps/chat/src/http/members.rs`.
  */
-export async function signWish(
-  wanted: Wish,
+export async function signChangeRequest(
+  wanted: MembershipChangeRequest,
   device: Pick<Signer, 'sign'>,
   committee: Committee,
   machine: number,

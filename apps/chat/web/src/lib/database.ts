@@ -49,7 +49,7 @@ async function connected<T>(use: (database: IDBDatabase) => T | Promise<T>): Pro
 }
 
 /** Returns true if stored data survives closing the tab. */
-export function isLasting(): Promise<boolean> {
+export function isPersistent(): Promise<boolean> {
   return (hasDatabase ??= connected(() => true).catch(() => false));
 }
 
@@ -101,7 +101,7 @@ export async function transact<T>(
   mode: IDBTransactionMode,
   body: (store: (name: StoreName) => Table, wait: Wait) => Promise<T>,
 ): Promise<T> {
-  if (!(await isLasting())) {
+  if (!(await isPersistent())) {
     const table = (name: StoreName) => memory.get(name) as Table;
     const done = latest.then(() => body(table, (asked) => Promise.resolve(asked.result)));
     latest = done.catch(() => undefined);

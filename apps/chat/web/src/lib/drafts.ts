@@ -20,7 +20,7 @@ export function readDraft(room: string, store: Drafts): Written {
   return { text: store.getItem(textPlace(room)) ?? '', reply: reply === null ? null : Number(reply) };
 }
 
-export function keepDraft(room: string, { text, reply }: Written, store: Drafts): void {
+export function saveDraft(room: string, { text, reply }: Written, store: Drafts): void {
   keep(textPlace(room), text, store);
   keep(replyPlace(room), reply === null ? '' : String(reply), store);
 }
@@ -30,7 +30,7 @@ export function readEdit(room: string, store: Drafts): Edit | null {
   return index === undefined ? null : { index: Number(index), text, isOpen: state === 'open' };
 }
 
-export function keepEdit(room: string, edit: Edit | null, store: Drafts): void {
+export function saveEdit(room: string, edit: Edit | null, store: Drafts): void {
   keep(editPlace(room), edit === null ? '' : `${edit.index} ${edit.isOpen ? 'open' : 'aside'} ${edit.text}`, store);
 }
 
@@ -40,7 +40,7 @@ export function readOpenRoom(person: string, store: Drafts): string | null {
 }
 
 /** An empty name clears the stored room. */
-export function keepOpenRoom(person: string, room: string, store: Drafts): void {
+export function saveOpenRoom(person: string, room: string, store: Drafts): void {
   keep(scoped(`outvote.open-room.${person}`), room, store);
 }
 

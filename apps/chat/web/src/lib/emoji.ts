@@ -27,6 +27,6 @@ export function emojiIn(text: string): string[] {
   return [...new Set(text.match(whole))];
 }
 
-export function wordFor(symbol: string): string {
+export function emojiName(symbol: string): string {
   return EMOJI.find((one) => isSameEmoji(one.symbol, symbol))?.word ?? symbol;
 }

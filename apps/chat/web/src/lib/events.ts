@@ -3,7 +3,7 @@
  * lost.
  */
 
-import { MOST_ANSWER_BYTES, type Origin, type Replicas } from './replicas.ts';
+import { MAX_ANSWER_BYTES, type Origin, type Replicas } from './replicas.ts';
 
 /** How long a connection may take to open before the next replica is tried. */
 const OPEN_MS = 1_000;
@@ -24,15 +24,15 @@ const [IDLE_RETRY_MS, IDLE_SILENCE_MS] = [5_000, 40_000];
  * The maximum number of events of one kind that are delivered per second. The web app queries for
  * any data that it misses.
  */
-export const MOST_EVENTS = 100;
+export const MAX_EVENTS = 100;
 /** A replica that sends more events of one kind per second than this is disconnected. */
-const FLOOD = 20 * MOST_EVENTS;
+const FLOOD = 20 * MAX_EVENTS;
 
 const KINDS = ['statements', 'entries', 'room', 'evidence'] as const;
 
-export type Told = { kind: (typeof KINDS)[number]; data: string; origin: Origin };
+export type ServerEvent = { kind: (typeof KINDS)[number]; data: string; origin: Origin };
 /** An event from the stream, or a notice that the connection to `origin` was opened or lost. */
-export type News = Told | { kind: 'open' | 'lost'; origin: Origin };
+export type News = ServerEvent | { kind: 'open' | 'lost'; origin: Origin };
 
 export class Events {
   readonly #replicas: Replicas;
@@ -89,9 +89,9 @@ export class Events {
       source.addEventListener(kind, (event) => {
         const [now, data] = [Math.floor(performance.now() / 1_000), String((event as MessageEvent).data)];
         [second, count] = [now, now === second ? count + 1 : 1];
-        if (count > FLOOD || data.length > MOST_ANSWER_BYTES) {
+        if (count > FLOOD || data.length > MAX_ANSWER_BYTES) {
           this.#leave(origin);
-        } else if (count <= MOST_EVENTS) {
+        } else if (count <= MAX_EVENTS) {
           leaveIn(silenceMs);
           this.#tell({ kind, data, origin });
         }

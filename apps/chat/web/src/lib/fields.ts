@@ -1,13 +1,13 @@
 /** Helpers for focusing input fields and handling touch input. */
 
 /** True on touch screens, whose keyboards have no Shift+Enter and cover half of the screen. */
-export const isTouched = matchMedia('(pointer: coarse)').matches;
+export const isTouchDevice = matchMedia('(pointer: coarse)').matches;
 
 /**
  * Focuses a field. On a touch screen it only scrolls to the field, to avoid opening the keyboard.
  */
 export function leadTo(field: HTMLElement | null): void {
-  if (isTouched) {
+  if (isTouchDevice) {
     field?.scrollIntoView({ block: 'nearest' });
   } else {
     field?.focus();

@@ -1,8 +1,8 @@
 /** Size limits, file names and paste handling for pictures and other attachments. */
 
-export const MOST_FILE_BYTES = 1024 * 1024;
-export const PIECE_BYTES = 61_440;
-const MOST_NAME_CHARACTERS = 80;
+export const MAX_FILE_BYTES = 1024 * 1024;
+export const CHUNK_BYTES = 61_440;
+const MAX_NAME_CHARACTERS = 80;
 /** The media types that are displayed inline, because they cannot contain active content. */
 const PICTURES = ['image/webp', 'image/jpeg', 'image/png', 'image/gif', 'image/avif'];
 /** The file extensions for each picture type, with the usual one first. */
@@ -34,7 +34,7 @@ export function isPicture(media: string): boolean {
   return PICTURES.includes(media);
 }
 
-export function sizeOf(bytes: number): string {
+export function formatSize(bytes: number): string {
   return bytes < 1_000_000 ? `${Math.ceil(bytes / 1_000)} KB` : `${(bytes / 1_000_000).toFixed(1)} MB`;
 }
 
@@ -48,7 +48,7 @@ export function fileName(given: string, media: string): string {
   const name = isFitting ? given || 'file' : `${given.replace(PICTURE_ENDING, '') || 'picture'}.${endings?.[0]}`;
   const ending = ENDING.exec(name)?.[0] ?? '';
   const stem = Array.from(name.slice(0, name.length - ending.length));
-  return stem.slice(0, MOST_NAME_CHARACTERS - ending.length).join('') + ending;
+  return stem.slice(0, MAX_NAME_CHARACTERS - ending.length).join('') + ending;
 }
 
 /**
@@ -63,7 +63,7 @@ export function isTextMeant(text: string, fileNames: readonly string[]): boolean
 }
 
 /** Returns a `data:` URL for a picture, which the content security policy allows. */
-export function asAddress(bytes: Uint8Array, media: string): string {
+export function toDataUrl(bytes: Uint8Array, media: string): string {
   return `data:${media};base64,${btoa(asLetters(bytes))}`;
 }
 

@@ -4,7 +4,7 @@ import type { Sizes } from './trust.ts';
 import { capital, number } from './words.ts';
 
 /** Returns a text that describes which failures this committee tolerates. */
-export function bears({ mode, n, f, quorum }: Sizes): string {
+export function describeFaultTolerance({ mode, n, f, quorum }: Sizes): string {
   if (mode === 'byzantine') {
     return `${capital(quorum)} machines must agree on each message. The chat keeps working if ${number(f)} of the ${number(n)} ${f === 1 ? 'fails or lies' : 'fail or lie'}.`;
   }
@@ -16,7 +16,7 @@ export function bears({ mode, n, f, quorum }: Sizes): string {
 }
 
 /** Returns a text that describes what this many signatures on a message guarantee. */
-export function worthOf({ mode }: Sizes, signers: number, line: 'your message' | 'this message'): string {
+export function describeSignatures({ mode }: Sizes, signers: number, line: 'your message' | 'this message'): string {
   const signed = `${capital(signers)} machine${signers === 1 ? '' : 's'} signed ${line}`;
   return mode === 'byzantine'
     ? `${signed}, so no single one can change it.`

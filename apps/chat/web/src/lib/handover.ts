@@ -3,7 +3,7 @@
  * committee keeps its key, user name and read positions.
  */
 
-import { provenIn } from './borders.ts';
+import { verifyCommitteeChain } from './borders.ts';
 import { COMMITTEE, type Store } from './pinned-committee.ts';
 import { areEqual, fromHex, toHex } from './bytes.ts';
 import type { Json } from './json.ts';
@@ -46,7 +46,7 @@ export function blocksBefore(description: Json, now: Committee): number {
  * cluster.
  */
 export async function keeps(cluster: Json, name: Uint8Array): Promise<boolean> {
-  const committee = await provenIn(cluster);
+  const committee = await verifyCommitteeChain(cluster);
   return (
     areEqual(committee.cluster, name) ||
     (await (await signatures()).leadsFromCluster(handoversIn(cluster), name, firstOf(committee)))

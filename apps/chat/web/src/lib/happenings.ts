@@ -1,6 +1,6 @@
 /** Describes the differences between two cluster status reports in sentences for the user. */
 
-import { type NameOf, replicaName, within } from './machine-names.ts';
+import { type NameOf, replicaName, midSentence } from './machine-names.ts';
 import type { ReplicaStatus, Status } from './status.ts';
 import { isLying } from './trust.ts';
 
@@ -8,14 +8,14 @@ import { isLying } from './trust.ts';
  * A notice about the cluster. A later notice with the same `about` topic replaces the earlier one,
  * so that other notices do not scroll away unread.
  */
-export type Happening = { about: string; text: string };
+export type StatusChange = { about: string; text: string };
 
-export function happenings(before: Status, now: Status, nameOf: NameOf = replicaName): Happening[] {
+export function statusChanges(before: Status, now: Status, nameOf: NameOf = replicaName): StatusChange[] {
   const leader = ({ replicas }: Status) => replicas.find((replica) => replica.leader)?.id;
   const [old, next] = [leader(before), leader(now)];
   const isNew = now.view > before.view && old !== undefined && next !== undefined && old !== next;
   const text = () =>
-    `The machines chose ${within(nameOf(next ?? 0))} as their new leader, replacing ${within(nameOf(old ?? 0))}.`;
+    `The machines chose ${midSentence(nameOf(next ?? 0))} as their new leader, replacing ${midSentence(nameOf(old ?? 0))}.`;
   const changed = now.replicas.flatMap((replica) => {
     const earlier = before.replicas.find(({ id }) => id === replica.id);
     return earlier === undefined ? [] : changes(earlier, replica, nameOf(replica.id));
@@ -23,7 +23,7 @@ export function happenings(before: Status, now: Status, nameOf: NameOf = replica
   return [...changed, ...(isNew ? [{ about: 'leader', text: text() }] : [])];
 }
 
-function changes(before: ReplicaStatus, now: ReplicaStatus, name: string): Happening[] {
+function changes(before: ReplicaStatus, now: ReplicaStatus, name: string): StatusChange[] {
   const found: [boolean, string, string][] = [
     [before.reachable !== now.reachable, 'link', now.reachable ? 'is back online' : 'stopped responding'],
     [isLying(now) && before.behaviour !== now.behaviour, 'behaviour', `was told to lie: ${now.behaviour}`],

@@ -12,14 +12,14 @@ export type JsonObject = { [name: string]: Json };
 export class JsonError extends Error {}
 
 /** The maximum nesting depth, so that hostile input cannot overflow the stack. */
-const MOST_LEVELS = 64;
+const MAX_LEVELS = 64;
 /**
  * The maximum number of values, so that hostile input cannot freeze the tab. Every receipt has
  * fewer.
  */
-const MOST_VALUES = 1 << 15;
+const MAX_VALUES = 1 << 15;
 /** The maximum length of a number, because parsing a `bigint` takes more than linear time. */
-const MOST_DIGITS = 400;
+const MAX_DIGITS = 400;
 
 class Parser {
   #at = 0;
@@ -57,11 +57,11 @@ class Parser {
   }
 
   #value(level: number): Json {
-    if (level > MOST_LEVELS) {
+    if (level > MAX_LEVELS) {
       this.#fail('nested too deeply');
     }
     this.#values += 1;
-    if (this.#values > MOST_VALUES) {
+    if (this.#values > MAX_VALUES) {
       this.#fail('too many values');
     }
     this.#space();
@@ -152,7 +152,7 @@ class Parser {
     if (match === null) {
       this.#fail('a value is missing');
     }
-    if (match[0].length > MOST_DIGITS) {
+    if (match[0].length > MAX_DIGITS) {
       this.#fail('a number is too long');
     }
     this.#at += match[0].length;

@@ -1,7 +1,7 @@
 /** Stores small settings as JSON in `localStorage`. */
 
 /** Returns the stored value, or `null` if it is missing or unreadable. */
-export function readKept(place: string): unknown {
+export function readSetting(place: string): unknown {
   try {
     return JSON.parse(localStorage.getItem(place) ?? 'null');
   } catch {
@@ -9,7 +9,7 @@ export function readKept(place: string): unknown {
   }
 }
 
-export function keep(place: string, value: unknown): void {
+export function saveSetting(place: string, value: unknown): void {
   try {
     localStorage.setItem(place, JSON.stringify(value));
   } catch {

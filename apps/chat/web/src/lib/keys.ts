@@ -7,7 +7,7 @@
 import * as ed25519 from '@noble/ed25519';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { toHex } from './bytes.ts';
-import { isLasting, transact } from './database.ts';
+import { isPersistent, transact } from './database.ts';
 import type { Signer } from './request.ts';
 import { isValid } from './verify/ed25519.ts';
 
@@ -111,7 +111,7 @@ export async function carryKeys(from: string, to: string): Promise<void> {
   }
 }
 
-export type OwnKey = Signer & {
+export type SigningKey = Signer & {
   /** The hexadecimal ID of the device's owner, which is the key of the owner's first device. */
   person: string;
   /** Whether scripts in the web app can read the private key. */
@@ -124,7 +124,7 @@ export type OwnKey = Signer & {
   isStandIn: boolean;
 };
 
-function own(stored: StoredKey, about: Partial<OwnKey>): OwnKey {
+function own(stored: StoredKey, about: Partial<SigningKey>): SigningKey {
   return {
     person: toHex(stored.publicKey),
     isLasting: true,
@@ -140,7 +140,7 @@ function own(stored: StoredKey, about: Partial<OwnKey>): OwnKey {
 const keepNew = async (place: string) => (await keep(place, generateProtected)) ?? (await keep(place, generateSecret));
 
 /** Returns the pending (`next`) or linked (`own`) device key, or `null` if there is none. */
-async function joinedKey(cluster: string, step: Step): Promise<OwnKey | 'unreadable' | null> {
+async function joinedKey(cluster: string, step: Step): Promise<SigningKey | 'unreadable' | null> {
   const found = await joining(cluster, step).catch(() => undefined);
   if (found === undefined) {
     return null;
@@ -149,7 +149,7 @@ async function joinedKey(cluster: string, step: Step): Promise<OwnKey | 'unreada
   return typeof stored === 'object' ? own(stored, { person: found.person }) : 'unreadable';
 }
 
-export async function ownKey(cluster: string): Promise<OwnKey> {
+export async function ownKey(cluster: string): Promise<SigningKey> {
   const joined = await joinedKey(cluster, 'own');
   if (joined !== null && joined !== 'unreadable') {
     return joined;
@@ -166,7 +166,7 @@ export async function ownKey(cluster: string): Promise<OwnKey> {
     if (stored === null) {
       break;
     }
-    return own(stored, { isLasting: await isLasting(), isNew: known === 'none', isStandIn });
+    return own(stored, { isLasting: await isPersistent(), isNew: known === 'none', isStandIn });
   }
   return own(generateSecret(), { isLasting: false, isNew: true, isStandIn });
 }
@@ -175,9 +175,9 @@ export async function ownKey(cluster: string): Promise<OwnKey> {
  * Creates the key with which this browser asks to become a device of `person`. A new key is needed
  * because a key can never change its owner. Returns `null` if the browser cannot store keys.
  */
-export async function makeNextKey(cluster: string, person: string): Promise<OwnKey | null> {
+export async function makeNextKey(cluster: string, person: string): Promise<SigningKey | null> {
   const slot = toHex(crypto.getRandomValues(new Uint8Array(8)));
-  const stored = (await isLasting()) ? await keepNew(`${cluster}/${slot}`) : null;
+  const stored = (await isPersistent()) ? await keepNew(`${cluster}/${slot}`) : null;
   if (stored === null) {
     return null;
   }
@@ -189,7 +189,7 @@ export async function makeNextKey(cluster: string, person: string): Promise<OwnK
 /**
  * Returns the pending key from `makeNextKey`, whose tab may have closed before linking finished.
  */
-export async function nextKey(cluster: string): Promise<OwnKey | null> {
+export async function nextKey(cluster: string): Promise<SigningKey | null> {
   const key = await joinedKey(cluster, 'next');
   return key === 'unreadable' ? null : key;
 }

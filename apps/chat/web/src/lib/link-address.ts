@@ -1,6 +1,6 @@
 /** Chooses the addresses that go into a link for other people. */
 
-import { home, isLocal } from './home.ts';
+import { baseUrl, isLocal } from './home.ts';
 import { field, type Json } from './json.ts';
 
 /**
@@ -9,7 +9,7 @@ import { field, type Json } from './json.ts';
  */
 export function linkAddress(description: Json): string {
   const url = field(description, 'public_url');
-  return isLocal() && typeof url === 'string' && /^https?:\/\/[\w.~:/[\]%-]+$/.test(url) ? url : home();
+  return isLocal() && typeof url === 'string' && /^https?:\/\/[\w.~:/[\]%-]+$/.test(url) ? url : baseUrl();
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The display names of replicas, used consistently throughout the web app. */
 
-import { lookOf } from './alike.ts';
-import { NO_PLACE } from './borders.ts';
+import { skeletonOf } from './alike.ts';
+import { NO_REPLICA_ID } from './borders.ts';
 import { escapeName } from './escape.ts';
 import type { Json } from './json.ts';
 import { field } from './replicas.ts';
@@ -9,15 +9,15 @@ import { listIn, textIn } from './verify/attestation.ts';
 
 export type NameOf = (id: number) => string;
 
-export const replicaName: NameOf = (id) => (id === NO_PLACE ? 'A former machine' : `Machine ${id}`);
+export const replicaName: NameOf = (id) => (id === NO_REPLICA_ID ? 'A former machine' : `Machine ${id}`);
 
 /**
  * The machine that the visitor runs: the local one, or one that has their name. This only selects
  * wording and grants no rights. `cluster` is a description that profiles have confirmed.
  */
 export function ownMachine(cluster: Json, isLocal: boolean, name: string | null): number | null {
-  const me = isLocal ? Number(field(cluster, 'me') ?? 0) : NO_PLACE;
-  const id = me === NO_PLACE ? ownersIn(cluster).findIndex((owner) => owner.toLowerCase() === (name || null)?.toLowerCase()) : me;
+  const me = isLocal ? Number(field(cluster, 'me') ?? 0) : NO_REPLICA_ID;
+  const id = me === NO_REPLICA_ID ? ownersIn(cluster).findIndex((owner) => owner.toLowerCase() === (name || null)?.toLowerCase()) : me;
   return id < 0 ? null : id;
 }
 
@@ -34,12 +34,12 @@ export function namesOf(cluster: Json, isDemo: boolean, own: () => number | null
       return 'Your machine';
     }
     // A machine must not be able to pass for another one by choosing a similar name.
-    const isAmbiguous = owners.filter((other) => lookOf(other) === lookOf(name)).length > 1;
+    const isAmbiguous = owners.filter((other) => skeletonOf(other) === skeletonOf(name)).length > 1;
     return name === '' ? replicaName(id) : `${escapeName(name)}’s machine${isAmbiguous ? ` ${id}` : ''}`;
   };
 }
 
 /** Adapts a replica's display name for use in the middle of a sentence. */
-export function within(name: string): string {
+export function midSentence(name: string): string {
   return name.replace(/^(Machine|Your machine|A former)/, (word) => word.toLowerCase());
 }

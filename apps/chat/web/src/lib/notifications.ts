@@ -2,11 +2,11 @@
  * Shows system notifications, directly or, where the browser requires it, through a service worker.
  */
 
-import type { LineAddress } from './chat/content.ts';
-import { home } from './home.ts';
+import type { MessageAddress } from './chat/content.ts';
+import { baseUrl } from './home.ts';
 import { scoped } from './scope.ts';
 
-export type Notice = LineAddress & { title: string; body: string; isLoud: boolean };
+export type Notice = MessageAddress & { title: string; body: string; hasSound: boolean };
 
 /** The lock that the focused tab holds. While it is held, no tab shows notifications. */
 const FOCUS = scoped('outvote.focus');
@@ -19,18 +19,18 @@ type Policies = {
   createPolicy(name: string, rules: { createScriptURL: () => string }): { createScriptURL(url: string): string };
 };
 
-const tagOf = ({ room, index }: LineAddress) => scoped(`${index} ${room}`);
+const tagOf = ({ room, index }: MessageAddress) => scoped(`${index} ${room}`);
 
 export class Notifications {
-  readonly #onPress: (line: LineAddress) => void;
+  readonly #onPress: (line: MessageAddress) => void;
   readonly #shown = new Map<string, Notification>();
   #script: string | undefined;
   /** Serializes operations, so that a notification cannot be withdrawn before it is shown. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(onPress: (line: LineAddress) => void) {
+  constructor(onPress: (line: MessageAddress) => void) {
     this.#onPress = onPress;
-    navigator.serviceWorker?.addEventListener('message', ({ data }: MessageEvent<LineAddress>) => onPress(data));
+    navigator.serviceWorker?.addEventListener('message', ({ data }: MessageEvent<MessageAddress>) => onPress(data));
     let release: (() => void) | undefined;
     const follow = () => {
       release?.();
@@ -53,7 +53,7 @@ export class Notifications {
     });
   }
 
-  withdraw(line: LineAddress): void {
+  withdraw(line: MessageAddress): void {
     const tag = tagOf(line);
     this.#next(async () => {
       this.#shown.get(tag)?.close();
@@ -68,9 +68,9 @@ export class Notifications {
     this.#turn = this.#turn.then(work).catch(() => undefined);
   }
 
-  async #show({ title, body, isLoud, room, index }: Notice): Promise<void> {
+  async #show({ title, body, hasSound, room, index }: Notice): Promise<void> {
     const line = { room, index };
-    const options = { body, tag: tagOf(line), silent: !isLoud, icon: `${home()}/icon.png`, data: line };
+    const options = { body, tag: tagOf(line), silent: !hasSound, icon: `${baseUrl()}/icon.png`, data: line };
     try {
       const shown = new Notification(title, options);
       this.#shown.set(options.tag, shown);
@@ -92,7 +92,7 @@ export class Notifications {
   }
 
   #scriptAddress(): string {
-    const url = `${home()}/notifications.js`;
+    const url = `${baseUrl()}/notifications.js`;
     const { trustedTypes } = globalThis as { trustedTypes?: Policies };
     this.#script ??= trustedTypes?.createPolicy(POLICY, { createScriptURL: () => url }).createScriptURL(url) ?? url;
     return this.#script;

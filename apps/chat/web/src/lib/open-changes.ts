@@ -6,16 +6,16 @@ import { codeOf } from './changes.ts';
 import { count, field, type Json } from './json.ts';
 import { plainName } from './profiles.ts';
 import { bytesIn, listIn, textIn } from './verify/attestation.ts';
-import { type Committee, MOST_MEMBERS } from './verify/committee.ts';
+import { type Committee, MAX_MEMBERS } from './verify/committee.ts';
 import { digest } from './verify/digest.ts';
 import { isValid } from './verify/ed25519.ts';
 import { Kind, signingBytes } from './verify/signing.ts';
 
 /** Replicas keep this many pending changes for each member. */
 const CHANGES_PER_MEMBER = 4;
-const MOST_ADDRESSES = 4096;
+const MAX_ADDRESSES = 4096;
 
-export type OpenChange = {
+export type PendingChange = {
   id: string;
   mode: Committee['mode'];
   leave: number[];
@@ -44,8 +44,8 @@ function decode<T>(bytes: Uint8Array, read: (reader: Reader) => T): T | null {
 const readChange = (reader: Reader) => ({
   mode: (['byzantine', 'federated'] as const)[reader.u8()],
   expiresUs: Number(reader.u64()),
-  leave: reader.list(MOST_MEMBERS, () => reader.u16()),
-  come: reader.list(MOST_MEMBERS, () => ({ key: reader.fixed(32), linkKey: reader.fixed(32) })),
+  leave: reader.list(MAX_MEMBERS, () => reader.u16()),
+  come: reader.list(MAX_MEMBERS, () => ({ key: reader.fixed(32), linkKey: reader.fixed(32) })),
 });
 
 const readAddress = (reader: Reader) => ({
@@ -86,7 +86,7 @@ async function nameOf(key: Uint8Array, signers: Uint8Array[], addresses: Json[],
   return '';
 }
 
-async function check(told: Json, addresses: Json[], committee: Committee, nowMs: number): Promise<OpenChange[]> {
+async function check(told: Json, addresses: Json[], committee: Committee, nowMs: number): Promise<PendingChange[]> {
   const bytes = bytesIn(field(told, 'change'));
   const [change, id] = [decode(bytes, readChange), digest(bytes)];
   if (change?.mode === undefined || change.expiresUs <= nowMs * 1_000) {
@@ -99,7 +99,7 @@ async function check(told: Json, addresses: Json[], committee: Committee, nowMs:
   }
   const proposers = approvedBy.flatMap((replica) => committee.members[replica]?.consensusKey ?? []);
   const come = change.come.map(async ({ key, linkKey }) => {
-    const consent = listIn(field(told, 'consents'), MOST_MEMBERS).find((one) => areEqual(bytesIn(field(one, 'key')), key));
+    const consent = listIn(field(told, 'consents'), MAX_MEMBERS).find((one) => areEqual(bytesIn(field(one, 'key')), key));
     const consented = signingBytes(committee.replicaDomain, Kind.Consent, digest(id, key));
     return {
       name: await nameOf(key, [key, ...proposers], addresses, committee),
@@ -111,8 +111,8 @@ async function check(told: Json, addresses: Json[], committee: Committee, nowMs:
 }
 
 /** The changes in a response of `/api/v1/changes` that a member approved. It may be any JSON. */
-export async function changesIn(response: Json, committee: Committee, nowMs = Date.now()): Promise<OpenChange[]> {
-  const addresses = listIn(field(response, 'addresses'), MOST_ADDRESSES);
+export async function changesIn(response: Json, committee: Committee, nowMs = Date.now()): Promise<PendingChange[]> {
+  const addresses = listIn(field(response, 'addresses'), MAX_ADDRESSES);
   const told = listIn(field(response, 'changes'), CHANGES_PER_MEMBER * committee.n);
   return (await Promise.all(told.map((one) => check(one, addresses, committee, nowMs)))).flat();
 }
@@ -136,15 +136,15 @@ const OBSTACLES = new Map([
 ]);
 
 /** The entry for this change in a replica's unsigned `/status`. */
-export function reportOf(change: OpenChange, status: Json): Json | undefined {
-  return listIn(field(status, 'changes'), CHANGES_PER_MEMBER * MOST_MEMBERS).find((one) => field(one, 'id') === change.id);
+export function reportOf(change: PendingChange, status: Json): Json | undefined {
+  return listIn(field(status, 'changes'), CHANGES_PER_MEMBER * MAX_MEMBERS).find((one) => field(one, 'id') === change.id);
 }
 
 /**
  * Why an approved change has not happened yet. The reason in `/status` is unsigned, so it only
  * selects one of the web app's sentences, which names its source.
  */
-export function delayOf(change: OpenChange, status: Json): string {
+export function delayOf(change: PendingChange, status: Json): string {
   const obstacle = OBSTACLES.get(textIn(field(reportOf(change, status), 'obstacle')));
   if (obstacle !== undefined) {
     return `The server of this page reports that ${obstacle}.`;

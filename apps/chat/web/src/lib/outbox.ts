@@ -17,7 +17,7 @@ const WINDOW = 64;
  * K8: an unsent plaintext operation (a "letter") for a room that may be encrypted. It is stored
  * either in the queue or inside the one request that carries it, never in both.
  */
-export type Letter = {
+export type QueuedMessage = {
   /** A room's letters are sent in the order of their IDs. */
   id: number;
   room: string;
@@ -37,20 +37,20 @@ export type OutboxEntry = {
   digest: Uint8Array | null;
   /** The encoded operation. It is stored before signing, unless a second key must also sign it. */
   payload: Uint8Array | null;
-  letter?: Letter | undefined;
+  letter?: QueuedMessage | undefined;
 };
 
 /** The queued letters, the letters that already have a request, and the first unused nonce. */
-export type Letters = { waiting: Letter[]; sent: (Letter & { nonce: number })[]; next: number };
+export type QueuedMessages = { waiting: QueuedMessage[]; sent: (QueuedMessage & { nonce: number })[]; next: number };
 
-export const nextLetter = ({ waiting }: Letters, room: string) =>
+export const nextQueuedMessage = ({ waiting }: QueuedMessages, room: string) =>
   waiting.find((letter) => letter.room === room && letter.refusal === undefined);
 
 /**
  * Returns the room's letter that is in flight. The next letter must wait, because this one may
  * return to the queue.
  */
-export const travelling = ({ sent, next }: Letters, room: string) =>
+export const inFlight = ({ sent, next }: QueuedMessages, room: string) =>
   sent.find((letter) => letter.room === room && letter.nonce >= next);
 
 /**
@@ -74,12 +74,12 @@ export class Outbox {
    * The storage prefix for letters. It depends only on the device, so letters survive a handover to
    * a new cluster.
    */
-  readonly #letters: string;
+  readonly #queueKey: string;
 
   /** `session` has the form `CLUSTER/DEVICE`. */
   constructor(session: string) {
     this.#session = session;
-    this.#letters = `letters/${session.split('/').at(-1)}`;
+    this.#queueKey = `letters/${session.split('/').at(-1)}`;
   }
 
   #range(of = this.#session): IDBKeyRange {
@@ -87,40 +87,40 @@ export class Outbox {
   }
 
   /** Runs `body` in one transaction, and passes it the outbox with the queued letters in order. */
-  #withLetters<T>(body: (now: Letters & { entries: OutboxEntry[] }, outbox: Table) => T): Promise<T> {
+  #withQueue<T>(body: (now: QueuedMessages & { entries: OutboxEntry[] }, outbox: Table) => T): Promise<T> {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const next = (await wait<number | undefined>(store('sessions').get(this.#session))) ?? 1;
       const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
-      const waiting = (await wait<Letter[]>(store('outbox').getAll(this.#range(this.#letters)))).sort((a, b) => a.id - b.id);
+      const waiting = (await wait<QueuedMessage[]>(store('outbox').getAll(this.#range(this.#queueKey)))).sort((a, b) => a.id - b.id);
       const sent = entries.flatMap(({ nonce, letter }) => (letter === undefined ? [] : [{ ...letter, nonce }]));
       return body({ next, waiting, sent, entries }, store('outbox'));
     });
   }
 
-  letters(): Promise<Letters> {
-    return this.#withLetters((now) => now);
+  letters(): Promise<QueuedMessages> {
+    return this.#withQueue((now) => now);
   }
 
   /** Queues a letter last, or first if `isUrgent`, and returns its ID. */
-  addLetter(room: string, payload: Uint8Array, isUrgent: boolean, nowMs: number): Promise<number> {
-    return this.#withLetters(({ waiting, sent }, outbox) => {
+  enqueue(room: string, payload: Uint8Array, isUrgent: boolean, nowMs: number): Promise<number> {
+    return this.#withQueue(({ waiting, sent }, outbox) => {
       const ids = [...waiting, ...sent].map((letter) => letter.id);
       // IDs are based on the clock, so that an ID is not reused while another tab still remembers
       // it.
       const id = isUrgent ? Math.min(1_000 * nowMs, ...ids) - 1 : Math.max(1_000 * nowMs, ...ids) + 100;
-      outbox.put({ id, room, payload } satisfies Letter, [this.#letters, id]);
+      outbox.put({ id, room, payload } satisfies QueuedMessage, [this.#queueKey, id]);
       return id;
     });
   }
 
   /** Abandons a queued letter. It is deleted, or marked as failed if a `refusal` is given. */
-  endLetter(id: number, refusal?: string): Promise<void> {
-    return this.#withLetters(({ waiting }, outbox) => {
+  failQueuedMessage(id: number, refusal?: string): Promise<void> {
+    return this.#withQueue(({ waiting }, outbox) => {
       const letter = waiting.find((one) => one.id === id);
       if (refusal === undefined) {
-        outbox.delete([this.#letters, id]);
+        outbox.delete([this.#queueKey, id]);
       } else if (letter !== undefined) {
-        outbox.put({ ...letter, refusal }, [this.#letters, id]);
+        outbox.put({ ...letter, refusal }, [this.#queueKey, id]);
       }
     });
   }
@@ -129,9 +129,9 @@ export class Outbox {
    * Assigns a nonce to a letter's payload, or returns `null` if it is not the letter's turn. Only
    * one tab can succeed. Throws if no nonce is free.
    */
-  claim(letter: Letter, payload: Uint8Array, nowMs: number): Promise<number | null> {
-    return this.#withLetters((now, outbox) => {
-      if (nextLetter(now, letter.room)?.id !== letter.id || travelling(now, letter.room) !== undefined) {
+  claim(letter: QueuedMessage, payload: Uint8Array, nowMs: number): Promise<number | null> {
+    return this.#withQueue((now, outbox) => {
+      if (nextQueuedMessage(now, letter.room)?.id !== letter.id || inFlight(now, letter.room) !== undefined) {
         return null;
       }
       const nonce = freeNonce(now.next, now.entries, nowMs);
@@ -140,7 +140,7 @@ export class Outbox {
       }
       const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload, letter };
       outbox.put(entry, [this.#session, nonce]);
-      outbox.delete([this.#letters, letter.id]);
+      outbox.delete([this.#queueKey, letter.id]);
       return nonce;
     });
   }
@@ -152,7 +152,7 @@ export class Outbox {
       const letter = (await wait<OutboxEntry | undefined>(store('outbox').get([this.#session, nonce])))?.letter;
       await wait(store('sessions').put(Math.max(known ?? 0, nonce + 1), this.#session));
       if (letter !== undefined) {
-        await wait(store('outbox').put(letter, [this.#letters, letter.id]));
+        await wait(store('outbox').put(letter, [this.#queueKey, letter.id]));
         await wait(store('outbox').delete([this.#session, nonce]));
       }
     });
@@ -219,7 +219,7 @@ export class Outbox {
    * closes.
    */
   reserve(nowMs: number, payload: Uint8Array): Promise<number | null> {
-    return this.#withLetters(({ next, entries }, outbox) => {
+    return this.#withQueue(({ next, entries }, outbox) => {
       const nonce = freeNonce(next, entries, nowMs);
       if (nonce !== null) {
         const entry: OutboxEntry = { nonce, reservedAtMs: nowMs, bytes: null, digest: null, payload };
@@ -233,12 +233,12 @@ export class Outbox {
    * Returns the next free nonce without reserving it, or `null` if too many requests are pending.
    */
   peekNonce(nowMs: number): Promise<number | null> {
-    return this.#withLetters(({ next, entries }) => freeNonce(next, entries, nowMs));
+    return this.#withQueue(({ next, entries }) => freeNonce(next, entries, nowMs));
   }
 
   /** Stores a signed request. Returns false if its nonce is no longer the next free one. */
   storeSigned(entry: OutboxEntry): Promise<boolean> {
-    return this.#withLetters(({ next, entries }, outbox) => {
+    return this.#withQueue(({ next, entries }, outbox) => {
       const isFree = freeNonce(next, entries, entry.reservedAtMs) === entry.nonce;
       if (isFree) {
         outbox.put(entry, [this.#session, entry.nonce]);

@@ -3,7 +3,7 @@
  * description is unsigned, so the web app shows only the parts that profiles confirm.
  */
 
-import { NO_PLACE } from './borders.ts';
+import { NO_REPLICA_ID } from './borders.ts';
 import { count, field, type Json, type JsonObject } from './json.ts';
 import { attestedIn, keysOf, listIn, textIn } from './verify/attestation.ts';
 import type { Committee } from './verify/committee.ts';
@@ -24,7 +24,7 @@ export type Profile = {
 /** Profiles by consensus key, in hexadecimal. */
 export type Profiles = Readonly<Record<string, Profile | undefined>>;
 
-const MOST_ADDRESSES = 32;
+const MAX_ADDRESSES = 32;
 
 /** Adds the valid profiles in a response of `/api/v1/profiles`. The newest one is kept. */
 export async function withProfiles(known: () => Profiles, response: Json, committee: Committee): Promise<Profiles> {
@@ -33,7 +33,7 @@ export async function withProfiles(known: () => Profiles, response: Json, commit
   const lineage = [committee, ...committee.past.map((ended) => ended.committee)].flatMap(keysOf);
   for (const { key, facts } of signed.filter(({ key }) => lineage.includes(key))) {
     const text = (name: string) => textIn(field(facts, name));
-    const texts = (name: string) => listIn(field(facts, name), MOST_ADDRESSES).map(textIn);
+    const texts = (name: string) => listIn(field(facts, name), MAX_ADDRESSES).map(textIn);
     const timeUs = count(field(facts, 'time_us')) ?? 0;
     if (timeUs >= (all[key]?.timeUs ?? 0)) {
       const [name, address, http] = [text('name'), text('address'), text('http')];
@@ -66,7 +66,7 @@ export function plainName(name: string): string {
 /**
  * The description without the claims that no profile confirms. A name needs both the description
  * and the signature, so that a liar cannot rename itself on an honest machine's page. `me` is
- * `NO_PLACE` unless that member signed `here`, the address of this web app.
+ * `NO_REPLICA_ID` unless that member signed `here`, the address of this web app.
  */
 export function confirmed(description: Json, committee: Committee, profiles: Profiles, here: string): Json {
   const [keys, claimed] = [keysOf(committee), listIn(field(description, 'members'), committee.n)];
@@ -78,12 +78,12 @@ export function confirmed(description: Json, committee: Committee, profiles: Pro
       http: profile?.http && http === `http://${profile.http}` ? http : null,
     };
   });
-  const me = count(field(description, 'me')) ?? NO_PLACE;
+  const me = count(field(description, 'me')) ?? NO_REPLICA_ID;
   const isFormer = Object.entries(profiles).some(([key, profile]) => !keys.includes(key) && serves(profile, here));
   return {
     ...(description as JsonObject),
     members,
-    me: BigInt(serves(profiles[keys[me] ?? ''], here) ? me : NO_PLACE),
+    me: BigInt(serves(profiles[keys[me] ?? ''], here) ? me : NO_REPLICA_ID),
     standing: field(description, 'standing') === 'former' && isFormer ? 'former' : 'member',
   };
 }

@@ -8,18 +8,18 @@ import { field, type Json, JsonError, parseJson } from './json.ts';
 export { field };
 
 /** The default timeout for one HTTP request. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 /** The delay before a hedged request is also sent to the next replica. The first response wins. */
 export const HEDGE_MS = 300;
 /**
  * The maximum number of concurrent POST requests to one replica. Requests that wait for consensus
  * would otherwise use all of the browser's connections to that replica and block its health checks.
  */
-const MOST_POSTS = 3;
+const MAX_POSTS = 3;
 /** How long a replica is asked last after it has failed. */
 const SHUNNED_MS = 30_000;
 /** The maximum response size: the longest query result in hexadecimal, plus its signatures. */
-export const MOST_ANSWER_BYTES = 2.25 * 1024 * 1024;
+export const MAX_ANSWER_BYTES = 2.25 * 1024 * 1024;
 
 /** The web app's own wording for the error codes that a visitor can act on. */
 const REFUSALS = new Map([
@@ -34,7 +34,7 @@ const REFUSALS = new Map([
  * A replica responded with an HTTP error. Nobody signs the text of an error, so it is never shown:
  * the message depends only on the code and the status.
  */
-export class Refusal extends Error {
+export class HttpError extends Error {
   readonly status: number;
   readonly code: string;
   constructor(status: number, code: string) {
@@ -45,7 +45,7 @@ export class Refusal extends Error {
 }
 
 /** A replica did not respond, or its response was not JSON. */
-export class Unreachable extends Error {}
+export class UnreachableError extends Error {}
 
 /**
  * Called when a response could not have come from an honest replica. `isSigned` means that the
@@ -57,13 +57,13 @@ export type Origin = { id: number; url: string };
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** Reads a response body. Stops and returns `null` once it exceeds `MOST_ANSWER_BYTES`. */
+/** Reads a response body. Stops and returns `null` once it exceeds `MAX_ANSWER_BYTES`. */
 async function textOf({ body }: Response): Promise<string | null> {
   const [reader, decoder] = [body?.getReader(), new TextDecoder()];
   let [text, length] = ['', 0];
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
     length += part.value.length;
-    if (length > MOST_ANSWER_BYTES) {
+    if (length > MAX_ANSWER_BYTES) {
       void reader?.cancel();
       return null;
     }
@@ -72,30 +72,30 @@ async function textOf({ body }: Response): Promise<string | null> {
   return text + decoder.decode();
 }
 
-async function ask(fetching: Fetch, url: string, init: RequestInit, patienceMs: number): Promise<Json> {
+async function ask(fetching: Fetch, url: string, init: RequestInit, timeoutMs: number): Promise<Json> {
   let status: number;
   let text: string | null;
   try {
-    const response = await fetching(url, { ...init, cache: 'no-store', signal: AbortSignal.timeout(patienceMs) });
+    const response = await fetching(url, { ...init, cache: 'no-store', signal: AbortSignal.timeout(timeoutMs) });
     status = response.status;
     text = await textOf(response);
   } catch {
-    throw new Unreachable(`${new URL(url).host} is not responding`);
+    throw new UnreachableError(`${new URL(url).host} is not responding`);
   }
   if (text === null) {
-    throw new Unreachable('the server’s response is too long');
+    throw new UnreachableError('the server’s response is too long');
   }
   let json: Json;
   try {
     json = parseJson(text);
   } catch (error) {
-    throw new Unreachable(error instanceof JsonError ? error.message : 'the server’s response is not valid JSON');
+    throw new UnreachableError(error instanceof JsonError ? error.message : 'the server’s response is not valid JSON');
   }
   if (status >= 200 && status < 300) {
     return json;
   }
   const code = field(field(json, 'error'), 'code');
-  throw new Refusal(status, typeof code === 'string' ? code : '');
+  throw new HttpError(status, typeof code === 'string' ? code : '');
 }
 
 /**
@@ -188,20 +188,20 @@ export class Replicas {
     }
   }
 
-  getFrom(origin: Origin, path: string, patienceMs = PATIENCE_MS): Promise<Json> {
-    return ask(this.#fetch, origin.url + path, {}, patienceMs);
+  getFrom(origin: Origin, path: string, timeoutMs = TIMEOUT_MS): Promise<Json> {
+    return ask(this.#fetch, origin.url + path, {}, timeoutMs);
   }
 
-  async post(origin: Origin, path: string, body: unknown, patienceMs: number): Promise<Json> {
+  async post(origin: Origin, path: string, body: unknown, timeoutMs: number): Promise<Json> {
     const line = this.#posts.get(origin.id) ?? { running: 0, waiting: [] };
     this.#posts.set(origin.id, line);
-    if (line.running >= MOST_POSTS) {
+    if (line.running >= MAX_POSTS) {
       await new Promise<void>((resolve) => line.waiting.push(resolve));
     }
     line.running += 1;
     const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
     try {
-      return await ask(this.#fetch, origin.url + path, init, patienceMs);
+      return await ask(this.#fetch, origin.url + path, init, timeoutMs);
     } finally {
       line.running -= 1;
       line.waiting.shift()?.();
@@ -251,10 +251,10 @@ export class Replicas {
   }
 
   /** Requests `path` from all replicas, and returns the successful responses. */
-  async getAll(path: string, patienceMs = PATIENCE_MS): Promise<{ json: Json; origin: Origin }[]> {
+  async getAll(path: string, timeoutMs = TIMEOUT_MS): Promise<{ json: Json; origin: Origin }[]> {
     const answers = await Promise.all(
       this.origins.map((origin) =>
-        this.getFrom(origin, path, patienceMs).then(
+        this.getFrom(origin, path, timeoutMs).then(
           (json) => ({ json, origin }),
           () => null,
         ),

@@ -2,12 +2,12 @@
 
 import type { Store } from './pinned-committee.ts';
 
-export type Seen = ReadonlyMap<string, number>;
+export type ReadPositions = ReadonlyMap<string, number>;
 
 const place = (cluster: string) => `outvote.seen.${cluster}`;
 
 /** Returns the stored read positions for this cluster, or `null` before the first visit. */
-export function readSeen(cluster: string, store: Pick<Store, 'getItem'>): Seen | null {
+export function loadReadPositions(cluster: string, store: Pick<Store, 'getItem'>): ReadPositions | null {
   try {
     const pairs: unknown = JSON.parse(store.getItem(place(cluster)) ?? 'null');
     return Array.isArray(pairs) ? new Map(pairs as [string, number][]) : null;
@@ -20,7 +20,7 @@ export function readSeen(cluster: string, store: Pick<Store, 'getItem'>): Seen |
  * Resets the read positions when this browser becomes another user's device. With `isAllNew`
  * everything is unread. Otherwise the next start counts as a first visit.
  */
-export function clearSeen(cluster: string, store: Pick<Storage, 'setItem' | 'removeItem'>, isAllNew: boolean): void {
+export function clearReadPositions(cluster: string, store: Pick<Storage, 'setItem' | 'removeItem'>, isAllNew: boolean): void {
   store.removeItem(place(cluster));
   if (isAllNew) {
     store.setItem(place(cluster), '[]');
@@ -30,8 +30,8 @@ export function clearSeen(cluster: string, store: Pick<Storage, 'setItem' | 'rem
 /**
  * Merges read positions into the stored ones. Other tabs do the same, so the highest position wins.
  */
-export function keepSeen(cluster: string, store: Store, rooms: Iterable<readonly [string, number]>): Seen {
-  const seen = new Map(readSeen(cluster, store));
+export function saveReadPositions(cluster: string, store: Store, rooms: Iterable<readonly [string, number]>): ReadPositions {
+  const seen = new Map(loadReadPositions(cluster, store));
   for (const [room, next] of rooms) {
     const furthest = Math.max(next, seen.get(room) ?? 0);
     // Reinsert the room, so that the most recently read room comes last.

@@ -7,7 +7,7 @@ import { fromHex, toHex } from './bytes.ts';
 import { headerId, readHeader } from './verify/bodies.ts';
 
 /** Returns the two block IDs, or `null` if the evidence is not a pair of headers or votes. */
-export function storiesIn(proof: string): [string, string] | null {
+export function conflictingBlocksIn(proof: string): [string, string] | null {
   try {
     const reader = new Reader(fromHex(proof) ?? new Uint8Array());
     const number = reader.u8();

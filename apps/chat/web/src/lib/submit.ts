@@ -6,14 +6,14 @@
 import { areEqual, toHex } from './bytes.ts';
 import type { Json } from './json.ts';
 import { describeRejection } from './rejections.ts';
-import { field, HEDGE_MS, type Origin, Refusal, type Replicas } from './replicas.ts';
+import { field, HEDGE_MS, type Origin, HttpError, type Replicas } from './replicas.ts';
 import type { SignedRequest } from './request.ts';
 import type { Committee } from './verify/committee.ts';
 import { ReceiptError } from './verify/format.ts';
 import { type VerifiedReceipt, verifyReceipt } from './verify/receipt.ts';
 
 /** How long to wait for a request's outcome before reporting it as pending. */
-export const PATIENCE_MS = 12_000;
+export const SUBMIT_TIMEOUT_MS = 12_000;
 /**
  * The delay before a request without a proven outcome is sent to all replicas. A second replica is
  * asked earlier, in case the first hangs.
@@ -95,13 +95,13 @@ function proven(verdict: VerifiedReceipt, receipt: Json): Heard {
   return { proven: verdict.kind === 'applied' ? { kind: 'agreed', verdict, receipt } : displaced(verdict, receipt) };
 }
 
-/** Submits a request, and waits up to `patienceMs` for a proven outcome. */
+/** Submits a request, and waits up to `timeoutMs` for a proven outcome. */
 export async function submit(
   replicas: Replicas,
   committee: Committee,
   session: Uint8Array,
   request: SignedRequest,
-  patienceMs = PATIENCE_MS,
+  timeoutMs = SUBMIT_TIMEOUT_MS,
 ): Promise<Report> {
   const liars: Report['liars'] = [];
   let last: Outcome = { kind: 'pending', why: 'no machine responded in time' };
@@ -113,7 +113,7 @@ export async function submit(
 
   const handIn = async (origin: Origin): Promise<boolean> => {
     try {
-      const json = await replicas.post(origin, '/api/v1/submit', body, patienceMs);
+      const json = await replicas.post(origin, '/api/v1/submit', body, timeoutMs);
       const heard = await judge(json, request, session, committee);
       if ('proven' in heard) {
         finish(heard.proven);
@@ -126,14 +126,14 @@ export async function submit(
         last = { kind: 'unproven', claimed: heard.claimed, why: heard.why };
       }
     } catch (error) {
-      const isRefusal = error instanceof Refusal && last.kind === 'pending';
+      const isRefusal = error instanceof HttpError && last.kind === 'pending';
       last = isRefusal ? { kind: 'pending', why: error.message } : last;
     }
     return false;
   };
 
-  const deadline = delay(patienceMs);
-  const everybody = askInWaves(replicas.order(), handIn, Math.min(ASK_ALL_MS, patienceMs / 2));
+  const deadline = delay(timeoutMs);
+  const everybody = askInWaves(replicas.order(), handIn, Math.min(ASK_ALL_MS, timeoutMs / 2));
   // The first proven outcome ends the wait, without waiting for the remaining responses.
   const outcome = await Promise.race([finished, everybody.then((isProven) => (isProven ? finished : null)), deadline.over]);
   deadline.cancel();

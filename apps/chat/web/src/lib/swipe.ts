@@ -9,7 +9,7 @@ const SLACK = 10;
  * How far the message can follow the finger, and the distance from which releasing it starts a
  * reply.
  */
-export const [MOST_PULL, ENOUGH_PULL] = [56, 40];
+export const [MAX_PULL, ENOUGH_PULL] = [56, 40];
 
 export class Swipe {
   /**
@@ -29,6 +29,6 @@ export class Swipe {
     if (this.kind === 'rest' && Math.hypot(right, down) > SLACK) {
       this.kind = right > 2 * Math.abs(down) ? 'pull' : 'other';
     }
-    this.pull = this.kind === 'pull' ? Math.max(0, Math.min(right, MOST_PULL)) : 0;
+    this.pull = this.kind === 'pull' ? Math.max(0, Math.min(right, MAX_PULL)) : 0;
   }
 }

@@ -18,14 +18,14 @@ export function nextTask(): Promise<void> {
   });
 }
 
-const BREATH_MS = 10;
-let breathedMs = 0;
+const YIELD_AFTER_MS = 10;
+let yieldedMs = 0;
 
-/** Yields to the event loop if the last yield was over `BREATH_MS` ago. Call it in long loops. */
-export async function breathe(): Promise<void> {
-  if (performance.now() - breathedMs > BREATH_MS) {
+/** Yields to the event loop if the last yield was over `YIELD_AFTER_MS` ago. Call it in long loops. */
+export async function yieldIfBusy(): Promise<void> {
+  if (performance.now() - yieldedMs > YIELD_AFTER_MS) {
     await nextTask();
-    breathedMs = performance.now();
+    yieldedMs = performance.now();
   }
 }
 

@@ -8,14 +8,14 @@ import { capital, number, ordinal } from './words.ts';
  * A replica's state. `clock` means that its vote does not count because its clock is wrong, and
  * `voteless` that it will never vote again.
  */
-export type Side = 'agrees' | 'lies' | 'away' | 'voteless' | 'clock';
+export type ReplicaState = 'agrees' | 'lies' | 'away' | 'voteless' | 'clock';
 export type Mark = 'agrees' | 'away' | 'lies';
 
 export function isLying({ behaviour }: Pick<ReplicaStatus, 'behaviour'>): boolean {
   return behaviour !== 'honest' && behaviour !== '';
 }
 
-export function sideOf(replica: ReplicaStatus): Side {
+export function replicaStateOf(replica: ReplicaStatus): ReplicaState {
   if (isLying(replica) && replica.behaviour !== 'mute') {
     return 'lies';
   }
@@ -32,7 +32,7 @@ export function sideOf(replica: ReplicaStatus): Side {
  * Returns how a replica is drawn in the status icon. A replica that cannot vote is drawn as
  * offline.
  */
-export function markOf(side: Side): Mark {
+export function markOf(side: ReplicaState): Mark {
   return side === 'agrees' || side === 'lies' ? side : 'away';
 }
 
@@ -43,8 +43,8 @@ export const OFFLINE: Trust = { words: 'Offline', short: 'Offline', spoken: 'You
 
 export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
 
-export function trust(sides: readonly Side[], { mode, n, f, quorum }: Sizes): Trust {
-  const on = (side: Side) => sides.filter((other) => other === side).length;
+export function trust(sides: readonly ReplicaState[], { mode, n, f, quorum }: Sizes): Trust {
+  const on = (side: ReplicaState) => sides.filter((other) => other === side).length;
   const [lying, agreeing] = [on('lies'), on('agrees')];
   if (agreeing >= n) {
     const spoken = n === 1 ? 'The machine is online' : `All ${number(n)} machines agree`;

@@ -40,15 +40,15 @@ const FLAGS = 0x0800;
 const FIRST_DAY = 0x21;
 
 /** The largest entry count without ZIP64. An exported room may have more receipts than this. */
-const MOST_PLAIN_ENTRIES = 0xffff;
+const MAX_PLAIN_ENTRIES = 0xffff;
 
 /** Returns the archive's end records, for a central directory of this `length` at offset `at`. */
 function end(entries: number, length: number, at: number): Uint8Array[] {
-  const counted = Math.min(entries, MOST_PLAIN_ENTRIES);
+  const counted = Math.min(entries, MAX_PLAIN_ENTRIES);
   const plain = fields([4, 0x06054b50], [4, 0], [2, counted], [2, counted], [4, length], [4, at], [2, 0]);
   const wide = fields([4, 0x06064b50], [8, 44], [2, 45], [2, 45], [8, 0], [8, entries], [8, entries], [8, length], [8, at]);
   const locator = fields([4, 0x07064b50], [4, 0], [8, at + length], [4, 1]);
-  return entries < MOST_PLAIN_ENTRIES ? [plain] : [wide, locator, plain];
+  return entries < MAX_PLAIN_ENTRIES ? [plain] : [wide, locator, plain];
 }
 
 export type ZipEntry = { name: string; content: string | Uint8Array };

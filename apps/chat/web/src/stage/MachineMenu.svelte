@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { aboutAgain, againOf, BEHAVIOURS, MORE_BEHAVIOURS } from '../lib/behaviours.ts';
+  import { restoreHint, restoreLabel, BEHAVIOURS, MORE_BEHAVIOURS } from '../lib/behaviours.ts';
   import { isLying } from '../lib/trust.ts';
   import { getChat } from '../state/context.ts';
 
@@ -48,7 +48,7 @@
   <div class="h" role="presentation">Machine {id} should</div>
   {#if now !== undefined && isLying(now)}
     <button role="menuitem" onclick={() => onchoose('honest')}>
-      {againOf(now.behaviour)}<span>{aboutAgain(now.behaviour)}</span>
+      {restoreLabel(now.behaviour)}<span>{restoreHint(now.behaviour)}</span>
     </button>
   {/if}
   {#each isMore ? [...BEHAVIOURS, ...MORE_BEHAVIOURS] : BEHAVIOURS as { name, does, about } (name)}

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
   import Icon from '../components/Icon.svelte';
-  import Mark from '../components/Mark.svelte';
+  import StatusIcon from '../components/Mark.svelte';
   import Restart from '../components/Restart.svelte';
   import StartOver from '../components/StartOver.svelte';
   import { escapeName } from '../lib/escape.ts';
@@ -13,10 +13,10 @@
   import { titleOf } from '../lib/stage/scenes.ts';
   import type { Story } from '../lib/stage/story.ts';
   import { clock } from '../lib/times.ts';
-  import { sayLine } from '../state/actions.ts';
+  import { sendText } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { tellReplica } from '../state/behaviours.ts';
+  import { setReplicaBehaviour } from '../state/behaviours.ts';
   import { view } from '../state/view.svelte.ts';
   import Doors from './Doors.svelte';
   import { noticeOfTrace } from './dropped.ts';
@@ -138,7 +138,7 @@
 
   async function tell(id: number, behaviour: string) {
     [menu, aside, sought, told] = [null, null, null, id];
-    const why = await tellReplica(chat, id, behaviour);
+    const why = await setReplicaBehaviour(chat, id, behaviour);
     aside = why === '' ? null : { what: 'That was refused.', why: `${escapeName(why)}.`, actions: [] };
   }
 
@@ -152,7 +152,7 @@
     } else if (action.kind === 'why-three') {
       player.openScene(SCENES.length - 1);
     } else if (chat.rooms.current !== null) {
-      sayLine(chat, chat.rooms.current, QUESTION);
+      sendText(chat, chat.rooms.current, QUESTION);
     }
   }
 
@@ -239,7 +239,7 @@
   {:else}
     <div class="now-line">
       <b class="live">Now</b>
-      <Mark marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isHeard ? 'agrees' : 'away'))} />
+      <StatusIcon marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isHeard ? 'agrees' : 'away'))} />
       <span class="grow">{isHeard ? inShort(facts.machines) : 'No machine answers'}</span>
       {#if offered !== null}<button class="link" onclick={() => offered && player.replay(offered)}>New replay</button>{/if}
       <button class="link" onclick={() => player.backToNow()}>Back to now</button>

@@ -8,7 +8,7 @@ import { readTrace } from '../lib/stage/record.ts';
 import { summary } from '../lib/stage/story.ts';
 
 /** Limits on the bytes read from a trace, the replicas drawn, and the replays offered. */
-const [MOST_BYTES, MOST_MEMBERS, MOST_STORIES] = [2 * 1024 * 1024, 16, 20];
+const [MAX_BYTES, MAX_MEMBERS, MAX_STORIES] = [2 * 1024 * 1024, 16, 20];
 
 /**
  * Returns a notice that offers replays of the faults in a trace, or of its first block if it has no
@@ -16,10 +16,10 @@ const [MOST_BYTES, MOST_MEMBERS, MOST_STORIES] = [2 * 1024 * 1024, 16, 20];
  */
 export async function noticeOfTrace(file: File): Promise<Notice> {
   const name = escapeName(file.name);
-  const heard = readTrace(await file.slice(0, MOST_BYTES).text());
+  const heard = readTrace(await file.slice(0, MAX_BYTES).text());
   const members = heard.reduce((most, { from, to }) => Math.max(most, from + 1, to + 1), 3);
-  const all = members > MOST_MEMBERS ? [] : findStories(heard, members);
-  const actions = (all.some(isNews) ? all.filter(isNews).slice(0, MOST_STORIES) : all.slice(0, 1)).map((story, at): Action => ({
+  const all = members > MAX_MEMBERS ? [] : findStories(heard, members);
+  const actions = (all.some(isNews) ? all.filter(isNews).slice(0, MAX_STORIES) : all.slice(0, 1)).map((story, at): Action => ({
     kind: 'show',
     label: `${at + 1}. ${summary(story)}`,
     film: replay(story, 'Replay', name),

@@ -28,7 +28,7 @@ export function factsOf(chat: Chat): Omit<Facts, 'back' | 'told'> {
   const messages = room?.items.filter((item) => item.kind === 'message' && !item.isDeleted) ?? [];
   const place = (index: number) => placeOf(chat, { room: room?.name ?? '', index }) ?? 0;
   const machines = (cluster.status?.replicas ?? []).map((replica): Machine => {
-    const sinceMs = cluster.awaySince(replica.id);
+    const sinceMs = cluster.offlineSince(replica.id);
     return {
       id: replica.id,
       state: stateOf(chat, replica),

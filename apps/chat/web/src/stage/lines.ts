@@ -1,13 +1,13 @@
 /** Links the blocks that replicas vote on to the chat messages that the web app has loaded. */
 
-import type { LineAddress } from '../lib/chat/content.ts';
+import type { MessageAddress } from '../lib/chat/content.ts';
 import type { Line } from '../lib/stage/film.ts';
 import { list } from '../lib/words.ts';
 import type { Chat } from '../state/chat.svelte.ts';
 import { recorder } from './recorder.svelte.ts';
 
 /** Returns the position of the block that contains this message, if the message is loaded. */
-export function placeOf(chat: Chat, { room, index }: LineAddress): number | undefined {
+export function placeOf(chat: Chat, { room, index }: MessageAddress): number | undefined {
   const sequence = chat.rooms.room(room).lines.at(index)?.entry.sequence;
   return sequence === undefined ? undefined : sequence - chat.blocksBefore;
 }

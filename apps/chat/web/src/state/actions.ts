@@ -16,12 +16,12 @@ import { directRoom } from '../lib/sealed/digests.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
-import type { Sending, SendingState } from './sending.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './sending.svelte.ts';
 import type { Upload } from './upload.svelte.ts';
 
-const MOST_MENTIONS = 16;
+const MAX_MENTIONS = 16;
 
-function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>[0], notify: readonly string[] = []): Sending {
+function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>[0], notify: readonly string[] = []): OutgoingRequest {
   const after = room.isLoaded ? room.lines.newest : null;
   return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
 }
@@ -29,24 +29,24 @@ function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>
 /** Returns the keys of the users that a text mentions, excluding its author. */
 function mentioned(chat: Chat, text: string): string[] {
   const keys = AT.test(text) ? mentionsIn(text, chat.people.all) : [];
-  return keys.filter((key) => key !== chat.me).slice(0, MOST_MENTIONS);
+  return keys.filter((key) => key !== chat.me).slice(0, MAX_MENTIONS);
 }
 
 /** Keeps the text in the stored draft until the outbox has it, so that a reload cannot lose it. */
-function keep(room: Room, written: Written, sending: Sending): void {
-  room.writing.hold(written);
-  void sending.kept.then(() => room.writing.letGo(written));
+function keep(room: Room, written: Written, sending: OutgoingRequest): void {
+  room.composer.hold(written);
+  void sending.kept.then(() => room.composer.letGo(written));
 }
 
 /** Sends a text message without touching the current draft. */
-export function sayLine(chat: Chat, room: Room, text: string): void {
+export function sendText(chat: Chat, room: Room, text: string): void {
   write(chat, room, { kind: 'text', text, reply: null, saidUs: null });
 }
 
 /** Sends the composer's text as a new message, a reply or an edit. */
-export function say(chat: Chat, room: Room, written: string): void {
+export function sendDraft(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
-  const { reply, editing } = room.writing;
+  const { reply, editing } = room.composer;
   if (chat.version === 1) {
     const after = room.isLoaded ? room.lines.newest : null;
     keep(room, { text, reply }, chat.sender.send({ kind: 'post', room: room.name, text }, after));
@@ -59,18 +59,18 @@ export function say(chat: Chat, room: Room, written: string): void {
   } else {
     keep(room, { text, reply }, write(chat, room, { kind: 'text', text, reply, saidUs: null }, mentioned(chat, text)));
   }
-  room.writing.sent();
+  room.composer.sent();
 }
 
 /**
  * Sends a message for each file once its upload is complete. The typed text goes with the first
  * file.
  */
-export async function show(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
-  const { writing } = room;
-  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), writing.reply]));
-  [writing.attached, writing.leaving] = [writing.attached.filter((one) => !files.includes(one)), [...writing.leaving, ...files]];
-  writing.sent();
+export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
+  const { composer } = room;
+  files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), composer.reply]));
+  [composer.attached, composer.leaving] = [composer.attached.filter((one) => !files.includes(one)), [...composer.leaving, ...files]];
+  composer.sent();
   for (const one of files) {
     const ready = await one.done;
     if (ready !== null && !one.isStopped) {
@@ -86,7 +86,7 @@ export async function show(chat: Chat, room: Room, files: readonly Upload[], wri
           mentioned(chat, text),
         ),
       );
-      room.writing.detach(one);
+      room.composer.detach(one);
     }
   }
 }
@@ -101,9 +101,9 @@ export function react(chat: Chat, room: Room, { index, reactions }: MessageItem,
  * Returns the direct message room with this person and creates it if necessary, or returns `null`
  * on failure.
  */
-export async function directWith(chat: Chat, person: string): Promise<string | null> {
+export async function openDirectMessage(chat: Chat, person: string): Promise<string | null> {
   const key = fromHex(person);
-  if (key === null || (await act(chat, { kind: 'open-direct', person: key })) !== '') {
+  if (key === null || (await submitOperation(chat, { kind: 'open-direct', person: key })) !== '') {
     return null;
   }
   await chat.rooms.refresh();
@@ -119,13 +119,13 @@ export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Pe
 }
 
 /** Returns a sentence that explains why a request failed, or `''` if it did not fail. */
-export function whyNot(end: SendingState): string {
+export function failureMessage(end: OutgoingState): string {
   return end.kind === 'rejected' ? sentence(end.reason) : end.kind === 'unsent' ? sentence(end.why) : '';
 }
 
 /** Submits an operation other than a message. Returns an error message, or `''` on success. */
-export async function act(chat: Chat, operation: Operation): Promise<string> {
+export async function submitOperation(chat: Chat, operation: Operation): Promise<string> {
   const end = await chat.sender.send(operation).end;
   void chat.rooms.refresh();
-  return whyNot(end);
+  return failureMessage(end);
 }

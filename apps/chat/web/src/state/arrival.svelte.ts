@@ -5,37 +5,37 @@
 
 import { toHex } from '../lib/bytes.ts';
 import { claimsOf, isInvitation, readInvitation, type Secret, ticketOf } from '../lib/chat/invitation.ts';
-import type { Look } from '../lib/chat/rooms.ts';
-import { whyOver } from '../lib/chat/issued-invitations.ts';
+import type { Appearance } from '../lib/chat/rooms.ts';
+import { invitationError } from '../lib/chat/issued-invitations.ts';
 import { keeps } from '../lib/handover.ts';
-import { keep, readKept } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/kept.ts';
 import { sentence } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
-import type { Sending, SendingState } from './sending.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './sending.svelte.ts';
 
 /**
  * The maximum number of attempts to join. An attempt fails if an encrypted room rotates its key at
  * the same time.
  */
-const MOST_TRIES = 5;
+const MAX_TRIES = 5;
 
-export class Arrival {
+export class InvitationFlow {
   invitation = $state.raw<Secret | null>(null);
   /** The inviter's key and the room's name. Each is `''` until a verified response provides it. */
   inviter = $state('');
   room = $state('');
-  look = $state.raw<Look | undefined>();
+  look = $state.raw<Appearance | undefined>();
   /** Whether the room is end-to-end encrypted. */
-  isSealed = $state(false);
+  isRoomEncrypted = $state(false);
   /** Whether this is the link that a replica issued for its owner. */
-  isSeat = $state(false);
+  isOwnerLink = $state(false);
   /** The request to join, once it has been sent. */
-  sending = $state.raw<Sending | null>(null);
+  sending = $state.raw<OutgoingRequest | null>(null);
   #claims = { inviter: '', title: '' };
   /** Whether an already registered user is being asked to confirm joining. */
   isAsking = $state(false);
   /** The error message if the link cannot be used. */
-  trouble = $state('');
+  errorText = $state('');
 
   /** True once the invitation has been redeemed, while the rooms are loading. */
   get isEntering(): boolean {
@@ -49,7 +49,7 @@ export class Arrival {
       return false;
     }
     [this.invitation, this.inviter, this.room] = [readInvitation(text), '', ''];
-    [this.isAsking, this.trouble, this.isSealed, this.isSeat, this.#claims] = [false, '', false, false, claimsOf(text)];
+    [this.isAsking, this.errorText, this.isRoomEncrypted, this.isOwnerLink, this.#claims] = [false, '', false, false, claimsOf(text)];
     if (this.invitation === null) {
       this.end('This invitation link is incomplete: ask whoever sent it for the whole link.');
     }
@@ -57,11 +57,11 @@ export class Arrival {
   }
 
   /**
-   * Ends the flow and removes the secret from the URL. `trouble` is the error message, if it
+   * Ends the flow and removes the secret from the URL. `errorText` is the error message, if it
    * failed.
    */
-  end(trouble = ''): void {
-    [this.invitation, this.isAsking, this.trouble] = [null, false, trouble];
+  end(errorText = ''): void {
+    [this.invitation, this.isAsking, this.errorText] = [null, false, errorText];
     history.replaceState(history.state, '', location.pathname + location.search);
   }
 
@@ -84,55 +84,55 @@ export class Arrival {
     const ticket = ticketOf(invitation.seed);
     source.guest = isNew ? ticket : null;
     const { state, room, by } = await source.invitation(ticket).catch(() => ({ state: '', room: '', by: null }));
-    const looks = room === '' ? null : await source.titles([room], ticket).catch(() => null);
+    const appearances = room === '' ? null : await source.titles([room], ticket).catch(() => null);
     // The invitation may have been redeemed while the queries were in flight.
     if (this.invitation !== invitation) {
       return;
     }
-    const why = whyOver(state);
+    const why = invitationError(state);
     if (isNew && why !== '') {
       this.end(why);
     }
     const { title } = this.#claims;
     // Replicas do not know an encrypted room's title, so it is taken from the link.
-    this.isSealed = title !== '' && (await sealed.sealFor(ticket, room).catch(() => undefined)) !== undefined;
+    this.isRoomEncrypted = title !== '' && (await sealed.sealFor(ticket, room).catch(() => undefined)) !== undefined;
     if (this.invitation !== invitation) {
       return;
     }
-    this.look = this.isSealed ? { title, sign: '', hue: null } : looks?.get(room);
-    [this.room, this.inviter, this.isSeat] = [room, by?.key ?? '', room !== '' && by === null];
+    this.look = this.isRoomEncrypted ? { title, sign: '', hue: null } : appearances?.get(room);
+    [this.room, this.inviter, this.isOwnerLink] = [room, by?.key ?? '', room !== '' && by === null];
     if (by !== null) {
       people.hear(by.key, by.name);
     }
     // Do not ask existing members. They are taken to the room even if the link has expired.
-    this.isAsking = !isNew && why === '' && (this.isSeat || (rooms.info(room)?.role ?? null) === null);
+    this.isAsking = !isNew && why === '' && (this.isOwnerLink || (rooms.info(room)?.role ?? null) === null);
   }
 
   /**
    * Redeems the invitation, and registers `name` if the user has none yet. `room` is `null` on
    * failure and for a replica owner's link.
    */
-  async redeem(chat: Chat, invitation: Secret, name: string): Promise<{ end: SendingState; room: string | null }> {
+  async redeem(chat: Chat, invitation: Secret, name: string): Promise<{ end: OutgoingState; room: string | null }> {
     const ticket = ticketOf(invitation.seed);
     let room: string | null;
-    let end: SendingState;
+    let end: OutgoingState;
     try {
       // Look up the room first, because the operation's result does not include it.
       const opens = await chat.source.invitation(ticket);
       // An expired link does not reveal its room either, so remember the room for users who open
       // the link again.
       const place = `outvote.came-by.${toHex(chat.committee.cluster)}.${toHex(ticket.publicKey)}`;
-      room = opens.by === null ? (readKept(place) as string | null) : opens.room;
-      keep(place, room);
+      room = opens.by === null ? (readSetting(place) as string | null) : opens.room;
+      saveSetting(place, room);
       const link = { ...this.#claims, maker: opens.by?.key ?? '' };
       let tries = 0;
       do {
         const sealed = await chat.sealed.redeeming(ticket, room ?? '', link);
-        const salt = toHex(chat.isShut ? crypto.getRandomValues(new Uint8Array(32)) : new Uint8Array(32));
+        const salt = toHex(chat.isInviteOnly ? crypto.getRandomValues(new Uint8Array(32)) : new Uint8Array(32));
         this.sending = chat.sender.send({ kind: 'redeem-ticket', name, salt, ...sealed }, null, ticket);
         end = await this.sending.end;
         tries += 1;
-      } while (end.kind === 'rejected' && end.code === 'roster-changed' && tries < MOST_TRIES);
+      } while (end.kind === 'rejected' && end.code === 'roster-changed' && tries < MAX_TRIES);
     } catch (error) {
       // The link was not used, so it stays valid for another attempt.
       return { end: { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }, room: null };

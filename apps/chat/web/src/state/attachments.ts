@@ -5,11 +5,11 @@
 
 import { bytesOf } from '../lib/bytes.ts';
 import type { File } from '../lib/chat/content.ts';
-import { asAddress } from '../lib/files.ts';
-import { openFile } from '../lib/sealed/file.ts';
+import { toDataUrl } from '../lib/files.ts';
+import { decryptFile } from '../lib/sealed/file.ts';
 import type { Chat } from './chat.svelte.ts';
 
-const MOST_KEPT = 60;
+const MAX_KEPT = 60;
 
 /** The fields of a message that identify and decrypt its file. */
 type Named = Pick<File, 'file' | 'media' | 'size' | 'key'>;
@@ -28,7 +28,7 @@ export class Attachments {
     if (known !== undefined) {
       return known;
     }
-    const made = this.bytes(room, author, file).then((bytes) => asAddress(bytes, file.media));
+    const made = this.bytes(room, author, file).then((bytes) => toDataUrl(bytes, file.media));
     this.keep(file.file, made);
     made.catch(() => this.#pictures.delete(file.file));
     return made;
@@ -37,7 +37,7 @@ export class Attachments {
   /** Adds a picture to the cache. Uploads use this to avoid downloading the user's own pictures. */
   keep(file: string, address: string | Promise<string>): void {
     const [oldest] = this.#pictures.keys();
-    if (this.#pictures.size >= MOST_KEPT && oldest !== undefined) {
+    if (this.#pictures.size >= MAX_KEPT && oldest !== undefined) {
       this.#pictures.delete(oldest);
     }
     this.#pictures.set(file, Promise.resolve(address));
@@ -45,6 +45,6 @@ export class Attachments {
 
   async bytes(room: string, author: string, { file, key, size }: Named): Promise<Uint8Array> {
     const stored = await this.#chat.source.file(room, author, file);
-    return key === undefined ? stored : openFile(bytesOf(key), stored, size);
+    return key === undefined ? stored : decryptFile(bytesOf(key), stored, size);
   }
 }

@@ -1,12 +1,12 @@
 /** Sets the behaviour of a demo replica, for example to make it lie. */
 
-import { within } from '../lib/machine-names.ts';
-import { Refusal } from '../lib/replicas.ts';
+import { midSentence } from '../lib/machine-names.ts';
+import { HttpError } from '../lib/replicas.ts';
 import { capital, number } from '../lib/words.ts';
 import type { Chat } from './chat.svelte.ts';
 
 /** How long to retry, because the connection to the target replica may still be opening. */
-const PATIENCE_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 const PAUSE_MS = 300;
 
 /**
@@ -24,14 +24,14 @@ function whyTooMany(chat: Chat, replica: number): string {
     ? 'has permanently lost its vote'
     : `is already ${first.behaviour === 'mute' ? 'silent' : 'lying'}`;
   const bearable = `${capital(n)} machines can tolerate only ${number(f)} that ${f === 1 ? 'fails or lies' : 'fail or lie'}`;
-  return n - 1 - others.length < quorum ? `${bearable}, and ${within(cluster.nameOf(first.id))} ${does}` : '';
+  return n - 1 - others.length < quorum ? `${bearable}, and ${midSentence(cluster.nameOf(first.id))} ${does}` : '';
 }
 
 /**
  * Sets a replica's behaviour through any replica, which forwards it. Returns an error message, or
  * `''` on success.
  */
-export async function tellReplica(chat: Chat, replica: number, behaviour: string): Promise<string> {
+export async function setReplicaBehaviour(chat: Chat, replica: number, behaviour: string): Promise<string> {
   if (behaviour !== 'honest') {
     // Replicas check this too, but they first wait for any silent replica, so checking here is
     // faster.
@@ -41,7 +41,7 @@ export async function tellReplica(chat: Chat, replica: number, behaviour: string
       return tooMany;
     }
   }
-  const deadline = Date.now() + PATIENCE_MS;
+  const deadline = Date.now() + TIMEOUT_MS;
   const { replicas } = chat;
   let why = 'No machine responded. Check that the demo is still running';
   while (Date.now() < deadline) {
@@ -53,7 +53,7 @@ export async function tellReplica(chat: Chat, replica: number, behaviour: string
         return '';
       } catch (error) {
         why = error instanceof Error ? error.message : String(error);
-        if (error instanceof Refusal && error.status < 500) {
+        if (error instanceof HttpError && error.status < 500) {
           return why;
         }
       }

@@ -3,7 +3,7 @@
  * anywhere.
  */
 
-import { keep, readKept } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/kept.ts';
 import { scoped } from '../lib/scope.ts';
 
 const PLACE = scoped('outvote.blocked');
@@ -17,7 +17,7 @@ export class Blocked {
 
   /** Reloads the list from storage, because another tab may have changed it. */
   read(): void {
-    const kept = readKept(PLACE);
+    const kept = readSetting(PLACE);
     const keys = Array.isArray(kept) ? kept.filter((key) => typeof key === 'string') : [];
     if (keys.join() !== this.keys.join()) {
       this.keys = keys;
@@ -30,7 +30,7 @@ export class Blocked {
 
   set(key: string, isBlocked: boolean): void {
     this.keys = [...this.keys.filter((other) => other !== key), ...(isBlocked ? [key] : [])];
-    keep(PLACE, this.keys);
+    saveSetting(PLACE, this.keys);
   }
 }
 

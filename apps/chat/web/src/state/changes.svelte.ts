@@ -3,11 +3,11 @@
  * approvals are verified. New approvals are requested from the replica that serves the web app.
  */
 
-import { awayIn, signWish, type Wish } from '../lib/changes.ts';
-import { home } from '../lib/home.ts';
+import { readOfflineSince, signChangeRequest, type MembershipChangeRequest } from '../lib/changes.ts';
+import { baseUrl } from '../lib/home.ts';
 import { count, field, type Json } from '../lib/json.ts';
-import { changesIn, delayOf, type OpenChange } from '../lib/open-changes.ts';
-import { Refusal } from '../lib/replicas.ts';
+import { changesIn, delayOf, type PendingChange } from '../lib/open-changes.ts';
+import { HttpError } from '../lib/replicas.ts';
 import { textIn } from '../lib/verify/attestation.ts';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
@@ -27,7 +27,7 @@ const REFUSALS = new Map([
 
 /** Returns a message for the user that explains why their replica did not sign. */
 export function whyNotSigned(error: unknown): string {
-  const advice = error instanceof Refusal ? REFUSALS.get(error.code) : undefined;
+  const advice = error instanceof HttpError ? REFUSALS.get(error.code) : undefined;
   return `Your machine did not approve the change. ${advice ?? 'Check that it is running, and try again.'}`;
 }
 
@@ -36,7 +36,7 @@ export function whyNotSigned(error: unknown): string {
  * slower.
  */
 const LOOK_MS = 1_000;
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 
 const known = new WeakMap<Chat, Changes>();
 
@@ -48,7 +48,7 @@ export function changesOf(chat: Chat): Changes {
 
 class Changes {
   readonly #chat: Chat;
-  #told = $state.raw({ epoch: -1, open: [] as OpenChange[], status: null as Json });
+  #told = $state.raw({ epoch: -1, open: [] as PendingChange[], status: null as Json });
   #isLooking = false;
 
   constructor(chat: Chat) {
@@ -80,33 +80,33 @@ class Changes {
     return BigInt(this.#told.epoch) === this.#chat.committee.epoch;
   }
 
-  get open(): OpenChange[] {
+  get open(): PendingChange[] {
     return this.#isPresent ? this.#told.open : [];
   }
 
   /** A change that still needs approvals and that the serving replica has not approved. */
-  get asked(): OpenChange | undefined {
+  get asked(): PendingChange | undefined {
     const { committee, cluster } = this.#chat;
     return this.open.find(({ approvedBy }) => approvedBy.length < committee.quorum && !approvedBy.includes(cluster.me));
   }
 
   /** Why a change that has enough approvals is still waiting, or `''` if it lacks approvals. */
-  delayOf(change: OpenChange): string {
+  delayOf(change: PendingChange): string {
     return change.approvedBy.length < this.#chat.committee.quorum ? '' : delayOf(change, this.#told.status);
   }
 
   /** This time is unsigned, so it is only taken from the visitor's own machine. */
-  awaySinceUs(id: number): number | null {
+  offlineSinceUs(id: number): number | null {
     const { cluster, ownMachine, committee } = this.#chat;
     const { status } = this.#told;
     const isOwn = cluster.serving !== null && (this.isOwner || ownMachine === cluster.serving);
-    return isOwn && count(field(status, 'epoch')) === Number(committee.epoch) ? (awayIn(status)[id] ?? null) : null;
+    return isOwn && count(field(status, 'epoch')) === Number(committee.epoch) ? (readOfflineSince(status)[id] ?? null) : null;
   }
 
   async #look(): Promise<void> {
     if (!this.#isLooking) {
       this.#isLooking = true;
-      const [committee, own] = [{ ...this.#chat.committee }, { id: this.#chat.cluster.me, url: home() }];
+      const [committee, own] = [{ ...this.#chat.committee }, { id: this.#chat.cluster.me, url: baseUrl() }];
       const get = (path: string) => this.#chat.replicas.getFrom(own, path).catch(() => null);
       try {
         const [changes, status] = await Promise.all([get('/api/v1/changes'), get('/status')]);
@@ -121,11 +121,11 @@ class Changes {
    * Asks the user's replica to sign a proposal or an approval. Returns the change's ID, or throws
    * on failure.
    */
-  async wish(wanted: Wish): Promise<string> {
+  async wish(wanted: MembershipChangeRequest): Promise<string> {
     const { replicas, cluster, committee, key, source } = this.#chat;
-    const signed = await signWish(wanted, key, { ...committee }, cluster.me);
+    const signed = await signChangeRequest(wanted, key, { ...committee }, cluster.me);
     const body = { ...signed, question: await source.ownRooms() };
-    const answer = await replicas.post({ id: cluster.me, url: home() }, '/api/v1/members', body, PATIENCE_MS);
+    const answer = await replicas.post({ id: cluster.me, url: baseUrl() }, '/api/v1/members', body, TIMEOUT_MS);
     void this.#look();
     return textIn(field(answer, 'change'));
   }

@@ -3,16 +3,16 @@
  * replicas.
  */
 
-import { lookOf, meant } from '../lib/alike.ts';
-import { Asker } from '../lib/asker.ts';
+import { skeletonOf, splitNameAndTag } from '../lib/alike.ts';
+import { QueryClient } from '../lib/asker.ts';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
-import { Source } from '../lib/chat/source.ts';
-import { home, isLocal } from '../lib/home.ts';
+import { ChatSource } from '../lib/chat/source.ts';
+import { baseUrl, isLocal } from '../lib/home.ts';
 import type { Json } from '../lib/json.ts';
-import { type OwnKey, ownKey } from '../lib/keys.ts';
+import { type SigningKey, ownKey } from '../lib/keys.ts';
 import { namesOf, ownMachine } from '../lib/machine-names.ts';
 import { Notifications } from '../lib/notifications.ts';
 import { blocksBefore, clusterBefore, clustersOf } from '../lib/handover.ts';
@@ -24,27 +24,27 @@ import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { sentence } from '../lib/words.ts';
-import { Arrival } from './arrival.svelte.ts';
+import { InvitationFlow } from './arrival.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from './devices/lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
-import { Following } from './following.svelte.ts';
+import { CommitteeFollower } from './following.svelte.ts';
 import { Live } from './live.ts';
 import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
-import { Sealed } from './sealed/sealed.svelte.ts';
+import { EncryptedRooms } from './sealed/sealed.svelte.ts';
 import { Sender } from './sender.svelte.ts';
-import type { Sending, SendingState } from './sending.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './sending.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** The maximum number of users requested for a name prefix. */
-const MOST_FOUND = 10;
+const MAX_FOUND = 10;
 /** The maximum number of user names that are searched for lookalikes. */
-const MOST_COMPARED = 500;
+const MAX_COMPARED = 500;
 /** How long startup waits for the user's name, which decides which screen is shown. */
 const NAME_MS = 1_500;
 
@@ -54,26 +54,26 @@ const CALLED = scoped('outvote.called');
 export class Chat {
   /** The current committee. This object reflects membership changes as they happen. */
   readonly committee: Committee;
-  readonly following: Following;
-  readonly key: OwnKey;
+  readonly committeeFollower: CommitteeFollower;
+  readonly key: SigningKey;
   /** The user's ID, followed by this device's key, both in hexadecimal. */
   readonly me: string;
   readonly device: string;
   readonly replicas: Replicas;
-  readonly source: Source;
+  readonly source: ChatSource;
   readonly people: People;
   readonly lists: CheckedLists;
   readonly devices: OwnDevices;
   readonly rooms: Rooms;
   readonly sender: Sender;
-  readonly sealed: Sealed;
+  readonly sealed: EncryptedRooms;
   readonly cluster = new Cluster();
-  readonly arrival = new Arrival();
+  readonly invitationFlow = new InvitationFlow();
   readonly attachments = new Attachments(this);
   readonly notifications = new Notifications(({ room, index }) => room !== '' && this.goTo(room, index));
   readonly notifier = new Notifier(this, this.notifications);
   /** Whether the demo was reset since this browser's last visit. */
-  readonly isAnew: boolean;
+  readonly wasReset: boolean;
   /** Whether the user has just registered and should be able to start typing immediately. */
   isNew = false;
   /** The user's name, or `null` before registration. */
@@ -85,34 +85,34 @@ export class Chat {
   readonly #statements: Statements;
   readonly #live: Live;
 
-  private constructor(description: Json, first: Committee, key: OwnKey, isAnew: boolean) {
+  private constructor(description: Json, first: Committee, key: SigningKey, wasReset: boolean) {
     const own = Number(field(description, 'me') ?? 0);
-    this.replicas = new Replicas(different([{ id: own, url: home() }, ...reachableFrom(home(), originsIn(description))]));
-    this.following = new Following(description, first, this.replicas, (before) => this.#crossed(before));
-    const { committee } = this.following;
+    this.replicas = new Replicas(different([{ id: own, url: baseUrl() }, ...reachableFrom(baseUrl(), originsIn(description))]));
+    this.committeeFollower = new CommitteeFollower(description, first, this.replicas, (before) => this.#crossed(before));
+    const { committee } = this.committeeFollower;
     const clusterId = toHex(committee.cluster);
     const { cluster } = this;
     [cluster.committee, cluster.me] = [committee, own];
     cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
-    cluster.doubt = (replica, why, accuse) => this.following.doubt(replica, why, accuse);
-    cluster.isAtOwnAddress = (replica) => this.following.isAtOwnAddress(replica);
+    cluster.doubt = (replica, why, accuse) => this.committeeFollower.doubt(replica, why, accuse);
+    cluster.isAtOwnAddress = (replica) => this.committeeFollower.isAtOwnAddress(replica);
     cluster.currentBlock = () => this.#statements.current();
     this.committee = committee;
     this.key = key;
-    this.isAnew = isAnew;
+    this.wasReset = wasReset;
     [this.me, this.device] = [key.person, toHex(key.publicKey)];
     const onLie = cluster.catchLiar.bind(cluster);
     this.#statements = new Statements(this.replicas, committee, onLie);
-    const asker = new Asker(this.replicas, committee, this.#statements, onLie);
-    this.source = new Source(asker, key, committee.clientDomain, committee.demo);
+    const queryClient = new QueryClient(this.replicas, committee, this.#statements, onLie);
+    this.source = new ChatSource(queryClient, key, committee.clientDomain, committee.demo);
     const { replicas, source, me } = this;
     const receipts = new Receipts(replicas, committee, onLie, this.blocksBefore);
     this.people = new People(source);
     this.lists = new CheckedLists(source, clustersOf(description, first));
     this.devices = new OwnDevices(this);
     this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
-    this.sealed = source.opener = new Sealed(this);
-    this.rooms.looks.sealed = (room) => this.sealed.marks.of(room)?.title;
+    this.sealed = source.opener = new EncryptedRooms(this);
+    this.rooms.appearances.sealed = (room) => this.sealed.marks.of(room)?.title;
     this.sender = new Sender(
       key,
       committee,
@@ -122,20 +122,20 @@ export class Chat {
       clusterBefore(clusterId),
       this.sealed.sealing,
     );
-    this.#live = new Live(this, this.#statements, asker);
+    this.#live = new Live(this, this.#statements, queryClient);
   }
 
   /**
    * Opens the chat. Resolves once it is known whether the user has a name, while the rooms load in
    * the background.
    */
-  static async open(description: Json, committee: Committee, isAnew: boolean): Promise<Chat> {
-    const chat = new Chat(description, committee, await ownKey(toHex(committee.cluster)), isAnew);
+  static async open(description: Json, committee: Committee, wasReset: boolean): Promise<Chat> {
+    const chat = new Chat(description, committee, await ownKey(toHex(committee.cluster)), wasReset);
     void chat.#live.survey();
-    void chat.following.profiles.refresh();
+    void chat.committeeFollower.profiles.refresh();
     await Promise.all([chat.learnVersion(), chat.#learnName()]);
     // Read the invitation now, because a new user needs it to register.
-    chat.arrival.read(committee.cluster);
+    chat.invitationFlow.read(committee.cluster);
     chat.devices.begin();
     chat.#live.start();
     dropKeptTexts();
@@ -148,11 +148,11 @@ export class Chat {
 
   /** The cluster's description, with only the names and addresses that their machines signed. */
   get description(): Json {
-    return this.following.confirmed;
+    return this.committeeFollower.confirmed;
   }
 
   #crossed(before: Committee): void {
-    this.cluster.me = Number(field(this.following.description, 'me'));
+    this.cluster.me = Number(field(this.committeeFollower.description, 'me'));
     this.cluster.renumber(before, this.committee);
     this.sealed.hosts.forget();
     this.#live.crossed();
@@ -173,12 +173,12 @@ export class Chat {
    * an invitation is required.
    */
   get isOutside(): boolean {
-    return this.devices.isStruckOff || (this.name === null && this.isShut);
+    return this.devices.isRevoked || (this.name === null && this.isInviteOnly);
   }
 
   /** True if joining the chat requires an invitation. */
-  get isShut(): boolean {
-    return this.version > 1 && this.source.isShut;
+  get isInviteOnly(): boolean {
+    return this.version > 1 && this.source.isInviteOnly;
   }
 
   get hasDevices(): boolean {
@@ -187,7 +187,7 @@ export class Chat {
 
   /** Reloads this tab if another tab has registered a name or linked this browser to a user. */
   followOtherTabs(): void {
-    if (this.devices.isReplaced || (this.name === null && this.isShut && localStorage.getItem(this.#nameSlot) !== null)) {
+    if (this.devices.isReplaced || (this.name === null && this.isInviteOnly && localStorage.getItem(this.#nameSlot) !== null)) {
       location.reload();
     }
   }
@@ -207,7 +207,7 @@ export class Chat {
 
   /** The user's name from before the demo was reset, or `''`. */
   get nameBefore(): string {
-    return this.isAnew ? (localStorage.getItem(CALLED) ?? '') : '';
+    return this.wasReset ? (localStorage.getItem(CALLED) ?? '') : '';
   }
 
   /** Returns the `localStorage` key for the name of a user of this browser. */
@@ -241,7 +241,7 @@ export class Chat {
     // Request persistent storage. The key exists only here, and the browser could otherwise evict
     // it.
     void navigator.storage?.persist().catch(() => false);
-    [this.arrival.trouble, this.source.guest] = ['', null];
+    [this.invitationFlow.errorText, this.source.guest] = ['', null];
     await this.learnVersion();
     await this.rooms.refresh();
     if (room !== null) {
@@ -259,7 +259,7 @@ export class Chat {
   }
 
   /** S1: submits an operation with its author's own signature, and waits for its outcome. */
-  order(operation: Operation, author: Signer = this.key): Promise<SendingState> {
+  order(operation: Operation, author: Signer = this.key): Promise<OutgoingState> {
     return this.sender.send(operation, null, author).end;
   }
 
@@ -280,7 +280,7 @@ export class Chat {
     if (this.devices.readAddress()) {
       return;
     }
-    if (this.arrival.read(this.committee.cluster)) {
+    if (this.invitationFlow.read(this.committee.cluster)) {
       void this.#arrive();
     } else if (!this.isOutside) {
       showRoom(this, namedRoom());
@@ -289,14 +289,14 @@ export class Chat {
 
   /** Handles an invitation link. An unregistered user must choose a name before joining. */
   async #arrive(): Promise<void> {
-    const { arrival } = this;
-    const { invitation } = arrival;
-    await arrival.check(this, this.name === null);
-    if (arrival.invitation === null) {
+    const { invitationFlow } = this;
+    const { invitation } = invitationFlow;
+    await invitationFlow.check(this, this.name === null);
+    if (invitationFlow.invitation === null) {
       this.follow();
-    } else if (arrival.invitation !== invitation) {
+    } else if (invitationFlow.invitation !== invitation) {
       return; // Another invitation link was opened meanwhile and is handled separately.
-    } else if (arrival.isAsking) {
+    } else if (invitationFlow.isAsking) {
       showRoom(this, null);
     } else {
       await this.join();
@@ -305,13 +305,13 @@ export class Chat {
 
   /** Joins the invitation's room as an already registered user. */
   async join(): Promise<void> {
-    const { name, arrival } = this;
-    if (name === null || arrival.invitation === null) {
+    const { name, invitationFlow } = this;
+    if (name === null || invitationFlow.invitation === null) {
       return;
     }
-    const { end, room } = await arrival.redeem(this, arrival.invitation, name);
+    const { end, room } = await invitationFlow.redeem(this, invitationFlow.invitation, name);
     if (room === null) {
-      arrival.end(arrival.trouble || (end.kind === 'unsent' ? sentence(end.why) : ''));
+      invitationFlow.end(invitationFlow.errorText || (end.kind === 'unsent' ? sentence(end.why) : ''));
       this.follow();
     } else {
       await this.rooms.learn(room);
@@ -329,7 +329,7 @@ export class Chat {
    * Handles a committed request. A message is shown in its room immediately, together with its
    * receipt.
    */
-  async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: Sending): Promise<void> {
+  async #agreed({ verdict, receipt }: Outcome & { kind: 'agreed' }, sending: OutgoingRequest): Promise<void> {
     const { rooms } = this;
     this.reached(verdict);
     const entry = provenEntry(verdict, this.name ?? '', this.me);
@@ -364,7 +364,7 @@ export class Chat {
    * there.
    */
   get blocksBefore(): number {
-    return blocksBefore(this.following.description, this.committee);
+    return blocksBefore(this.committeeFollower.description, this.committee);
   }
 
   /** The replica that the user runs, if any. Other users see fewer notices about replicas. */
@@ -389,21 +389,21 @@ export class Chat {
   async findPeople(startsWith: string): Promise<void> {
     // Replicas compare names case-sensitively, and users often type in lower case.
     const spellings = new Set([startsWith, startsWith.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));
-    const found = await Promise.all([...spellings].map((start) => this.source.directory(start, MOST_FOUND).catch(() => [])));
+    const found = await Promise.all([...spellings].map((start) => this.source.directory(start, MAX_FOUND).catch(() => [])));
     found.flat().forEach(({ key, name }) => this.people.hear(key, name));
   }
 
   /** Returns other users' names that look like this one. */
   async findAlike(name: string): Promise<string[]> {
-    const found = await this.source.directory('', MOST_COMPARED).catch(() => []);
+    const found = await this.source.directory('', MAX_COMPARED).catch(() => []);
     return found
-      .filter((other) => other.key !== this.me && other.name !== name && lookOf(other.name) === lookOf(name))
+      .filter((other) => other.key !== this.me && other.name !== name && skeletonOf(other.name) === skeletonOf(name))
       .map((other) => other.name);
   }
 
   /** Resolves a hexadecimal key or a user name, optionally with a key tag, to the user's key. */
   async memberKey(text: string): Promise<Uint8Array | null> {
-    const { name, tag } = meant(text);
+    const { name, tag } = splitNameAndTag(text);
     const key = /^[0-9a-f]{64}$/.test(name) ? name : await this.people.keyOf(name);
     return key?.startsWith(tag) === true ? fromHex(key) : null;
   }

@@ -5,13 +5,13 @@
 
 import { SvelteMap } from 'svelte/reactivity';
 import { fromHex, toHex } from '../lib/bytes.ts';
-import type { Happening } from '../lib/happenings.ts';
+import type { StatusChange } from '../lib/happenings.ts';
 import { field, type Json } from '../lib/json.ts';
 import { replicaName } from '../lib/machine-names.ts';
 import type { Origin } from '../lib/replicas.ts';
 import type { Statements } from '../lib/statements.ts';
 import { type ReplicaStatus, type Status, statusOf } from '../lib/status.ts';
-import { isLying, type Mark, markOf, OFFLINE, type Side, sideOf, type Trust, trust } from '../lib/trust.ts';
+import { isLying, type Mark, markOf, OFFLINE, type ReplicaState, replicaStateOf, type Trust, trust } from '../lib/trust.ts';
 import { keysOf } from '../lib/verify/attestation.ts';
 import { lineageOf } from '../lib/verify/lineage.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -41,11 +41,11 @@ function numberedIn(committee: Committee, evidence: ShownEvidence): ShownEvidenc
 type Fault = { replica: number; why: string; isSigned: boolean };
 
 /** The maximum pieces of evidence kept per member, because a liar can generate any number. */
-const MOST_EVIDENCE = 8;
+const MAX_EVIDENCE = 8;
 /** Reasons kept per replica, so that a persistent liar cannot fill the page. */
-const MOST_REASONS = 5;
+const MAX_REASONS = 5;
 /** The maximum number of entries in the list of recent cluster events. */
-const MOST_HAPPENINGS = 8;
+const MAX_HAPPENINGS = 8;
 /** Problems that last less than this are not shown. */
 const TROUBLE_MS = 2_000;
 
@@ -73,13 +73,13 @@ export class Cluster {
   /** The status to display. It is debounced, so that brief problems do not make it flicker. */
   shown = $state.raw<Shown | null>(null);
   #next: Shown | null = null;
-  #troubleTimer: ReturnType<typeof setTimeout> | undefined;
+  #errorTimer: ReturnType<typeof setTimeout> | undefined;
   evidence = $state.raw<ShownEvidence[]>([]);
   committee: Committee | null = null;
   nameOf = replicaName;
   #faults = $state.raw<readonly Fault[]>([]);
   /** The cluster events seen since the tab was opened, oldest first. */
-  happened = $state.raw<readonly (Happening & { atMs: number })[]>([]);
+  recentEvents = $state.raw<readonly (StatusChange & { atMs: number })[]>([]);
   /** The most recent lie that was proven while this tab was open. */
   noticed = $state.raw<{ accused: number; id: string } | null>(null);
   /**
@@ -88,7 +88,7 @@ export class Cluster {
    */
   readonly told = new SvelteMap<number, string>();
   /** The local time at which each offline replica was seen to go offline. */
-  readonly #awayFromMs = new Map<number, number>();
+  readonly #offlineFromMs = new Map<number, number>();
   /** True once the initial status is known. Only later changes are reported as events. */
   #isWatching = false;
   /** The members that were already accused in the initial status. */
@@ -120,13 +120,13 @@ export class Cluster {
     return isSigned || this.isAtOwnAddress(replica);
   }
 
-  side(replica: ReplicaStatus): Side {
-    return replica.id === this.serving && this.isOwnSilent && sideOf(replica) !== 'lies' ? 'away' : sideOf(replica);
+  side(replica: ReplicaStatus): ReplicaState {
+    return replica.id === this.serving && this.isOwnSilent && replicaStateOf(replica) !== 'lies' ? 'away' : replicaStateOf(replica);
   }
 
   /** Returns when a replica went offline, or `null` if this tab did not see that happen. */
-  awaySince(id: number): number | null {
-    return this.#awayFromMs.get(id) ?? null;
+  offlineSince(id: number): number | null {
+    return this.#offlineFromMs.get(id) ?? null;
   }
 
   /**
@@ -142,7 +142,7 @@ export class Cluster {
   }
 
   /** Each replica's state, indexed by replica ID. */
-  get sides(): Side[] {
+  get sides(): ReplicaState[] {
     return (this.status?.replicas ?? []).map((replica) => this.side(replica));
   }
 
@@ -158,9 +158,9 @@ export class Cluster {
     }
     sides.forEach((side, id) => {
       if (side !== 'away') {
-        this.#awayFromMs.delete(id);
-      } else if (this.#isWatching && !this.#awayFromMs.has(id)) {
-        this.#awayFromMs.set(id, Date.now());
+        this.#offlineFromMs.delete(id);
+      } else if (this.#isWatching && !this.#offlineFromMs.has(id)) {
+        this.#offlineFromMs.set(id, Date.now());
       }
     });
     // An open stream is not enough to count as online. At least one replica must have a fresh
@@ -175,13 +175,13 @@ export class Cluster {
     this.#next = next;
     const isWell = next.marks.every((mark) => mark === 'agrees');
     if (isWell || (isOnline && !this.#isWatching) || JSON.stringify(next) === JSON.stringify(this.shown)) {
-      clearTimeout(this.#troubleTimer);
-      this.#troubleTimer = undefined;
+      clearTimeout(this.#errorTimer);
+      this.#errorTimer = undefined;
       this.shown = next;
       this.#isWatching = true;
     } else {
-      this.#troubleTimer ??= setTimeout(() => {
-        this.#troubleTimer = undefined;
+      this.#errorTimer ??= setTimeout(() => {
+        this.#errorTimer = undefined;
         this.shown = this.#next;
       }, TROUBLE_MS);
     }
@@ -214,18 +214,18 @@ export class Cluster {
       this.look();
       if (before !== null) {
         import('../lib/happenings.ts').then(
-          ({ happenings }) => this.#tell(happenings(before, now, this.nameOf)),
+          ({ statusChanges }) => this.#tell(statusChanges(before, now, this.nameOf)),
           () => undefined, // The list of events is optional.
         );
       }
     }
   }
 
-  #tell(news: readonly Happening[]): void {
+  #tell(news: readonly StatusChange[]): void {
     if (news.length > 0) {
       const atMs = Date.now();
-      const others = this.happened.filter(({ about }) => !news.some((other) => other.about === about));
-      this.happened = [...others, ...news.map((one) => ({ ...one, atMs }))].slice(-MOST_HAPPENINGS);
+      const others = this.recentEvents.filter(({ about }) => !news.some((other) => other.about === about));
+      this.recentEvents = [...others, ...news.map((one) => ({ ...one, atMs }))].slice(-MAX_HAPPENINGS);
     }
   }
 
@@ -250,7 +250,7 @@ export class Cluster {
   #keepEvidence(evidence: ShownEvidence): void {
     const { id, accused } = evidence.said;
     const known = this.evidence.filter(({ said }) => said.accused === accused);
-    if (known.length >= MOST_EVIDENCE || known.some(({ said }) => said.id === id)) {
+    if (known.length >= MAX_EVIDENCE || known.some(({ said }) => said.id === id)) {
       return;
     }
     this.evidence = [...this.evidence, evidence];
@@ -277,9 +277,9 @@ export class Cluster {
       .filter(({ replica, isSigned }) => isSigned && replica >= 0);
     [this.status, this.witnesses] = [null, []];
     [this.isOwnSilent, this.#next] = [false, null];
-    clearTimeout(this.#troubleTimer);
-    this.#troubleTimer = undefined;
-    this.#awayFromMs.clear();
+    clearTimeout(this.#errorTimer);
+    this.#errorTimer = undefined;
+    this.#offlineFromMs.clear();
     this.told.clear();
     this.#tell([{ about: 'members', text: 'The machines that run the chat have changed.' }]);
   }
@@ -287,7 +287,7 @@ export class Cluster {
   catchLiar(replica: number, why: string, isSigned = false): void {
     this.doubt(replica, why, () => {
       const known = this.#faults.filter((fault) => fault.replica === replica && fault.isSigned === isSigned);
-      if (known.length < MOST_REASONS && !known.some((fault) => fault.why === why)) {
+      if (known.length < MAX_REASONS && !known.some((fault) => fault.why === why)) {
         this.#faults = [...this.#faults, { replica, why, isSigned }];
       }
     });

@@ -47,7 +47,7 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
     file: item.file && { ...item.file, file: saved.get(item.index) ?? item.file.file },
   });
   // `outvote chat import` creates an encrypted room unless the export says that it was public.
-  const access = chat.rooms.info(name)?.access === 'public' && !chat.sealed.isSealed(name) ? 'public' : 'invite-only';
+  const access = chat.rooms.info(name)?.access === 'public' && !chat.sealed.isRoomEncrypted(name) ? 'public' : 'invite-only';
   const json = { access, messages: messages.map((item) => messageJson(name, asSaved(item), room.lines.at(item.index)?.entry)) };
   const entries = [
     { name: 'messages.txt', content: transcript(items) },

@@ -8,7 +8,7 @@ import { view } from './view.svelte.ts';
 /** The duration of a long press, which opens the message's actions. */
 const LONG_MS = 450;
 
-export class Finger {
+export class Gestures {
   /** The message that is being swiped, and its offset in pixels. */
   pulled = $state.raw<{ index: number; by: number; isEnough: boolean } | null>(null);
   readonly #room: Room;
@@ -49,7 +49,7 @@ export class Finger {
 
   lift(): void {
     if (this.pulled?.isEnough === true) {
-      this.#room.writing.answer(this.pulled.index);
+      this.#room.composer.answer(this.pulled.index);
     }
     this.cancel();
   }

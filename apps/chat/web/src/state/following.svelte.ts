@@ -4,9 +4,9 @@
  * committees.
  */
 
-import { latestOf, NO_PLACE, placeIn, provenIn } from '../lib/borders.ts';
+import { latestCommitteeOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from '../lib/borders.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
-import { home } from '../lib/home.ts';
+import { baseUrl } from '../lib/home.ts';
 import { count, field, type Json, type JsonObject } from '../lib/json.ts';
 import { keepDescription, pin } from '../lib/pinned-committee.ts';
 import { confirmed, serves } from '../lib/profiles.ts';
@@ -18,18 +18,18 @@ import type { Committee } from '../lib/verify/committee.ts';
 import { KnownProfiles } from './profiles.svelte.ts';
 
 /** The timeout for a replica's committee response, and the pause between rounds of requests. */
-const [PATIENCE_MS, PAUSE_MS] = [1_500, 250];
+const [TIMEOUT_MS, PAUSE_MS] = [1_500, 250];
 /**
  * The grace period after a membership change, in which messages signed before it may still arrive.
  */
 const BORDER_MS = 10_000;
 /** The maximum number of accusations that can be waiting for a decision. */
-const MOST_DOUBTS = 64;
+const MAX_DOUBTS = 64;
 
 type Doubt = { origin: Origin; accuse: () => void };
 type Shown = { origin: Origin; description: Json; committee: Committee };
 
-export class Following {
+export class CommitteeFollower {
   /**
    * A live view of the current committee, whose fields change with each membership change. Copy it
    * to get a snapshot.
@@ -50,19 +50,19 @@ export class Following {
   readonly #doubts = new Map<string, Doubt>();
   #isLooking = false;
   readonly #replicas: Replicas;
-  readonly #onBorder: (before: Committee) => void;
+  readonly #onEpochChange: (before: Committee) => void;
 
-  constructor(description: Json, committee: Committee, replicas: Replicas, onBorder: (before: Committee) => void) {
+  constructor(description: Json, committee: Committee, replicas: Replicas, onEpochChange: (before: Committee) => void) {
     this.description = $state.raw(description);
     this.#present = $state.raw(committee);
     this.#crossedMs = Number(committee.past.at(-1)?.timeUs ?? 0n) / 1_000;
-    [this.#replicas, this.#onBorder] = [replicas, onBorder];
+    [this.#replicas, this.#onEpochChange] = [replicas, onEpochChange];
     this.committee = { ...committee };
     for (const name of Object.keys(committee) as (keyof Committee)[]) {
       Object.defineProperty(this.committee, name, { get: () => this.#present[name] });
     }
     this.profiles = new KnownProfiles(replicas, this.committee);
-    this.confirmed = $derived(confirmed(this.description, this.#present, this.profiles.all, home()));
+    this.confirmed = $derived(confirmed(this.description, this.#present, this.profiles.all, baseUrl()));
   }
 
   /** Whether it is proven that the machine at this page's address is no longer a member. */
@@ -82,7 +82,7 @@ export class Following {
   /** Handles an invalid response. The replica is accused unless a membership change explains it. */
   doubt(replica: number, why: string, accuse: () => void): void {
     const origin = this.#replicas.origins.find(({ id }) => id === replica) ?? { id: replica, url: '' };
-    if (this.#doubts.size < MOST_DOUBTS) {
+    if (this.#doubts.size < MAX_DOUBTS) {
       this.#doubts.set(`${replica} ${why}`, { origin, accuse });
     }
     void this.#settle();
@@ -111,14 +111,14 @@ export class Following {
    */
   async #look(): Promise<Origin[]> {
     const [present, shown] = [this.#present, [] as Shown[]];
-    const [isPresent, answers] = [toHex(present.bytes), await this.#replicas.getAll('/api/v1/cluster', PATIENCE_MS)];
+    const [isPresent, answers] = [toHex(present.bytes), await this.#replicas.getAll('/api/v1/cluster', TIMEOUT_MS)];
     for (const { origin, json: description } of answers.filter(({ json }) => field(json, 'committee') !== isPresent)) {
-      const committee = await provenIn(description).catch(() => null);
+      const committee = await verifyCommitteeChain(description).catch(() => null);
       if (committee !== null && areEqual(committee.cluster, present.cluster)) {
         shown.push({ origin, description, committee });
       }
     }
-    const latest = latestOf(
+    const latest = latestCommitteeOf(
       present,
       shown.map(({ committee }) => committee),
     );
@@ -134,13 +134,13 @@ export class Following {
   #cross({ origin, description, committee }: Shown): void {
     // A new replica may have taken over the address that served the web app, so prefer the ID that
     // it reports.
-    const said = origin.url === home() ? count(field(description, 'me')) : null;
+    const said = origin.url === baseUrl() ? count(field(description, 'me')) : null;
     const me = said ?? placeIn(committee, this.#present, Number(field(this.description, 'me')));
-    const standing = me === NO_PLACE ? 'former' : 'member';
+    const standing = me === NO_REPLICA_ID ? 'former' : 'member';
     this.description = { ...(description as JsonObject), me: BigInt(me), standing };
     const before = this.#present;
     [this.#present, this.#crossedMs] = [committee, Date.now()];
-    this.#replicas.renumber([{ id: me, url: home() }, ...originsIn(description)]);
+    this.#replicas.renumber([{ id: me, url: baseUrl() }, ...originsIn(description)]);
     try {
       const pins = new Pins(localStorage);
       pin(committee, pins);
@@ -150,6 +150,6 @@ export class Following {
       // proofs.
     }
     void this.profiles.refresh();
-    this.#onBorder(before);
+    this.#onEpochChange(before);
   }
 }

@@ -5,7 +5,7 @@ type Parts = typeof import('../components/later.ts');
 /** The longest wait before the bundle is fetched, so that its screens also open offline later. */
 const IDLE_MS = 300;
 
-class Later {
+class LazyBundle {
   parts = $state.raw<Parts | null>(null);
   hasFailed = $state(false);
 
@@ -25,4 +25,4 @@ class Later {
   }
 }
 
-export const later = new Later();
+export const lazy = new LazyBundle();

@@ -6,11 +6,11 @@
 
 import { toHex } from '../lib/bytes.ts';
 import { decodeWritten, encodeOperation, type Written } from '../lib/chat/operations.ts';
-import { type Letter, type Letters as Kept, nextLetter, type Outbox, travelling } from '../lib/outbox.ts';
+import { type QueuedMessage, type QueuedMessages, nextQueuedMessage, type Outbox, inFlight } from '../lib/outbox.ts';
 import type { Report } from '../lib/submit.ts';
 import { coalesced } from '../lib/tasks.ts';
 import { digest } from '../lib/verify/digest.ts';
-import type { Sending, SendingState } from './sending.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './sending.svelte.ts';
 
 /** K4: a response about a room's key is fresh for this long after its query was signed. */
 const FRESH_MS = 5_000;
@@ -27,12 +27,12 @@ export function freshness(): () => boolean {
   return () => [Date.now() - wall, performance.now() - monotonic].every((ageMs) => ageMs >= 0 && ageMs < FRESH_MS);
 }
 
-/** A permanent failure to send. Any other error from a `Sealer` is temporary and is retried. */
-export class Unsendable extends Error {}
+/** A permanent failure to send. Any other error from a `Encryptor` is temporary and is retried. */
+export class UnsendableError extends Error {}
 
-export type Sealer = {
+export type Encryptor = {
   /** Returns true if messages to this room must go through the letter queue. */
-  mayBeSealed(room: string): boolean;
+  mayBeEncrypted(room: string): boolean;
   /** Returns true if this letter should go to the front of the queue. */
   isUrgent(written: Written): boolean;
   /**
@@ -47,15 +47,15 @@ export type Sealer = {
 /** The parts of `Sender` that the letter queue uses. */
 type Post = {
   begun(): Promise<void>;
-  waiting(): readonly Sending[];
-  adopt(letter: Letter): Sending;
+  waiting(): readonly OutgoingRequest[];
+  adopt(letter: QueuedMessage): OutgoingRequest;
   takeUp(nonce: number): Promise<void>;
-  finish(sending: Sending, state: SendingState): void;
+  finish(sending: OutgoingRequest, state: OutgoingState): void;
 };
 
-export class Letters {
+export class EncryptedSendQueue {
   readonly #outbox: Outbox;
-  readonly #sealer: Sealer | null;
+  readonly #encryptor: Encryptor | null;
   readonly #post: Post;
   /** For each room, the function that works through its queue. */
   readonly #rounds = new Map<string, () => Promise<void>>();
@@ -66,8 +66,8 @@ export class Letters {
   /** Serializes outbox changes with the updates of what this tab displays. */
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(outbox: Outbox, sealer: Sealer | null, post: Post) {
-    [this.#outbox, this.#sealer, this.#post] = [outbox, sealer, post];
+  constructor(outbox: Outbox, encryptor: Encryptor | null, post: Post) {
+    [this.#outbox, this.#encryptor, this.#post] = [outbox, encryptor, post];
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
@@ -80,13 +80,13 @@ export class Letters {
    * Queues the payload and returns true if it is a post to a room that may be encrypted. Otherwise
    * returns false.
    */
-  take(sending: Sending, payload: Uint8Array): boolean {
-    const [written, sealer] = [decodeWritten(payload), this.#sealer];
-    if (written === null || !sealer?.mayBeSealed(written.room)) {
+  take(sending: OutgoingRequest, payload: Uint8Array): boolean {
+    const [written, encryptor] = [decodeWritten(payload), this.#encryptor];
+    if (written === null || !encryptor?.mayBeEncrypted(written.room)) {
       return false;
     }
     sending.kept = this.#inTurn(async () => {
-      sending.letter = await this.#outbox.addLetter(written.room, payload, sealer.isUrgent(written), Date.now());
+      sending.letter = await this.#outbox.enqueue(written.room, payload, encryptor.isUrgent(written), Date.now());
     }).then(
       () => this.#send(written.room),
       () => this.#post.finish(sending, { kind: 'unsent', why: 'this browser could not save the message' }),
@@ -110,15 +110,15 @@ export class Letters {
     [...this.#stuck.keys()].forEach((room) => this.#send(room));
   }
 
-  drop(sending: Sending): void {
-    void this.#inTurn(async () => (sending.letter === null ? undefined : this.#outbox.endLetter(sending.letter)));
+  drop(sending: OutgoingRequest): void {
+    void this.#inTurn(async () => (sending.letter === null ? undefined : this.#outbox.failQueuedMessage(sending.letter)));
   }
 
   /**
    * Puts a rejected letter back in the queue if this rejection code allows a retry. Returns true if
    * so.
    */
-  async takeBack(sending: Sending, code: string): Promise<boolean> {
+  async takeBack(sending: OutgoingRequest, code: string): Promise<boolean> {
     const { letter, nonce, request, isHidden } = sending;
     const written = request && decodeWritten(request.payload);
     if (letter === null || nonce === null || written === null || isHidden || !OVERTAKEN.includes(code)) {
@@ -142,7 +142,7 @@ export class Letters {
     const [written, name] = [decodeWritten(payload), toHex(digest(payload))];
     const isFresh = written === null || this.#looks.get(name)?.() === true;
     this.#looks.delete(name);
-    const isCurrent = isFresh || (await this.#sealer?.isCurrent(written).catch(() => undefined));
+    const isCurrent = isFresh || (await this.#encryptor?.isCurrent(written).catch(() => undefined));
     if (isCurrent === undefined) {
       return { outcome: { kind: 'pending', why: 'no machine responded in time' }, liars: [] } satisfies Report;
     }
@@ -192,26 +192,26 @@ export class Letters {
   /** Advances a room's queue by one step. Returns true if another step can follow immediately. */
   async #step(room: string): Promise<boolean> {
     const now = await this.#inTurn(() => this.#follow(room));
-    const [sent, letter] = [travelling(now, room), nextLetter(now, room)];
+    const [sent, letter] = [inFlight(now, room), nextQueuedMessage(now, room)];
     const written = letter && decodeWritten(letter.payload);
     if (sent !== undefined) {
       // A letter is in flight. The queue continues when its request finishes.
       return !(await this.#takeUp(sent));
     }
-    if (letter === undefined || !written || this.#sealer === null) {
+    if (letter === undefined || !written || this.#encryptor === null) {
       return false;
     }
     try {
-      const { content, isFresh } = await this.#sealer.seal(written);
+      const { content, isFresh } = await this.#encryptor.seal(written);
       const payload = encodeOperation({ kind: 'post-content', ...written, content });
       if ((await this.#outbox.claim(letter, payload, Date.now())) !== null) {
         this.#looks.set(toHex(digest(payload)), isFresh);
       }
     } catch (error) {
-      if (!(error instanceof Unsendable)) {
+      if (!(error instanceof UnsendableError)) {
         throw error;
       }
-      await this.#outbox.endLetter(letter.id, error.message);
+      await this.#outbox.failQueuedMessage(letter.id, error.message);
     }
     return true;
   }
@@ -220,7 +220,7 @@ export class Letters {
    * Resumes a letter's request, and returns true if this tab now awaits its outcome. Another tab
    * may have just completed it.
    */
-  async #takeUp(sent: Letter & { nonce: number }): Promise<boolean> {
+  async #takeUp(sent: QueuedMessage & { nonce: number }): Promise<boolean> {
     await this.#post.takeUp(sent.nonce);
     return this.#post.waiting().some(({ nonce, letter, request }) => nonce === sent.nonce || (letter === sent.id && request));
   }
@@ -228,7 +228,7 @@ export class Letters {
   /**
    * Updates this tab's pending messages for a room from the outbox, which other tabs also change.
    */
-  async #follow(room: string): Promise<Kept> {
+  async #follow(room: string): Promise<QueuedMessages> {
     const post = this.#post;
     const now = await this.#outbox.letters();
     for (const sending of post.waiting()) {
@@ -242,7 +242,7 @@ export class Letters {
       if (letter.refusal !== undefined && !sending.isOver) {
         post.finish(sending, { kind: 'unsent', why: letter.refusal });
         // Only failed messages stay visible. Other failed letters are deleted.
-        await (sending.room === null ? this.#outbox.endLetter(letter.id) : undefined);
+        await (sending.room === null ? this.#outbox.failQueuedMessage(letter.id) : undefined);
       }
     }
     // Track the letters that another tab has sent, so that this tab shows their outcome too.

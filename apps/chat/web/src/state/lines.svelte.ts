@@ -5,7 +5,7 @@ import { type Item, Timeline } from '../lib/chat/timeline.ts';
 import { placeOf } from '../lib/rows.ts';
 import type { Checked } from '../lib/receipts.ts';
 
-export class Line {
+export class LoadedEntry {
   readonly entry: Entry;
   /** The entry's receipt, or `null` until it has been requested. */
   check = $state.raw<Checked | null>(null);
@@ -15,7 +15,7 @@ export class Line {
   }
 }
 
-export class Lines {
+export class LoadedEntries {
   /** The messages and notes to display: those of the window if one is open, otherwise `recent`. */
   items = $state.raw<readonly Item[]>([]);
   /** The newest messages and notes, from `first` on. */
@@ -34,7 +34,7 @@ export class Lines {
   first = 0;
   newest = -1;
   #timeline = new Timeline();
-  readonly #byIndex = new Map<number, Line>();
+  readonly #byIndex = new Map<number, LoadedEntry>();
   /**
    * K10: an encrypted message that appears twice counts once. This maps each message's secret to
    * its lowest index.
@@ -46,7 +46,7 @@ export class Lines {
     return this.window?.from ?? this.first;
   }
 
-  at(index: number): Line | undefined {
+  at(index: number): LoadedEntry | undefined {
     return this.#byIndex.get(index);
   }
 
@@ -89,7 +89,7 @@ export class Lines {
     for (const entry of entries) {
       const known = this.#byIndex.get(entry.index);
       const isOpened = known?.entry.locked !== undefined && entry.locked === undefined;
-      const line = known === undefined || isOpened ? new Line(entry) : known;
+      const line = known === undefined || isOpened ? new LoadedEntry(entry) : known;
       if (isOpened) {
         this.#timeline.drop(entry.index);
       }

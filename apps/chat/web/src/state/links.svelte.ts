@@ -6,7 +6,7 @@ import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
 import { clusterNowMs } from '../lib/cluster-clock.ts';
 import { linkAddress, replicaAddresses } from '../lib/link-address.ts';
 import { type OwnLink, OwnLinks } from '../lib/own-links.ts';
-import { act } from './actions.ts';
+import { submitOperation } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
 import { createLink } from './sealed/inviting.ts';
 
@@ -34,7 +34,7 @@ export class Links {
   readonly #own: OwnLinks;
   #all = $state.raw<readonly IssuedInvitation[]>([]);
   shown = $state.raw<Shown | null>(null);
-  trouble = $state('');
+  errorText = $state('');
   /**
    * Resolves when `begin` has finished. Until then, the default link could still replace one that
    * the user configured.
@@ -100,8 +100,8 @@ export class Links {
     const { label, hasHistory } = terms;
     const [own, before] = [{ key: toHex(publicKey), seed: toHex(seed), isGiven: false, label, hasHistory }, this.shown];
     this.#own.keep(own);
-    this.trouble = await createLink(this.#chat, this.#room, { key: publicKey, ...terms });
-    if (this.trouble !== '') {
+    this.errorText = await createLink(this.#chat, this.#room, { key: publicKey, ...terms });
+    if (this.errorText !== '') {
       return;
     }
     lately.set(own.key, {
@@ -120,8 +120,8 @@ export class Links {
   }
 
   async #revoke(key: string): Promise<void> {
-    this.trouble = await act(this.#chat, { kind: 'revoke', key: fromHex(key) ?? new Uint8Array() });
-    if (this.trouble === '') {
+    this.errorText = await submitOperation(this.#chat, { kind: 'revoke', key: fromHex(key) ?? new Uint8Array() });
+    if (this.errorText === '') {
       lately.set(key, { room: this.#room, made: null });
     }
   }
@@ -130,7 +130,7 @@ export class Links {
     const { committee, description, me, sealed, rooms } = this.#chat;
     const seed = fromHex(own.seed) ?? new Uint8Array();
     const secret = writeInvitation({ cluster: committee.cluster, seed, inviter: bytesOf(me) });
-    const title = sealed.isSealed(this.#room) ? (rooms.looks.of(this.#room)?.title ?? '') : '';
+    const title = sealed.isRoomEncrypted(this.#room) ? (rooms.appearances.of(this.#room)?.title ?? '') : '';
     const url = `${linkAddress(description)}/#${withReplicas(withTitle(secret, title), replicaAddresses(description))}`;
     this.shown = { ...own, url, uses, untilUs, label, hasHistory };
   }
@@ -148,7 +148,7 @@ export class Links {
 
   async withdraw(key: string): Promise<void> {
     await this.#revoke(key);
-    if (this.trouble === '' && key === this.shown?.key) {
+    if (this.errorText === '' && key === this.shown?.key) {
       this.shown = null;
       await this.begin();
     } else {

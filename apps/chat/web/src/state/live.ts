@@ -4,10 +4,10 @@
  * that, and the data is queried.
  */
 
-import type { Asker } from '../lib/asker.ts';
+import type { QueryClient } from '../lib/asker.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { NEWEST_RULES } from '../lib/chat/source.ts';
-import { Events, type News, type Told } from '../lib/events.ts';
+import { Events, type News, type ServerEvent } from '../lib/events.ts';
 import { count, field, formatJson, type Json, parseJson } from '../lib/json.ts';
 import { committeeIn } from '../lib/pinned-committee.ts';
 import type { Origin } from '../lib/replicas.ts';
@@ -55,7 +55,7 @@ const SILENCE_MS = 4_000;
 /**
  * The maximum number of events that wait for verification. Dropped events are recovered by queries.
  */
-const MOST_WAITING = 32;
+const MAX_WAITING = 32;
 
 /** Parses an event's data, or returns `null` if it is not JSON. */
 function parsed(data: string): Json {
@@ -69,7 +69,7 @@ function parsed(data: string): Json {
 export class Live {
   readonly #chat: Chat;
   readonly #statements: Statements;
-  readonly #asker: Asker;
+  readonly #queryClient: QueryClient;
   /** Visible tabs share one stream, and idle tabs share another one that sends far less. */
   readonly #streams: Record<'active' | 'idle', SharedStream<News>>;
   /** The connection to a replica. It is set only in the tab that holds the stream. */
@@ -89,11 +89,11 @@ export class Live {
   /** The time at which each recurring query was last sent. */
   readonly #askedMs = new Map<string, number>();
   // Statements have their own queue, so that a flood of entries cannot make members appear offline.
-  readonly #words = new Backlog<Told>(1, (told) => this.#takeStatements(told));
-  readonly #news = new Backlog<Told>(MOST_WAITING, (told) => this.#take(told));
+  readonly #words = new Backlog<ServerEvent>(1, (told) => this.#takeStatements(told));
+  readonly #news = new Backlog<ServerEvent>(MAX_WAITING, (told) => this.#take(told));
 
-  constructor(chat: Chat, statements: Statements, asker: Asker) {
-    [this.#chat, this.#statements, this.#asker] = [chat, statements, asker];
+  constructor(chat: Chat, statements: Statements, queryClient: QueryClient) {
+    [this.#chat, this.#statements, this.#queryClient] = [chat, statements, queryClient];
     this.#streams = { active: this.#share(false), idle: this.#share(true) };
   }
 
@@ -198,7 +198,7 @@ export class Live {
     void this.#leaveIfReplaced(origin);
   }
 
-  async #takeStatements({ data, origin }: Told): Promise<void> {
+  async #takeStatements({ data, origin }: ServerEvent): Promise<void> {
     const signed = await this.#statements.take(parsed(data), origin);
     signed.forEach((signedMs, id) => this.#carried.set(id, signedMs));
     this.#heard.fresh = this.#freshCarried();
@@ -215,7 +215,7 @@ export class Live {
     }
   }
 
-  async #take({ kind, data, origin }: Told): Promise<void> {
+  async #take({ kind, data, origin }: ServerEvent): Promise<void> {
     const { cluster, rooms, source } = this.#chat;
     const json = parsed(data);
     if (kind === 'evidence') {
@@ -227,7 +227,7 @@ export class Live {
       }
     } else {
       // A hint is unsigned, so it only triggers a query.
-      this.#asker.hint(origin, count(field(json, 'sequence')) ?? 0);
+      this.#queryClient.hint(origin, count(field(json, 'sequence')) ?? 0);
       this.#isListHinted = true;
       void rooms.opened.find(({ name }) => name === field(json, 'room'))?.refresh();
     }

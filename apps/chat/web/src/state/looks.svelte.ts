@@ -1,25 +1,25 @@
 /** Loads the titles and icons of rooms, which the room list does not include. */
 
-import type { Look, RoomInfo } from '../lib/chat/rooms.ts';
-import type { Source } from '../lib/chat/source.ts';
+import type { Appearance, RoomInfo } from '../lib/chat/rooms.ts';
+import type { ChatSource } from '../lib/chat/source.ts';
 
 /** The maximum number of rooms per query. The query is sent in a URL, whose length is limited. */
 const AT_ONCE = 30;
 
-export class Looks {
-  #all = $state.raw<ReadonlyMap<string, Look>>(new Map());
-  readonly #source: Pick<Source, 'titles' | 'version'>;
+export class Appearances {
+  #all = $state.raw<ReadonlyMap<string, Appearance>>(new Map());
+  readonly #source: Pick<ChatSource, 'titles' | 'version'>;
   /** For each room, the latest query, with the entry index up to which its response is valid. */
   readonly #asked = new Map<string, { nextIndex: number }>();
 
   /** Returns an encrypted room's title, which the replicas do not know. */
-  sealed: (room: string) => Look | undefined = () => undefined;
+  sealed: (room: string) => Appearance | undefined = () => undefined;
 
-  constructor(source: Pick<Source, 'titles' | 'version'>) {
+  constructor(source: Pick<ChatSource, 'titles' | 'version'>) {
     this.#source = source;
   }
 
-  of(room: string): Look | undefined {
+  of(room: string): Appearance | undefined {
     return this.sealed(room) ?? this.#all.get(room);
   }
 

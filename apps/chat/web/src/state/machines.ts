@@ -1,17 +1,17 @@
 /** Short display texts for replicas and membership changes. */
 
-import type { OpenChange } from '../lib/open-changes.ts';
+import type { PendingChange } from '../lib/open-changes.ts';
 import { escapeName } from '../lib/escape.ts';
-import { within } from '../lib/machine-names.ts';
+import { midSentence } from '../lib/machine-names.ts';
 import type { ReplicaStatus } from '../lib/status.ts';
 import { clock, dayName } from '../lib/times.ts';
-import { isLying, type Side } from '../lib/trust.ts';
+import { isLying, type ReplicaState } from '../lib/trust.ts';
 import { changesOf } from './changes.svelte.ts';
 import type { Chat } from './chat.svelte.ts';
 
-export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Side): string {
-  const seenMs = chat.cluster.awaySince(replica.id);
-  const sinceUs = changesOf(chat).awaySinceUs(replica.id) ?? (seenMs === null ? null : seenMs * 1_000);
+export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: ReplicaState): string {
+  const seenMs = chat.cluster.offlineSince(replica.id);
+  const sinceUs = changesOf(chat).offlineSinceUs(replica.id) ?? (seenMs === null ? null : seenMs * 1_000);
   const behindUs = -(replica.clock_ahead_us ?? 0);
   switch (side) {
     case 'agrees':
@@ -34,8 +34,8 @@ export function ownerName({ cluster, sealed, me }: Chat, id: number): string {
 }
 
 /** Returns a one-line description of a membership change. */
-export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<OpenChange, 'leave' | 'come'>): string {
-  const gone = leave.map((id) => within(cluster.nameOf(id))).join(' and ');
+export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<PendingChange, 'leave' | 'come'>): string {
+  const gone = leave.map((id) => midSentence(cluster.nameOf(id))).join(' and ');
   const others = come.map(({ name }) => (name === '' ? 'a new machine' : `${escapeName(name)}’s machine`)).join(' and ');
   if (gone === '') {
     return others === '' ? 'Change how far the machines trust each other' : `Add ${others}`;
@@ -47,7 +47,7 @@ export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<OpenChang
  * Returns a text that says whether this user or somebody else made a demo replica faulty. Replicas
  * do not record who did.
  */
-export function whoBroke({ cluster, committee }: Chat, replica: ReplicaStatus): string {
+export function describeFaultOrigin({ cluster, committee }: Chat, replica: ReplicaStatus): string {
   if (!committee.demo || !isLying(replica)) {
     return '';
   }

@@ -5,7 +5,7 @@ import { changeLogOf } from '../lib/chat/change-log.ts';
 import { decodeContent, encodeContent } from '../lib/chat/content.ts';
 import { recipientsOf } from '../lib/chat/moderation.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
-import { act, directWith } from './actions.ts';
+import { submitOperation, openDirectMessage } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
 import { closeRoom } from './navigation.ts';
 import type { Room } from './room.svelte.ts';
@@ -21,7 +21,7 @@ export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem
   if (file !== null) {
     chat.sender.send({ kind: 'drop-file', room: room.name, author: bytesOf(key), file: bytesOf(file.file) });
   }
-  if (index < room.lines.first && chat.sealed.isSealed(room.name)) {
+  if (index < room.lines.first && chat.sealed.isRoomEncrypted(room.name)) {
     void unloadedEdits(chat, room, index).then((all) => all.filter((at) => !edits.includes(at)).forEach(hide));
   }
   return hidden.end;
@@ -46,15 +46,15 @@ export function reportGoesTo(chat: Chat, room: Room, { key }: MessageItem): stri
   return info === undefined ? [] : recipientsOf(info, chat.me, key);
 }
 
-const MOST_QUOTED = 200;
+const MAX_QUOTED = 200;
 
 /** Sends each moderator the same report as the command-line client. Returns who received it. */
 export async function report(chat: Chat, room: Room, item: MessageItem, why: string): Promise<string[]> {
   const { index, key, text, author } = item;
   const name = chat.people.nameOf(key) || author;
   const secret = room.lines.at(index)?.entry.secret;
-  const where = (chat.sealed.isSealed(room.name) && chat.rooms.looks.of(room.name)?.title) || room.name;
-  const said = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MOST_QUOTED).join('')}"`;
+  const where = (chat.sealed.isRoomEncrypted(room.name) && chat.rooms.appearances.of(room.name)?.title) || room.name;
+  const said = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MAX_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
   const content = encodeContent({
     kind: 'text',
@@ -66,8 +66,8 @@ export async function report(chat: Chat, room: Room, item: MessageItem, why: str
   });
   const told: string[] = [];
   for (const moderator of reportGoesTo(chat, room, item)) {
-    const direct = await directWith(chat, moderator);
-    if (direct !== null && (await act(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
+    const direct = await openDirectMessage(chat, moderator);
+    if (direct !== null && (await submitOperation(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
       told.push(moderator);
     }
   }
@@ -78,13 +78,13 @@ export async function report(chat: Chat, room: Room, item: MessageItem, why: str
 export async function leave(chat: Chat, room: string, heir: string | undefined): Promise<string> {
   const { dialog } = view;
   const person = heir === undefined ? null : fromHex(heir);
-  const trouble =
-    (person === null ? '' : await act(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
-    (await act(chat, { kind: 'leave', room }));
+  const errorText =
+    (person === null ? '' : await submitOperation(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
+    (await submitOperation(chat, { kind: 'leave', room }));
   // A user who has closed the dialog may be typing by now, so the room stays open then.
-  if (trouble === '' && view.dialog === dialog) {
+  if (errorText === '' && view.dialog === dialog) {
     view.dismiss();
     closeRoom(chat, room);
   }
-  return trouble;
+  return errorText;
 }

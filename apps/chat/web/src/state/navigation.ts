@@ -3,7 +3,7 @@
  * the sentence would be sent to the other room, possibly without encryption.
  */
 
-import { keepOpenRoom, readOpenRoom } from '../lib/drafts.ts';
+import { saveOpenRoom, readOpenRoom } from '../lib/drafts.ts';
 import type { Chat } from './chat.svelte.ts';
 import { view } from './view.svelte.ts';
 
@@ -47,10 +47,10 @@ export function showRoom(chat: Chat, name: string | null): void {
     return;
   }
   // A room from which the user was removed stays listed while it holds unsent text.
-  if (previous?.isLost && previous.writing.text === '' && !sender.waiting.some(({ room }) => room === previous.name)) {
+  if (previous?.isLost && previous.composer.text === '' && !sender.waiting.some(({ room }) => room === previous.name)) {
     rooms.forget(previous.name);
   }
-  keepOpenRoom(chat.me, wanted, sessionStorage);
+  saveOpenRoom(chat.me, wanted, sessionStorage);
   void rooms.open(wanted);
 }
 
@@ -59,7 +59,7 @@ export function closeRoom(chat: Chat, name: string): void {
   const wasOpen = chat.rooms.current?.name === name;
   chat.rooms.forget(name);
   if (wasOpen) {
-    keepOpenRoom(chat.me, '', sessionStorage);
+    saveOpenRoom(chat.me, '', sessionStorage);
     [view.panel, view.isTyping] = [null, false];
     view.go(location.pathname + location.search);
     chat.follow();

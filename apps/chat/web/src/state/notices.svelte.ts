@@ -2,7 +2,7 @@
 
 import type { Entry } from '../lib/chat/entries.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
-import { keep, readKept } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/kept.ts';
 import { scoped } from '../lib/scope.ts';
 import { blocked } from './blocked.svelte.ts';
 
@@ -17,12 +17,12 @@ const FEW = 20;
 
 const permissionNow = () => ('Notification' in globalThis ? Notification.permission : 'impossible');
 
-export class Notices {
+export class NotificationSettings {
   permission = $state<NotificationPermission | 'impossible'>('default');
   /** True if the user has just enabled notifications but the browser refused permission. */
   isRefused = $state(false);
   #levels = $state.raw<ReadonlyMap<string, Level>>(new Map());
-  #isLoud = $state(false);
+  #hasSound = $state(false);
   #isDeclined = $state(false);
 
   constructor() {
@@ -35,19 +35,19 @@ export class Notices {
    */
   read(): void {
     this.permission = permissionNow();
-    this.#levels = new Map(Object.entries(readKept(PLACE) ?? {}));
-    this.#isLoud = localStorage.getItem(SOUND) === 'yes';
-    this.#isDeclined = readKept(DECLINED) === true;
+    this.#levels = new Map(Object.entries(readSetting(PLACE) ?? {}));
+    this.#hasSound = localStorage.getItem(SOUND) === 'yes';
+    this.#isDeclined = readSetting(DECLINED) === true;
   }
 
   /** Whether notifications play a sound. This applies to all rooms. */
-  get isLoud(): boolean {
-    return this.#isLoud;
+  get hasSound(): boolean {
+    return this.#hasSound;
   }
 
-  set isLoud(isLoud: boolean) {
-    this.#isLoud = isLoud;
-    localStorage.setItem(SOUND, isLoud ? 'yes' : 'no');
+  set hasSound(hasSound: boolean) {
+    this.#hasSound = hasSound;
+    localStorage.setItem(SOUND, hasSound ? 'yes' : 'no');
   }
 
   level({ name, direct, members, role }: Room): Level {
@@ -78,7 +78,7 @@ export class Notices {
 
   decline(): void {
     this.#isDeclined = true;
-    keep(DECLINED, true);
+    saveSetting(DECLINED, true);
   }
 
   /** Returns the user's notification level for a room, or `undefined` if the default applies. */
@@ -86,18 +86,18 @@ export class Notices {
     return this.#levels.get(room);
   }
 
-  keepWish(room: string, level: Level | undefined): void {
+  savePreference(room: string, level: Level | undefined): void {
     const others = [...this.#levels].filter(([name]) => name !== room);
     this.#levels = new Map(level === undefined ? others : [...others, [room, level]]);
-    keep(PLACE, Object.fromEntries(this.#levels));
+    saveSetting(PLACE, Object.fromEntries(this.#levels));
   }
 
   async set(room: string, level: Level): Promise<void> {
-    this.keepWish(room, level);
+    this.savePreference(room, level);
     if (level !== 'never' && this.permission === 'default') {
       await this.allow();
     }
   }
 }
 
-export const notices = new Notices();
+export const notificationSettings = new NotificationSettings();

@@ -3,16 +3,16 @@
 import { decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
-import { MOST_ROOMS } from '../lib/chat/source.ts';
+import { MAX_ROOMS } from '../lib/chat/source.ts';
 import { previewOf } from '../lib/chat/titles.ts';
 import { isWatched, type Notifications } from '../lib/notifications.ts';
 import { coalesced } from '../lib/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
-import { notices } from './notices.svelte.ts';
+import { notificationSettings } from './notices.svelte.ts';
 import { shownTitle } from './titles.ts';
 
 /** The maximum number of notifications shown for one room at a time. */
-const MOST_STANDING = 5;
+const MAX_STANDING = 5;
 
 /**
  * A room's messages that have a notification, and the last entry that was checked for deletions.
@@ -31,8 +31,8 @@ export class Notifier {
   /** Shows a notification for another user's entry, if the user's preferences call for one. */
   tell(room: RoomInfo, entry: Entry): void {
     const chat = this.#chat;
-    notices.read();
-    if (notices.permission !== 'granted' || entry.isHidden || isWatched() || !notices.isWanted(room, entry, chat.me)) {
+    notificationSettings.read();
+    if (notificationSettings.permission !== 'granted' || entry.isHidden || isWatched() || !notificationSettings.isWanted(room, entry, chat.me)) {
       return;
     }
     const content = decodeContent(entry.content);
@@ -40,11 +40,11 @@ export class Notifier {
     // it.
     const index = content.kind === 'edit' ? content.index : entry.index;
     const body = previewOf(content, room.direct === null ? chat.people.shown(entry.key, entry.author) : '');
-    this.#system.show({ room: room.name, index, title: shownTitle(chat, room), body, isLoud: notices.isLoud });
+    this.#system.show({ room: room.name, index, title: shownTitle(chat, room), body, hasSound: notificationSettings.hasSound });
     const { indexes, checked } = this.#standing.get(room.name) ?? { indexes: [], checked: entry.index };
     const all = [...indexes.filter((other) => other !== index), index];
     this.#standing.set(room.name, { indexes: all, checked });
-    this.#withdraw(room.name, (other) => all.slice(0, -MOST_STANDING).includes(other));
+    this.#withdraw(room.name, (other) => all.slice(0, -MAX_STANDING).includes(other));
   }
 
   /**
@@ -66,7 +66,7 @@ export class Notifier {
     for (;;) {
       const after = this.#standing.get(room)?.checked ?? Infinity;
       const isDue = after + 1 < (rooms.info(room)?.nextIndex ?? 0);
-      const entries = isDue ? (await source.entries(room, { after, limit: MOST_ROOMS })).entries : [];
+      const entries = isDue ? (await source.entries(room, { after, limit: MAX_ROOMS })).entries : [];
       const [last, standing] = [entries.at(-1), this.#standing.get(room)];
       if (last === undefined || standing === undefined) {
         return;

@@ -3,10 +3,10 @@
  * about other people. A name never changes and belongs to one person.
  */
 
-import { lookOf, looksTagged, tagged } from '../lib/alike.ts';
-import type { Source } from '../lib/chat/source.ts';
+import { skeletonOf, looksTagged, tagged } from '../lib/alike.ts';
+import type { ChatSource } from '../lib/chat/source.ts';
 import { escapeName } from '../lib/escape.ts';
-import { keep, readKept } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/kept.ts';
 
 /** Shown for a person to whom the replicas have given somebody else's verified name. */
 const UNVERIFIED = '(unverified)';
@@ -24,17 +24,17 @@ export class People {
   /** The prefix under which verified names are stored, one item per key. */
   #prefix = '';
   readonly #asked = new Set<string>();
-  /** The keys of users with lookalike names, grouped by the result of `lookOf`. */
+  /** The keys of users with lookalike names, grouped by the result of `skeletonOf`. */
   readonly #alike = new Map<string, readonly string[]>();
   readonly #looks = new Map<string, Look>();
-  readonly #source: Pick<Source, 'nameOf' | 'keyOf'>;
+  readonly #source: Pick<ChatSource, 'nameOf' | 'keyOf'>;
   /**
    * Replaced whenever a name changes, to trigger reactive updates. Every row reads names, and
    * tracking one value is cheaper than tracking reactive maps.
    */
   #news = $state.raw({});
 
-  constructor(source: Pick<Source, 'nameOf' | 'keyOf'>) {
+  constructor(source: Pick<ChatSource, 'nameOf' | 'keyOf'>) {
     this.#source = source;
   }
 
@@ -42,7 +42,7 @@ export class People {
   recall(cluster: string): void {
     this.#prefix = `outvote.names.${cluster}.`;
     for (const place of Object.keys(localStorage).filter((one) => one.startsWith(this.#prefix))) {
-      this.verify(place.slice(this.#prefix.length), String(readKept(place)));
+      this.verify(place.slice(this.#prefix.length), String(readSetting(place)));
     }
   }
 
@@ -77,8 +77,8 @@ export class People {
     this.#set(key, name);
     this.#verified.set(name, key);
     // Another tab's binding is older, so it stays.
-    if (readKept(this.#prefix + key) === null) {
-      keep(this.#prefix + key, name);
+    if (readSetting(this.#prefix + key) === null) {
+      saveSetting(this.#prefix + key, name);
     }
   }
 
@@ -111,7 +111,7 @@ export class People {
   }
 
   #look(name: string): Look {
-    const look = this.#looks.get(name) ?? { escaped: escapeName(name), look: lookOf(name), isTagged: looksTagged(name) };
+    const look = this.#looks.get(name) ?? { escaped: escapeName(name), look: skeletonOf(name), isTagged: looksTagged(name) };
     this.#looks.set(name, look);
     return look;
   }
@@ -137,7 +137,7 @@ export class People {
 
   /** Returns the verified names that are this name or look like it. */
   verifiedLike(name: string): string[] {
-    return (this.#alike.get(lookOf(name)) ?? []).flatMap((key) => this.verifiedName(key) ?? []);
+    return (this.#alike.get(skeletonOf(name)) ?? []).flatMap((key) => this.verifiedName(key) ?? []);
   }
 
   /** All users whose names are known. */

@@ -1,7 +1,7 @@
 /** Fetches the machines' signed profiles, and keeps them so that an offline machine has a name. */
 
 import { toHex } from '../lib/bytes.ts';
-import { keep, readKept } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/kept.ts';
 import { type Profiles, withProfiles } from '../lib/profiles.ts';
 import type { Replicas } from '../lib/replicas.ts';
 import { keysOf } from '../lib/verify/attestation.ts';
@@ -20,7 +20,7 @@ export class KnownProfiles {
   constructor(replicas: Replicas, committee: Committee) {
     [this.#replicas, this.#committee] = [replicas, committee];
     this.#place = `outvote.profiles.${toHex(committee.cluster)}`;
-    this.all = (readKept(this.#place) as Profiles | null) ?? {};
+    this.all = (readSetting(this.#place) as Profiles | null) ?? {};
   }
 
   /** Asks one replica after the other until every member's profile is known. */
@@ -29,7 +29,7 @@ export class KnownProfiles {
     for (const origin of [...this.#replicas.origins]) {
       const response = await this.#replicas.getFrom(origin, '/api/v1/profiles').catch(() => null);
       this.all = await withProfiles(() => this.all, response, this.#committee);
-      keep(this.#place, this.all);
+      saveSetting(this.#place, this.all);
       if (response !== null && keysOf(this.#committee).every((key) => key in this.all)) {
         return;
       }

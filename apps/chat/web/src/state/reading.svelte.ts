@@ -1,15 +1,15 @@
 /** Tracks the user's read position in each room, as known to this browser. */
 
 import type { RoomInfo } from '../lib/chat/rooms.ts';
-import { keepSeen, readSeen, type Seen } from '../lib/seen.ts';
+import { saveReadPositions, loadReadPositions, type ReadPositions } from '../lib/seen.ts';
 
 export class Reading {
   readonly #cluster: string;
-  #seen = $state.raw<Seen>(new Map());
+  #seen = $state.raw<ReadPositions>(new Map());
 
   constructor(cluster: string) {
     this.#cluster = cluster;
-    this.#seen = readSeen(cluster, localStorage) ?? new Map();
+    this.#seen = loadReadPositions(cluster, localStorage) ?? new Map();
   }
 
   /**
@@ -18,12 +18,12 @@ export class Reading {
    */
   take(rooms: readonly RoomInfo[]): void {
     const begin = () =>
-      keepSeen(
+      saveReadPositions(
         this.#cluster,
         localStorage,
         rooms.map(({ name, nextIndex }) => [name, nextIndex]),
       );
-    this.#seen = readSeen(this.#cluster, localStorage) ?? begin();
+    this.#seen = loadReadPositions(this.#cluster, localStorage) ?? begin();
   }
 
   /** Returns the index after the last entry that the user has seen. */
@@ -52,7 +52,7 @@ export class Reading {
   /** Marks all entries below this index as read. */
   saw(room: string, nextIndex: number): void {
     if (this.newIn(room, nextIndex) > 0) {
-      this.#seen = keepSeen(this.#cluster, localStorage, [[room, nextIndex]]);
+      this.#seen = saveReadPositions(this.#cluster, localStorage, [[room, nextIndex]]);
     }
   }
 }

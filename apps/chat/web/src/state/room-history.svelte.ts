@@ -6,9 +6,9 @@
 
 import { type ChangeLog, changeLogOf, readSpan, targetOf } from '../lib/chat/change-log.ts';
 import type { Entry } from '../lib/chat/entries.ts';
-import { isClosedFor, type Source } from '../lib/chat/source.ts';
+import { isAccessDenied, type ChatSource } from '../lib/chat/source.ts';
 import { coalesced } from '../lib/tasks.ts';
-import type { Lines } from './lines.svelte.ts';
+import type { LoadedEntries } from './lines.svelte.ts';
 
 /** Entries loaded before and after the target of a jump, and per page while the user scrolls. */
 const [BEFORE, AFTER, PAGE] = [40, 60, 100];
@@ -17,12 +17,12 @@ const RETRY_MS = 2_000;
 export class RoomHistory {
   /** The scanned share of the skipped part, from 0 to 1; `null` unless a scan is running. */
   progress = $state<number | null>(null);
-  readonly #source: Source;
+  readonly #source: ChatSource;
   readonly #room: string;
-  readonly #lines: Lines;
+  readonly #lines: LoadedEntries;
   readonly #log: ChangeLog;
 
-  constructor(source: Source, room: string, lines: Lines) {
+  constructor(source: ChatSource, room: string, lines: LoadedEntries) {
     [this.#source, this.#room, this.#lines] = [source, room, lines];
     this.#log = changeLogOf(source, room);
   }
@@ -85,7 +85,7 @@ export class RoomHistory {
         this.#apply(changes);
         at = end;
       } catch (error) {
-        if (isClosedFor(error)) {
+        if (isAccessDenied(error)) {
           break;
         }
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));

@@ -2,14 +2,14 @@
 
 import type { EntryPage } from '../lib/chat/answers.ts';
 import type { Entry } from '../lib/chat/entries.ts';
-import { isClosedFor, isLostFor } from '../lib/chat/source.ts';
+import { isAccessDenied, isAccessLost } from '../lib/chat/source.ts';
 import type { Item } from '../lib/chat/timeline.ts';
 import type { Checked } from '../lib/receipts.ts';
 import { coalesced } from '../lib/tasks.ts';
-import { Lines } from './lines.svelte.ts';
+import { LoadedEntries } from './lines.svelte.ts';
 import type { RoomHistory } from './room-history.svelte.ts';
 import type { RoomServices } from './room-services.ts';
-import { Writing } from './writing.svelte.ts';
+import { ComposerState } from './writing.svelte.ts';
 
 /** The number of entries requested when a room is opened. */
 const PAGE = 100;
@@ -24,7 +24,7 @@ const FEW_ROWS = 50;
  * Loading a long history survives this many consecutive failures, with a growing pause between
  * attempts.
  */
-const [MOST_FAILURES, PAUSE_MS] = [5, 500];
+const [MAX_FAILURES, PAUSE_MS] = [5, 500];
 /** A room opens at its first unread entry only if fewer than this many entries follow it. */
 const FAR = 500;
 /**
@@ -32,13 +32,13 @@ const FAR = 500;
  * open for weeks. Beyond it, the older half is dropped. It also limits how many entries are fetched
  * to catch up.
  */
-export const MOST_KEPT = 2_000;
+export const MAX_KEPT = 2_000;
 
 const NO_RECEIPT: Checked = { kind: 'absent', isEarlier: false };
 
 export class Room {
   readonly name: string;
-  readonly lines = new Lines();
+  readonly lines = new LoadedEntries();
   /** The block up to which this room's new entries are known to be complete. */
   block = -1;
   /** Whether another page is being loaded at either end of the displayed messages. */
@@ -57,7 +57,7 @@ export class Room {
   firstNew = $state<number | null>(null);
   /** Exists once the user has jumped to a message that was not loaded. */
   history = $state.raw<RoomHistory | null>(null);
-  readonly writing: Writing;
+  readonly composer: ComposerState;
   readonly #services: RoomServices;
   #hasPage = false;
   /**
@@ -76,7 +76,7 @@ export class Room {
   constructor(name: string, services: RoomServices) {
     this.name = name;
     this.#services = services;
-    this.writing = new Writing(name);
+    this.composer = new ComposerState(name);
   }
 
   get items(): readonly Item[] {
@@ -105,11 +105,11 @@ export class Room {
   }
 
   /**
-   * True if a scrolled-up user has received `MOST_KEPT` new entries. Entries being read cannot be
+   * True if a scrolled-up user has received `MAX_KEPT` new entries. Entries being read cannot be
    * discarded, so further ones are not loaded yet.
    */
   get #isFull(): boolean {
-    return (this.#takenAside ?? 0) >= MOST_KEPT;
+    return (this.#takenAside ?? 0) >= MAX_KEPT;
   }
 
   /** Loads the newest page of entries, or all entries after the loaded ones. */
@@ -141,7 +141,7 @@ export class Room {
     const { source } = this.#services;
     if (this.#hasPage) {
       const page = await source.entries(this.name, { after: this.lines.newest, limit: MOST });
-      if (page.nextIndex - this.lines.newest <= MOST_KEPT || !this.isFollowed || this.hasLater || this.#reaching > 0) {
+      if (page.nextIndex - this.lines.newest <= MAX_KEPT || !this.isFollowed || this.hasLater || this.#reaching > 0) {
         return this.#take(page);
       }
     }
@@ -168,8 +168,8 @@ export class Room {
     lines.show();
     if (this.#takenAside !== null) {
       this.#takenAside += lines.newest - before;
-    } else if (this.#reaching === 0 && lines.window === null && this.items.length > MOST_KEPT) {
-      lines.trim(this.items.at(-MOST_KEPT / 2)?.index ?? 0);
+    } else if (this.#reaching === 0 && lines.window === null && this.items.length > MAX_KEPT) {
+      lines.trim(this.items.at(-MAX_KEPT / 2)?.index ?? 0);
       this.hasEarlier = true;
     }
     return lines.newest + 1 >= nextIndex;
@@ -202,8 +202,8 @@ export class Room {
 
   #failed(error: unknown): void {
     this.error = error instanceof Error ? error.message : String(error);
-    this.isClosed = isClosedFor(error);
-    this.isLost = this.isLoaded && isLostFor(error);
+    this.isClosed = isAccessDenied(error);
+    this.isLost = this.isLoaded && isAccessLost(error);
   }
 
   /** Loads the page before or after the displayed messages. Concurrent calls share one request. */
@@ -280,7 +280,7 @@ export class Room {
   /** Loads everything back to this entry, and returns whether that succeeded. */
   async reach(index: number): Promise<boolean> {
     this.#reaching += 1;
-    for (let failures = 0; this.lines.first > index && this.hasEarlier && failures < MOST_FAILURES;) {
+    for (let failures = 0; this.lines.first > index && this.hasEarlier && failures < MAX_FAILURES;) {
       await this.loadPage('earlier');
       failures = this.error === '' ? 0 : failures + 1;
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));

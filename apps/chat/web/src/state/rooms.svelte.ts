@@ -5,10 +5,10 @@ import type { EntryPage } from '../lib/chat/answers.ts';
 import { type Content, contentOfText, decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
-import type { Source } from '../lib/chat/source.ts';
+import type { ChatSource } from '../lib/chat/source.ts';
 import { Timeline } from '../lib/chat/timeline.ts';
 import { coalesced } from '../lib/tasks.ts';
-import { Looks } from './looks.svelte.ts';
+import { Appearances } from './looks.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
 import { Room } from './room.svelte.ts';
 import type { RoomServices } from './room-services.ts';
@@ -17,18 +17,18 @@ import type { RoomServices } from './room-services.ts';
  * The maximum number of rooms for which extra queries are sent, for example because the list lacks
  * the newest message or that message may have been edited.
  */
-const MOST_PREVIEWS = 30;
+const MAX_PREVIEWS = 30;
 /**
  * The maximum number of entries that are searched for changes to a room's newest message, or for
  * mentions.
  */
-const MOST_BEHIND = 100;
+const MAX_BEHIND = 100;
 
 /**
  * Of messages that arrive together, only the last this many trigger notifications, plus the latest
  * one that mentions the user.
  */
-const MOST_TOLD = 3;
+const MAX_TOLD = 3;
 
 const isSaid = (content: Content) => ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
 const saying = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
@@ -45,9 +45,9 @@ export class Rooms {
   /** True if the last attempt to load a current list failed. */
   isBehind = $state(false);
   readonly reading: Reading;
-  readonly looks: Looks;
+  readonly appearances: Appearances;
   readonly #services: RoomServices;
-  readonly #source: Source;
+  readonly #source: ChatSource;
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
   /**
@@ -65,7 +65,7 @@ export class Rooms {
     this.#services = services;
     this.#source = services.source;
     this.reading = reading;
-    this.looks = new Looks(services.source);
+    this.appearances = new Appearances(services.source);
     this.#me = me;
     this.#onNews = onNews;
   }
@@ -153,7 +153,7 @@ export class Rooms {
     const isUncounted = (room: RoomInfo) => room.unread === null && this.reading.newIn(room.name, room.nextIndex) > 0;
     const due = listed.filter((room) => isUncounted(room) && this.#counted.get(room.name)?.range !== rangeOf(room));
     await Promise.allSettled(
-      due.slice(0, MOST_PREVIEWS).map(async (room) => {
+      due.slice(0, MAX_PREVIEWS).map(async (room) => {
         const range = rangeOf(room);
         const { unread, mentions } = await this.#source.room(...this.#readMark(room));
         this.#counted.set(room.name, { unread, mentions, range });
@@ -172,7 +172,7 @@ export class Rooms {
       // On the first visit this marks everything as read, so that nothing needs to be counted.
       this.reading.take(listed);
       const whole = this.#source.version > 1 ? this.#count(listed).then((all) => this.#amend(all)) : this.#preview(listed);
-      await this.looks.follow(listed);
+      await this.appearances.follow(listed);
       this.#take(await whole);
       [this.block, this.isBehind] = [mark, false];
     } catch {
@@ -226,7 +226,7 @@ export class Rooms {
     return Promise.all(
       listed.map(async (room, at): Promise<RoomInfo> => {
         const { name, latest, nextIndex } = room;
-        if (latest === null || nextIndex <= latest.index + 1 || at >= MOST_PREVIEWS) {
+        if (latest === null || nextIndex <= latest.index + 1 || at >= MAX_PREVIEWS) {
           return room;
         }
         const known = this.#amended.get(name);
@@ -234,7 +234,7 @@ export class Rooms {
           return { ...room, latest: known.latest };
         }
         try {
-          const { entries } = await this.#source.entries(name, { after: latest.index - 1, limit: MOST_BEHIND });
+          const { entries } = await this.#source.entries(name, { after: latest.index - 1, limit: MAX_BEHIND });
           const timeline = new Timeline();
           entries.forEach((entry) => timeline.take(entry));
           const item = timeline.item(latest.index);
@@ -255,7 +255,7 @@ export class Rooms {
     return Promise.all(
       listed.map(async (room, at): Promise<RoomInfo> => {
         const known = this.info(room.name)?.latest ?? null;
-        if (room.nextIndex === 0 || at >= MOST_PREVIEWS || known?.index === room.nextIndex - 1) {
+        if (room.nextIndex === 0 || at >= MAX_PREVIEWS || known?.index === room.nextIndex - 1) {
           return { ...room, latest: known };
         }
         try {
@@ -281,10 +281,10 @@ export class Rooms {
     const current = this.unread(known) === 0 ? { ...known, unread: 0, mentions: 0 } : known;
     const now = news.reduce((room, entry) => this.#after(room, entry), current);
     this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
-    void this.looks.follow([now]);
+    void this.appearances.follow([now]);
     const said = news.filter((entry) => this.#isTold(entry));
     const naming = said.findLast(({ notify }) => notify.includes(this.#me));
-    said.filter((entry, at) => entry === naming || at >= said.length - MOST_TOLD).forEach((entry) => this.#tell(now, entry));
+    said.filter((entry, at) => entry === naming || at >= said.length - MAX_TOLD).forEach((entry) => this.#tell(now, entry));
   }
 
   /**
@@ -333,7 +333,7 @@ export class Rooms {
   }
 
   async #tellMention(room: RoomInfo, from: number): Promise<void> {
-    const range = { after: Math.max(from, room.nextIndex - MOST_BEHIND) - 1, before: room.nextIndex, limit: MOST_BEHIND };
+    const range = { after: Math.max(from, room.nextIndex - MAX_BEHIND) - 1, before: room.nextIndex, limit: MAX_BEHIND };
     const page = await this.#source.entries(room.name, range).catch(() => null);
     const naming = page?.entries.findLast((entry) => !entry.isHidden && entry.notify.includes(this.#me));
     if (naming !== undefined && naming.index !== room.latest?.index) {
@@ -361,7 +361,7 @@ export class Rooms {
   async learn(name: string): Promise<void> {
     try {
       const info = await this.#source.room(name, Math.max(this.info(name)?.floor ?? 0, this.reading.next(name)));
-      await this.looks.follow([info]);
+      await this.appearances.follow([info]);
       if (info.name === name) {
         // After rules version 1, a missing `latest` means that all messages were deleted.
         const latest = info.latest ?? (this.#source.version === 1 ? (this.info(name)?.latest ?? null) : null);

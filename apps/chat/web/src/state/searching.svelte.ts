@@ -5,7 +5,7 @@
 
 import { type Budget, type Found, isMatch, RoomSearch, searchable } from '../lib/chat/room-search.ts';
 import type { RoomInfo } from '../lib/chat/rooms.ts';
-import { isClosedFor, type Source } from '../lib/chat/source.ts';
+import { isAccessDenied, type ChatSource } from '../lib/chat/source.ts';
 import { coalesced } from '../lib/tasks.ts';
 import type { Rooms } from './rooms.svelte.ts';
 
@@ -23,7 +23,7 @@ export class Searching {
   /** Whether the user has asked to search all messages. */
   isExhaustive = $state(false);
   readonly #rooms: Rooms;
-  readonly #source: Source;
+  readonly #source: ChatSource;
   readonly #budget: Budget;
   readonly #tasks = new Map<string, Task>();
   /** Replaced whenever a task changes, so that the getters are reactive. */
@@ -32,7 +32,7 @@ export class Searching {
   #isStopped = false;
   #isOver = false;
 
-  constructor(rooms: Rooms, source: Source, cacheBytes = CACHE_BYTES) {
+  constructor(rooms: Rooms, source: ChatSource, cacheBytes = CACHE_BYTES) {
     [this.#rooms, this.#source, this.#budget] = [rooms, source, { bytes: cacheBytes }];
   }
 
@@ -157,7 +157,7 @@ export class Searching {
       await (isNewer ? search.readNewer(room.nextIndex) : search.readOlder(this.#limit(room, search.start)));
       task.failures = 0;
     } catch (error) {
-      task.isClosed = isClosedFor(error);
+      task.isClosed = isAccessDenied(error);
       // If not even the first page arrives, the user is told at once.
       task.failures = task.isClosed || search.from === search.end ? MAX_FAILURES : task.failures + 1;
       if (task.failures < MAX_FAILURES) {

@@ -5,14 +5,14 @@ import { isPart } from '../lib/chat/invitation.ts';
 import { encodeOperation, type Operation } from '../lib/chat/operations.ts';
 import { signedNonce } from '../lib/nonces.ts';
 import type { Replicas } from '../lib/replicas.ts';
-import type { OwnKey } from '../lib/keys.ts';
+import type { SigningKey } from '../lib/keys.ts';
 import { Outbox } from '../lib/outbox.ts';
 import { type SignedRequest, type Signer, signRequest } from '../lib/request.ts';
 import { type Outcome, type Report, submit } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import type { Cluster } from './cluster.svelte.ts';
-import { Letters, type Sealer } from './letters.ts';
-import { Sending, type SendingState } from './sending.svelte.ts';
+import { EncryptedSendQueue, type Encryptor } from './letters.ts';
+import { OutgoingRequest, type OutgoingState } from './sending.svelte.ts';
 
 /** The backoff delays between automatic retries of a request that has no outcome. */
 const AGAIN_MS = [3_000, 6_000, 12_000, 30_000, 60_000];
@@ -28,9 +28,9 @@ export class Sender {
    * The requests that are not committed yet, oldest first. Rejected posts stay until they are
    * dismissed.
    */
-  waiting = $state.raw<Sending[]>([]);
-  readonly #letters: Letters;
-  readonly #key: OwnKey;
+  waiting = $state.raw<OutgoingRequest[]>([]);
+  readonly #queue: EncryptedSendQueue;
+  readonly #key: SigningKey;
   readonly #committee: Committee;
   readonly #replicas: Replicas;
   readonly #cluster: Cluster;
@@ -46,16 +46,16 @@ export class Sender {
   #hasRest = false;
   /** Resolves once the session's next nonce is known. New requests wait for this. */
   #begun: Promise<void> = Promise.resolve();
-  readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown;
+  readonly #onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: OutgoingRequest) => unknown;
 
   constructor(
-    key: OwnKey,
+    key: SigningKey,
     committee: Committee,
     replicas: Replicas,
     cluster: Cluster,
-    onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: Sending) => unknown,
+    onAgreed: (outcome: Outcome & { kind: 'agreed' }, sending: OutgoingRequest) => unknown,
     clusterBefore: string | null = null,
-    sealer: Sealer | null = null,
+    encryptor: Encryptor | null = null,
   ) {
     this.#key = key;
     this.#committee = committee;
@@ -64,10 +64,10 @@ export class Sender {
     this.#outbox = new Outbox(`${toHex(committee.cluster)}/${toHex(key.publicKey)}`);
     this.#before = clusterBefore === null ? null : new Outbox(`${clusterBefore}/${toHex(key.publicKey)}`);
     this.#onAgreed = onAgreed;
-    this.#letters = new Letters(this.#outbox, sealer, {
+    this.#queue = new EncryptedSendQueue(this.#outbox, encryptor, {
       begun: () => this.#begun,
       waiting: () => this.waiting,
-      adopt: ({ id, payload }) => this.#show(new Sending(payload), id),
+      adopt: ({ id, payload }) => this.#show(new OutgoingRequest(payload), id),
       takeUp: (nonce) => this.#takeUp(nonce, nonce + 1),
       finish: (sending, state) => this.#finish(sending, state),
     });
@@ -81,7 +81,7 @@ export class Sender {
     this.#begun = this.#findStart();
     await this.#begun;
     await this.#takeUp(0, Infinity);
-    await this.#letters.resume();
+    await this.#queue.resume();
   }
 
   /**
@@ -124,7 +124,7 @@ export class Sender {
       // A concurrent call may have resumed this request meanwhile.
       const known = this.waiting.find((one) => one.letter === letter?.id);
       if (isLeft(nonce) && (known?.request ?? null) === null) {
-        const sending = known ?? this.#show(new Sending(letter?.payload ?? payload), letter?.id);
+        const sending = known ?? this.#show(new OutgoingRequest(letter?.payload ?? payload), letter?.id);
         [sending.nonce, sending.request] = [nonce, request];
         void this.#handIn(sending);
       }
@@ -135,7 +135,7 @@ export class Sender {
    * Adds a request to `waiting`. Another tab's letter is inserted in sending order, ahead of
    * letters that are not stored yet.
    */
-  #show(sending: Sending, letter: number | null = null): Sending {
+  #show(sending: OutgoingRequest, letter: number | null = null): OutgoingRequest {
     const at = this.waiting.findLastIndex((other) => letter === null || (other.letter ?? Infinity) < letter) + 1;
     sending.letter = letter;
     this.waiting = [...this.waiting.slice(0, at), sending, ...this.waiting.slice(at)];
@@ -166,10 +166,10 @@ export class Sender {
    * Signs and submits an operation until its outcome is proven. For a post, `after` is the index of
    * the room's newest displayed entry. If `author` is given, that key also signs the operation.
    */
-  send(operation: Operation, after: number | null = null, author: Signer | null = null): Sending {
+  send(operation: Operation, after: number | null = null, author: Signer | null = null): OutgoingRequest {
     const payload = encodeOperation(operation);
-    const sending = this.#show(new Sending(payload, after));
-    if (this.#letters.take(sending, payload)) {
+    const sending = this.#show(new OutgoingRequest(payload, after));
+    if (this.#queue.take(sending, payload)) {
       return sending;
     }
     const name = 'room' in operation ? operation.room : 'name' in operation ? operation.name : '';
@@ -193,7 +193,7 @@ export class Sender {
    * Resubmits a pending request at the user's demand. The bytes are the same, so it cannot execute
    * twice.
    */
-  again(sending: Sending): void {
+  again(sending: OutgoingRequest): void {
     if (sending.isOpen) {
       sending.state = { kind: 'sending' };
       void this.#handIn(sending);
@@ -205,7 +205,7 @@ export class Sender {
    * reset too, since there may be no further activity for a long time.
    */
   hurry(): void {
-    this.#letters.hurry();
+    this.#queue.hurry();
     this.waiting.forEach((sending) => (sending.attempts = 0));
     for (const sending of this.waiting.filter(({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null)) {
       this.#handInLater(sending, Math.max(0, sending.askedAtMs + SOON_MS - Date.now()));
@@ -216,23 +216,23 @@ export class Sender {
    * Removes a request from the display. A pending request is abandoned and its nonce is released,
    * unless later requests depend on it.
    */
-  dismiss(sending: Sending): void {
+  dismiss(sending: OutgoingRequest): void {
     const { nonce, request } = sending;
     // An unsigned request may have lost its nonce to another request, so leave the nonce alone.
     if (nonce === null || request === null) {
-      this.#letters.drop(sending);
+      this.#queue.drop(sending);
       this.#forget(sending);
     } else if (sending.isOpen) {
       sending.isHidden = true;
       const freed = this.#outbox.giveUp(nonce).catch(() => false);
-      void freed.then((isFree) => (isFree ? this.#forget(sending) : undefined)).then(() => this.#letters.goOn());
+      void freed.then((isFree) => (isFree ? this.#forget(sending) : undefined)).then(() => this.#queue.goOn());
     } else {
       this.#forget(sending);
       void this.#outbox.drop(nonce);
     }
   }
 
-  #forget(sending: Sending): void {
+  #forget(sending: OutgoingRequest): void {
     clearTimeout(sending.timer);
     this.waiting = this.waiting.filter((other) => other !== sending);
   }
@@ -241,18 +241,18 @@ export class Sender {
    * Returns true if a finished request stays visible. Failed posts stay until they are dismissed,
    * even across visits. Other failures are reported by their callers.
    */
-  #stays(sending: Sending, state: SendingState): boolean {
+  #stays(sending: OutgoingRequest, state: OutgoingState): boolean {
     return !['agreed', 'elsewhere'].includes(state.kind) && sending.room !== null && !sending.isHidden;
   }
 
-  #finish(sending: Sending, state: SendingState): void {
+  #finish(sending: OutgoingRequest, state: OutgoingState): void {
     sending.finish(state);
     if (!this.#stays(sending, state)) {
       this.#forget(sending);
     }
   }
 
-  async #reserve(sending: Sending, payload: Uint8Array): Promise<number> {
+  async #reserve(sending: OutgoingRequest, payload: Uint8Array): Promise<number> {
     await this.#begun;
     this.#checkNotCancelled(sending);
     const nonce = await this.#outbox.reserve(Date.now(), payload);
@@ -267,7 +267,7 @@ export class Sender {
    * No other tab can sign for a second key, so the nonce is taken only together with the finished
    * request. A tab that closes while it signs then leaves no gap for later requests to wait behind.
    */
-  async #signWithAuthor(sending: Sending, payload: Uint8Array, author: Signer): Promise<number> {
+  async #signWithAuthor(sending: OutgoingRequest, payload: Uint8Array, author: Signer): Promise<number> {
     await this.#begun;
     for (;;) {
       const nonce = await this.#outbox.peekNonce(Date.now());
@@ -284,13 +284,13 @@ export class Sender {
     }
   }
 
-  #checkNotCancelled(sending: Sending): void {
+  #checkNotCancelled(sending: OutgoingRequest): void {
     if (!this.waiting.includes(sending)) {
       throw new Error('it was cancelled');
     }
   }
 
-  async #sign(sending: Sending, nonce: number, payload: Uint8Array): Promise<void> {
+  async #sign(sending: OutgoingRequest, nonce: number, payload: Uint8Array): Promise<void> {
     try {
       sending.request = await this.#signed(nonce, payload);
     } catch (error) {
@@ -305,7 +305,7 @@ export class Sender {
     return signRequest(this.#key, this.#committee.clientDomain, BigInt(nonce), payload, author);
   }
 
-  async #handIn(sending: Sending): Promise<void> {
+  async #handIn(sending: OutgoingRequest): Promise<void> {
     const { request } = sending;
     if (request === null || sending.isAsking) {
       return;
@@ -318,9 +318,9 @@ export class Sender {
     for (const liar of liars) {
       this.#cluster.catchLiar(liar.replica, `it answered your request with an invalid proof: ${liar.why}`);
     }
-    if (outcome.kind === 'rejected' && (await this.#letters.takeBack(sending, outcome.code))) {
+    if (outcome.kind === 'rejected' && (await this.#queue.takeBack(sending, outcome.code))) {
       await (outcome.code === 'nonce-reused' ? this.#findNonce() : undefined);
-      this.#letters.goOn();
+      this.#queue.goOn();
     } else if (outcome.kind === 'agreed' || outcome.kind === 'rejected') {
       // If the outcome cannot be stored, the next visit just submits the request again.
       await this.#settle(request, outcome, this.#stays(sending, outcome)).catch(() => undefined);
@@ -332,7 +332,7 @@ export class Sender {
       }
       this.#finish(sending, outcome);
       void this.#takeRest().catch(() => undefined);
-      this.#letters.goOn();
+      this.#queue.goOn();
     } else if (this.waiting.includes(sending)) {
       sending.state = outcome;
       this.#handInLater(sending, AGAIN_MS[Math.min(sending.attempts, AGAIN_MS.length - 1)]);
@@ -341,13 +341,13 @@ export class Sender {
     }
   }
 
-  #submit(sending: Sending, request: SignedRequest): Promise<Report> {
+  #submit(sending: OutgoingRequest, request: SignedRequest): Promise<Report> {
     const handIn = (what: SignedRequest) => submit(this.#replicas, this.#committee, this.#key.publicKey, what);
     const instead = async (payload: Uint8Array) => handIn(await this.#signed(Number(request.nonce), payload));
-    return sending.letter === null ? handIn(request) : this.#letters.submit(request.payload, () => handIn(request), instead);
+    return sending.letter === null ? handIn(request) : this.#queue.submit(request.payload, () => handIn(request), instead);
   }
 
-  #handInLater(sending: Sending, waitMs: number | undefined): void {
+  #handInLater(sending: OutgoingRequest, waitMs: number | undefined): void {
     clearTimeout(sending.timer);
     sending.timer = setTimeout(() => void this.#handIn(sending), waitMs);
   }

@@ -7,7 +7,7 @@ import type { SignedRequest } from '../lib/request.ts';
 import type { Outcome } from '../lib/submit.ts';
 
 /** The state of an outgoing request. `elsewhere` means that another tab completed it. */
-export type SendingState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; why: string } | Outcome;
+export type OutgoingState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; why: string } | Outcome;
 
 /**
  * Returns the room and content if the operation posts a text or file message, and `null` otherwise.
@@ -18,7 +18,7 @@ function messageIn(payload: Uint8Array): { room: string; content: string } | nul
   return written !== null && ['text', 'file'].includes(decodeContent(content).kind) ? { room: written.room, content } : null;
 }
 
-export class Sending {
+export class OutgoingRequest {
   /** The room of the message, or `null` if the request is not a message. */
   readonly room: string | null;
   /** The message's content in hexadecimal. */
@@ -29,15 +29,15 @@ export class Sending {
    * from this visit.
    */
   readonly after: number | null;
-  state = $state.raw<SendingState>({ kind: 'sending' });
+  state = $state.raw<OutgoingState>({ kind: 'sending' });
   /**
    * True if the user cancelled the request. It is still submitted if later requests depend on its
    * nonce.
    */
   isHidden = $state(false);
   /** Resolves with the final state, such as committed, rejected or never sent. */
-  readonly end: Promise<SendingState>;
-  readonly #resolve: (state: SendingState) => void;
+  readonly end: Promise<OutgoingState>;
+  readonly #resolve: (state: OutgoingState) => void;
   /** The request's nonce, once one has been assigned. */
   nonce: number | null = null;
   request: SignedRequest | null = null;
@@ -64,7 +64,7 @@ export class Sending {
     this.content = message?.content ?? '';
     this.said = decodeContent(this.content);
     this.after = after;
-    let resolve: (state: SendingState) => void = () => undefined;
+    let resolve: (state: OutgoingState) => void = () => undefined;
     this.end = new Promise((known) => {
       resolve = known;
     });
@@ -85,7 +85,7 @@ export class Sending {
     return this.state.kind === 'sending' || this.state.kind === 'pending';
   }
 
-  finish(state: SendingState): void {
+  finish(state: OutgoingState): void {
     this.state = state;
     this.#resolve(state);
   }

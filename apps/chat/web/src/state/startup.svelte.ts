@@ -1,9 +1,9 @@
 /** The startup sequence, from fetching and checking the committee to opening the chat. */
 
-import { latestOf, placeIn, provenIn } from '../lib/borders.ts';
+import { latestCommitteeOf, placeIn, verifyCommitteeChain } from '../lib/borders.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { followHandover } from '../lib/handover.ts';
-import { home } from '../lib/home.ts';
+import { baseUrl } from '../lib/home.ts';
 import { type Json, type JsonObject, parseJson } from '../lib/json.ts';
 import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/pinned-committee.ts';
 import { field, type Origin, originsIn, otherLoopback, reachableFrom, Replicas } from '../lib/replicas.ts';
@@ -27,7 +27,7 @@ const pins = new Pins(localStorage);
 async function describedBefore(isWanted: () => boolean): Promise<Json> {
   await new Promise((resolve) => setTimeout(resolve, OTHERS_MS));
   const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
-  const others = new Replicas(isWanted() ? reachableFrom(home(), originsIn(before)).filter(({ url }) => url !== home()) : []);
+  const others = new Replicas(isWanted() ? reachableFrom(baseUrl(), originsIn(before)).filter(({ url }) => url !== baseUrl()) : []);
   return others.first(async (origin) => {
     if (field(await others.getFrom(origin, CLUSTER), 'committee') !== field(before, 'committee')) {
       throw new Error('it belongs to a different set of machines');
@@ -41,7 +41,7 @@ async function describedBefore(isWanted: () => boolean): Promise<Json> {
  * offline.
  */
 async function describe(): Promise<Json> {
-  const own: Origin = { id: 0, url: home() };
+  const own: Origin = { id: 0, url: baseUrl() };
   let isWanted = true;
   const asked = new Replicas([own]).getFrom(own, CLUSTER, START_MS);
   const description = await Promise.any([asked, describedBefore(() => isWanted)]).catch(() => asked);
@@ -54,13 +54,13 @@ async function describe(): Promise<Json> {
  * and a browser never goes back to an earlier committee.
  */
 async function latest(description: Json): Promise<[Json, Committee]> {
-  const shown = await provenIn(description);
+  const shown = await verifyCommitteeChain(description);
   const pinned = pins.getItem(COMMITTEE);
   if (pinned !== null && pinned !== field(description, 'committee')) {
     try {
       const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
-      const known = await provenIn(before);
-      if (field(before, 'committee') === pinned && areEqual(known.cluster, shown.cluster) && latestOf(shown, [known]) === known) {
+      const known = await verifyCommitteeChain(before);
+      if (field(before, 'committee') === pinned && areEqual(known.cluster, shown.cluster) && latestCommitteeOf(shown, [known]) === known) {
         const me = BigInt(placeIn(known, shown, Number(field(description, 'me'))));
         return [{ ...(before as JsonObject), me }, known];
       }
@@ -71,7 +71,7 @@ async function latest(description: Json): Promise<[Json, Committee]> {
   return [description, shown];
 }
 
-async function enter(description: Json, committee: Committee, isAnew: boolean): Promise<Phase> {
+async function enter(description: Json, committee: Committee, wasReset: boolean): Promise<Phase> {
   try {
     keepDescription(description, pins);
   } catch {
@@ -81,7 +81,7 @@ async function enter(description: Json, committee: Committee, isAnew: boolean): 
   if (localStorage.getItem(signingOut) !== null) {
     await (await import('../lib/devices/wipe.ts')).finishWipe(signingOut);
   }
-  return { kind: 'ready', chat: await Chat.open(description, committee, isAnew) };
+  return { kind: 'ready', chat: await Chat.open(description, committee, wasReset) };
 }
 
 export type Phase =
@@ -140,7 +140,7 @@ export class Startup {
 
   /** Pins the changed committee and opens the chat, after the user has chosen to trust it. */
   async acceptChange(cluster: Json): Promise<void> {
-    const committee = await provenIn(cluster);
+    const committee = await verifyCommitteeChain(cluster);
     trust(cluster, pins);
     this.phase = await enter(cluster, committee, false);
   }

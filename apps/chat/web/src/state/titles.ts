@@ -11,13 +11,13 @@ export function shownTitle({ people, rooms }: Chat, room: Pick<RoomInfo, 'name' 
   if (room.direct !== null) {
     return people.shown(room.direct.key, room.direct.name);
   }
-  const [title, plain] = [titleOf(room, rooms.looks.of(room.name)), titleOf(room)];
+  const [title, plain] = [titleOf(room, rooms.appearances.of(room.name)), titleOf(room)];
   // Titles are not unique, so outsiders also see the name, and later private rooms get a number.
   const isEarlier = (other: RoomInfo) =>
     other.createdUs < (room.createdUs ?? 0) &&
     other.role !== null &&
     other.direct === null &&
-    titleOf(other, rooms.looks.of(other.name)) === title;
+    titleOf(other, rooms.appearances.of(other.name)) === title;
   const earlier = room.access === 'invite-only' ? rooms.list.filter(isEarlier).length : 0;
   return earlier > 0 ? `${title} (${earlier + 1})` : room.role === null && title !== plain ? `${title} (${plain})` : title;
 }

@@ -1,6 +1,6 @@
 /** Resets the demo, or cancels an announced reset. */
 
-import { Refusal } from '../lib/replicas.ts';
+import { HttpError } from '../lib/replicas.ts';
 import type { Chat } from './chat.svelte.ts';
 import { rememberName } from './restart-name.ts';
 
@@ -19,7 +19,7 @@ async function postToAny({ replicas }: Chat, path: string, body: unknown): Promi
       return '';
     } catch (error) {
       why = error instanceof Error ? error.message : String(error);
-      if (error instanceof Refusal && error.status < 500) {
+      if (error instanceof HttpError && error.status < 500) {
         break;
       }
     }
@@ -37,4 +37,4 @@ export async function startOver(chat: Chat): Promise<string> {
 }
 
 /** Cancels an announced reset. */
-export const keepChat = (chat: Chat) => postToAny(chat, '/api/v1/keep-chat', {});
+export const cancelReset = (chat: Chat) => postToAny(chat, '/api/v1/keep-chat', {});

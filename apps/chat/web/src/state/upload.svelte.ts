@@ -3,8 +3,8 @@
  */
 
 import { fromHex, toHex } from '../lib/bytes.ts';
-import { asAddress, isPicture, PIECE_BYTES, type Ready } from '../lib/files.ts';
-import { sealFile } from '../lib/sealed/file.ts';
+import { toDataUrl, isPicture, CHUNK_BYTES, type Ready } from '../lib/files.ts';
+import { encryptFile } from '../lib/sealed/file.ts';
 import { random } from '../lib/sealed/hpke.ts';
 import { digest } from '../lib/verify/digest.ts';
 import type { Chat } from './chat.svelte.ts';
@@ -18,7 +18,7 @@ export class Upload {
   reply: number | null = null;
   ready = $state.raw<Ready | null>(null);
   sent = $state(0);
-  trouble = $state('');
+  errorText = $state('');
   /**
    * True while the upload waits for the user's confirmation, because the file may contain location
    * data.
@@ -34,14 +34,14 @@ export class Upload {
   constructor(chat: Chat, room: string, file: File) {
     this.name = file.name;
     this.done = this.#run(chat, room, file).catch((error: unknown) => {
-      this.trouble = error instanceof Error ? error.message : String(error);
+      this.errorText = error instanceof Error ? error.message : String(error);
       return null;
     });
   }
 
   /** True if the upload has failed or is waiting for the user's confirmation. */
   get isStuck(): boolean {
-    return this.isHeld || this.trouble !== '';
+    return this.isHeld || this.errorText !== '';
   }
 
   allow(): void {
@@ -63,15 +63,15 @@ export class Upload {
       this.isHeld = true;
       await new Promise<void>((resolve) => (this.#goOn = resolve));
     }
-    const key = (await chat.sealed.sealsFiles(room)) ? random(32) : null;
-    const stored = key === null ? plain.bytes : await sealFile(key, plain.bytes);
+    const key = (await chat.sealed.encryptsFiles(room)) ? random(32) : null;
+    const stored = key === null ? plain.bytes : await encryptFile(key, plain.bytes);
     const ready: Ready = key === null ? plain : { ...plain, file: toHex(digest(stored)), key: toHex(key) };
     if (isPicture(ready.media)) {
-      chat.attachments.keep(ready.file, asAddress(ready.bytes, ready.media));
+      chat.attachments.keep(ready.file, toDataUrl(ready.bytes, ready.media));
     }
     this.ready = ready;
-    for (let number = 0; number * PIECE_BYTES < stored.length && !this.isStopped; number += 1) {
-      const data = stored.slice(number * PIECE_BYTES, (number + 1) * PIECE_BYTES);
+    for (let number = 0; number * CHUNK_BYTES < stored.length && !this.isStopped; number += 1) {
+      const data = stored.slice(number * CHUNK_BYTES, (number + 1) * CHUNK_BYTES);
       const operation = {
         kind: 'put-piece',
         room,

@@ -3,7 +3,7 @@
  * browser's Back button returns to the previous one.
  */
 
-import type { LineAddress } from '../lib/chat/content.ts';
+import type { MessageAddress } from '../lib/chat/content.ts';
 
 export type Dialog =
   | { kind: 'search' | 'new-room' | 'profile' | 'machines' | 'notices' | 'add-device' | 'recovery' }
@@ -37,11 +37,11 @@ export class View {
   /**
    * The message whose votes the Stage should replay, when it is opened from that message's receipt.
    */
-  line = $state.raw<LineAddress | null>(null);
+  line = $state.raw<MessageAddress | null>(null);
   /** Whether the list of replicas under the status chip is open. */
   isAskingMachines = $state(false);
   /** The message to scroll to once its room is open, for example a search result. */
-  target = $state.raw<LineAddress | null>(null);
+  target = $state.raw<MessageAddress | null>(null);
   /** On a phone, whether the room list is shown instead of a room. */
   isAtList = $state(true);
   /**
@@ -54,7 +54,7 @@ export class View {
   /** True while a `history.back()` that the web app called itself is still pending. */
   #isClosing = false;
 
-  open(panel: Panel, scene: string | null = null, line: LineAddress | null = null): void {
+  open(panel: Panel, scene: string | null = null, line: MessageAddress | null = null): void {
     [this.panel, this.scene, this.line, this.isAskingMachines] = [panel, scene, line, false];
     // Add a history entry, so that Back closes the panel.
     history.pushState({ panel, isOpening: true } satisfies HistoryState, '');

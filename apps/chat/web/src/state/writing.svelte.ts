@@ -3,10 +3,10 @@
  * not discard the others.
  */
 
-import { type Edit, keepDraft, keepEdit, readDraft, readEdit, type Written } from '../lib/drafts.ts';
+import { type Edit, saveDraft, saveEdit, readDraft, readEdit, type Written } from '../lib/drafts.ts';
 import type { Upload } from './upload.svelte.ts';
 
-export class Writing {
+export class ComposerState {
   /** The files attached to the draft, followed by those that were sent but are still uploading. */
   attached = $state.raw<readonly Upload[]>([]);
   leaving = $state.raw<readonly Upload[]>([]);
@@ -134,7 +134,7 @@ export class Writing {
       .map((one) => one.text)
       .filter(Boolean)
       .join('\n');
-    keepDraft(this.#room, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, sessionStorage);
-    keepEdit(this.#room, this.#edit, sessionStorage);
+    saveDraft(this.#room, { text, reply: all.find((one) => one.reply !== null)?.reply ?? null }, sessionStorage);
+    saveEdit(this.#room, this.#edit, sessionStorage);
   }
 }

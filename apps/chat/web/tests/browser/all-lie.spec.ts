@@ -5,7 +5,7 @@ import { Writer } from '../../src/lib/borsh.ts';
 import { bytesOf, concat } from '../../src/lib/bytes.ts';
 import { readEntries } from '../../src/lib/chat/answers.ts';
 import { contentOfText } from '../../src/lib/chat/content.ts';
-import { readSeals } from '../../src/lib/sealed/answers.ts';
+import { readEncryptionStates } from '../../src/lib/sealed/answers.ts';
 import { newPair, random } from '../../src/lib/sealed/hpke.ts';
 import { unwrap, wrapForAll } from '../../src/lib/sealed/room-keys.ts';
 import { type Lie, LyingReplicas, QUERY, replaced } from '../support/all-lie.ts';
@@ -111,7 +111,7 @@ test('all replicas together cannot read a room: members make its keys and encryp
   await test.step('a room key that the replicas made is not used', async () => {
     let id = '';
     replicas.lie(async ({ kind }, response) => {
-      id = kind === QUERY.seals ? (readSeals(response)[0]?.id ?? id) : id;
+      id = kind === QUERY.seals ? (readEncryptionStates(response)[0]?.id ?? id) : id;
       // The response ends with the newest rotation's wrapped key, and that rotation's number.
       const end = response.length - 8;
       return kind === QUERY.rotations && response.readBigUInt64LE(end) === 3n

@@ -3,7 +3,7 @@
 import { expect, type Page } from '@playwright/test';
 import { Writer } from '../../src/lib/borsh.ts';
 import { toHex } from '../../src/lib/bytes.ts';
-import { encodeQuestion, type Question } from '../../src/lib/chat/questions.ts';
+import { encodeQuery, type Query } from '../../src/lib/chat/questions.ts';
 import { Chat, type Shown } from '../support/chat.ts';
 import { expectCaught, forbid, hex, test, withField } from '../support/lies.ts';
 import { createRoom, lines, openMachines, openPage, openRoom, post, settleIn, texts } from '../support/page.ts';
@@ -55,12 +55,12 @@ async function reloadUntilCaught(page: Page, why: string, expectTruth: () => Pro
 }
 
 /** The answer of a chat in which these entries stand, in hexadecimal. */
-function madeUp(question: Question, ...messages: Partial<Shown>[]): string {
+function madeUp(question: Query, ...messages: Partial<Shown>[]): string {
   const chat = new Chat();
   chat.rooms.set(room, { access: 'public', owner: '', members: new Set(['']), direct: false });
   const line = { index: 1, sequence: 1, room, author: `friend ${rooms}`, key: 'ab'.repeat(32), text: 'fake', receipt: '' };
   chat.messages.push(...messages.map((message) => ({ ...line, ...message })));
-  return toHex(answerBytes(new Questions(chat, 2, '', {}).answer(encodeQuestion(question))));
+  return toHex(answerBytes(new Questions(chat, 2, '', {}).answer(encodeQuery(question))));
 }
 
 const INVENTIONS: Record<string, Partial<Shown>> = {
@@ -72,7 +72,7 @@ const INVENTIONS: Record<string, Partial<Shown>> = {
 for (const [what, invention] of Object.entries(INVENTIONS)) {
   test(`${what} is never shown`, async ({ page, demo, proxies }) => {
     const question = { kind: 'entries', room, after: 0, limit: 100 } as const;
-    const real = await (await fetch(`${demo.url(0)}/api/v1/answers?question=${toHex(encodeQuestion(question))}`)).json();
+    const real = await (await fetch(`${demo.url(0)}/api/v1/answers?question=${toHex(encodeQuery(question))}`)).json();
     const answer = madeUp(question, invention);
     lie(proxies, ({ route, text }) => [route === 'entries' ? withField(text, 'answer', () => answer) : text]);
     await expect.poll(() => proxies.isHeard(0)).toBe(true);

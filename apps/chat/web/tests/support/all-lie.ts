@@ -32,7 +32,7 @@ export const QUERY = {
 } as const;
 
 const SIGNED = 9;
-const MOST_BYTES = 1 << 20;
+const MAX_BYTES = 1 << 20;
 
 /** A query without its signature. `bytes` starts with `kind`. */
 export type Query = { kind: number; bytes: Buffer };
@@ -40,7 +40,7 @@ export type Query = { kind: number; bytes: Buffer };
 export type Lie = (query: Query, response: Buffer) => Uint8Array | undefined | Promise<Uint8Array | undefined>;
 
 function unsigned(query: Uint8Array): Query {
-  const bytes = Buffer.from(query[0] === SIGNED ? new Reader(query.subarray(1 + 32 + 8)).blob(MOST_BYTES) : query);
+  const bytes = Buffer.from(query[0] === SIGNED ? new Reader(query.subarray(1 + 32 + 8)).blob(MAX_BYTES) : query);
   return { kind: bytes[0] ?? -1, bytes };
 }
 

@@ -6,7 +6,7 @@ import type { Page, Request } from '@playwright/test';
 import { Reader } from '../../src/lib/borsh.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { decodeWritten } from '../../src/lib/chat/operations.ts';
-import { type Pair, pairOf } from '../../src/lib/sealed/hpke.ts';
+import { type KeyPair, pairOf } from '../../src/lib/sealed/hpke.ts';
 import { committeeAt } from './client.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Demo } from './demo.ts';
@@ -81,7 +81,7 @@ export async function keyIds(page: Page): Promise<string[]> {
 }
 
 /** Returns this browser's encryption key with its secret. */
-export async function encryptionPair(page: Page): Promise<Pair> {
+export async function encryptionPair(page: Page): Promise<KeyPair> {
   const secret = await page.evaluate(async () => {
     const asked = <T>(request: IDBRequest<T>) => new Promise<T>((resolve) => (request.onsuccess = () => resolve(request.result)));
     const database = await asked(indexedDB.open('outvote'));

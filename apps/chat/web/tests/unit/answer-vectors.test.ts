@@ -6,7 +6,7 @@ import test from 'node:test';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import * as read from '../../src/lib/chat/answers.ts';
 import { contentOfText } from '../../src/lib/chat/content.ts';
-import { encodeQuestion } from '../../src/lib/chat/questions.ts';
+import { encodeQuery } from '../../src/lib/chat/questions.ts';
 import { field, type Json, parseJson } from '../../src/lib/json.ts';
 import { committeeIn } from '../../src/lib/pinned-committee.ts';
 import { checkAnswer, provenBlock, readAnswer } from '../../src/lib/verify/answer.ts';
@@ -93,7 +93,7 @@ test('people, rules and invitations are read', () => {
   assert.deepEqual(read.readDirectory(answer('directory')[0]), answer('directory')[1]['people'].map(named));
   const { identity } = answer('identity')[1];
   assert.deepEqual(read.readIdentity(answer('identity')[0]), named(identity));
-  assert.equal(toHex(encodeQuestion({ kind: 'identity', key: identity.key })), vector('identity')['question']);
+  assert.equal(toHex(encodeQuery({ kind: 'identity', key: identity.key })), vector('identity')['question']);
   const [rules, { version, time_us: timeUs }] = answer('rules');
   assert.deepEqual(read.readRules(rules), { version, timeUs });
   const [

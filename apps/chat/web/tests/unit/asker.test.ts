@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Asker, Refused } from '../../src/lib/asker.ts';
+import { QueryClient, RejectedError } from '../../src/lib/asker.ts';
 import { utf8 } from '../../src/lib/bytes.ts';
-import { MOST_ANSWER_BYTES, Replicas, Unreachable } from '../../src/lib/replicas.ts';
+import { MAX_ANSWER_BYTES, Replicas, UnreachableError } from '../../src/lib/replicas.ts';
 import { Statements } from '../../src/lib/statements.ts';
 import { makeCluster, write } from '../support/cluster.ts';
 import { signAnswer, signStatement, statementOf } from '../support/signed.ts';
@@ -32,7 +32,7 @@ function page(...answers: unknown[]) {
   const onLie = (replica: number, why: string) => void caught.push(`${replica}: ${why}`);
   const statements = new Statements(replicas, cluster.committee, onLie);
   void statements.survey();
-  return { asker: new Asker(replicas, cluster.committee, statements, onLie), statements, origins, asked, caught };
+  return { queryClient: new QueryClient(replicas, cluster.committee, statements, onLie), statements, origins, asked, caught };
 }
 
 const own = signAnswer(cluster, question, lie, 8, [0]);
@@ -52,49 +52,49 @@ const UNSIGNED = {
 // Faults: F-R20
 for (const [what, answer] of Object.entries(UNSIGNED)) {
   test(`an answer ${what} is not believed, and who sent it is named`, async () => {
-    const { asker, caught } = page(answer, honest);
-    assert.deepEqual(await asker.ask(question), truth.done);
+    const { queryClient, caught } = page(answer, honest);
+    assert.deepEqual(await queryClient.ask(question), truth.done);
     assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
   });
 }
 
 test('a member that signs another answer for the same block is convicted, whoever hands it on', async () => {
-  const { asker, caught } = page(signAnswer(cluster, question, lie, 7, [3]), honest);
-  await asker.ask(question);
+  const { queryClient, caught } = page(signAnswer(cluster, question, lie, 7, [3]), honest);
+  await queryClient.ask(question);
   assert.match(caught[1] ?? '', /^3: it signed a response that contradicts the verified one, for block 7$/);
 });
 
 test('an answer that was true once is not believed, also while the page opens', async () => {
-  const { asker, asked, caught } = page(signAnswer(cluster, question, lie, 6), honest);
-  assert.deepEqual(await asker.ask(question), truth.done);
+  const { queryClient, asked, caught } = page(signAnswer(cluster, question, lie, 6), honest);
+  assert.deepEqual(await queryClient.ask(question), truth.done);
   assert.deepEqual(asked, ['0 from 0', '0 from 7', '1 from 7']);
   assert.deepEqual(caught, ['0: it passed off an old response as a new one']);
 });
 
 test('a liar’s own signature for a later block makes no old answer new', async () => {
   const [old, late] = [signAnswer(cluster, question, lie, 6, [1]), signAnswer(cluster, question, lie, 99, [0])];
-  const { asker } = page({ ...old, signatures: [...old.signatures, ...late.signatures] }, honest);
-  assert.deepEqual(await asker.ask(question), truth.done);
-  assert.equal(asker.mark, 7);
+  const { queryClient } = page({ ...old, signatures: [...old.signatures, ...late.signatures] }, honest);
+  assert.deepEqual(await queryClient.ask(question), truth.done);
+  assert.equal(queryClient.mark, 7);
 });
 
 test('a refusal counts if it is signed, and the words of one that is not are not repeated', async () => {
   const refusal = { code: 'no-such-room', message: 'send money' };
   const unsigned = () => new Response(write({ error: refusal }), { status: 404 });
   await assert.rejects(
-    page(unsigned()).asker.ask(question),
-    (error) => error instanceof Unreachable && !/money/.test(error.message),
+    page(unsigned()).queryClient.ask(question),
+    (error) => error instanceof UnreachableError && !/money/.test(error.message),
   );
-  const { asker, caught } = page(unsigned(), signAnswer(cluster, question, { refused: refusal }, 7));
-  await assert.rejects(asker.ask(question), (error) => error instanceof Refused && error.code === 'no-such-room');
+  const { queryClient, caught } = page(unsigned(), signAnswer(cluster, question, { refused: refusal }, 7));
+  await assert.rejects(queryClient.ask(question), (error) => error instanceof RejectedError && error.code === 'no-such-room');
   assert.deepEqual(caught, []);
 });
 
 test('an absurd hint spoils only the questions to the replica that gave it', async () => {
-  const { asker, statements, origins, asked } = page(new Response('{}', { status: 503 }), honest);
+  const { queryClient, statements, origins, asked } = page(new Response('{}', { status: 503 }), honest);
   await statements.ready;
-  asker.hint(origins[0] ?? assert.fail(), 2 ** 50);
-  await asker.ask(question);
+  queryClient.hint(origins[0] ?? assert.fail(), 2 ** 50);
+  await queryClient.ask(question);
   assert.deepEqual(asked, [`0 from ${2 ** 50}`, '1 from 7']);
 });
 
@@ -104,11 +104,11 @@ test('an answer without end is read no further than any is long, and few signatu
     pull: (stream) => stream.enqueue(new Uint8Array(1 << 16).fill(32, 0, (sent += 1 << 16))),
   });
   const many = { ...own, signatures: Array.from({ length: 2_000 }, (_, sequence) => ({ ...first, sequence })) };
-  const { asker, statements } = page(new Response(endless), many, Array(100_000).fill(0), honest);
+  const { queryClient, statements } = page(new Response(endless), many, Array(100_000).fill(0), honest);
   await statements.ready;
   const verify = context.mock.method(crypto.subtle, 'verify');
-  assert.deepEqual(await asker.ask(question), truth.done);
-  assert.ok(sent < MOST_ANSWER_BYTES + (1 << 18), `${sent} bytes`);
+  assert.deepEqual(await queryClient.ask(question), truth.done);
+  assert.ok(sent < MAX_ANSWER_BYTES + (1 << 18), `${sent} bytes`);
   assert.ok(verify.mock.callCount() < 30, `${verify.mock.callCount()} signatures`);
 });
 
@@ -118,8 +118,8 @@ test('a member whose older program does not know a question is not convicted by 
     [signAnswer(cluster, question, unknown, 7, [3]), honest],
     [signAnswer(cluster, question, truth, 7, [3]), signAnswer(cluster, question, unknown, 7, [1, 2])],
   ]) {
-    const { asker, caught } = page(handedOn, proven);
-    await asker.ask(question).catch(() => undefined);
+    const { queryClient, caught } = page(handedOn, proven);
+    await queryClient.ask(question).catch(() => undefined);
     assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
   }
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { NO_PLACE } from '../../src/lib/borders.ts';
+import { NO_REPLICA_ID } from '../../src/lib/borders.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { toHex } from '../../src/lib/bytes.ts';
 import { field, parseJson } from '../../src/lib/json.ts';
@@ -99,7 +99,7 @@ test('a departure needs a former member’s signature for this address', async (
   const later = { ...committee, members: committee.members.with(3, newcomer), past: [ended] };
   const signed = [0, 1, 2, 3].map((id) => attest(cluster, id, profileOf(url(id))));
   const standing = async (id: number, of = later) =>
-    field(await shown({ me: NO_PLACE, standing: 'former' }, url(id), signed, of), 'standing');
+    field(await shown({ me: NO_REPLICA_ID, standing: 'former' }, url(id), signed, of), 'standing');
   assert.deepEqual(
     [await standing(3), await standing(0), await standing(3, { ...committee, past: [] })],
     ['former', 'member', 'member'],

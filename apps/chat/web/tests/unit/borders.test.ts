@@ -3,17 +3,17 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { latestOf, provenIn } from '../../src/lib/borders.ts';
+import { latestCommitteeOf, verifyCommitteeChain } from '../../src/lib/borders.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { checkPin, COMMITTEE } from '../../src/lib/pinned-committee.ts';
-import { followBorders, readBorder } from '../../src/lib/verify/border.ts';
+import { followEpochChanges, readEpochChangeProof } from '../../src/lib/verify/border.ts';
 import { CommitteeError } from '../../src/lib/verify/committee.ts';
 import { lineageOf } from '../../src/lib/verify/lineage.ts';
 
 type Vector = { about: string; first: string; proofs: string[]; holds: boolean; present?: string; digest?: string };
 const vectors: Vector[] = JSON.parse(readFileSync('../../../docs/border-vectors.json', 'utf8'));
 
-const follow = async ({ first, proofs }: Vector) => followBorders(bytesOf(first), proofs.map(bytesOf).map(readBorder));
+const follow = async ({ first, proofs }: Vector) => followEpochChanges(bytesOf(first), proofs.map(bytesOf).map(readEpochChangeProof));
 const described = ({ first, proofs, present = '' }: Vector) => ({ committee: present, first_committee: first, borders: proofs });
 
 function named(about: string): Vector {
@@ -43,7 +43,7 @@ test('each border vector has the verdict that it names', async () => {
 // H12
 test('a browser follows from any committee on the way, and never by a name alone', async () => {
   const description = described(named('one, three, four that outvote a liar, three'));
-  const proven = await provenIn(description);
+  const proven = await verifyCommitteeChain(description);
   for (const { bytes, clientDomain } of lineageOf(proven)) {
     const store = storeWith(bytes);
     assert.deepEqual(checkPin(description, store, proven), { kind: 'pinned', committee: proven, isNew: false });
@@ -51,8 +51,8 @@ test('a browser follows from any committee on the way, and never by a name alone
     assert.deepEqual(clientDomain, proven.clientDomain);
     assert.throws(() => checkPin(description, storeWith(bytes)), /sent no proof/);
   }
-  await assert.rejects(provenIn({ committee: description.committee }), CommitteeError);
-  await assert.rejects(provenIn({ ...description, borders: description.borders.slice(0, -1) }), /could not prove which machines/);
+  await assert.rejects(verifyCommitteeChain({ committee: description.committee }), CommitteeError);
+  await assert.rejects(verifyCommitteeChain({ ...description, borders: description.borders.slice(0, -1) }), /could not prove which machines/);
 });
 
 // H20
@@ -61,8 +61,8 @@ test('of two borders of one epoch neither is followed', async () => {
   const second = vectors.find(({ holds, first, digest }) => holds && first === replaced.first && digest !== replaced.digest);
   assert.ok(second !== undefined);
   const [first, one, other] = await Promise.all([follow({ ...replaced, proofs: [] }), follow(replaced), follow(second)]);
-  assert.equal(latestOf(first, [first, one, first]), one);
-  const latest = latestOf(first, [one, other]);
+  assert.equal(latestCommitteeOf(first, [first, one, first]), one);
+  const latest = latestCommitteeOf(first, [one, other]);
   assert.ok('fork' in latest && latest.fork.committee.epoch === 0n && latest.fork.signedBoth.length > first.f);
   assert.equal(checkPin(described(second), storeWith(one.bytes), other).kind, 'changed');
 });

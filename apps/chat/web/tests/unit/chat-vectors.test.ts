@@ -10,7 +10,7 @@ import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
-import { encodeQuestion, type Question, signedBody, signedQuestion } from '../../src/lib/chat/questions.ts';
+import { encodeQuery, type Query, signedBody, signedQuery } from '../../src/lib/chat/questions.ts';
 import { type Item, Timeline } from '../../src/lib/chat/timeline.ts';
 import { type Json, parseJson } from '../../src/lib/json.ts';
 import { field } from '../../src/lib/replicas.ts';
@@ -107,7 +107,7 @@ test('operations, contents and questions have the bytes that the chat reads', ()
     );
     assert.equal(toHex(encodeContent(content)), bytes);
   }
-  const questions: [string, Question][] = [
+  const questions: [string, Query][] = [
     ['MyRooms', { kind: 'my-rooms', seen: [[room, 4]], limit: 50 }],
     ['Entries', { kind: 'entries', room, before: 9, limit: 100 }],
     ['People', { kind: 'people', room, after: two, limit: 0 }],
@@ -116,7 +116,7 @@ test('operations, contents and questions have the bytes that the chat reads', ()
     ['Summary', { kind: 'summary', room, next: 4 }],
   ];
   assert.deepEqual(
-    questions.map(([name, question]) => [name, toHex(encodeQuestion(question))]),
+    questions.map(([name, question]) => [name, toHex(encodeQuery(question))]),
     bytesOf('questions').slice(1),
   );
 });
@@ -126,5 +126,5 @@ test('a question is signed as the replicas check it', () => {
   const bytes = (name: string) => fromHex(String(field(vector, name))) ?? new Uint8Array();
   const body = signedBody(bytes('reader'), BigInt(String(field(vector, 'asked'))), bytes('question'));
   assert.equal(toHex(signingBytes(bytes('client_domain'), Kind.Question, digest(body))), field(vector, 'signing_bytes'));
-  assert.equal(toHex(signedQuestion(body, bytes('signature'))), field(vector, 'bytes'));
+  assert.equal(toHex(signedQuery(body, bytes('signature'))), field(vector, 'bytes'));
 });

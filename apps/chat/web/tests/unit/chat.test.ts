@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { type Asker, Refused } from '../../src/lib/asker.ts';
+import { type QueryClient, RejectedError } from '../../src/lib/asker.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
 import { notShownYet } from '../../src/lib/chat/echoes.ts';
@@ -8,7 +8,7 @@ import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import { type Entry, isReceiptOf, provenEntry, readPosted } from '../../src/lib/chat/entries.ts';
 import { decodeWritten, encodeOperation } from '../../src/lib/chat/operations.ts';
 import { latestFirst, type RoomInfo } from '../../src/lib/chat/rooms.ts';
-import { Source } from '../../src/lib/chat/source.ts';
+import { ChatSource } from '../../src/lib/chat/source.ts';
 import type { VerifiedReceipt } from '../../src/lib/verify/receipt.ts';
 import { makeCluster } from '../support/cluster.ts';
 
@@ -87,7 +87,7 @@ function listing(page: (asked: number) => { rooms: string[]; next: string | null
   const asked = { count: 0 };
   const ask = (question: Uint8Array) => {
     if (question[0] === 8) {
-      return Promise.reject(new Refused({ code: 'bad-operation', message: '' }));
+      return Promise.reject(new RejectedError({ code: 'bad-operation', message: '' }));
     }
     const { rooms, next } = page((asked.count += 1));
     const room = (writer: Writer, name: string) => writer.string(name).u8(0).fixed(key, 32).string('ada').u64(1n).u64(0n).u64(1n);
@@ -99,7 +99,7 @@ function listing(page: (asked: number) => { rooms: string[]; next: string | null
         .bytes(),
     );
   };
-  return { source: new Source({ ask } as unknown as Asker, signer, key), asked };
+  return { source: new ChatSource({ ask } as unknown as QueryClient, signer, key), asked };
 }
 
 test('rooms that stand behind a thousand of others’ own are listed, and a list without end has one', async () => {
@@ -116,7 +116,7 @@ test('rooms that stand behind a thousand of others’ own are listed, and a list
 test('a replica that keeps back which rules hold gets no question by the first ones', async () => {
   const asked: number[] = [];
   const ask = (question: Uint8Array) => Promise.reject(new Error(`no answer ${asked.push(question[0] ?? -1)}`));
-  await assert.rejects(new Source({ ask } as unknown as Asker, signer, key).entries('lobby', { limit: 1 }));
+  await assert.rejects(new ChatSource({ ask } as unknown as QueryClient, signer, key).entries('lobby', { limit: 1 }));
   assert.deepEqual(asked, [8]);
 });
 

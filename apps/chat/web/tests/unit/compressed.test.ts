@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 
 const DIST = '../dist';
-const MOST_FIRST_LOAD_BYTES = 115_000;
+const MAX_FIRST_LOAD_BYTES = 115_000;
 
 test('each compressed file unpacks to the plain one beside it', () => {
   const files = readdirSync(DIST, { recursive: true, encoding: 'utf8' });
@@ -28,5 +28,5 @@ test('the first load is 115 KB at most', (context) => {
   const onWire = (path: string) => statSync(existsSync(`${path}.br`) ? `${path}.br` : path).size;
   const bytes = ['index.html', ...named].reduce((sum, name) => sum + onWire(`${DIST}/${name}`), 0);
   context.diagnostic(`first load: ${bytes} bytes`);
-  assert.ok(bytes <= MOST_FIRST_LOAD_BYTES, `${bytes} bytes: load what is seldom needed on demand`);
+  assert.ok(bytes <= MAX_FIRST_LOAD_BYTES, `${bytes} bytes: load what is seldom needed on demand`);
 });

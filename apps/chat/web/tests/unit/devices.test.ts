@@ -7,15 +7,15 @@ import { Reader, Writer } from '../../src/lib/borsh.ts';
 import { concat, toHex } from '../../src/lib/bytes.ts';
 import { contentOfText, decodeContent, type Text } from '../../src/lib/chat/content.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
-import { encodeQuestion, isVouched } from '../../src/lib/chat/questions.ts';
-import { speakerOf } from '../../src/lib/chat/titles.ts';
+import { encodeQuery, isVouched } from '../../src/lib/chat/questions.ts';
+import { senderNameOf } from '../../src/lib/chat/titles.ts';
 import { type PersonDevices, readDevices, readMyDevices, readOffer, readPersonDevices } from '../../src/lib/devices/answers.ts';
 import * as codes from '../../src/lib/devices/codes.ts';
 import { labelOf } from '../../src/lib/devices/labels.ts';
 import { carriedBy, deadlineWith, Link } from '../../src/lib/devices/link.ts';
 import { bytesOf, NO_KEY } from '../../src/lib/devices/list.ts';
-import { type Known, Lists, ListsBroken } from '../../src/lib/devices/lists.ts';
-import { asBefore, letInBy, nextList, overrideList, suspects, withoutUse } from '../../src/lib/devices/plans.ts';
+import { type DeviceRecord, DeviceChain, DeviceChainError } from '../../src/lib/devices/lists.ts';
+import { asBefore, addedBy, nextList, overrideList, suspects, withoutUse } from '../../src/lib/devices/plans.ts';
 import type { SignedOperation } from '../../src/lib/devices/signed.ts';
 import { DAY_US } from '../../src/lib/devices/votes.ts';
 import { pairOf } from '../../src/lib/sealed/hpke.ts';
@@ -45,20 +45,20 @@ const CODES = { OtherPerson: 'other-person', Older: 'older', Unsigned: 'unsigned
 const told = (hex: string): PersonDevices => readPersonDevices(new Reader(bytesOf(hex)));
 const exchange = (name: string) => vectors.exchanges.find((one) => one.name === name) ?? assert.fail(name);
 const chain = (name: string) => vectors.chains.find((one) => one.name === name) ?? assert.fail(name);
-const listsOf = (name: string) => new Lists(person).extend(told(chain(name).answers.at(-1) ?? ''), [cluster]);
-const labels = (keys: readonly Known[]) => keys.map(({ label }) => label.replace('Gerät ', '') || 'first').sort();
-const keyOf = (lists: Lists, number: number) =>
+const listsOf = (name: string) => new DeviceChain(person).extend(told(chain(name).answers.at(-1) ?? ''), [cluster]);
+const labels = (keys: readonly DeviceRecord[]) => keys.map(({ label }) => label.replace('Gerät ', '') || 'first').sort();
+const keyOf = (lists: DeviceChain, number: number) =>
   [...lists.ever.values()].find(({ label }) => label === `Gerät ${number}`) ?? assert.fail();
 
 test('K2, K6: the page believes the same lists and encryption keys as the terminal', async () => {
   assert.ok(vectors.chains.length > 40);
   for (const { name, answers, outcome, number, keys, code_uses } of vectors.chains) {
-    let [lists, code] = [new Lists(person), 'ok'];
+    let [lists, code] = [new DeviceChain(person), 'ok'];
     for (const answer of answers) {
       try {
         lists = await lists.extend(told(answer), [cluster]);
       } catch (error) {
-        code = error instanceof ListsBroken ? error.code : assert.fail(String(error));
+        code = error instanceof DeviceChainError ? error.code : assert.fail(String(error));
       }
     }
     assert.equal(code, CODES[outcome.replace(/\(.*/, '') as keyof typeof CODES] ?? 'ok', name);
@@ -76,7 +76,7 @@ test('a device is added with the bytes that replicas take, and their answers are
   const key = bytesOf(vectors.offer.key);
   const offer = readOffer(bytesOf(exchange('Offer').answer)) ?? assert.fail();
   const { device, ...proposal } = offer.answer ?? assert.fail();
-  const first = new Lists(person);
+  const first = new DeviceChain(person);
   const made = {
     SetEncryptionKey: encodeOperation({ kind: 'set-encryption-key', key: new Uint8Array(32).fill(5), version: 1 }),
     OfferDevice: encodeOperation({ kind: 'offer-device', key, untilUs: 2n ** 64n - 1n }),
@@ -85,9 +85,9 @@ test('a device is added with the bytes that replicas take, and their answers are
       kind: 'set-devices',
       ...nextList(first, first.keys, { devices: [{ key: device, ...proposal }] }),
     }),
-    Offer: encodeQuestion({ kind: 'offer', key }),
-    Devices: encodeQuestion({ kind: 'devices', people: [{ person, after: 0 }] }),
-    MyDevices: encodeQuestion({ kind: 'my-devices' }),
+    Offer: encodeQuery({ kind: 'offer', key }),
+    Devices: encodeQuery({ kind: 'devices', people: [{ person, after: 0 }] }),
+    MyDevices: encodeQuery({ kind: 'my-devices' }),
   };
   Object.entries(made).forEach(([name, bytes]) => assert.equal(toHex(bytes), exchange(name).bytes, name));
   const lists = await first.extend(readDevices(bytesOf(exchange('Devices').answer))[0] ?? assert.fail(), [cluster]);
@@ -128,7 +128,7 @@ test('the link handshake has the same values as in the command-line client', () 
 test('a recovery code recognises its owner, and nobody who copied its key', async () => {
   assert.ok(vectors.code_owners.length > 5);
   for (const { name, code, lists, outcome } of vectors.code_owners) {
-    const verified = await new Lists(told(lists).person).extend(told(lists), [cluster]);
+    const verified = await new DeviceChain(told(lists).person).extend(told(lists), [cluster]);
     assert.equal(await codes.ownerOf(codes.readRecoveryCode(code) ?? assert.fail(), verified), outcome, name);
   }
 });
@@ -164,8 +164,8 @@ test('a revoked device signs no list that the replicas made up', async () => {
 
 test('who removes a device or a used code is shown what came by it', async () => {
   // The first device let in 11 and 12 on day 100, and 11 made the code 13.
-  const begun = await new Lists(person).extend(told(chain('an older list again').answers[1] ?? ''), [cluster]);
-  assert.deepEqual(labels(letInBy(begun, person)), ['11', '12', '13']);
+  const begun = await new DeviceChain(person).extend(told(chain('an older list again').answers[1] ?? ''), [cluster]);
+  assert.deepEqual(labels(addedBy(begun, person)), ['11', '12', '13']);
   assert.deepEqual(labels(suspects(begun, person, keyOf(begun, 12).key, 106 * DAY_US)), ['11', '13']);
   assert.deepEqual(labels(suspects(begun, person, keyOf(begun, 12).key, 107 * DAY_US)), []);
   const regained = await listsOf('the code outvotes a thief');
@@ -211,17 +211,17 @@ test('K2, K6: a page that is loaded anew takes no other list, and nothing older,
 });
 
 test('a machine’s question counts only if it is the one that the event names', () => {
-  const question = encodeQuestion({ kind: 'entries', room: 'lobby', after: 3, before: 5, limit: 1 });
+  const question = encodeQuery({ kind: 'entries', room: 'lobby', after: 3, before: 5, limit: 1 });
   const vouched = (inner: Uint8Array, number = 30) =>
     Uint8Array.of(number, ...new Uint8Array(74), inner.length, 0, 0, 0, ...inner);
   assert.ok(isVouched(vouched(question), question));
   assert.ok(!isVouched(vouched(question, 9), question));
-  assert.ok(!isVouched(vouched(encodeQuestion({ kind: 'entries', room: 'attic', after: 3, before: 5, limit: 1 })), question));
+  assert.ok(!isVouched(vouched(encodeQuery({ kind: 'entries', room: 'attic', after: 3, before: 5, limit: 1 })), question));
 });
 
 test('an imported line shows its nick beside its author, if that could be a name', () => {
   const said = (nick: string) => decodeContent(toHex(concat(contentOfText('hi'), new Writer().u8(0).u8(1).string(nick).bytes())));
-  const speakers = ['ben', ' ', 'a\nb', 'x'.repeat(65)].map((nick) => speakerOf(said(nick) as Text, 'ada'));
+  const speakers = ['ben', ' ', 'a\nb', 'x'.repeat(65)].map((nick) => senderNameOf(said(nick) as Text, 'ada'));
   assert.deepEqual(speakers, ['ben (via ada)', 'ada', 'ada', 'ada']);
 });
 

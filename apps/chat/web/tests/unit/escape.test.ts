@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { lookOf, meant } from '../../src/lib/alike.ts';
+import { skeletonOf, splitNameAndTag } from '../../src/lib/alike.ts';
 import { escapeName } from '../../src/lib/escape.ts';
 import { People } from '../../src/state/people.svelte.ts';
 
@@ -60,7 +60,7 @@ test('the page and the terminal show joiners and accents alike', () => {
 test('the page and the terminal take the same names for alike', () => {
   const names = JSON.parse(readFileSync('../tests/alike-names.json', 'utf8')) as [string, string][];
   for (const [name, look] of names) {
-    assert.equal(lookOf(name), look, name);
+    assert.equal(skeletonOf(name), look, name);
   }
   const people = JSON.parse(readFileSync('../tests/tagged-names.json', 'utf8')) as [string, string, string][];
   const known = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
@@ -68,7 +68,7 @@ test('the page and the terminal take the same names for alike', () => {
   for (const [name, key, shown] of people) {
     assert.equal(known.shown(key), shown);
     // Whoever copies it means this person.
-    const { name: wanted, tag } = meant(`@${shown} `);
+    const { name: wanted, tag } = splitNameAndTag(`@${shown} `);
     assert.ok(wanted === name && key.startsWith(tag), shown);
   }
 });

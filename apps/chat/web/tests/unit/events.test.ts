@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Events, MOST_EVENTS } from '../../src/lib/events.ts';
-import { MOST_ANSWER_BYTES, Replicas } from '../../src/lib/replicas.ts';
+import { Events, MAX_EVENTS } from '../../src/lib/events.ts';
+import { MAX_ANSWER_BYTES, Replicas } from '../../src/lib/replicas.ts';
 
 /** A connection of which the test says what becomes of it. */
 class Source {
@@ -85,11 +85,11 @@ test('of a flood little is passed on, statements get through, and who goes on is
   const flood = (count: number) => Array.from({ length: count }, () => open().length > 0 && Source.all[0]?.heard('entries'));
   flood(1_000);
   Source.all[0]?.heard('statements');
-  assert.deepEqual([told.length, told.at(-1)], [MOST_EVENTS + 1, 'statements']);
+  assert.deepEqual([told.length, told.at(-1)], [MAX_EVENTS + 1, 'statements']);
   flood(20_000);
-  assert.deepEqual([told.slice(MOST_EVENTS + 1), open()], [['lost'], []]);
+  assert.deepEqual([told.slice(MAX_EVENTS + 1), open()], [['lost'], []]);
   await listen(2, told).listen();
-  Source.all[0]?.heard('entries', 'x'.repeat(MOST_ANSWER_BYTES + 1));
+  Source.all[0]?.heard('entries', 'x'.repeat(MAX_ANSWER_BYTES + 1));
   assert.deepEqual([told.at(-1), open()], ['lost', []]);
 });
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { asLetters, fileName, isTextMeant } from '../../src/lib/files.ts';
-import { hasCameraNotes, isMovingAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
+import { hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
 import { allowance } from '../../src/lib/pictures/redraw.ts';
 import { closeScale, fitted, moved, WHOLE } from '../../src/lib/pictures/zoom.ts';
 import { fromCamera, gif, HEIC, PLACE } from '../support/pictures.ts';
@@ -51,8 +51,8 @@ test('a file is known by its bytes', () => {
   const [avis, film] = [bytes('\0\0\0\x18ftypmsf1\0\0\0\0mif1avis'), bytes('\0\0\0\x14ftypqt  moov\xa9xyz+48.2')];
   const kinds = [HEIC, avis, bytes('II*\0'), film, bytes('%PDF')].map(mediaOf);
   assert.deepEqual(kinds, ['image/heic', 'image/avif', 'image/tiff', null, null]);
-  assert.deepEqual([avis, HEIC].map(isMovingAvif), [true, false]);
-  assert.deepEqual([film, avis, bytes('a text about Exif')].map(hasCameraNotes), [true, false, false]);
+  assert.deepEqual([avis, HEIC].map(isAnimatedAvif), [true, false]);
+  assert.deepEqual([film, avis, bytes('a text about Exif')].map(hasCameraMetadata), [true, false, false]);
 });
 
 test('a name keeps its ending whatever its length, and gets the one that fits', () => {

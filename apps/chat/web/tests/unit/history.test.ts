@@ -9,7 +9,7 @@ import { encodeContent, FIRST_NOTE } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { findDate } from '../../src/lib/chat/find-date.ts';
 import type { Range } from '../../src/lib/chat/questions.ts';
-import type { Source } from '../../src/lib/chat/source.ts';
+import type { ChatSource } from '../../src/lib/chat/source.ts';
 import type { MessageItem } from '../../src/lib/chat/timeline.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
@@ -59,7 +59,7 @@ function encryptedRoom(count: number, contentAt = (index: number) => text(`line 
     return { entries: after === undefined ? found.slice(-most) : found.slice(0, most), nextIndex: stored.length };
   };
   const entries = async (name: string, range: Range) => open(name, await storedEntries(name, range));
-  const source = { mark: 1, opener: { open }, storedEntries, entries } as unknown as Source;
+  const source = { mark: 1, opener: { open }, storedEntries, entries } as unknown as ChatSource;
   const room = new Room('r', { source } as RoomServices);
   const rooms = {
     get list() {
@@ -155,7 +155,7 @@ test('deleting an old message also deletes the edits that were not loaded', asyn
   const hidden: number[] = [];
   await new Promise<void>((resolve) => {
     const send = ({ index }: { index: number }) => ({ end: hidden.push(index) === 2 && resolve() });
-    void remove({ source, sender: { send }, sealed: { isSealed: () => true } } as unknown as Chat, room, message(10));
+    void remove({ source, sender: { send }, sealed: { isRoomEncrypted: () => true } } as unknown as Chat, room, message(10));
     room.closeWindow();
   });
   assert.deepEqual(hidden, [10, 2_000]);

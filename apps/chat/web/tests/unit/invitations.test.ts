@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import type { Asker } from '../../src/lib/asker.ts';
+import type { QueryClient } from '../../src/lib/asker.ts';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import {
   claimsOf,
@@ -17,8 +17,8 @@ import {
   writeInvitation,
 } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
-import { encodeQuestion } from '../../src/lib/chat/questions.ts';
-import { Source } from '../../src/lib/chat/source.ts';
+import { encodeQuery } from '../../src/lib/chat/questions.ts';
+import { ChatSource } from '../../src/lib/chat/source.ts';
 import { signRequest } from '../../src/lib/request.ts';
 
 type Vectors = {
@@ -78,7 +78,7 @@ test('who looks for people tells nobody a link that was pasted', async () => {
     // Under the third rules nobody is found.
     return Promise.resolve(bytes(question[0] === 8 ? `860300${'00'.repeat(8)}` : '8a0000000000'));
   };
-  const source = new Source({ ask } as unknown as Asker, ticket, cluster);
+  const source = new ChatSource({ ask } as unknown as QueryClient, ticket, cluster);
   await source.learnVersion();
   for (const wanted of [`http://localhost/#${vectors.link.text}`, 'ola']) {
     await source.directory(wanted, 10);
@@ -137,7 +137,7 @@ test('operations and the question have the bytes that the chat reads', () => {
     made.map(toHex),
     vectors.operations.map((one) => one.bytes),
   );
-  assert.equal(toHex(encodeQuestion({ kind: 'tickets', room: 'attic' })), vectors.question);
+  assert.equal(toHex(encodeQuery({ kind: 'tickets', room: 'attic' })), vectors.question);
 });
 
 test('the ticket signs for the session of who comes', async () => {

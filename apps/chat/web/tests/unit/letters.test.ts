@@ -9,7 +9,7 @@ import { Outbox } from '../../src/lib/outbox.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
 import type { Cluster } from '../../src/state/cluster.svelte.ts';
-import type { Sealer } from '../../src/state/letters.ts';
+import type { Encryptor } from '../../src/state/letters.ts';
 import { Sender } from '../../src/state/sender.svelte.ts';
 import { makeCluster, makeReceipt } from '../support/cluster.ts';
 import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
@@ -29,13 +29,13 @@ function answerTo(request: string): string {
   return body[32] === 1 ? `{"outcome":"rejected","receipt":${receipt}}` : '{"outcome":"pending"}';
 }
 
-async function tabs(seed: number, seal: Sealer['seal']) {
+async function tabs(seed: number, seal: Encryptor['seal']) {
   const key = { ...keyOf(seed), isNew: true };
   const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (_, { body }) =>
     Promise.resolve(new Response(answerTo((JSON.parse(String(body)) as { request: string }).request))),
   );
-  const sealer = { mayBeSealed: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(true), seal };
-  const tab = new Sender(key, cluster.committee, replicas, {} as Cluster, () => undefined, null, sealer);
+  const encryptor = { mayBeEncrypted: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(true), seal };
+  const tab = new Sender(key, cluster.committee, replicas, {} as Cluster, () => undefined, null, encryptor);
   await tab.resume();
   return { tab, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
 }
@@ -65,7 +65,7 @@ test('a closed tab’s letter that comes back is sealed anew by a tab that never
     return Promise.resolve({ content, isFresh: () => true });
   });
   const payload = encodeOperation(LETTER);
-  const id = await other.addLetter(LETTER.room, payload, false, 0);
+  const id = await other.enqueue(LETTER.room, payload, false, 0);
   await other.claim({ id, room: LETTER.room, payload }, payload, 0);
   tab.send({ ...LETTER, room: 'hut' });
   await until(() => sealed.length === 2);

@@ -46,9 +46,9 @@ function links() {
     me: '02'.repeat(32),
     sealed: {
       room: plain,
-      isSealed: no,
-      mayBeSealed: no,
-      mustBeSealed: no,
+      isRoomEncrypted: no,
+      mayBeEncrypted: no,
+      mustBeEncrypted: no,
       sealing: { trying: (work: () => unknown) => work() },
     },
     source: { invitations: () => Promise.resolve([]) },

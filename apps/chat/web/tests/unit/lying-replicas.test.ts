@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
-import type { Asker } from '../../src/lib/asker.ts';
+import type { QueryClient } from '../../src/lib/asker.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
-import { Source } from '../../src/lib/chat/source.ts';
+import { ChatSource } from '../../src/lib/chat/source.ts';
 import { carry } from '../../src/lib/handover.ts';
-import type { Seal } from '../../src/lib/sealed/answers.ts';
+import type { EncryptionState } from '../../src/lib/sealed/answers.ts';
 import { directRoom, NO_ID, rosterDigest, rotationBytes, rotationId } from '../../src/lib/sealed/digests.ts';
 import { Keyring } from '../../src/lib/sealed/keyring.ts';
 import { seal } from '../../src/lib/sealed/message.ts';
@@ -19,8 +19,8 @@ import type { Chat } from '../../src/state/chat.svelte.ts';
 import { freshness } from '../../src/state/letters.ts';
 import { People } from '../../src/state/people.svelte.ts';
 import { findInvitee } from '../../src/state/sealed/inviting.ts';
-import type { SealedRoom } from '../../src/state/sealed/room.svelte.ts';
-import { Sealed } from '../../src/state/sealed/sealed.svelte.ts';
+import type { EncryptedRoom } from '../../src/state/sealed/room.svelte.ts';
+import { EncryptedRooms } from '../../src/state/sealed/sealed.svelte.ts';
 
 // Outside of a page nothing follows these values, and the storage is in memory.
 const plain = (value: unknown) => value;
@@ -42,14 +42,14 @@ const signer = {
 const [alice, bob, mallory] = ['01'.repeat(32), toHex(signer.publicKey), '03'.repeat(32)];
 
 /** Alice's page. Replicas call every room public, and none sealed. */
-function visit(more = {}): Sealed {
+function visit(more = {}): EncryptedRooms {
   const none = () => Promise.resolve(new Writer().u8(153).u32(0).bytes());
   const chat = {
     ...{ me: alice, device: alice, name: null, committee: { cluster: new Uint8Array(32), demo: true } },
     ...{ source: { version: 5, ask: none, askFresh: none }, rooms: { info: () => ({ access: 'public' }) } },
     people: new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) }),
   };
-  const sealed = new Sealed(Object.assign(chat, more) as unknown as Chat);
+  const sealed = new EncryptedRooms(Object.assign(chat, more) as unknown as Chat);
   return Object.assign(chat, { sealed }).sealed;
 }
 
@@ -61,7 +61,7 @@ test('K3: a room is Bob’s direct room only if his key makes its name', async (
 
 test('replicas cannot make a direct room or the room of a link with a title a plain one', async () => {
   const sealed = visit();
-  assert.deepEqual([sealed.mustBeSealed(directRoom(alice, bob)), sealed.mustBeSealed('lobby')], [true, false]);
+  assert.deepEqual([sealed.mustBeEncrypted(directRoom(alice, bob)), sealed.mustBeEncrypted('lobby')], [true, false]);
   const redeem = (title: string, maker = bob) => sealed.redeeming(signer, 'plans', { inviter: bob, title, maker });
   await assert.rejects(redeem('Plans'), /private room for this invitation could not be loaded/);
   await assert.rejects(redeem('Plans', ''), /private room for this invitation could not be loaded/);
@@ -74,7 +74,7 @@ test('replicas cannot make a direct room or the room of a link with a title a pl
 test('rules that seal hold at the next visit, whatever replicas say then', async () => {
   const learnt = async (version: number, chat: number) => {
     const ask = () => Promise.resolve(new Writer().u8(134).u16(version).u64(0n).bytes());
-    const source = new Source({ ask } as unknown as Asker, signer, new Uint8Array(32).fill(chat));
+    const source = new ChatSource({ ask } as unknown as QueryClient, signer, new Uint8Array(32).fill(chat));
     await source.learnVersion();
     return source.version;
   };
@@ -105,9 +105,9 @@ test('K4: a page that was just loaded writes under no key that a struck-off devi
   const second = { number: 2, at: () => new Set([bob]) };
   const lists = { known: known.get.bind(known), of: (person: string) => Promise.resolve(known.set(person, second).get(person)) };
   const { sealing } = visit({ lists });
-  const told = { id, number: 1, isOutdated: false, untilUs: Infinity } as Seal;
+  const told = { id, number: 1, isOutdated: false, untilUs: Infinity } as EncryptionState;
   const checked = { seats: [{ person: bob, list: 1, keys: [bob, phone] }] };
-  const room = { checked, number: 1, look: () => told, checkOrigin: () => undefined } as unknown as SealedRoom;
+  const room = { checked, number: 1, look: () => told, checkOrigin: () => undefined } as unknown as EncryptedRoom;
   assert.ok(sealing.isOutdated(room, (await sealing.look(room)) ?? assert.fail()));
 });
 
@@ -140,7 +140,7 @@ function foundedBy(founder: Uint8Array, room: string) {
   const answer = new Writer().u8(155).u32(1).u32(0).u32(0).u32(1);
   answer.fixed(bytesOf(person), 32).string(seat.name).u64(1n).u32(0).u32(1).fixed(bytesOf(person), 32).u32(0);
   answer.fixed(bytesOf(person + person + commitment), 96).fixed(ed25519.sign(rotationBytes(id, commitment), founder), 64);
-  return { rotations: answer.u64(0n).u64(0n).u8(0).bytes(), seal: { room, id, number: 1, firstKey: 1, shares: 0 } as Seal };
+  return { rotations: answer.u64(0n).u64(0n).u8(0).bytes(), seal: { room, id, number: 1, firstKey: 1, shares: 0 } as EncryptionState };
 }
 
 test('K3, K13: after a move to a new cluster a room keeps its founder, and names are free again', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { blocks, isPlain, mentionsIn } from '../../src/lib/chat/markup.ts';
-import { begunName } from '../../src/lib/chat/mentions.ts';
+import { partialMention } from '../../src/lib/chat/mentions.ts';
 import { zip } from '../../src/lib/zip.ts';
 
 const names = new Set(['Mira', 'Mira Two', '<b>']);
@@ -44,7 +44,7 @@ test('a name is meant in lower case, and where a language writes no blanks', () 
     '',
   ]);
   assert.deepEqual(['@Ben', '@ben', '@BEN', '@小明你好', '@राम ', '@रामू'].map(named), ['Ben', 'ben', '', '小明', 'राम', '']);
-  assert.deepEqual(['请@ol', '(@', 'mail@ol', 'x.org/@ol', '@ol '].map(begunName), ['ol', '', undefined, undefined, undefined]);
+  assert.deepEqual(['请@ol', '(@', 'mail@ol', 'x.org/@ol', '@ol '].map(partialMention), ['ol', '', undefined, undefined, undefined]);
 });
 
 test('a text that is taken for plain is one piece', () => {

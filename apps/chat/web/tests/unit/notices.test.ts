@@ -8,7 +8,7 @@ const plain = (value: unknown) => value;
 Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), Notification: { permission: 'default' } });
 await import('../../src/lib/storage.ts');
 const { blocked } = await import('../../src/state/blocked.svelte.ts');
-const { Notices } = await import('../../src/state/notices.svelte.ts');
+const { NotificationSettings } = await import('../../src/state/notices.svelte.ts');
 
 const room = (members: number, name = 'attic') => ({ name, direct: null, members, role: 'member' }) as const;
 const direct = { ...room(2, 'letters'), direct: { key: 'sam', name: 'Sam' } };
@@ -18,7 +18,7 @@ const [plainLine, mention] = [
 ];
 
 test('direct messages and rooms of up to 20 people notify always, others on mentions', () => {
-  const notices = new Notices();
+  const notices = new NotificationSettings();
   const rooms = [direct, room(20), room(21), { ...room(3), role: null }, room(5, 'constructor')];
   assert.deepEqual(
     rooms.map((one) => notices.isWanted(one, plainLine, 'me')),
@@ -28,7 +28,7 @@ test('direct messages and rooms of up to 20 people notify always, others on ment
 });
 
 test('who is blocked notifies of nothing', () => {
-  const notices = new Notices();
+  const notices = new NotificationSettings();
   blocked.set('sam', true);
   assert.deepEqual([notices.isWanted(room(3), mention, 'me'), notices.level(direct)], [false, 'never']);
   blocked.set('sam', false);
@@ -36,10 +36,10 @@ test('who is blocked notifies of nothing', () => {
 });
 
 test('a wish for a room, and a "No", hold at the next visit', async () => {
-  const notices = new Notices();
+  const notices = new NotificationSettings();
   assert.equal(notices.isUndecided, true);
   notices.decline();
   await notices.set('quiet', 'never');
-  const next = new Notices();
+  const next = new NotificationSettings();
   assert.deepEqual([next.isUndecided, next.isWanted(room(3, 'quiet'), mention, 'me')], [false, false]);
 });

@@ -8,7 +8,7 @@ import { toHex } from '../../src/lib/bytes.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
 import { readPersonDevices } from '../../src/lib/devices/answers.ts';
 import { bytesOf } from '../../src/lib/devices/list.ts';
-import { Lists } from '../../src/lib/devices/lists.ts';
+import { DeviceChain } from '../../src/lib/devices/lists.ts';
 import { linesOf, type Note, notesIn } from '../../src/lib/devices/notes.ts';
 import { DAY_US } from '../../src/lib/devices/votes.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
@@ -29,7 +29,7 @@ const { chains, cluster, person } = read('devices') as {
 const told = (name: string) => readPersonDevices(new Reader(bytesOf(chains.find((one) => one.name === name)?.answers[0] ?? '')));
 /** On day 100 the first device lists two more and a code, on day 110 it strikes the code off. */
 const story = told('a lost paper that two older devices ended');
-const upTo = (number: number) => new Lists(person).extend({ ...story, number, lists: story.lists.slice(0, number) }, [cluster]);
+const upTo = (number: number) => new DeviceChain(person).extend({ ...story, number, lists: story.lists.slice(0, number) }, [cluster]);
 
 test('a device is asked about after 90 days without use, and again 90 days after it was kept', async () => {
   const source = { nowUs: 189 * DAY_US };
@@ -37,9 +37,9 @@ test('a device is asked about after 90 days without use, and again 90 days after
   devices.lists = await upTo(3);
   const [phone = '', tablet = ''] = devices.others.map(({ key }) => key);
   devices.mine = { person, name: 'ada', standing: 'device', number: 3, usedUs: new Map([[tablet, 150 * DAY_US]]), ballots: [] };
-  const sleeperOn = (day: number) => ((source.nowUs = day * DAY_US), devices.sleeper?.key);
+  const sleeperOn = (day: number) => ((source.nowUs = day * DAY_US), devices.inactiveDevice?.key);
   assert.deepEqual([sleeperOn(189), sleeperOn(190)], [undefined, phone]);
-  devices.keepSleeper(phone);
+  devices.keepInactiveDevice(phone);
   assert.deepEqual([sleeperOn(239), sleeperOn(240), sleeperOn(280)], [undefined, tablet, phone]);
 });
 

@@ -7,18 +7,18 @@ import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { readTitles } from '../../src/lib/chat/answers.ts';
 import { decodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
-import { heirsOf, recipientsOf } from '../../src/lib/chat/moderation.ts';
+import { ownerCandidates, recipientsOf } from '../../src/lib/chat/moderation.ts';
 import { HOUR_US, NO_END_US } from '../../src/lib/chat/restrictions.ts';
-import { noteOf } from '../../src/lib/chat/notes.ts';
+import { systemMessageOf } from '../../src/lib/chat/notes.ts';
 import { encodeOperation, type Role } from '../../src/lib/chat/operations.ts';
-import { encodeQuestion } from '../../src/lib/chat/questions.ts';
-import type { Look } from '../../src/lib/chat/rooms.ts';
-import { signOf } from '../../src/lib/chat/titles.ts';
+import { encodeQuery } from '../../src/lib/chat/questions.ts';
+import type { Appearance } from '../../src/lib/chat/rooms.ts';
+import { iconTextOf } from '../../src/lib/chat/titles.ts';
 import { isLocal } from '../../src/lib/home.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { namesOf, ownMachine } from '../../src/lib/machine-names.ts';
 import { Swipe } from '../../src/lib/swipe.ts';
-import { Looks } from '../../src/state/looks.svelte.ts';
+import { Appearances } from '../../src/state/looks.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -32,20 +32,20 @@ test('a report reaches neither the one it is about nor its sender', () => {
 test('only the last owner needs an heir, and moderators stand first', () => {
   const person = (key: string, role: Role, bannedUntilUs = 0) => ({ key, name: key, role, mutedUntilUs: 0, bannedUntilUs });
   const people = [person('kim', 'member'), person('mira', 'owner'), person('tove', 'moderator'), person('ben', 'member', 9)];
-  const heirs = (...given: Parameters<typeof heirsOf>) => heirsOf(...given).map(({ key }) => key);
-  assert.deepEqual(heirs(people, 'mira'), ['tove', 'kim']);
+  const candidates = (...given: Parameters<typeof ownerCandidates>) => ownerCandidates(...given).map(({ key }) => key);
+  assert.deepEqual(candidates(people, 'mira'), ['tove', 'kim']);
   assert.deepEqual(
-    heirs(people, 'mira', ({ key }) => key === 'tove'),
+    candidates(people, 'mira', ({ key }) => key === 'tove'),
     ['kim', 'tove'],
   );
-  assert.deepEqual(heirs(people, 'tove'), []);
-  assert.deepEqual(heirs([...people, person('jonas', 'owner')], 'mira'), []);
+  assert.deepEqual(candidates(people, 'tove'), []);
+  assert.deepEqual(candidates([...people, person('jonas', 'owner')], 'mira'), []);
 });
 
 test('a room says who stopped whom, and until when if that has an end', () => {
   const timeUs = new Date(2026, 0, 5, 10).getTime() * 1_000;
   const note = (untilUs: number) =>
-    noteOf({ kind: 'change', change: 4, index: 0, author: 'Mira', key: '', name: 'Sam', person: '', timeUs, untilUs });
+    systemMessageOf({ kind: 'change', change: 4, index: 0, author: 'Mira', key: '', name: 'Sam', person: '', timeUs, untilUs });
   assert.match(note(timeUs + HOUR_US), /^Mira muted Sam until 11:00/);
   assert.match(note(timeUs + 24 * HOUR_US - 1), /until .+ at /);
   assert.equal(note(NO_END_US), 'Mira muted Sam');
@@ -76,10 +76,10 @@ test('a finger pulls a message only to the right, and only if it began so', () =
 test('renaming has the bytes of the published examples', () => {
   const { question, answer, renamings } = JSON.parse(readFileSync('../vectors/titles.json', 'utf8')) as {
     question: { bytes: string; rooms: string[] };
-    answer: { bytes: string; json: { titles: (Look & { room: string })[] } };
-    renamings: { note: string; operation: string; room: string; shown: Look }[];
+    answer: { bytes: string; json: { titles: (Appearance & { room: string })[] } };
+    renamings: { note: string; operation: string; room: string; shown: Appearance }[];
   };
-  assert.equal(toHex(encodeQuestion({ kind: 'titles', rooms: question.rooms })), question.bytes);
+  assert.equal(toHex(encodeQuery({ kind: 'titles', rooms: question.rooms })), question.bytes);
   const titles = [...readTitles(fromHex(answer.bytes) ?? new Uint8Array())].map(([room, look]) => ({ room, ...look }));
   assert.deepEqual(titles, answer.json.titles);
   for (const { note, operation, room, shown } of renamings) {
@@ -89,13 +89,13 @@ test('renaming has the bytes of the published examples', () => {
 });
 
 test('a face shows one letter or emoji, whatever replicas took for a sign', () => {
-  const signs = ['', '🏔️ and more', 'xyz', '\u202e', ' ', 'x\u0301\u0302\u0303'].map((sign) => signOf('attic', sign));
+  const signs = ['', '🏔️ and more', 'xyz', '\u202e', ' ', 'x\u0301\u0302\u0303'].map((sign) => iconTextOf('attic', sign));
   assert.deepEqual(signs, ['A', '🏔️', 'x', 'A', 'A', 'A']);
 });
 
 test('titles are asked for again after anything but a message, and after a failure', async () => {
   const answers = ['Loft', null, 'Roof'];
-  const looks = new Looks({
+  const looks = new Appearances({
     version: 4,
     titles: () => {
       const title = answers.shift();

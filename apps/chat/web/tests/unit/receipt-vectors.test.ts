@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
-import { followBorders, readBorder } from '../../src/lib/verify/border.ts';
+import { followEpochChanges, readEpochChangeProof } from '../../src/lib/verify/border.ts';
 import { type Committee, CommitteeError } from '../../src/lib/verify/committee.ts';
 import { conclusionOf, explanationOf } from '../../src/lib/verify/conclusion.ts';
 import { ReceiptError } from '../../src/lib/verify/format.ts';
@@ -40,7 +40,7 @@ async function committeeOf(text: string): Promise<Committee | null> {
   const { bytes, cluster } = committeeBytes(text);
   try {
     const [first = bytes, ...proofs] = (/^borders = \[([^\]]*)\]/m.exec(text)?.[1]?.match(/[0-9a-f]+/g) ?? []).map(bytesOf);
-    const committee = await followBorders(first, proofs.map(readBorder));
+    const committee = await followEpochChanges(first, proofs.map(readEpochChangeProof));
     return toHex(committee.cluster) === cluster ? committee : null;
   } catch (error) {
     assert.ok(error instanceof CommitteeError, String(error));

@@ -7,7 +7,7 @@ import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { Range } from '../../src/lib/chat/questions.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
-import { MOST_KEPT, Room } from '../../src/state/room.svelte.ts';
+import { MAX_KEPT, Room } from '../../src/state/room.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -85,7 +85,7 @@ test('while 20,000 lines come, the rows stay few, and a reader further up keeps 
     for (let from = 100; from < 20_100; from += 100) {
       write(entries(from, from + 100));
       await new Promise(setImmediate);
-      assert.ok(room.items.length <= MOST_KEPT + 100, `${room.items.length} rows`);
+      assert.ok(room.items.length <= MAX_KEPT + 100, `${room.items.length} rows`);
     }
     assert.equal(room.lines.first === 0, !isFollowed);
     room.isFollowed = true;

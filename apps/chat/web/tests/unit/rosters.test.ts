@@ -5,17 +5,17 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { Writer } from '../../src/lib/borsh.ts';
 import { bytesOf, concat } from '../../src/lib/bytes.ts';
-import type { Question } from '../../src/lib/chat/questions.ts';
+import type { Query } from '../../src/lib/chat/questions.ts';
 import { readDevices } from '../../src/lib/devices/answers.ts';
-import { Lists } from '../../src/lib/devices/lists.ts';
-import { readRotations, readSeals } from '../../src/lib/sealed/answers.ts';
-import { roomDigits } from '../../src/lib/sealed/digests.ts';
-import { Lie, listIn, newestId, take, unsealed } from '../../src/lib/sealed/roster.ts';
+import { DeviceChain } from '../../src/lib/devices/lists.ts';
+import { readRotations, readEncryptionStates } from '../../src/lib/sealed/answers.ts';
+import { safetyNumber } from '../../src/lib/sealed/digests.ts';
+import { VerificationError, listIn, newestId, take, unsealed } from '../../src/lib/sealed/roster.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 import { People } from '../../src/state/people.svelte.ts';
 import { Devices } from '../../src/state/sealed/devices.ts';
-import { Behind, SealedRoom } from '../../src/state/sealed/room.svelte.ts';
-import { Sealing } from '../../src/state/sealed/sealing.ts';
+import { StaleDataError, EncryptedRoom } from '../../src/state/sealed/room.svelte.ts';
+import { MessageEncryptor } from '../../src/state/sealed/sealing.ts';
 import type { Loose } from '../support/cluster.ts';
 
 // Outside of a page nothing follows these values.
@@ -26,11 +26,11 @@ const vectors = JSON.parse(readFileSync('../vectors/rosters.json', 'utf8')) as L
 /** An answer of this kind that lists one item. */
 const listing = (kind: number, item: string) => concat(new Writer().u8(kind).u32(1).bytes(), bytesOf(item));
 
-const people = new Map<string, Lists>();
+const people = new Map<string, DeviceChain>();
 for (const told of vectors['people'].flatMap((one: string) => readDevices(listing(147, one)))) {
-  people.set(told.person, await new Lists(told.person).extend(told, [vectors['cluster']]));
+  people.set(told.person, await new DeviceChain(told.person).extend(told, [vectors['cluster']]));
 }
-const known = (person: string) => people.get(person) ?? new Lists(person);
+const known = (person: string) => people.get(person) ?? new DeviceChain(person);
 const fresh = (person: string) => Promise.resolve(known(person));
 const devices = new Devices({ lists: { known, fresh, of: fresh } } as unknown as Chat);
 
@@ -38,14 +38,14 @@ async function checkedAfter(taken: number, room: string) {
   let checked = unsealed(room);
   for (const one of vectors['rotations'].slice(0, taken)) {
     checked = await take(checked, readRotations(listing(155, one.rotation))[0] ?? assert.fail(), devices.listOf);
-    assert.deepEqual([newestId(checked), roomDigits(one.id)], [one.id, one.digits]);
+    assert.deepEqual([newestId(checked), safetyNumber(one.id)], [one.id, one.digits]);
   }
   return checked;
 }
 
 async function outcomeOf(one: Loose): Promise<string> {
   const name: string = one['room'] ?? vectors['room'];
-  const ask = ({ kind }: Question) => {
+  const ask = ({ kind }: Query) => {
     assert.equal(kind, 'roster', 'more');
     return Promise.resolve(concat(Uint8Array.of(154), bytesOf(one['roster'])));
   };
@@ -60,7 +60,7 @@ async function outcomeOf(one: Loose): Promise<string> {
     source,
     sealed,
   } as unknown as Chat;
-  const room = new SealedRoom(chat, name, () => undefined);
+  const room = new EncryptedRoom(chat, name, () => undefined);
   room.checked = await checkedAfter(one['taken'], name);
   try {
     if (one['rotation'] !== undefined) {
@@ -70,14 +70,14 @@ async function outcomeOf(one: Loose): Promise<string> {
       await devices.checkReaders(seats, readers);
       await room.checkOrigin();
     } else {
-      const sealing = new Sealing(chat);
+      const sealing = new MessageEncryptor(chat);
       await sealing.look(room);
-      return sealing.isOutdated(room, readSeals(listing(153, one['seal']))[0] ?? assert.fail()) ? 'rotate' : 'write';
+      return sealing.isOutdated(room, readEncryptionStates(listing(153, one['seal']))[0] ?? assert.fail()) ? 'rotate' : 'write';
     }
     return 'fine';
   } catch (error) {
     const { message } = error as Error;
-    return error instanceof Lie ? room.lie || message : error instanceof Behind ? 'behind' : (message.split('\n')[0] ?? '');
+    return error instanceof VerificationError ? room.lie || message : error instanceof StaleDataError ? 'behind' : (message.split('\n')[0] ?? '');
   }
 }
 

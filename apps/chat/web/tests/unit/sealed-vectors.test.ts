@@ -8,9 +8,9 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import { readInvitation, ticketOf, withTitle } from '../../src/lib/chat/invitation.ts';
-import { openFile, paddedSize, sealFile } from '../../src/lib/sealed/file.ts';
+import { decryptFile, paddedSize, encryptFile } from '../../src/lib/sealed/file.ts';
 import { newPair, pairOf } from '../../src/lib/sealed/hpke.ts';
-import { open, readSealed, seal, secretOf } from '../../src/lib/sealed/message.ts';
+import { open, readEncrypted, seal, secretOf } from '../../src/lib/sealed/message.ts';
 import { commitmentOf, openShared, share, unwrap, wrapForAll } from '../../src/lib/sealed/room-keys.ts';
 import { suite as native } from '../../src/lib/sealed/suite-native.ts';
 import { gcm, suite as portable, x25519 } from '../../src/lib/sealed/suite-portable.ts';
@@ -37,21 +37,21 @@ test('a line is sealed to the same bytes as in the terminal, and nothing else op
     const sealed = await seal(roomKey, id, ticketOf(bytes(vectors, 'device_seed')), bytes(one, 'content'), salt);
     assert.equal(toHex(sealed), one.sealed, one.name);
     assert.equal(toHex(secretOf(roomKey, salt)), one.secret);
-    const line = readSealed(sealed);
+    const line = readEncrypted(sealed);
     const opened = line && (await open(line, bytes(one, 'secret')));
     assert.deepEqual(opened && [toHex(opened.device), toHex(opened.content)], [vectors['device'], one.content]);
   }
   for (const one of vectors['refused']) {
-    const line = readSealed(bytes(one, 'sealed'));
+    const line = readEncrypted(bytes(one, 'sealed'));
     assert.equal(line && (await open(line, secretOf(roomKey, line.salt))), null, one.name);
   }
 });
 
 test('files, titles, reports and links are those of the terminal', async () => {
   const { file, link } = vectors;
-  assert.equal(toHex(await sealFile(bytes(file, 'key'), bytes(file, 'plain'))), file.stored);
-  assert.equal(toHex(await openFile(bytes(file, 'key'), bytes(file, 'stored'), 5)), file.plain);
-  await assert.rejects(openFile(roomKey, bytes(file, 'stored'), 5));
+  assert.equal(toHex(await encryptFile(bytes(file, 'key'), bytes(file, 'plain'))), file.stored);
+  assert.equal(toHex(await decryptFile(bytes(file, 'key'), bytes(file, 'stored'), 5)), file.plain);
+  await assert.rejects(decryptFile(roomKey, bytes(file, 'stored'), 5));
   for (const [plain, stored] of vectors['file_sizes']) {
     assert.equal(paddedSize(plain) + 16, stored);
   }

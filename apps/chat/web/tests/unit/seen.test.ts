@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { keepSeen, readSeen } from '../../src/lib/seen.ts';
+import { saveReadPositions, loadReadPositions } from '../../src/lib/seen.ts';
 
 /** A browser's store, with room for so many characters. */
 function makeStore(most = Infinity) {
@@ -18,13 +18,13 @@ function makeStore(most = Infinity) {
 
 test('how far a room was read is kept for each cluster, and never goes back', () => {
   const store = makeStore();
-  assert.equal(readSeen('ab', store), null);
-  keepSeen('ab', store, [
+  assert.equal(loadReadPositions('ab', store), null);
+  saveReadPositions('ab', store, [
     ['lobby', 3],
     ['__proto__', 1],
   ]);
   assert.deepEqual(
-    [...keepSeen('ab', store, [['lobby', 2]])],
+    [...saveReadPositions('ab', store, [['lobby', 2]])],
     [
       ['__proto__', 1],
       ['lobby', 3],
@@ -32,25 +32,25 @@ test('how far a room was read is kept for each cluster, and never goes back', ()
     'what was read last stands last',
   );
   assert.deepEqual(
-    [...keepSeen('ab', store, [['lobby', 5]])],
+    [...saveReadPositions('ab', store, [['lobby', 5]])],
     [
       ['__proto__', 1],
       ['lobby', 5],
     ],
   );
   assert.deepEqual(
-    [...(readSeen('ab', store) ?? [])],
+    [...(loadReadPositions('ab', store) ?? [])],
     [
       ['__proto__', 1],
       ['lobby', 5],
     ],
   );
-  assert.equal(readSeen('cd', store), null);
+  assert.equal(loadReadPositions('cd', store), null);
 });
 
 test('a store that is full or damaged loses only what it should keep', () => {
-  assert.deepEqual([...keepSeen('ab', makeStore(5), [['lobby', 3]])], [['lobby', 3]]);
+  assert.deepEqual([...saveReadPositions('ab', makeStore(5), [['lobby', 3]])], [['lobby', 3]]);
   for (const text of ['{"lobby":3}', '[3]', '[', '7']) {
-    assert.equal(readSeen('ab', { getItem: () => text }), null);
+    assert.equal(loadReadPositions('ab', { getItem: () => text }), null);
   }
 });

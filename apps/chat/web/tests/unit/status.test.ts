@@ -6,7 +6,7 @@ import { parseJson } from '../../src/lib/json.ts';
 import { Replicas } from '../../src/lib/replicas.ts';
 import { clockWithSleep, Statements } from '../../src/lib/statements.ts';
 import { statusOf } from '../../src/lib/status.ts';
-import { sideOf } from '../../src/lib/trust.ts';
+import { replicaStateOf } from '../../src/lib/trust.ts';
 import type { Statement } from '../../src/lib/verify/statement.ts';
 import { makeCluster, write } from '../support/cluster.ts';
 import { signStatement, statementOf } from '../support/signed.ts';
@@ -47,7 +47,7 @@ function page() {
   const now = () => ALL.map((id) => signStatement(cluster, said(id)));
   const sides = () =>
     statusOf(statements.all ?? [], [], cluster.committee)
-      .replicas.map(sideOf)
+      .replicas.map(replicaStateOf)
       .join(' ');
   return { world, statements, caught, said, stream, now, sides };
 }
@@ -158,7 +158,7 @@ test('one member alone names no leader, no date and no trouble with the clocks',
 });
 
 test('a member that hears no other is away, and one that is convicted has no vote, whatever it says', () => {
-  assert.deepEqual(status({ 0: { hears: [0] }, 1: { mayVote: false } }, [2]).replicas.map(sideOf), [
+  assert.deepEqual(status({ 0: { hears: [0] }, 1: { mayVote: false } }, [2]).replicas.map(replicaStateOf), [
     'away',
     'voteless',
     'voteless',

@@ -5,7 +5,7 @@ import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
 import { checkPin, committeeIn, trust } from '../../src/lib/pinned-committee.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { freeNonce, type OutboxEntry } from '../../src/lib/outbox.ts';
-import { different, originsIn, otherLoopback, reachableFrom, type Refusal, Replicas } from '../../src/lib/replicas.ts';
+import { different, originsIn, otherLoopback, reachableFrom, type HttpError, Replicas } from '../../src/lib/replicas.ts';
 import { requestBody, signRequest } from '../../src/lib/request.ts';
 import { submit } from '../../src/lib/submit.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
@@ -219,7 +219,7 @@ test('when all replicas fail, each one’s reason is there', async () => {
   const all = new Replicas(origins, (url) => Promise.resolve(new Response('{}', { status: Number(new URL(url).port) - 4000 })));
   await assert.rejects(
     all.first((origin) => all.getFrom(origin, '/x')),
-    (error) => error instanceof AggregateError && error.errors.map((one: Refusal) => one.status).join() === '503,404',
+    (error) => error instanceof AggregateError && error.errors.map((one: HttpError) => one.status).join() === '503,404',
   );
 });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { shownLink, splitLinks } from '../../src/lib/chat/links.ts';
 import { beginning, excerpt } from '../../src/lib/chat/text.ts';
-import { EMOJI, emojiIn, wordFor } from '../../src/lib/emoji.ts';
+import { EMOJI, emojiIn, emojiName } from '../../src/lib/emoji.ts';
 import { dayName, shortTime } from '../../src/lib/times.ts';
 import { payloads } from '../support/payloads.ts';
 
@@ -75,7 +75,7 @@ test('each emoji is one, however many characters it has', () => {
   const long = ['👩🏽‍❤️‍💋‍👨🏿', '👨‍👩‍👧‍👦', '🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}', '🇳🇴', '7️⃣', '🏳️‍🌈'];
   const all = [...long, ...EMOJI.map(({ symbol }) => symbol)];
   assert.deepEqual(emojiIn(`7 of ${all.join('')}`), all);
-  assert.equal(wordFor('\u2764'), 'Heart');
+  assert.equal(emojiName('\u2764'), 'Heart');
 });
 
 // Faults: F-W01

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../../src/lib/behaviours.ts';
-import { bears, worthOf } from '../../src/lib/guarantees.ts';
-import { happenings } from '../../src/lib/happenings.ts';
+import { describeFaultTolerance, describeSignatures } from '../../src/lib/guarantees.ts';
+import { statusChanges } from '../../src/lib/happenings.ts';
 import type { ReplicaStatus, Status } from '../../src/lib/status.ts';
-import { isChipShown, markOf, sideOf, trust } from '../../src/lib/trust.ts';
+import { isChipShown, markOf, replicaStateOf, trust } from '../../src/lib/trust.ts';
 
 const four = { mode: 'byzantine', n: 4, f: 1, quorum: 3 } as const;
 
@@ -28,7 +28,7 @@ const replica = (id: number, change: Partial<ReplicaStatus> = {}): ReplicaStatus
 const all = (changes: Record<number, Partial<ReplicaStatus>> = {}) => [0, 1, 2, 3].map((id) => replica(id, changes[id]));
 
 const told = (changes: Record<number, Partial<ReplicaStatus>>) => {
-  const { words, short, isEnough } = trust(all(changes).map(sideOf), four);
+  const { words, short, isEnough } = trust(all(changes).map(replicaStateOf), four);
   return [words, short, isEnough];
 };
 
@@ -45,12 +45,12 @@ test('the chip says in a few words how many agree', () => {
   ]);
   assert.deepEqual(told({ 1: { behaviour: 'slow' }, 2: { behaviour: 'slow' } }), ['2 machines lie', 'Careful', false]);
   const seven = { mode: 'byzantine', n: 7, f: 2, quorum: 5 } as const;
-  assert.equal(trust(all().map(sideOf), seven).words, 'Waiting for a fifth machine');
+  assert.equal(trust(all().map(replicaStateOf), seven).words, 'Waiting for a fifth machine');
 });
 
 test('outside a demonstration the chip stands only while something is wrong for its reader', () => {
   const shownTo = (changes: Record<number, Partial<ReplicaStatus>>) => {
-    const sides = all(changes).map(sideOf);
+    const sides = all(changes).map(replicaStateOf);
     const isShown = (isDemo: boolean, isHost: boolean) => isChipShown(trust(sides, four), sides.map(markOf), isDemo, isHost);
     return { guest: isShown(false, false), host: isShown(false, true), demo: isShown(true, false) };
   };
@@ -63,26 +63,26 @@ test('outside a demonstration the chip stands only while something is wrong for 
 test('where machines trust each other, nobody promises that a liar is outvoted', () => {
   const sizes = (n: number) => ({ mode: 'federated', n, f: 0, quorum: Math.floor(n / 2) + 1 }) as const;
   const some = (n: number, changes: Record<number, Partial<ReplicaStatus>>) =>
-    trust(all(changes).slice(0, n).map(sideOf), sizes(n));
+    trust(all(changes).slice(0, n).map(replicaStateOf), sizes(n));
   assert.deepEqual([some(3, {}).words, some(1, {}).words], ['All agree', 'Online']);
   assert.equal(some(3, { 1: { reachable: false } }).words, '2 of 3 online');
   assert.equal(some(3, { 0: { reachable: false }, 1: { reachable: false } }).words, 'Waiting for a second machine');
   assert.equal(some(3, { 1: { behaviour: 'equivocate' } }).spoken, 'One machine lies and is believed');
   assert.equal(
-    bears(sizes(3)),
+    describeFaultTolerance(sizes(3)),
     'The machines trust each other, and two must agree on each message. One may be offline. A machine that lies is believed.',
   );
   assert.equal(
-    bears(sizes(2)),
+    describeFaultTolerance(sizes(2)),
     'The machines trust each other, and two must agree on each message. All must be online. A machine that lies is believed.',
   );
   assert.equal(
-    bears(four),
+    describeFaultTolerance(four),
     'Three machines must agree on each message. The chat keeps working if one of the four fails or lies.',
   );
-  assert.equal(worthOf(four, 3, 'your message'), 'Three machines signed your line, so no single one can change it.');
-  assert.doesNotMatch(worthOf(sizes(3), 2, 'this message'), /no single one/);
-  assert.match(worthOf(sizes(3), 2, 'this message'), /one that lies can write in anybody’s name/);
+  assert.equal(describeSignatures(four, 3, 'your message'), 'Three machines signed your line, so no single one can change it.');
+  assert.doesNotMatch(describeSignatures(sizes(3), 2, 'this message'), /no single one/);
+  assert.match(describeSignatures(sizes(3), 2, 'this message'), /one that lies can write in anybody’s name/);
 });
 
 test('liars are counted in one and the same words', () => {
@@ -111,7 +111,7 @@ const status = (view: number, changes: Record<number, Partial<ReplicaStatus>> = 
 };
 
 test('what happened between two reports is told once, in words', () => {
-  const told = (before: Status, now: Status) => happenings(before, now).map(({ text }) => text);
+  const told = (before: Status, now: Status) => statusChanges(before, now).map(({ text }) => text);
   assert.deepEqual(told(status(0), status(0)), []);
   assert.deepEqual(told(status(0), status(2)), ['The machines chose machine 2 as their new leader, replacing machine 0.']);
   assert.deepEqual(told(status(2), status(0)), [], 'another reporter, which lags');

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { forgetful } from '../../src/lib/home-screen.ts';
+import { storageEvictingBrowser } from '../../src/lib/home-screen.ts';
 import type { Upload } from '../../src/state/upload.svelte.ts';
-import { Writing } from '../../src/state/writing.svelte.ts';
+import { ComposerState } from '../../src/state/writing.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -13,20 +13,20 @@ Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }) });
 await import('../../src/lib/storage.ts');
 
 function afterReload(room: string) {
-  const { text, reply, editing } = new Writing(room);
+  const { text, reply, editing } = new ComposerState(room);
   return [text, reply, editing];
 }
 
 test('a draft, an answer and an edit are three things, and each survives a reload', () => {
-  const writing = new Writing('attic');
-  writing.text = 'half a thought';
-  writing.answer(3);
-  writing.change(5, 'at sevn');
-  writing.text = 'at\nseven';
+  const composer = new ComposerState('attic');
+  composer.text = 'half a thought';
+  composer.answer(3);
+  composer.change(5, 'at sevn');
+  composer.text = 'at\nseven';
   assert.deepEqual(afterReload('attic'), ['at\nseven', null, 5]);
-  writing.answer(4);
+  composer.answer(4);
   assert.deepEqual(afterReload('attic'), ['half a thought', 4, null]);
-  const again = new Writing('attic');
+  const again = new ComposerState('attic');
   again.change(5, 'at sevn');
   assert.equal(again.text, 'at\nseven');
   again.sent();
@@ -37,33 +37,33 @@ test('a draft, an answer and an edit are three things, and each survives a reloa
 });
 
 test('an edit goes with its message', () => {
-  const writing = new Writing('cellar');
-  writing.change(5, 'the gate opens with 1111');
-  writing.dropEditIf((index) => index === 4);
-  assert.equal(writing.editing, 5);
-  writing.dropEditIf((index) => index === 5);
+  const composer = new ComposerState('cellar');
+  composer.change(5, 'the gate opens with 1111');
+  composer.dropEditIf((index) => index === 4);
+  assert.equal(composer.editing, 5);
+  composer.dropEditIf((index) => index === 5);
   assert.doesNotMatch(JSON.stringify(sessionStorage), /1111/);
 });
 
 test('a reload brings back what was sent and is in no outbox yet, with the message that it answers', () => {
-  const writing = new Writing('lobby');
+  const composer = new ComposerState('lobby');
   const sent = { text: 'see the wall', reply: 7, stop: () => undefined } as unknown as Upload;
-  writing.leaving = [sent];
-  writing.sent();
+  composer.leaving = [sent];
+  composer.sent();
   assert.deepEqual(afterReload('lobby'), ['see the wall', 7, null]);
-  writing.hold(sent);
-  writing.detach(sent);
-  writing.text = 'and the roof';
+  composer.hold(sent);
+  composer.detach(sent);
+  composer.text = 'and the roof';
   assert.deepEqual(afterReload('lobby'), ['see the wall\nand the roof', 7, null]);
-  writing.letGo(sent);
+  composer.letGo(sent);
   assert.deepEqual(afterReload('lobby'), ['and the roof', null, null]);
-  writing.sent();
+  composer.sent();
   assert.deepEqual(Object.keys(sessionStorage), []);
 });
 
 test('Safari forgets, and so does each browser on an iPhone, but not on the home screen', () => {
   const of = (system: string, rest: string, maxTouchPoints = 5, standalone = false) =>
-    forgetful({ userAgent: `Mozilla/5.0 (${system}) AppleWebKit/605.1.15 ${rest} Safari/604.1`, maxTouchPoints, standalone });
+    storageEvictingBrowser({ userAgent: `Mozilla/5.0 (${system}) AppleWebKit/605.1.15 ${rest} Safari/604.1`, maxTouchPoints, standalone });
   assert.deepEqual(of('iPhone', 'Version/18.1'), { who: 'Safari', isDock: false });
   assert.deepEqual(of('iPhone', 'CriOS/131'), { who: 'This browser', isDock: false });
   assert.deepEqual([of('Macintosh', 'Version/18.1')?.isDock, of('Macintosh', 'Version/18.1', 0)?.isDock], [false, true]);

@@ -1,19 +1,19 @@
 <script lang="ts">
   import { onMount } from 'svelte';
-  import { called, nounOf } from '../../lib/devices/labels.ts';
+  import { deviceName, deviceTypeOf } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { isLocal } from '../../lib/home.ts';
   import { linkAddress } from '../../lib/link-address.ts';
   import { getChat } from '../../state/context.ts';
-  import { Offering } from '../../state/devices/offering.svelte.ts';
+  import { LinkOffer } from '../../state/devices/offering.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
   import Qr from '../Qr.svelte';
-  import Signs from './Signs.svelte';
+  import CodeDisplay from './Signs.svelte';
 
   const chat = getChat();
-  const offering = new Offering(chat);
-  let { asking, code, trouble } = $derived(offering);
+  const offering = new LinkOffer(chat);
+  let { asking, code, errorText } = $derived(offering);
   const url = linkAddress(chat.description);
   const address = url.replace(/^https:\/\//, '');
 
@@ -31,19 +31,19 @@
   }
 </script>
 
-<Dialog title={asking === null ? 'Link a new device' : `Is this your new ${nounOf(asking.label)}?`} step={asking?.device ?? ''}>
+<Dialog title={asking === null ? 'Link a new device' : `Is this your new ${deviceTypeOf(asking.label)}?`} step={asking?.device ?? ''}>
   {#if asking !== null}
     <p>
-      <bdi>{called(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this number:
+      <bdi>{deviceName(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this number:
     </p>
-    <Signs signs={asking.digits} kind="digits" />
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    <CodeDisplay signs={asking.digits} kind="digits" />
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
       <button class="btn" disabled={offering.isBusy} onclick={back}>No</button>
       <button class="btn main" disabled={offering.isBusy} onclick={confirm}>Yes, the same number</button>
     </div>
-  {:else if trouble !== ''}
-    <p role="alert">{escapeName(trouble)}</p>
+  {:else if errorText !== ''}
+    <p role="alert">{escapeName(errorText)}</p>
     <div class="ends">
       {#if code === ''}<button class="btn" onclick={back}>Back</button>{:else}
         <button class="btn main" onclick={() => offering.begin()}>Show a new code</button>
@@ -65,7 +65,7 @@
         <Qr url={code === '' ? '' : `${url}/#device=${code}`} label="QR code for the new phone" />
       {/if}
     </div>
-    <Signs signs={code} />
+    <CodeDisplay signs={code} />
     <p class="t13 dim">The code is valid for ten minutes and links one device.</p>
   {/if}
 </Dialog>

@@ -1,7 +1,7 @@
 <script lang="ts">
-  import { labelOf, nounOf } from '../../lib/devices/labels.ts';
+  import { labelOf, deviceTypeOf } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { forgetful } from '../../lib/home-screen.ts';
+  import { storageEvictingBrowser } from '../../lib/home-screen.ts';
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
   import SafariHint from './SafariHint.svelte';
@@ -11,7 +11,7 @@
   const { devices } = chat;
   const TOLD_MS = 10_000;
   let { came, others } = $derived(devices);
-  const isForgetful = forgetful(navigator) !== null;
+  const isForgetful = storageEvictingBrowser(navigator) !== null;
   let name = $derived(escapeName(chat.name ?? ''));
 
   $effect(() => {
@@ -27,13 +27,13 @@
 {#if came !== null}
   <p class="told" role="status">
     {#if came.by === 'device'}
-      This {nounOf(labelOf(navigator))} is now linked to your account, <bdi>{name}</bdi>.
+      This {deviceTypeOf(labelOf(navigator))} is now linked to your account, <bdi>{name}</bdi>.
     {:else}
       Welcome back, <bdi>{name}</bdi>.
       {#if came.outvoted}
         Somebody had removed this recovery code, so all your other devices have been signed out.
       {:else if others.length > 0}
-        {others.length === 1 ? `Is your old ${nounOf(others[0]?.label ?? '')} lost?` : 'Is one of your devices lost?'}
+        {others.length === 1 ? `Is your old ${deviceTypeOf(others[0]?.label ?? '')} lost?` : 'Is one of your devices lost?'}
         <button class="link" onclick={remove}>Remove it</button>
       {/if}
       {#if devices.lists?.ever.get(came.code)?.label === ''}

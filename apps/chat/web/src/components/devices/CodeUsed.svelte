@@ -1,7 +1,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { called } from '../../lib/devices/labels.ts';
-  import { VOTE_KEPT_US } from '../../lib/devices/votes.ts';
+  import { deviceName } from '../../lib/devices/labels.ts';
+  import { OVERRIDE_KEPT_US } from '../../lib/devices/votes.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { fullDate, fullTime } from '../../lib/times.ts';
   import { list } from '../../lib/words.ts';
@@ -18,11 +18,11 @@
   const number = untrack(() => props.number);
   const use = devices.codeUses.find((one) => one.list === number);
   let { lists } = $derived(devices);
-  const who = list((use?.brought ?? []).flatMap((key) => devices.lists?.ever.get(key) ?? []).map(called));
+  const who = list((use?.brought ?? []).flatMap((key) => devices.lists?.ever.get(key) ?? []).map(deviceName));
   let isStopped = $state(false);
   let isBusy = $state(false);
   let typed = $state('');
-  let trouble = $state('');
+  let errorText = $state('');
   let code = $derived(lists?.ever.get(use?.code ?? ''));
   let works = $derived(lists?.hasVote(code?.key ?? '', chat.source.nowUs) === true);
   let second = $derived(lists === null ? undefined : secondAgainst(chat, lists, code?.key ?? ''));
@@ -35,14 +35,14 @@
   async function end(event: SubmitEvent) {
     event.preventDefault();
     isBusy = true;
-    trouble = await endCode(chat, use?.code ?? '', typed);
+    errorText = await endCode(chat, use?.code ?? '', typed);
     isBusy = false;
   }
 
   async function stop() {
     isBusy = true;
-    trouble = use === undefined ? '' : await stopCode(chat, use);
-    [isBusy, isStopped] = [false, trouble === ''];
+    errorText = use === undefined ? '' : await stopCode(chat, use);
+    [isBusy, isStopped] = [false, errorText === ''];
     if (isStopped) {
       devices.answer(number);
     }
@@ -60,7 +60,7 @@
         <bdi>{escapeName(chat.name ?? '')}</bdi>{/if},
       {fullTime(use?.timeUs ?? 0)}. Not you?
     </p>
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
       <button class="btn" disabled={isBusy} onclick={own}>It was me</button>
       <button class="btn main" disabled={isBusy} onclick={stop}>Not me, remove it</button>
@@ -75,12 +75,12 @@
   {:else}
     {#if second !== undefined}
       <p>
-        But the code still works. Press “Not me” on your other device, too (<bdi>{called(second)}</bdi>), to disable it
+        But the code still works. Press “Not me” on your other device, too (<bdi>{deviceName(second)}</bdi>), to disable it
         immediately. Otherwise it works for another 90 days.
       </p>
     {:else}
       <p>
-        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + VOTE_KEPT_US)}, and whoever has it could take over your
+        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and whoever has it could take over your
         account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
       </p>
     {/if}
@@ -99,6 +99,6 @@
         <button class="btn main" disabled={isBusy}>Disable code</button>
       </div>
     </form>
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
   {/if}
 </Dialog>

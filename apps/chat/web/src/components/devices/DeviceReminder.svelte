@@ -1,19 +1,19 @@
 <script lang="ts">
-  import { called } from '../../lib/devices/labels.ts';
+  import { deviceName } from '../../lib/devices/labels.ts';
   import { dayName } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
 
   /** A reminder about the user's devices, shown while the status line is otherwise empty. */
   const { devices } = getChat();
-  let { sleeper } = $derived(devices);
+  let { inactiveDevice } = $derived(devices);
 </script>
 
-{#if sleeper !== undefined}
-  {@const { key } = sleeper}
-  <span class="cut"><bdi>{called(sleeper)}</bdi> has not been used since {dayName(devices.usedUs(sleeper))}.</span>
+{#if inactiveDevice !== undefined}
+  {@const { key } = inactiveDevice}
+  <span class="cut"><bdi>{deviceName(inactiveDevice)}</bdi> has not been used since {dayName(devices.usedUs(inactiveDevice))}.</span>
   <button class="link" onclick={() => (view.dialog = { kind: 'remove-device', key })}>Remove it</button>
-  <button class="link wide" onclick={() => devices.keepSleeper(key)}>Keep</button>
+  <button class="link wide" onclick={() => devices.keepInactiveDevice(key)}>Keep</button>
 {:else if devices.wantsCode}
   <span>
     {devices.others.length === 0 ? 'If you lose this device, you lose your account.' : 'You have no recovery code yet.'}

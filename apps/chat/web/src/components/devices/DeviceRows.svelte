@@ -1,6 +1,6 @@
 <script lang="ts">
-  import { called, labelOf, nounOf } from '../../lib/devices/labels.ts';
-  import type { Known } from '../../lib/devices/lists.ts';
+  import { deviceName, labelOf, deviceTypeOf } from '../../lib/devices/labels.ts';
+  import type { DeviceRecord } from '../../lib/devices/lists.ts';
   import { fullDate, fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
   import { view } from '../../state/view.svelte.ts';
@@ -12,9 +12,9 @@
 
   void devices.look();
 
-  const iconOf = (label: string) => (nounOf(label) === 'device' ? 'laptop' : 'mobile');
-  const lastUse = (one: Known) =>
-    devices.isAsleep(one) ? `Not used since ${fullDate(devices.usedUs(one))}` : `Last used ${fullTime(devices.usedUs(one))}`;
+  const iconOf = (label: string) => (deviceTypeOf(label) === 'device' ? 'laptop' : 'mobile');
+  const lastUse = (one: DeviceRecord) =>
+    devices.isInactive(one) ? `Not used since ${fullDate(devices.usedUs(one))}` : `Last used ${fullTime(devices.usedUs(one))}`;
 </script>
 
 <div>
@@ -23,7 +23,7 @@
     <li>
       <Icon name={iconOf(own)} />
       <div class="grow">
-        <bdi>{called({ label: own })}</bdi>
+        <bdi>{deviceName({ label: own })}</bdi>
         <div class="dim">This device</div>
       </div>
     </li>
@@ -31,12 +31,12 @@
       <li>
         <Icon name={iconOf(one.label)} />
         <div class="grow">
-          <bdi>{called(one)}</bdi>
+          <bdi>{deviceName(one)}</bdi>
           <div class="dim">{lastUse(one)}</div>
         </div>
         <button
           class="btn small"
-          aria-label="Remove {called(one)}"
+          aria-label="Remove {deviceName(one)}"
           onclick={() => (view.dialog = { kind: 'remove-device', key: one.key })}
         >
           Remove

@@ -1,16 +1,16 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { readOfferCode } from '../../lib/devices/codes.ts';
-  import { called } from '../../lib/devices/labels.ts';
+  import { deviceName } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { fullTime } from '../../lib/times.ts';
   import { list } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
-  import { Joining } from '../../state/devices/joining.svelte.ts';
-  import Hello from '../Hello.svelte';
-  import Signs from './Signs.svelte';
+  import { SignIn } from '../../state/devices/joining.svelte.ts';
+  import WelcomeLayout from '../Hello.svelte';
+  import CodeDisplay from './Signs.svelte';
   import StorageWarning from './StorageWarning.svelte';
-  import StruckOff from './StruckOff.svelte';
+  import RevokedDevice from './StruckOff.svelte';
 
   /**
    * Offers two ways to sign in to an existing account: with another device, or with the recovery
@@ -18,7 +18,7 @@
    */
   const chat = getChat();
   const { devices } = chat;
-  const joining = new Joining(chat);
+  const joining = new SignIn(chat);
   let { way, offered } = $derived(devices);
   let typed = $state('');
 
@@ -45,15 +45,15 @@
 </script>
 
 {#snippet answer()}
-  <p class="answer" id="about-code" role="status">{escapeName(joining.trouble)}</p>
+  <p class="answer" id="about-code" role="status">{escapeName(joining.errorText)}</p>
 {/snippet}
 
-<Hello>
+<WelcomeLayout>
   {#if way === null}
-    <StruckOff />
+    <RevokedDevice />
   {:else if joining.shown !== null}
     <h1 tabindex="-1" {@attach focus}>Does your other device show the same number?</h1>
-    <Signs signs={joining.shown.digits} kind="digits" />
+    <CodeDisplay signs={joining.shown.digits} kind="digits" />
     <p class="lead">If it does, press “Yes” there to sign in here as <bdi>{escapeName(joining.shown.name)}</bdi>.</p>
     <small>If the number is different, press “No” there, and no device is linked.</small>
   {:else if joining.isWaiting}
@@ -65,7 +65,7 @@
     <p class="lead">
       This recovery code was removed by one of your devices, which may have been stolen. If you continue, these devices lose
       access to your account:
-      <bdi>{list(joining.removing.devices.map(called))}</bdi>. Any other recovery code is removed, too.
+      <bdi>{list(joining.removing.devices.map(deviceName))}</bdi>. Any other recovery code is removed, too.
     </p>
     <div class="ways">
       <button class="btn" onclick={() => joining.stop()}>Cancel</button>
@@ -81,10 +81,10 @@
       {#each joining.removing.devices as one (one.key)}
         <li>
           <div class="grow">
-            <bdi>{called(one)}</bdi>
+            <bdi>{deviceName(one)}</bdi>
             <div class="dim">Last used {fullTime(one.usedUs)}</div>
           </div>
-          <button class="btn small" aria-label="Remove {called(one)}" onclick={() => joining.byCode(typed, true, one)}>
+          <button class="btn small" aria-label="Remove {deviceName(one)}" onclick={() => joining.byCode(typed, true, one)}>
             Remove
           </button>
         </li>
@@ -155,7 +155,7 @@
       <button class="link" onclick={() => devices.turn(null)}>Back</button>
     </small>
   {/if}
-</Hello>
+</WelcomeLayout>
 
 <style>
   .rows {

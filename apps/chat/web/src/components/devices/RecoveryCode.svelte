@@ -1,12 +1,12 @@
 <script lang="ts">
   import { newRecoveryCode } from '../../lib/devices/codes.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { home } from '../../lib/home.ts';
+  import { baseUrl } from '../../lib/home.ts';
   import { getChat } from '../../state/context.ts';
   import { listCode } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
-  import Signs from './Signs.svelte';
+  import CodeDisplay from './Signs.svelte';
 
   const chat = getChat();
   const { devices } = chat;
@@ -24,13 +24,13 @@
   let isYoung = $derived(devices.others.length > 0);
   let isAsking = $state(old !== undefined);
   let isBusy = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
 
   async function keep(then: () => void) {
     isBusy = true;
-    trouble = await listCode(chat, code);
+    errorText = await listCode(chat, code);
     isBusy = false;
-    if (trouble === '' && view.dialog?.kind === 'recovery') {
+    if (errorText === '' && view.dialog?.kind === 'recovery') {
       then();
     }
   }
@@ -47,9 +47,9 @@
       <button class="btn main" onclick={() => (isAsking = false)}>Make a new code</button>
     </div>
   {:else}
-    <Signs signs={code} kind="long" />
+    <CodeDisplay signs={code} kind="long" />
     <p>If you lose all your devices, this code restores your account, your rooms and your messages.</p>
-    <p class="print">Open {home()}, and press “Use a recovery code”.</p>
+    <p class="print">Open {baseUrl()}, and press “Use a recovery code”.</p>
     <p class="screen">Keep it on paper. Anyone who finds it can take over your account, so it is shown only now.</p>
     {#if isYoung}
       <p class="screen">
@@ -58,7 +58,7 @@
       </p>
     {/if}
     <p class="screen t13 dim" role="status">
-      {escapeName(trouble) ||
+      {escapeName(errorText) ||
         (isBusy
           ? 'Please wait while the recovery code is given access to your rooms.'
           : 'The code works once you press one of these buttons.')}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { later } from '../../state/later.svelte.ts';
+  import { lazy } from '../../state/later.svelte.ts';
 </script>
 
-{#if later.parts !== null}<later.parts.DeviceReminder />{/if}
+{#if lazy.parts !== null}<lazy.parts.DeviceReminder />{/if}

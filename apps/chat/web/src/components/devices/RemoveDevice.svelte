@@ -1,10 +1,10 @@
 <script lang="ts">
-  import { called, nounOf } from '../../lib/devices/labels.ts';
-  import { letInBy, suspects } from '../../lib/devices/plans.ts';
+  import { deviceName, deviceTypeOf } from '../../lib/devices/labels.ts';
+  import { addedBy, suspects } from '../../lib/devices/plans.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
-  import { strikeOff } from '../../state/devices/changes.ts';
+  import { revokeDevices } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
 
@@ -13,8 +13,8 @@
   let { key }: { key: string } = $props();
   let { lists } = $derived(chat.devices);
   let lost = $derived(lists?.ever.get(key));
-  let noun = $derived(nounOf(lost?.label ?? ''));
-  let brought = $derived(lists === null ? [] : letInBy(lists, key).filter((one) => one.key !== chat.device));
+  let noun = $derived(deviceTypeOf(lost?.label ?? ''));
+  let brought = $derived(lists === null ? [] : addedBy(lists, key).filter((one) => one.key !== chat.device));
   /**
    * The user's choice to remove or keep each device in `brought`. Recently added devices are
    * removed by default.
@@ -22,16 +22,16 @@
   let choices = $state<Record<string, boolean>>({});
   let suspected = $derived(lists === null ? [] : suspects(lists, key, chat.device, chat.source.nowUs).map((one) => one.key));
   let isBusy = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
 
   const goes = (one: string) => choices[one] ?? suspected.includes(one);
 
   async function remove() {
     const shown = chat.devices.listed.map((one) => one.key);
     isBusy = true;
-    trouble = await strikeOff(chat, key, brought.map((one) => one.key).filter(goes), shown);
+    errorText = await revokeDevices(chat, key, brought.map((one) => one.key).filter(goes), shown);
     isBusy = false;
-    if (trouble === '' && view.dialog?.kind === 'remove-device') {
+    if (errorText === '' && view.dialog?.kind === 'remove-device') {
       view.dialog = { kind: 'profile' };
     }
   }
@@ -39,7 +39,7 @@
 
 <Dialog title="Lost your {noun}?">
   <p>
-    Remove <bdi>{lost === undefined || lost.label === '' ? 'it' : called(lost)}</bdi>, and it can no longer read or write as
+    Remove <bdi>{lost === undefined || lost.label === '' ? 'it' : deviceName(lost)}</bdi>, and it can no longer read or write as
     <bdi>{escapeName(chat.name ?? '')}</bdi>. What it has already received may stay on it.
   </p>
   {#if brought.length > 0}
@@ -54,14 +54,14 @@
                 checked={goes(one.key)}
                 onchange={({ currentTarget }) => (choices[one.key] = currentTarget.checked)}
               />
-              <span class="grow"><bdi>{called(one)}</bdi><span class="dim">Added {fullTime(one.sinceUs)}</span></span>
+              <span class="grow"><bdi>{deviceName(one)}</bdi><span class="dim">Added {fullTime(one.sinceUs)}</span></span>
             </label>
           </li>
         {/each}
       </ul>
     </fieldset>
   {/if}
-  {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+  {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
   <div class="ends">
     <button class="btn" onclick={() => view.dismiss()}>Cancel</button>
     <button class="btn main" disabled={isBusy} onclick={remove}>Remove {noun}</button>

@@ -1,9 +1,9 @@
 <script lang="ts">
-  import { forgetful } from '../../lib/home-screen.ts';
+  import { storageEvictingBrowser } from '../../lib/home-screen.ts';
   import Icon from '../Icon.svelte';
 
   /** Warns Safari users that the browser may delete their key, and explains how to prevent that. */
-  const browser = forgetful(navigator);
+  const browser = storageEvictingBrowser(navigator);
 </script>
 
 {#if browser !== null}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { called } from '../../lib/devices/labels.ts';
+  import { deviceName } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { list } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
@@ -14,12 +14,12 @@
   let isLastWay = $derived(devices.others.length === 0 && !hasCode);
   let isAccepted = $state(false);
   let isBusy = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
 
   async function run(step: () => Promise<string>) {
-    [isBusy, trouble] = [true, ''];
-    trouble = await step();
-    isBusy = trouble === '';
+    [isBusy, errorText] = [true, ''];
+    errorText = await step();
+    isBusy = errorText === '';
   }
 </script>
 
@@ -40,10 +40,10 @@
 {:else if devices.others.length === 0}
   <p><b>This is your only device.</b> Make sure that you have your recovery code: it is your only way back in.</p>
 {:else}
-  <p>You stay signed in on: <bdi>{list(devices.others.map(called))}</bdi>.</p>
+  <p>You stay signed in on: <bdi>{list(devices.others.map(deviceName))}</bdi>.</p>
 {/if}
-{#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
-{#if devices.others.length > 0 && (isBusy || trouble !== '')}
+{#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
+{#if devices.others.length > 0 && (isBusy || errorText !== '')}
   <p class="t13 dim">
     If the machines do not answer,
     <button class="link" onclick={() => run(() => forgetThisDevice(chat))}>delete the keys now</button>, and remove this device

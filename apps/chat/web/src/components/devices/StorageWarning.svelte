@@ -1,6 +1,6 @@
 <script lang="ts">
   import { escapeName } from '../../lib/escape.ts';
-  import { forgetful } from '../../lib/home-screen.ts';
+  import { storageEvictingBrowser } from '../../lib/home-screen.ts';
   import { list } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
   import SafariHint from './SafariHint.svelte';
@@ -10,9 +10,9 @@
    * key that was already lost.
    */
   let { isReturning = false }: { isReturning?: boolean } = $props();
-  const { key, devices, committee, arrival } = getChat();
+  const { key, devices, committee, invitationFlow } = getChat();
   const lost = list(devices.lostNames.map(escapeName));
-  const isForgetful = forgetful(navigator) !== null;
+  const isForgetful = storageEvictingBrowser(navigator) !== null;
   // A page cannot tell whether its window is private, only that its storage is not guaranteed.
   let mayBePrivate = $derived(!devices.isPersistent && !committee.demo && (!isReturning || isForgetful));
 </script>
@@ -35,7 +35,7 @@
 {:else if isForgetful || mayBePrivate}
   <p class="hint">
     {#if mayBePrivate}
-      {#if arrival.isSeat}This link works only once.{/if}
+      {#if invitationFlow.isOwnerLink}This link works only once.{/if}
       In a private window, you lose your account when you close it. Use an ordinary window.
     {/if}
     <SafariHint />

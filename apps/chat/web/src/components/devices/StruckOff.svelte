@@ -1,7 +1,7 @@
 <script lang="ts">
-  import { called } from '../../lib/devices/labels.ts';
+  import { deviceName } from '../../lib/devices/labels.ts';
   import { overrideList } from '../../lib/devices/plans.ts';
-  import { holds, type SignedOperation } from '../../lib/devices/signed.ts';
+  import { hasValidSignature, type SignedOperation } from '../../lib/devices/signed.ts';
   import { keysOf } from '../../lib/devices/votes.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { fullTime } from '../../lib/times.ts';
@@ -18,14 +18,14 @@
   let { own, lists, mine } = $derived(devices);
   let by = $derived(lists?.ever.get(own?.struck?.by ?? ''));
   let use = $derived(devices.codeUses.at(-1));
-  let user = $derived(list((use?.brought ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(called)) || 'somebody');
+  let user = $derived(list((use?.brought ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(deviceName)) || 'somebody');
   let name = $derived(escapeName(mine?.name ?? ''));
 
   /** The ballots of other devices whose signatures are valid. */
   let ballots = $state.raw<SignedOperation[]>([]);
   $effect(() => {
     const told = mine;
-    void Promise.all((told?.ballots ?? []).map(async (one) => ((await holds(one)) ? [one] : []))).then((valid) => {
+    void Promise.all((told?.ballots ?? []).map(async (one) => ((await hasValidSignature(one)) ? [one] : []))).then((valid) => {
       ballots = told === mine ? valid.flat() : ballots;
     });
   });
@@ -49,7 +49,7 @@
 
 <h1>This device was removed</h1>
 <p class="lead">
-  {#if by?.isCode === true}Your recovery code{:else}<bdi>{called(by ?? { label: '' })}</bdi>{/if} removed it
+  {#if by?.isCode === true}Your recovery code{:else}<bdi>{deviceName(by ?? { label: '' })}</bdi>{/if} removed it
   {fullTime(own?.struck?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Nothing was deleted here.
   {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
 </p>
@@ -61,6 +61,6 @@
 <p class="answer" role="status">{escapeName(said)}</p>
 {#if canUndo}
   <small id="about-undo">
-    If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(staying.map(called))}</bdi>.
+    If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(staying.map(deviceName))}</bdi>.
   </small>
 {/if}

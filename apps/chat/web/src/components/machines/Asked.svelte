@@ -11,7 +11,7 @@
   let asked = $derived(changes.asked);
 
   $effect(() => {
-    if (chat.isShut) {
+    if (chat.isInviteOnly) {
       void untrack(() => chat.sealed.hosts.learn());
     }
   });

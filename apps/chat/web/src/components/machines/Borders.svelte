@@ -1,14 +1,14 @@
 <script lang="ts">
-  import { NO_PLACE, placeIn } from '../../lib/borders.ts';
-  import { home } from '../../lib/home.ts';
-  import { within } from '../../lib/machine-names.ts';
+  import { NO_REPLICA_ID, placeIn } from '../../lib/borders.ts';
+  import { baseUrl } from '../../lib/home.ts';
+  import { midSentence } from '../../lib/machine-names.ts';
   import { originsIn, reachableFrom } from '../../lib/replicas.ts';
   import { fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
 
   /** Reports the latest membership change, a fork, or the removal of this replica. */
   const chat = getChat();
-  const { cluster, committee, following } = chat;
+  const { cluster, committee, committeeFollower } = chat;
   const NEWS_US = 7 * 24 * 3_600e6;
 
   const ERASE =
@@ -18,26 +18,26 @@
 
   let last = $derived(committee.past.slice(-1).find(({ timeUs }) => Date.now() * 1_000 - Number(timeUs) < NEWS_US));
   let came = $derived(
-    committee.members.flatMap((_, id) => (last && placeIn(last.committee, committee, id) === NO_PLACE ? id : [])),
+    committee.members.flatMap((_, id) => (last && placeIn(last.committee, committee, id) === NO_REPLICA_ID ? id : [])),
   );
   let gone = $derived(last === undefined ? 0 : last.committee.n + came.length - committee.n);
   let what = $derived(
     came.length === 0
       ? 'The machines changed'
-      : `${came.map((id, at) => (at === 0 ? cluster.nameOf(id) : within(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
+      : `${came.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
   );
-  let pages = $derived(reachableFrom(home(), originsIn(chat.description)));
+  let pages = $derived(reachableFrom(baseUrl(), originsIn(chat.description)));
 </script>
 
-{#if following.fork !== null}
-  {@const { committee: ended, signedBoth } = following.fork}
+{#if committeeFollower.fork !== null}
+  {@const { committee: ended, signedBoth } = committeeFollower.fork}
   <p class="t13 about bad">
     Two conflicting changes to the list of machines were both signed, so more machines are lying than can be outvoted. These
     machines signed both:
-    {signedBoth.map((id) => within(cluster.nameOf(placeIn(committee, ended, id)))).join(', ')}. Ask the owners which machines are
+    {signedBoth.map((id) => midSentence(cluster.nameOf(placeIn(committee, ended, id)))).join(', ')}. Ask the owners which machines are
     theirs.
   </p>
-{:else if following.hasLeft}
+{:else if committeeFollower.hasLeft}
   <p class="t13 about">
     The machine that serves this page has left the chat. Your browser keeps your key for this address only, so
     <b>you will lose your account and your private rooms when the machine is switched off</b>, unless you have another device or a

@@ -1,9 +1,9 @@
 <script lang="ts">
-  import { codeOf, readPart, type Wish } from '../../lib/changes.ts';
+  import { codeOf, readPublicIdentity, type MembershipChangeRequest } from '../../lib/changes.ts';
   import { committeeFile } from '../../lib/committee-file.ts';
   import { copy } from '../../lib/copy.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { within } from '../../lib/machine-names.ts';
+  import { midSentence } from '../../lib/machine-names.ts';
   import { plainName } from '../../lib/profiles.ts';
   import { saveBytes } from '../../lib/save.ts';
   import { ordinal } from '../../lib/words.ts';
@@ -13,7 +13,7 @@
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
   import Icon from '../Icon.svelte';
-  import Picture from './Picture.svelte';
+  import ChangeSummary from './Picture.svelte';
 
   const chat = getChat();
 
@@ -25,10 +25,10 @@
 cp committee.toml chat/config/ && outvote start --home chat`;
 
   let pasted = $state('');
-  let trouble = $state('');
+  let errorText = $state('');
   let isBusy = $state(false);
   let isCopied = $state(false);
-  let part = $derived(readPart(pasted));
+  let part = $derived(readPublicIdentity(pasted));
   let open = $derived(changes.open.find((one) => one.id === id));
   let change = $derived(
     part === null
@@ -46,7 +46,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
     change !== undefined ? `${titleOfChange(chat, change)}?` : id === '' ? 'Replace a machine' : 'The machines',
   );
 
-  if (chat.isShut) {
+  if (chat.isInviteOnly) {
     void chat.sealed.hosts.learn(true);
   }
   $effect(() => {
@@ -58,28 +58,28 @@ cp committee.toml chat/config/ && outvote start --home chat`;
   });
 
   async function agree() {
-    const wish: Wish = part === null ? { approve: id } : { replace: { ...part, leave } };
-    [isBusy, trouble] = [true, ''];
+    const wish: MembershipChangeRequest = part === null ? { approve: id } : { replace: { ...part, leave } };
+    [isBusy, errorText] = [true, ''];
     try {
       const made = await changes.wish(wish);
       if (made !== id && committee.epoch === epoch) {
         view.dialog = { kind: 'change', id: made };
       }
     } catch (error) {
-      trouble = whyNotSigned(error);
+      errorText = whyNotSigned(error);
     }
     isBusy = false;
   }
 
   function saveFile() {
-    const { description, profiles } = chat.following;
+    const { description, profiles } = chat.committeeFollower;
     saveBytes(committeeFile(committee, description, profiles.all), 'committee.toml', 'application/toml');
   }
 </script>
 
 <Dialog {title} step={String(change === undefined)}>
   {#if change !== undefined}
-    <Picture {change} />
+    <ChangeSummary {change} />
     <p class="t13 dim">
       {delay !== ''
         ? `The change has enough approvals. ${delay}`
@@ -87,7 +87,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
     </p>
     {#if change.leave.length > 0}
       <p class="t13">
-        People who use the chat at the address of {change.leave.map((id) => within(cluster.nameOf(id))).join(' or ')}
+        People who use the chat at the address of {change.leave.map((id) => midSentence(cluster.nameOf(id))).join(' or ')}
         <b>will lose their account</b> when it is switched off or erased, and so may its owner. They must first link a device at another
         machine’s address or save a recovery code.
       </p>
@@ -98,7 +98,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
         <code>outvote committee {part === null ? `approve ${escapeName(id.slice(0, 8))}` : `replace ${leave} PART`}</code>.
       </p>
     {/if}
-    <p class="t13" role="status">{escapeName(trouble)}</p>
+    <p class="t13" role="status">{escapeName(errorText)}</p>
     {#if isWanted && changes.isOwner}
       <div class="ends">
         <button class="btn" onclick={() => view.dismiss()}>Not now</button>
@@ -109,7 +109,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
     {/if}
   {:else if id === ''}
     <p>
-      Ask a friend whose computer is always on to take over from {within(cluster.nameOf(leave))}. Send them these steps and the
+      Ask a friend whose computer is always on to take over from {midSentence(cluster.nameOf(leave))}. Send them these steps and the
       file.
     </p>
     <pre class="t12 steps">{STEPS}</pre>

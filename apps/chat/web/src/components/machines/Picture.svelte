@@ -1,13 +1,13 @@
 <script lang="ts">
-  import type { OpenChange } from '../../lib/open-changes.ts';
+  import type { PendingChange } from '../../lib/open-changes.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { bears } from '../../lib/guarantees.ts';
+  import { describeFaultTolerance } from '../../lib/guarantees.ts';
   import { sizes } from '../../lib/verify/committee.ts';
   import { getChat } from '../../state/context.ts';
   import { ownerName } from '../../state/machines.ts';
-  import Signs from '../devices/Signs.svelte';
+  import CodeDisplay from '../devices/Signs.svelte';
   import Icon from '../Icon.svelte';
-  import Yeses from './Yeses.svelte';
+  import Approvals from './Yeses.svelte';
 
   const chat = getChat();
 
@@ -15,7 +15,7 @@
    * Summarizes a membership change: the replicas that leave and join, the codes to compare, and the
    * approvals so far.
    */
-  let { change }: { change: Pick<OpenChange, 'mode' | 'leave' | 'come' | 'approvedBy'> } = $props();
+  let { change }: { change: Pick<PendingChange, 'mode' | 'leave' | 'come' | 'approvedBy'> } = $props();
   const { cluster, committee } = chat;
   let now = $derived(
     committee.members.map((_, id) => ({ name: ownerName(chat, id), kind: change.leave.includes(id) ? 'gone' : '' })),
@@ -43,10 +43,10 @@
 
 <div class="swap">{@render machines('Now', now)}<Icon name="next" />{@render machines('Afterwards', then)}</div>
 {#if mode !== committee.mode || then.length !== committee.n}
-  <p>Now: {bears(committee)}<br />Afterwards: {bears({ mode, n: then.length, ...sizes(mode, then.length) })}</p>
+  <p>Now: {describeFaultTolerance(committee)}<br />Afterwards: {describeFaultTolerance({ mode, n: then.length, ...sizes(mode, then.length) })}</p>
 {/if}
 {#each change.come as { name, code }, at (at)}
   <p>Ask {escapeName(name) || 'its owner'}: does the new machine show this code?</p>
-  <Signs signs={code} />
+  <CodeDisplay signs={code} />
 {/each}
-<Yeses needed={committee.quorum} words={now.map(({ name }, id) => ({ name, word: wordOf(id) }))} />
+<Approvals needed={committee.quorum} words={now.map(({ name }, id) => ({ name, word: wordOf(id) }))} />

@@ -1,16 +1,16 @@
 <script lang="ts">
-  import { home } from '../../lib/home.ts';
+  import { baseUrl } from '../../lib/home.ts';
   import { count, field, type Json } from '../../lib/json.ts';
   import { namesOf } from '../../lib/machine-names.ts';
-  import { changesIn, delayOf, type OpenChange, reportOf } from '../../lib/open-changes.ts';
+  import { changesIn, delayOf, type PendingChange, reportOf } from '../../lib/open-changes.ts';
   import { confirmed, type Profiles, withProfiles } from '../../lib/profiles.ts';
   import { Replicas } from '../../lib/replicas.ts';
   import { keysOf, textIn } from '../../lib/verify/attestation.ts';
   import type { Committee } from '../../lib/verify/committee.ts';
   import { plural } from '../../lib/words.ts';
-  import Signs from '../devices/Signs.svelte';
-  import Hello from '../Hello.svelte';
-  import Yeses from './Yeses.svelte';
+  import CodeDisplay from '../devices/Signs.svelte';
+  import WelcomeLayout from '../Hello.svelte';
+  import Approvals from './Yeses.svelte';
 
   /**
    * The screen served by a replica that is not a member yet. Its code and progress come from that
@@ -18,12 +18,12 @@
    */
   let { description, committee }: { description: Json; committee: Committee } = $props();
   const LOOK_MS = 1_000;
-  const own = { id: 0, url: home() };
+  const own = { id: 0, url: baseUrl() };
   const get = (path: string) => new Replicas([own]).getFrom(own, path).catch(() => null);
   let code = $derived(/^[0-9a-z]{12}$/.exec(textIn(field(description, 'code')))?.[0] ?? '');
   let profiles = $state.raw<Profiles>({});
-  let nameOf = $derived(namesOf(confirmed(description, committee, profiles, home()), false, () => null));
-  let change = $state.raw<OpenChange | undefined>();
+  let nameOf = $derived(namesOf(confirmed(description, committee, profiles, baseUrl()), false, () => null));
+  let change = $state.raw<PendingChange | undefined>();
   let status = $state.raw<Json>(null);
   let missing = $derived(committee.quorum - (change?.approvedBy.length ?? 0));
   let isLooking = false;
@@ -54,10 +54,10 @@
   });
 </script>
 
-<Hello>
+<WelcomeLayout>
   <h1>This machine is waiting for approval</h1>
   <p class="lead">Read this code out to the people who run the chat’s machines.</p>
-  <Signs signs={code} />
+  <CodeDisplay signs={code} />
   {#if change === undefined}
     <small>
       Nobody has proposed adding this machine yet. Send one of them the output of <code>outvote init</code>, and leave this
@@ -65,7 +65,7 @@
     </small>
   {:else}
     {@const { approvedBy } = change}
-    <Yeses
+    <Approvals
       needed={committee.quorum}
       words={committee.members.map((_, id) => ({ name: nameOf(id), word: approvedBy.includes(id) ? 'yes' : 'not yet' }))}
     />
@@ -75,4 +75,4 @@
       Leave it switched on.
     </small>
   {/if}
-</Hello>
+</WelcomeLayout>

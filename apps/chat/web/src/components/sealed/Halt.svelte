@@ -2,7 +2,7 @@
   import { escapeName } from '../../lib/escape.ts';
   import { number } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
-  import { goOnInNewRoom } from '../../state/sealed/inviting.ts';
+  import { continueInNewRoom } from '../../state/sealed/inviting.ts';
 
   const chat = getChat();
 
@@ -13,11 +13,11 @@
   let { room }: { room: string } = $props();
   let count = $derived(Math.min(chat.sealed.known(room)?.checked.seats.length ?? 0, chat.rooms.info(room)?.members ?? 0));
   let isBusy = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
 
   async function goOn() {
     isBusy = true;
-    trouble = await goOnInNewRoom(chat, room);
+    errorText = await continueInNewRoom(chat, room);
     isBusy = false;
   }
 </script>
@@ -33,7 +33,7 @@
     For your safety, sending to this room is blocked. Continue in a new room that only you {count > 1 ? number(count) : ''} can read.
   </p>
   <button class="btn small" disabled={isBusy} onclick={goOn}>Continue in a new room</button>
-  {#if trouble !== ''}<p>{escapeName(trouble)}</p>{/if}
+  {#if errorText !== ''}<p>{escapeName(errorText)}</p>{/if}
 </div>
 
 <style>

@@ -4,7 +4,7 @@
   import { list } from '../../lib/words.ts';
   import { getChat } from '../../state/context.ts';
   import { Members } from '../../state/members.svelte.ts';
-  import { nameSealed } from '../../state/sealed/inviting.ts';
+  import { nameEncryptedRoom } from '../../state/sealed/inviting.ts';
 
   const chat = getChat();
 
@@ -13,11 +13,11 @@
   const members = untrack(() => new Members(chat, room));
   let names = $derived(members.isKnown ? chat.sealed.hosts.outsiders(members.all) : []);
   let isBusy = $state(false);
-  let trouble = $state('');
+  let errorText = $state('');
 
   async function seal() {
     isBusy = true;
-    trouble = await nameSealed(chat, room);
+    errorText = await nameEncryptedRoom(chat, room);
     isBusy = false;
   }
 </script>
@@ -25,13 +25,13 @@
 {#if names.length === 0}
   {@render children()}
 {:else}
-  {#if trouble === ''}
+  {#if errorText === ''}
     <span class="desk">
       {list(names)} could read this room, too: it is stored unencrypted on their {names.length === 1 ? 'machine' : 'machines'}.
     </span>
     <span class="phone">{list(names)} could read this.</span>
   {:else}
-    <span>{escapeName(trouble)}</span>
+    <span>{escapeName(errorText)}</span>
   {/if}
   <button class="link" disabled={isBusy} onclick={seal}>Encrypt it</button>
 {/if}

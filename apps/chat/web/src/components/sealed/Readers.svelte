@@ -1,11 +1,11 @@
 <script lang="ts">
   import { isLocal } from '../../lib/home.ts';
-  import { isDrawn } from '../../lib/chat/rooms.ts';
+  import { hasRandomName } from '../../lib/chat/rooms.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { roomDigits } from '../../lib/sealed/digests.ts';
+  import { safetyNumber } from '../../lib/sealed/digests.ts';
   import { newestId } from '../../lib/sealed/roster.ts';
   import { getChat } from '../../state/context.ts';
-  import { nameSealed } from '../../state/sealed/inviting.ts';
+  import { nameEncryptedRoom } from '../../state/sealed/inviting.ts';
 
   const chat = getChat();
 
@@ -24,8 +24,8 @@
   });
   let isAsked = $state(false);
   let isBusy = $state(false);
-  let trouble = $state('');
-  let digits = $derived(sealed === undefined || sealed.number === 0 ? '' : roomDigits(newestId(sealed.checked)));
+  let errorText = $state('');
+  let digits = $derived(sealed === undefined || sealed.number === 0 ? '' : safetyNumber(newestId(sealed.checked)));
   /**
    * K9: the newest room key that this device should have received but has not been able to decrypt.
    */
@@ -39,16 +39,16 @@
 
   async function seal() {
     isBusy = true;
-    trouble = await nameSealed(chat, room);
+    errorText = await nameEncryptedRoom(chat, room);
     isBusy = false;
   }
 </script>
 
 <div class="readers t13 dim">
-  {#if chat.sealed.mustBeSealed(room)}
+  {#if chat.sealed.mustBeEncrypted(room)}
     <p>
       Messages and files are end-to-end encrypted. The machines store them but cannot read them.
-      {#if !isDrawn(room) && (sealed?.checked.rotations[0]?.index ?? 0) > 0}This does not cover messages from before encryption
+      {#if !hasRandomName(room) && (sealed?.checked.rotations[0]?.index ?? 0) > 0}This does not cover messages from before encryption
         was turned on.{/if}
     </p>
     <p>
@@ -68,12 +68,12 @@
       </p>
       {#if missing !== ''}<p>{missing}</p>{/if}
     {/if}
-  {:else if !chat.sealed.mustBeSealed(room)}
+  {:else if !chat.sealed.mustBeEncrypted(room)}
     <p>This room is not encrypted. Whoever runs one of the machines could read this room, too.</p>
-    {#if chat.sealed.canSeal(room)}<button class="link" disabled={isBusy} onclick={seal}>
+    {#if chat.sealed.canEncrypt(room)}<button class="link" disabled={isBusy} onclick={seal}>
         Turn on end-to-end encryption
       </button>{/if}
-    {#if trouble !== ''}<p role="alert">{escapeName(trouble)}</p>{/if}
+    {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
   {/if}
 </div>
 

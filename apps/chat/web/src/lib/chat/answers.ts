@@ -8,11 +8,11 @@ import { toHex } from '../bytes.ts';
 import { contentOfText } from './content.ts';
 import type { Entry } from './entries.ts';
 import { type Access, type Role, ROLES } from './operations.ts';
-import type { Look, Named, Person, RoomInfo } from './rooms.ts';
+import type { Appearance, Named, Person, RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The maximum length of a list or a string. No response is longer than this. */
-export const MOST = 1 << 20;
+export const LIMITS = 1 << 20;
 const ACCESS: readonly Access[] = ['public', 'invite-only'];
 const STATES = ['open', 'used-up', 'expired', 'withdrawn', 'unknown'] as const;
 
@@ -24,7 +24,7 @@ export type EntryPage = { entries: Entry[]; nextIndex: number; floor?: number };
 /** An invitation. If it has a room but no creator, a replica issued it for the replica's owner. */
 export type Invitation = { state: string; room: string; by: Named | null };
 
-export const text = (reader: Reader) => reader.string(MOST);
+export const text = (reader: Reader) => reader.string(LIMITS);
 export const number = (reader: Reader) => Number(reader.u64());
 export const key = (reader: Reader) => toHex(reader.fixed(32));
 const named = (reader: Reader): Named => ({ key: key(reader), name: text(reader) });
@@ -56,7 +56,7 @@ const writer = (reader: Reader) => ({ author: text(reader), key: key(reader), ti
 
 function entry(reader: Reader, room: string): Entry {
   const head = { room, ...place(reader), ...writer(reader) };
-  return { ...head, notify: reader.list(MOST, key), content: toHex(reader.blob(MOST)), isHidden: reader.bool() };
+  return { ...head, notify: reader.list(LIMITS, key), content: toHex(reader.blob(LIMITS)), isHidden: reader.bool() };
 }
 
 function message(reader: Reader, room: string): Entry {
@@ -69,7 +69,7 @@ function message(reader: Reader, room: string): Entry {
 
 export function readEntries(answer: Uint8Array, room: string): EntryPage {
   const page = (one: typeof entry) => (reader: Reader) => ({
-    entries: reader.list(MOST, () => one(reader, room)),
+    entries: reader.list(LIMITS, () => one(reader, room)),
     nextIndex: number(reader),
   });
   return read(answer, { 131: page(message), 136: page(entry) });
@@ -98,7 +98,7 @@ function summary(reader: Reader): RoomInfo {
   const head = { name: text(reader), access: oneOf(ACCESS, reader), direct: reader.option(named) };
   const sizes = { createdUs: number(reader), nextIndex: number(reader), members: number(reader), role: reader.option(role) };
   reader.fixed(16); // Skip the end times of the user's mute and ban.
-  const [owners, moderators] = [reader.list(MOST, named), reader.list(MOST, named)];
+  const [owners, moderators] = [reader.list(LIMITS, named), reader.list(LIMITS, named)];
   return {
     ...head,
     ...sizes,
@@ -113,8 +113,8 @@ function summary(reader: Reader): RoomInfo {
 /** Decodes a page of rooms. `next` is the cursor for the following page. */
 export function readRooms(answer: Uint8Array): { rooms: RoomInfo[]; next: string | null } {
   return read(answer, {
-    128: (reader) => ({ rooms: reader.list(MOST, view), next: reader.option(text) }),
-    135: (reader) => ({ rooms: reader.list(MOST, summary), next: null }),
+    128: (reader) => ({ rooms: reader.list(LIMITS, view), next: reader.option(text) }),
+    135: (reader) => ({ rooms: reader.list(LIMITS, summary), next: null }),
   });
 }
 
@@ -135,8 +135,8 @@ function personInRoom(reader: Reader): Person {
 export function readPeople(answer: Uint8Array): Person[] {
   const banned = (reader: Reader): Person => ({ ...PLAIN, ...named(reader), bannedUntilUs: number(reader) });
   return read(answer, {
-    130: (reader) => reader.list(MOST, member).map(({ key, name }): Person => ({ ...PLAIN, key, name })),
-    137: (reader) => [...reader.list(MOST, personInRoom), ...reader.list(MOST, banned)],
+    130: (reader) => reader.list(LIMITS, member).map(({ key, name }): Person => ({ ...PLAIN, key, name })),
+    137: (reader) => [...reader.list(LIMITS, personInRoom), ...reader.list(LIMITS, banned)],
   });
 }
 
@@ -151,7 +151,7 @@ export function readIdentity(answer: Uint8Array): Named {
 }
 
 export function readDirectory(answer: Uint8Array): Named[] {
-  return read(answer, { 138: (reader) => reader.list(MOST, identity) });
+  return read(answer, { 138: (reader) => reader.list(LIMITS, identity) });
 }
 
 export function readRules(answer: Uint8Array): { version: number; timeUs: number } {
@@ -161,7 +161,7 @@ export function readRules(answer: Uint8Array): { version: number; timeUs: number
 /** Decodes a range of a file's chunks, and the number of the next chunk to request. */
 export function readFile(answer: Uint8Array): { size: number; data: Uint8Array; next: number | null } {
   return read(answer, {
-    139: (reader) => ({ size: reader.u32(), data: reader.blob(MOST), next: reader.option(() => reader.u16()) }),
+    139: (reader) => ({ size: reader.u32(), data: reader.blob(LIMITS), next: reader.option(() => reader.u16()) }),
   });
 }
 
@@ -170,12 +170,12 @@ function issuedInvitation(reader: Reader): IssuedInvitation {
   reader.u64(); // Skip the creation time.
   const state = oneOf(STATES, reader);
   const terms = { isOpen: state === 'open', isUsedUp: state === 'used-up', uses: reader.u16(), untilUs: number(reader) };
-  return { ...head, ...terms, came: reader.list(MOST, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
+  return { ...head, ...terms, came: reader.list(LIMITS, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
 }
 
 /** Decodes a room's invitation links, newest first. */
 export function readIssuedInvitations(answer: Uint8Array): IssuedInvitation[] {
-  return read(answer, { 141: (reader) => reader.list(MOST, issuedInvitation) });
+  return read(answer, { 141: (reader) => reader.list(LIMITS, issuedInvitation) });
 }
 
 export function readInvitation(answer: Uint8Array): Invitation {
@@ -189,7 +189,7 @@ export function readInvitation(answer: Uint8Array): Invitation {
 }
 
 /** Decodes room titles, keyed by room name. Rooms that were never renamed are absent. */
-export function readTitles(answer: Uint8Array): Map<string, Look> {
-  const look = (reader: Reader): Look => ({ title: text(reader), sign: text(reader), hue: reader.option(() => reader.u16()) });
-  return read(answer, { 143: (reader) => new Map(reader.list(MOST, () => [text(reader), look(reader)] as const)) });
+export function readTitles(answer: Uint8Array): Map<string, Appearance> {
+  const look = (reader: Reader): Appearance => ({ title: text(reader), sign: text(reader), hue: reader.option(() => reader.u16()) });
+  return read(answer, { 143: (reader) => new Map(reader.list(LIMITS, () => [text(reader), look(reader)] as const)) });
 }

@@ -6,7 +6,7 @@
 
 import { decodeContent } from './content.ts';
 import type { Entry } from './entries.ts';
-import type { Source } from './source.ts';
+import type { ChatSource } from './source.ts';
 
 /** The most entries that a replica returns at once. */
 export const MAX_PAGE = 500;
@@ -27,13 +27,13 @@ export function targetOf({ content, isHidden }: Entry): number | null {
 export class ChangeLog {
   /** The number of stored changes. */
   size = 0;
-  readonly #source: Source;
+  readonly #source: ChatSource;
   readonly #room: string;
   readonly #byTarget = new Map<number, Map<number, Entry>>();
   /** Sorted and disjoint. */
   #covered: Span[] = [];
 
-  constructor(source: Source, room: string) {
+  constructor(source: ChatSource, room: string) {
     [this.#source, this.#room] = [source, room];
   }
 
@@ -80,10 +80,10 @@ export class ChangeLog {
   }
 }
 
-const logs = new WeakMap<Source, Map<string, ChangeLog>>();
+const logs = new WeakMap<ChatSource, Map<string, ChangeLog>>();
 
 /** The room and the search share one log, so opening a search result needs no second scan. */
-export function changeLogOf(source: Source, room: string): ChangeLog {
+export function changeLogOf(source: ChatSource, room: string): ChangeLog {
   const byRoom = logs.get(source) ?? new Map<string, ChangeLog>();
   const log = byRoom.get(room) ?? new ChangeLog(source, room);
   logs.set(source, byRoom.set(room, log));
@@ -91,7 +91,7 @@ export function changeLogOf(source: Source, room: string): ChangeLog {
 }
 
 /** Reads all entries of a span. A page of long messages holds fewer entries than were requested. */
-export async function readSpan(source: Source, room: string, { from, end }: Span): Promise<Entry[]> {
+export async function readSpan(source: ChatSource, room: string, { from, end }: Span): Promise<Entry[]> {
   const found: Entry[] = [];
   for (let at = from; at < end;) {
     const { entries } = await source.entries(room, { after: at - 1, before: end, limit: MAX_PAGE });

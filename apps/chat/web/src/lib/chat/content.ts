@@ -7,7 +7,7 @@ import { BorshError, Reader, Writer } from '../borsh.ts';
 import { bytesOf, fromHex, toHex, utf8 } from '../bytes.ts';
 
 /** Identifies a message by its room and index. */
-export type LineAddress = { room: string; index: number };
+export type MessageAddress = { room: string; index: number };
 export type Text = {
   kind: 'text';
   text: string;
@@ -15,7 +15,7 @@ export type Text = {
   /** For an imported message, its original time according to the source's clock. */
   saidUs: number | null;
   /** The message that this text reports to a moderator. */
-  reported?: LineAddress | null;
+  reported?: MessageAddress | null;
   /** For an imported message, the name of its original author. */
   nick?: string;
   /** The secret that decrypts the reported message, if that message is encrypted. */
@@ -54,13 +54,13 @@ export const [TITLE, NOTEBOOK] = [6, 7];
 export const FIRST_NOTE = 128;
 /** The kind of the system note that marks where a room's encryption begins. */
 export const SEALING = 132;
-const MOST_NICK_BYTES = 64;
-const MOST_BYTES = 64 * 1024;
+const MAX_NICK_BYTES = 64;
+const MAX_BYTES = 64 * 1024;
 
-const text = (reader: Reader) => reader.string(MOST_BYTES);
+const text = (reader: Reader) => reader.string(MAX_BYTES);
 const number = (reader: Reader) => Number(reader.u64());
 
-const place = (reader: Reader): LineAddress => ({ room: text(reader), index: number(reader) });
+const place = (reader: Reader): MessageAddress => ({ room: text(reader), index: number(reader) });
 
 const key = (reader: Reader) => toHex(reader.fixed(32));
 
@@ -84,7 +84,7 @@ function lastFields<T>(reader: Reader, fields: Record<keyof T, (reader: Reader) 
 /** Reads an imported author's nickname, and ignores it unless it is a plausible name. */
 function nick(reader: Reader): string | undefined {
   const said = reader.option(text) ?? '';
-  return /\P{White_Space}/u.test(said) && !/\p{Cc}/u.test(said) && utf8(said).length <= MOST_NICK_BYTES ? said : undefined;
+  return /\P{White_Space}/u.test(said) && !/\p{Cc}/u.test(said) && utf8(said).length <= MAX_NICK_BYTES ? said : undefined;
 }
 
 const TEXT_FIELDS = {

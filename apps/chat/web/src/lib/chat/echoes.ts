@@ -2,7 +2,7 @@
  * Avoids showing a message twice when it is still pending locally but already appears in the room.
  */
 
-export type OnItsWay = {
+export type PendingMessage = {
   content: string;
   isUnanswered: boolean;
   /** The index of the room's newest entry when the message was sent, or `null` if unknown. */
@@ -16,7 +16,7 @@ export type Own = { index: number; content: string };
  * Each room message matches at most one pending message, in order. A pending message that has a
  * result is always kept, because the user must see that result.
  */
-export function notShownYet<T extends OnItsWay>(onTheirWay: readonly T[], own: readonly Own[]): T[] {
+export function notShownYet<T extends PendingMessage>(onTheirWay: readonly T[], own: readonly Own[]): T[] {
   const left = [...own];
   return onTheirWay.filter(({ content, isUnanswered, after }) => {
     const at = left.findIndex((message) => after !== null && message.index > after && message.content === content);

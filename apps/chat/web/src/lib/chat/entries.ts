@@ -25,7 +25,7 @@ export type Entry = {
   locked?: string;
 };
 
-const MOST_ROOM_BYTES = 1024;
+const MAX_ROOM_BYTES = 1024;
 
 /** The variant number of `Posted` in the chat's responses. */
 const POSTED = 6;
@@ -42,7 +42,7 @@ export function readPosted(answer: Uint8Array): Posted | null {
     if (reader.u8() !== POSTED) {
       return null;
     }
-    const room = reader.string(MOST_ROOM_BYTES);
+    const room = reader.string(MAX_ROOM_BYTES);
     const [index, sequence] = [Number(reader.u64()), reader.u64()];
     const [position, timeUs] = [reader.u32(), reader.u64()];
     reader.end();
@@ -56,7 +56,7 @@ export function readPosted(answer: Uint8Array): Posted | null {
 export function readRegistered(answer: Uint8Array): string | null {
   try {
     const reader = new Reader(answer);
-    return reader.u8() === 0 ? reader.string(MOST_ROOM_BYTES) : null;
+    return reader.u8() === 0 ? reader.string(MAX_ROOM_BYTES) : null;
   } catch {
     return null;
   }

@@ -3,7 +3,7 @@
 import { readSpan, type Span } from './change-log.ts';
 import { decodeContent } from './content.ts';
 import type { Entry } from './entries.ts';
-import type { Source } from './source.ts';
+import type { ChatSource } from './source.ts';
 
 /** Positions sampled in parallel per round, and entries read at each, as not all are messages. */
 const [SAMPLES, SAMPLE_ENTRIES] = [6, 4];
@@ -19,7 +19,7 @@ function messageOf(entry: Entry): { index: number; timeUs: number; saidUs: numbe
  * Returns the index that follows the last message written before `day` (`YYYY-MM-DD`). An imported
  * message counts with its original time, which has no time zone and is stored as UTC.
  */
-export async function findDate(source: Source, room: string, within: Span, day: string): Promise<number> {
+export async function findDate(source: ChatSource, room: string, within: Span, day: string): Promise<number> {
   const [localUs, importedUs] = [1_000 * Date.parse(`${day}T00:00`), 1_000 * Date.parse(`${day}T00:00Z`)];
   const isEarlier = ({ timeUs, saidUs = null }: { timeUs: number; saidUs?: number | null }) =>
     saidUs === null ? timeUs < localUs : saidUs < importedUs;

@@ -6,8 +6,8 @@
 import { escapeName } from '../escape.ts';
 import { machineTime } from '../times.ts';
 import type { Entry } from './entries.ts';
-import { speakerOf } from './titles.ts';
-import { noteOf } from './notes.ts';
+import { senderNameOf } from './titles.ts';
+import { systemMessageOf } from './notes.ts';
 import type { Item, MessageItem } from './timeline.ts';
 
 /** Returns the object that represents one message in `messages.json`. */
@@ -68,10 +68,10 @@ export function transcript(items: readonly Item[]): string {
     const saidUs = item.kind === 'message' ? item.saidUs : null;
     const [, day, clock] = /^(.*)T(..:..)/.exec(machineTime(saidUs ?? item.timeUs)) ?? [];
     if (item.kind !== 'message') {
-      return [`${clock} (${noteOf(item)})`];
+      return [`${clock} (${systemMessageOf(item)})`];
     }
     // Escape ": " in a name, because it would be mistaken for the end of the name.
-    const head = `${clock} ${escapeName(speakerOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
+    const head = `${clock} ${escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
     const words = escaped(wordsOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
     heading = `--- ${day}${saidUs === null ? ' (UTC)' : ', from a log'} ---`;

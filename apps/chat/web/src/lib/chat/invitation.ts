@@ -23,13 +23,13 @@ export type Invitation = Secret & {
   inviter: Uint8Array;
 };
 
-export const LETTERS = '0123456789abcdefghjkmnpqrstvwxyz';
+export const BASE32_ALPHABET = '0123456789abcdefghjkmnpqrstvwxyz';
 const BYTES = 3 * 32;
 const LENGTH = Math.ceil((8 * BYTES) / 5);
 /**
  * The maximum length of a room name. Only direct message rooms, which start with `@`, are longer.
  */
-const MOST_NAME_LETTERS = 64;
+const MAX_NAME_LETTERS = 64;
 /** The number of leading letters that distinguishes this chat's invitations from room names. */
 const TELLING = 10;
 
@@ -40,12 +40,12 @@ function number(bit: (at: number) => number, from: number, count: number): numbe
 
 function letters(bytes: Uint8Array): string {
   const bit = (at: number) => ((bytes[at >> 3] ?? 0) >> (7 - (at & 7))) & 1;
-  return Array.from({ length: Math.ceil((8 * bytes.length) / 5) }, (_, at) => LETTERS.charAt(number(bit, 5 * at, 5))).join('');
+  return Array.from({ length: Math.ceil((8 * bytes.length) / 5) }, (_, at) => BASE32_ALPHABET.charAt(number(bit, 5 * at, 5))).join('');
 }
 
 /** Decodes base32. Returns `null` unless the text is exactly what `letters` would produce. */
 function bytesOf(text: string): Uint8Array | null {
-  const values = Array.from(text, (letter) => LETTERS.indexOf(letter));
+  const values = Array.from(text, (letter) => BASE32_ALPHABET.indexOf(letter));
   const bit = (at: number) => ((values[Math.floor(at / 5)] ?? 0) >> (4 - (at % 5))) & 1;
   const bytes = Uint8Array.from({ length: Math.floor((5 * text.length) / 8) }, (_, at) => number(bit, 8 * at, 8));
   return letters(bytes) === text ? bytes : null;
@@ -156,7 +156,7 @@ export function placeIn(text: string): string | null {
  */
 export function isInvitation(text: string, cluster: Uint8Array): boolean {
   const name = plain(text);
-  const isTooLong = name.length > MOST_NAME_LETTERS && !name.startsWith('@');
+  const isTooLong = name.length > MAX_NAME_LETTERS && !name.startsWith('@');
   return isTooLong || isPart(name) || behindSign(text).toLowerCase().startsWith(letters(cluster).slice(0, TELLING));
 }
 

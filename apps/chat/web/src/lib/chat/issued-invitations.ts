@@ -24,7 +24,7 @@ const OVER = new Map([
  * Returns a message that explains why an invitation in this state no longer works, or `''` if it
  * still works.
  */
-export function whyOver(state: string): string {
+export function invitationError(state: string): string {
   const what = OVER.get(state);
   return what === undefined ? '' : `This invitation ${what}: ask whoever sent it for a new one.`;
 }

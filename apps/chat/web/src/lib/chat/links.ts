@@ -1,6 +1,6 @@
 /** Finds URLs in a message, and displays them so that their real destination is clear. */
 
-import { lookOf } from '../alike.ts';
+import { skeletonOf } from '../alike.ts';
 
 /**
  * Matches a letter of a script that has no spaces between words, or that attaches suffixes to words
@@ -28,7 +28,7 @@ const CLOSING: Record<string, string> = { '(': ')', '[': ']', '{': '}' };
  * The maximum bracket depth in a URL. Without it, each URL with an unclosed bracket would be
  * scanned to the end of the text.
  */
-const MOST_OPEN = 4;
+const MAX_OPEN = 4;
 /**
  * Matches at the end of text that contains an opening `_` emphasis marker, by looking backwards.
  */
@@ -46,7 +46,7 @@ function lengthOf(rest: string): number {
     if (isNextWord || STOP.test(sign) || (sign > '~' && PUNCTUATION.test(sign)) || (isClosing && open.pop() !== sign)) {
       break;
     }
-    if (CLOSING[sign] !== undefined && open.push(CLOSING[sign]) > MOST_OPEN) {
+    if (CLOSING[sign] !== undefined && open.push(CLOSING[sign]) > MAX_OPEN) {
       break;
     }
     length += sign.length;
@@ -92,7 +92,7 @@ const EUROPEAN = /^[a-z0-9ß-öø-İĲ-ķĹ-žșț-]*$/u;
 /** Returns true if this label of a host name cannot be mistaken for a different one. */
 function isPlainLabel(label: string): boolean {
   const isOtherScript = /^[\p{L}\p{M}0-9-]+$/u.test(label) && !/\p{sc=Latin}/u.test(label);
-  return EUROPEAN.test(label) || (isOtherScript && /[^\x00-\x7f]/.test(lookOf(label)));
+  return EUROPEAN.test(label) || (isOtherScript && /[^\x00-\x7f]/.test(skeletonOf(label)));
 }
 
 /**

@@ -64,7 +64,7 @@ export function findMentions(text: string, names: ReadonlySet<string>): Mention[
 }
 
 /** Returns the partial name after an `@` at the end of the text, for autocompletion. */
-export function begunName(text: string): string | undefined {
+export function partialMention(text: string): string | undefined {
   const begun = /[@＠]([^\s@＠]{0,30})$/u.exec(text);
   return begun === null || isInWord(text[begun.index - 1]) || text[begun.index - 1] === '/' ? undefined : begun[1];
 }

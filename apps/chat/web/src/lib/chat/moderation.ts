@@ -24,7 +24,7 @@ export function inOrder(people: readonly Person[]): Person[] {
  * successor is needed. Moderators come first and distrusted people last, because the first
  * candidate is preselected.
  */
-export function heirsOf(
+export function ownerCandidates(
   people: readonly Person[],
   leaver: string,
   isDistrusted: (person: Person) => boolean = () => false,

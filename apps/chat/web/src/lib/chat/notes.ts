@@ -5,7 +5,7 @@ import { SEALING } from './content.ts';
 import { until } from './restrictions.ts';
 import type { ChangeItem, RenamingItem } from './timeline.ts';
 
-export function noteOf(item: ChangeItem | RenamingItem): string {
+export function systemMessageOf(item: ChangeItem | RenamingItem): string {
   const who = escapeName(item.author);
   if (item.kind === 'renaming') {
     return item.title === '' ? `${who} changed the room’s name or picture` : `${who} named the room “${escapeName(item.title)}”`;

@@ -3,14 +3,14 @@
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { bytesOf, fromHex, toHex } from '../bytes.ts';
 import { type DeviceList, writeList } from '../devices/list.ts';
-import { type SealedOperation, writeSealed } from '../sealed/operations.ts';
+import { type EncryptionOperation, writeEncryptionOperation } from '../sealed/operations.ts';
 import { contentOfText } from './content.ts';
 
 export type Access = 'public' | 'invite-only';
 export type Role = 'member' | 'moderator' | 'owner';
 export type Operation =
   | { kind: 'register'; name: string }
-  | SealedOperation
+  | EncryptionOperation
   | { kind: 'create-room'; room: string; access: Access }
   | { kind: 'join' | 'leave' | 'claim-room'; room: string }
   | { kind: 'invite' | 'remove'; room: string; member: Uint8Array }
@@ -78,8 +78,8 @@ const NUMBERS: Record<Operation['kind'], number> = {
   'rename-room': 27,
 };
 export const ROLES: readonly Role[] = ['member', 'moderator', 'owner'];
-const MOST_BYTES = 64 * 1024;
-const MOST_MENTIONS = 16;
+const MAX_BYTES = 64 * 1024;
+const MAX_MENTIONS = 16;
 /** A zero placeholder for fields that only encrypted rooms use. */
 const NONE = '00'.repeat(32);
 
@@ -163,7 +163,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
     case 'rotate-key':
     case 'request-keys':
     case 'share-keys':
-      writeSealed(writer, operation);
+      writeEncryptionOperation(writer, operation);
       break;
     default:
   }
@@ -179,11 +179,11 @@ export function decodeWritten(bytes: Uint8Array): Written | null {
     if (number !== NUMBERS.post && number !== NUMBERS['post-content']) {
       return null;
     }
-    const room = reader.string(MOST_BYTES);
+    const room = reader.string(MAX_BYTES);
     if (number === NUMBERS.post) {
-      return { room, notify: [], content: contentOfText(reader.string(MOST_BYTES)) };
+      return { room, notify: [], content: contentOfText(reader.string(MAX_BYTES)) };
     }
-    return { room, notify: reader.list(MOST_MENTIONS, (list) => toHex(list.fixed(32))), content: reader.blob(MOST_BYTES) };
+    return { room, notify: reader.list(MAX_MENTIONS, (list) => toHex(list.fixed(32))), content: reader.blob(MAX_BYTES) };
   });
 }
 

@@ -4,7 +4,7 @@ import { Writer } from '../borsh.ts';
 import { areEqual, fromHex } from '../bytes.ts';
 
 export type Range = { before?: number; after?: number; limit: number };
-export type Question =
+export type Query =
   | { kind: 'rooms'; reader: Uint8Array | null; after: string | null; limit: number }
   | { kind: 'room'; room: string }
   | { kind: 'members'; room: string; reader: Uint8Array; limit: number }
@@ -42,7 +42,7 @@ function range(writer: Writer, { before, after, limit }: Range): Writer {
     .u32(limit);
 }
 
-export function encodeQuestion(question: Question): Uint8Array {
+export function encodeQuery(question: Query): Uint8Array {
   switch (question.kind) {
     case 'rooms': {
       const writer = new Writer().u8(0).option(question.reader, person);
@@ -145,6 +145,6 @@ export function signedBody(reader: Uint8Array, askedUs: bigint, question: Uint8A
  * Encodes a query with the user's signature, which is needed because only members may read a
  * private room.
  */
-export function signedQuestion(body: Uint8Array, signature: Uint8Array): Uint8Array {
+export function signedQuery(body: Uint8Array, signature: Uint8Array): Uint8Array {
   return new Writer().u8(9).fixed(body, body.length).fixed(signature, 64).bytes();
 }

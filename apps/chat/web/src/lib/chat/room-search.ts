@@ -3,7 +3,7 @@
 import { changeLogOf, MAX_PAGE, readSpan, targetOf } from './change-log.ts';
 import { decodeContent } from './content.ts';
 import type { Entry } from './entries.ts';
-import type { Source } from './source.ts';
+import type { ChatSource } from './source.ts';
 import { type MessageItem, Timeline } from './timeline.ts';
 
 /** The estimated size of a cached message without its text. */
@@ -38,7 +38,7 @@ export class RoomSearch {
   /** Whether any entry could not be decrypted, even if the user has no right to its key yet. */
   hasSkipped = false;
   readonly matches = new Map<number, Found>();
-  readonly #source: Source;
+  readonly #source: ChatSource;
   readonly #budget: Budget;
   #query: string;
   /** Lets a changed query be answered without reading the room again. */
@@ -55,7 +55,7 @@ export class RoomSearch {
   /** One copy of each author's key and name, which every entry would otherwise repeat. */
   readonly #strings = new Map<string, string>();
 
-  constructor(source: Source, room: string, nextIndex: number, query: string, budget: Budget) {
+  constructor(source: ChatSource, room: string, nextIndex: number, query: string, budget: Budget) {
     [this.#source, this.room, this.#query, this.#budget] = [source, room, query, budget];
     this.start = this.from = this.end = nextIndex;
   }

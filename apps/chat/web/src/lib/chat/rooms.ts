@@ -9,7 +9,7 @@ export const LOBBY = 'lobby';
 /** Returns true if this is the name of a direct message room. */
 export const isDirect = (room: string) => /^@[0-9a-f]{64}$/.test(room);
 /** Returns true if this is a random name, as generated for a new encrypted room. */
-export const isDrawn = (room: string) => /^[0-9a-f]{32}$/.test(room);
+export const hasRandomName = (room: string) => /^[0-9a-f]{32}$/.test(room);
 
 export type Named = { key: string; name: string };
 
@@ -42,7 +42,7 @@ export type RoomInfo = {
  * A room's display title, icon and colour, each of which may be empty. The room's name remains its
  * identifier.
  */
-export type Look = { title: string; sign: string; hue: number | null };
+export type Appearance = { title: string; sign: string; hue: number | null };
 
 export type Person = Named & { role: Role; mutedUntilUs: number; bannedUntilUs: number };
 

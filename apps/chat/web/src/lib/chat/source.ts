@@ -5,18 +5,18 @@
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { type Asker, Refused } from '../asker.ts';
+import { type QueryClient, RejectedError } from '../asker.ts';
 import { concat, fromHex, toHex } from '../bytes.ts';
 import { count, field, type Json } from '../json.ts';
-import { keep, readKept } from '../kept.ts';
+import { saveSetting, readSetting } from '../kept.ts';
 import type { Origin } from '../replicas.ts';
 import type { Signer } from '../request.ts';
 import { digest } from '../verify/digest.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
 import * as answers from './answers.ts';
 import { isPart } from './invitation.ts';
-import { encodeQuestion, isVouched, type Question, type Range, signedBody, signedQuestion } from './questions.ts';
-import { LOBBY, type Look, type Named, type Person, type RoomInfo } from './rooms.ts';
+import { encodeQuery, isVouched, type Query, type Range, signedBody, signedQuery } from './questions.ts';
+import { LOBBY, type Appearance, type Named, type Person, type RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
 /** The newest rules version that this web app supports. */
@@ -29,29 +29,29 @@ const FRESH_US = 5 * 60 * 1_000_000;
  * The maximum number of read positions in a query. The query is sent in a URL, whose length is
  * limited.
  */
-export const MOST_SEEN = 40;
+export const MAX_SEEN = 40;
 /** The maximum number of items in one response. */
-export const MOST_ROOMS = 500;
+export const MAX_ROOMS = 500;
 /**
  * The maximum number of pages of public rooms to request. A page can be short or empty if many
  * rooms are private.
  */
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 /**
  * The delay before a file is also requested from the next replica. It is long because duplicate
  * downloads slow down a slow connection further.
  */
 const FILE_HEDGE_MS = 2_000;
-const MOST_NAME_CHARACTERS = 1_024;
+const MAX_NAME_CHARACTERS = 1_024;
 
 /** Decrypts encrypted entries. All room data passes through it before being used. */
-export type Opener = {
+export type Decryptor = {
   open(room: string, page: answers.EntryPage): Promise<answers.EntryPage>;
   list(rooms: readonly RoomInfo[]): Promise<RoomInfo[]>;
 };
 
-export class Source {
-  opener: Opener = { open: (_, page) => Promise.resolve(page), list: (rooms) => Promise.resolve([...rooms]) };
+export class ChatSource {
+  opener: Decryptor = { open: (_, page) => Promise.resolve(page), list: (rooms) => Promise.resolve([...rooms]) };
   /** The chat's rules version. Version 1 supports only plain text messages. */
   version = 1;
   /**
@@ -60,7 +60,7 @@ export class Source {
    */
   guest: Signer | null = null;
   readonly #isDemo: boolean;
-  readonly #asker: Asker;
+  readonly #queryClient: QueryClient;
   readonly #signer: Signer;
   readonly #domain: Uint8Array;
   readonly #signed = new Map<string, { askedUs: number; bytes: Uint8Array }>();
@@ -71,12 +71,12 @@ export class Source {
   #newestUs = 0;
   #freshUs = 0;
 
-  constructor(asker: Asker, signer: Signer, clientDomain: Uint8Array, isDemo = false) {
+  constructor(queryClient: QueryClient, signer: Signer, clientDomain: Uint8Array, isDemo = false) {
     this.#isDemo = isDemo;
-    this.#asker = asker;
+    this.#queryClient = queryClient;
     this.#signer = signer;
     this.#domain = clientDomain;
-    this.version = readKept(this.#place) === true ? DOOR_RULES : 1;
+    this.version = readSetting(this.#place) === true ? DOOR_RULES : 1;
   }
 
   /**
@@ -89,11 +89,11 @@ export class Source {
 
   /** The freshness mark: responses to new queries must be from this block or a later one. */
   get mark(): number {
-    return this.#asker.mark;
+    return this.#queryClient.mark;
   }
 
   /** True if access control applies: joining requires an invitation, and strangers cannot read. */
-  get isShut(): boolean {
+  get isInviteOnly(): boolean {
     return this.hasDevices && !this.#isDemo;
   }
 
@@ -113,10 +113,10 @@ export class Source {
       this.version = Math.max(this.version, version);
       this.#newestUs = Math.max(this.#newestUs, timeUs);
       if (this.hasDevices) {
-        keep(this.#place, true);
+        saveSetting(this.#place, true);
       }
     } catch (error) {
-      if (!(error instanceof Refused)) {
+      if (!(error instanceof RejectedError)) {
         throw error;
       }
     }
@@ -134,8 +134,8 @@ export class Source {
     return this.version === 1;
   }
 
-  async #sign(question: Question, signer = this.#signer): Promise<Uint8Array> {
-    const asked = encodeQuestion(question);
+  async #sign(question: Query, signer = this.#signer): Promise<Uint8Array> {
+    const asked = encodeQuery(question);
     const name = toHex(concat(signer.publicKey, asked));
     const { nowUs } = this;
     const known = this.#signed.get(name);
@@ -143,7 +143,7 @@ export class Source {
       return known.bytes;
     }
     const body = signedBody(signer.publicKey, BigInt(nowUs), asked);
-    const bytes = signedQuestion(body, await signer.sign(signingBytes(this.#domain, Kind.Question, digest(body))));
+    const bytes = signedQuery(body, await signer.sign(signingBytes(this.#domain, Kind.Question, digest(body))));
     if (this.#signed.size > 200) {
       this.#signed.clear();
     }
@@ -151,31 +151,31 @@ export class Source {
     return bytes;
   }
 
-  #askBare(question: Question): Promise<Uint8Array> {
-    return this.#asker.ask(encodeQuestion(question));
+  #askBare(question: Query): Promise<Uint8Array> {
+    return this.#queryClient.ask(encodeQuery(question));
   }
 
   /**
    * Queries data that all users may read. The query is unsigned where that is allowed, so that one
    * response can serve all clients.
    */
-  async #askOpenly(question: Question, signer?: Signer): Promise<Uint8Array> {
-    return this.#isDemo || (await this.#hasFirstRules()) || !this.isShut ? this.#askBare(question) : this.ask(question, signer);
+  async #askOpenly(question: Query, signer?: Signer): Promise<Uint8Array> {
+    return this.#isDemo || (await this.#hasFirstRules()) || !this.isInviteOnly ? this.#askBare(question) : this.ask(question, signer);
   }
 
   /** Sends a query on behalf of the user, and returns the verified response. */
-  async ask(question: Question, signer?: Signer): Promise<Uint8Array> {
-    return (await this.#hasFirstRules()) ? this.#askBare(question) : this.#asker.ask(await this.#sign(question, signer));
+  async ask(question: Query, signer?: Signer): Promise<Uint8Array> {
+    return (await this.#hasFirstRules()) ? this.#askBare(question) : this.#queryClient.ask(await this.#sign(question, signer));
   }
 
   /**
    * K4: like `ask`, but signs the query with a new, unique timestamp, so that a recorded response
    * cannot be replayed.
    */
-  async askFresh(question: Question, signer = this.#signer): Promise<Uint8Array> {
+  async askFresh(question: Query, signer = this.#signer): Promise<Uint8Array> {
     this.#freshUs = Math.max(this.#freshUs, this.nowUs) + 1 + Math.floor(1_000 * Math.random());
-    const body = signedBody(signer.publicKey, BigInt(this.#freshUs), encodeQuestion(question));
-    return this.#asker.ask(signedQuestion(body, await signer.sign(signingBytes(this.#domain, Kind.Question, digest(body)))));
+    const body = signedBody(signer.publicKey, BigInt(this.#freshUs), encodeQuery(question));
+    return this.#queryClient.ask(signedQuery(body, await signer.sign(signingBytes(this.#domain, Kind.Question, digest(body)))));
   }
 
   async entries(room: string, range: Range): Promise<answers.EntryPage> {
@@ -184,7 +184,7 @@ export class Source {
 
   /** Entries as the replicas store them. They must pass through `opener` before they are used. */
   async storedEntries(room: string, range: Range): Promise<answers.EntryPage> {
-    const question: Question = (await this.#hasFirstRules())
+    const question: Query = (await this.#hasFirstRules())
       ? { kind: 'history', room, reader: this.#signer.publicKey, ...range }
       : { kind: 'entries', room, ...range };
     return this.#page(await (this.#shared.has(room) ? this.#askOpenly(question) : this.ask(question)), room);
@@ -196,16 +196,16 @@ export class Source {
    */
   async told(json: Json, from: Origin): Promise<(answers.EntryPage & { room: string; block: number }) | null> {
     const [room, after, limit] = [field(json, 'room'), count(field(json, 'after')), count(field(json, 'limit'))];
-    if (typeof room !== 'string' || room.length > MOST_NAME_CHARACTERS || limit === null || limit > MOST_ROOMS) {
+    if (typeof room !== 'string' || room.length > MAX_NAME_CHARACTERS || limit === null || limit > MAX_ROOMS) {
       return null;
     }
     const [before, asked] = [count(field(json, 'before')), field(json, 'asked')];
     const range = { limit, ...(after === null ? {} : { after }), ...(before === null ? {} : { before }) };
-    const question = encodeQuestion({ kind: 'entries', room, ...range });
+    const question = encodeQuery({ kind: 'entries', room, ...range });
     // Under access control, the replica signs the query with its own key.
     const vouched = typeof asked === 'string' ? fromHex(asked) : null;
     const whole = vouched !== null && isVouched(vouched, question) ? vouched : question;
-    const proven = await this.#asker.take(json, whole, from).catch(() => null);
+    const proven = await this.#queryClient.take(json, whole, from).catch(() => null);
     return proven && { ...(await this.opener.open(room, this.#page(proven.answer, room))), room, block: proven.block };
   }
 
@@ -246,7 +246,7 @@ export class Source {
     if (await this.#hasFirstRules()) {
       return this.#listed(this.#signer.publicKey);
     }
-    const mine = this.ask({ kind: 'my-rooms', seen: seen.slice(0, MOST_SEEN), limit: MOST_ROOMS });
+    const mine = this.ask({ kind: 'my-rooms', seen: seen.slice(0, MAX_SEEN), limit: MAX_ROOMS });
     const [{ rooms: own }, listed] = await Promise.all([mine.then(answers.readRooms), this.#listed(null)]);
     this.#shared = new Set(own.filter(({ access }) => access === 'public').map(({ name }) => name));
     const isOwn = new Set(own.map(({ name }) => name));
@@ -256,8 +256,8 @@ export class Source {
   async #listed(reader: Uint8Array | null): Promise<RoomInfo[]> {
     const found: RoomInfo[] = [];
     let after: string | null = null;
-    for (let page = 0; page < MOST_PAGES && found.length < MOST_ROOMS && (page === 0 || after !== null); page += 1) {
-      const { rooms, next } = answers.readRooms(await this.#askOpenly({ kind: 'rooms', reader, after, limit: MOST_ROOMS }));
+    for (let page = 0; page < MAX_PAGES && found.length < MAX_ROOMS && (page === 0 || after !== null); page += 1) {
+      const { rooms, next } = answers.readRooms(await this.#askOpenly({ kind: 'rooms', reader, after, limit: MAX_ROOMS }));
       found.push(...rooms);
       after = next;
     }
@@ -276,9 +276,9 @@ export class Source {
   }
 
   async people(room: string): Promise<Person[]> {
-    const question: Question = (await this.#hasFirstRules())
-      ? { kind: 'members', room, reader: this.#signer.publicKey, limit: MOST_ROOMS }
-      : { kind: 'people', room, after: null, limit: MOST_ROOMS };
+    const question: Query = (await this.#hasFirstRules())
+      ? { kind: 'members', room, reader: this.#signer.publicKey, limit: MAX_ROOMS }
+      : { kind: 'people', room, after: null, limit: MAX_ROOMS };
     return answers.readPeople(await this.ask(question));
   }
 
@@ -297,7 +297,7 @@ export class Source {
       : ((await this.#identity({ kind: 'identity-by-name', name }, this.guest ?? undefined))?.key ?? null);
   }
 
-  async #identity(question: Question, signer?: Signer): Promise<Named | null> {
+  async #identity(question: Query, signer?: Signer): Promise<Named | null> {
     try {
       return answers.readIdentity(await this.#askOpenly(question, signer));
     } catch {
@@ -328,7 +328,7 @@ export class Source {
    * Returns the titles of those rooms that were renamed. A guest passes the invitation's key as
    * `signer`.
    */
-  async titles(rooms: readonly string[], signer?: Signer): Promise<Map<string, Look>> {
+  async titles(rooms: readonly string[], signer?: Signer): Promise<Map<string, Appearance>> {
     return this.version < 4 ? new Map() : answers.readTitles(await this.ask({ kind: 'titles', rooms }, signer));
   }
 
@@ -340,7 +340,7 @@ export class Source {
     const [parts, hasher] = [[] as Uint8Array[], sha256.create()];
     for (let from: number | null = 0; from !== null;) {
       const question = await this.#sign({ kind: 'file', room, author, file, from });
-      const { data, next } = answers.readFile(await this.#asker.ask(question, FILE_HEDGE_MS));
+      const { data, next } = answers.readFile(await this.#queryClient.ask(question, FILE_HEDGE_MS));
       parts.push(data);
       hasher.update(data);
       from = next;
@@ -356,11 +356,11 @@ export class Source {
 const CLOSED = ['no-such-room', 'not-a-member', 'signature-missing', 'banned'];
 
 /** Returns true if the error shows that the user has lost access to a room. */
-export function isLostFor(error: unknown): boolean {
+export function isAccessLost(error: unknown): boolean {
   // A missing signature only means that the query used older rules. The user may still be a member.
-  return isClosedFor(error) && (error as Refused).code !== 'signature-missing';
+  return isAccessDenied(error) && (error as RejectedError).code !== 'signature-missing';
 }
 
-export function isClosedFor(error: unknown): boolean {
-  return error instanceof Refused && CLOSED.includes(error.code);
+export function isAccessDenied(error: unknown): boolean {
+  return error instanceof RejectedError && CLOSED.includes(error.code);
 }

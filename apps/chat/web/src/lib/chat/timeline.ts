@@ -5,12 +5,12 @@
  */
 
 import { bareEmoji } from '../emoji-comparison.ts';
-import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type LineAddress, type Text } from './content.ts';
+import { type Changed, type Content, decodeContent, type File, FIRST_NOTE, type MessageAddress, type Text } from './content.ts';
 import type { Entry } from './entries.ts';
 
 /** How long after posting an author may edit a message. */
 const EDIT_US = 24 * 3_600 * 1_000_000;
-const MOST_SYMBOL_BYTES = 64;
+const MAX_SYMBOL_BYTES = 64;
 
 export type Reaction = { symbol: string; keys: readonly string[] };
 export type MessageItem = {
@@ -35,7 +35,7 @@ export type MessageItem = {
   reactions: readonly Reaction[];
   notify: readonly string[];
   /** The message that this message reports to a moderator. */
-  reported: LineAddress | null;
+  reported: MessageAddress | null;
   /** True if this version of the web app does not know the content's kind. */
   isUnknown: boolean;
 };
@@ -220,7 +220,7 @@ function reactions(effects: readonly Known[]): Reaction[] {
       bareEmoji(content.symbol) !== '' &&
       // A UTF-16 code unit needs at most three bytes in UTF-8, so short strings need not be
       // encoded.
-      (3 * content.symbol.length <= MOST_SYMBOL_BYTES || new TextEncoder().encode(content.symbol).length <= MOST_SYMBOL_BYTES)
+      (3 * content.symbol.length <= MAX_SYMBOL_BYTES || new TextEncoder().encode(content.symbol).length <= MAX_SYMBOL_BYTES)
     ) {
       const name = `${entry.key} ${bareEmoji(content.symbol)}`;
       last.delete(name);

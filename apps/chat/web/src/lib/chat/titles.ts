@@ -2,24 +2,24 @@
 
 import { escapeName } from '../escape.ts';
 import type { Content } from './content.ts';
-import { isDrawn, LOBBY, type Look, type RoomInfo } from './rooms.ts';
+import { hasRandomName, LOBBY, type Appearance, type RoomInfo } from './rooms.ts';
 
-const MOST_CHARACTERS = 120;
+const MAX_CHARACTERS = 120;
 
-export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, look?: Look): string {
+export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, look?: Appearance): string {
   return escapeName(direct?.name ?? (look?.title || plainTitle(name)));
 }
 
 /** Returns the default title of a room that was never renamed. */
 export function plainTitle(name: string): string {
-  return name === LOBBY ? 'Lobby' : isDrawn(name) ? 'Private room' : name;
+  return name === LOBBY ? 'Lobby' : hasRandomName(name) ? 'Private room' : name;
 }
 
 /**
  * Returns the character shown in an avatar. Replicas accept any text as `sign`, so only its first
  * character is used.
  */
-export function signOf(name: string, sign = ''): string {
+export function iconTextOf(name: string, sign = ''): string {
   const first = sign !== '' && 'Segmenter' in Intl ? new Intl.Segmenter().segment(sign).containing(0)?.segment : [...sign][0];
   if (first !== undefined && escapeName(first) === first && !/\p{M}{3}/u.test(first)) {
     return first;
@@ -31,7 +31,7 @@ export function signOf(name: string, sign = ''): string {
  * Returns the author's display name. An imported nickname is always followed by the real author,
  * who could have made it up.
  */
-export function speakerOf({ nick }: { nick?: string }, author: string): string {
+export function senderNameOf({ nick }: { nick?: string }, author: string): string {
   return nick === undefined ? author : `${nick} (via ${author})`;
 }
 
@@ -47,7 +47,7 @@ export function previewOf(content: Content, author: string): string {
       if (content.kind === 'text' && content.reported) {
         return `${who || 'They'} reported a message`;
       }
-      return `${who === '' ? '' : `${who}: `}${content.text.slice(0, MOST_CHARACTERS).replace(/\s+/g, ' ')}`;
+      return `${who === '' ? '' : `${who}: `}${content.text.slice(0, MAX_CHARACTERS).replace(/\s+/g, ' ')}`;
     case 'file': {
       const what = content.width > 0 ? 'a picture' : 'a file';
       return who === '' ? `Sent ${what}` : `${who} sent ${what}`;

@@ -1,7 +1,7 @@
 /** Decodes the chat's responses about devices. This mirrors those variants of `ChatAnswer`. */
 
 import type { Reader } from '../borsh.ts';
-import { key, MOST, number, oneOf, read, text } from '../chat/answers.ts';
+import { key, LIMITS, number, oneOf, read, text } from '../chat/answers.ts';
 import { readSignedOperation, type SignedOperation } from './signed.ts';
 
 /**
@@ -38,11 +38,11 @@ function signedList(reader: Reader): SignedList {
 
 export function readPersonDevices(reader: Reader): PersonDevices {
   const head = { person: key(reader), number: reader.u32() };
-  return { ...head, lists: reader.list(MOST, signedList), encryptionKeys: reader.list(MOST, readSignedOperation) };
+  return { ...head, lists: reader.list(LIMITS, signedList), encryptionKeys: reader.list(LIMITS, readSignedOperation) };
 }
 
 export function readDevices(answer: Uint8Array): PersonDevices[] {
-  return read(answer, { 147: (reader) => reader.list(MOST, readPersonDevices) });
+  return read(answer, { 147: (reader) => reader.list(LIMITS, readPersonDevices) });
 }
 
 export function readMyDevices(answer: Uint8Array): MyDevices {
@@ -52,8 +52,8 @@ export function readMyDevices(answer: Uint8Array): MyDevices {
       name: text(reader),
       standing: oneOf(STANDINGS, reader),
       number: reader.u32(),
-      usedUs: new Map(reader.list(MOST, () => [key(reader), number(reader)] as const)),
-      ballots: reader.list(MOST, readSignedOperation),
+      usedUs: new Map(reader.list(LIMITS, () => [key(reader), number(reader)] as const)),
+      ballots: reader.list(LIMITS, readSignedOperation),
     }),
   });
 }

@@ -3,11 +3,11 @@
  * the reload. A recovery code's secret is stored only until the room keys have been obtained.
  */
 
-import { readKept } from '../kept.ts';
+import { readSetting } from '../kept.ts';
 
 /** The authenticated first offer, and the nonce of the second once this device has accepted one. */
 export type Linked = { by: 'device'; offer: string; oldDevice: string; name: string; nonce?: number };
-export type Came = Linked | { by: 'code'; code: string; secret: string; outvoted: boolean; sinceMs: number };
+export type SignInRecord = Linked | { by: 'code'; code: string; secret: string; outvoted: boolean; sinceMs: number };
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -16,7 +16,7 @@ const places = () => Object.keys(localStorage).filter((place) => place.startsWit
 /**
  * Deletes a device's linking record, including copies that a handover made for other cluster IDs.
  */
-export function forgetCame(device: string): void {
+export function forgetSignIn(device: string): void {
   places()
     .filter((place) => place.endsWith(`.${device}`))
     .forEach((place) => localStorage.removeItem(place));
@@ -25,7 +25,7 @@ export function forgetCame(device: string): void {
 /** Deletes the secrets of interrupted recoveries that are at least a day old. */
 export function dropOldSecrets(nowMs: number): void {
   for (const place of places()) {
-    const came = readKept(place) as Came | null;
+    const came = readSetting(place) as SignInRecord | null;
     // The clock may have been set back.
     if (came?.by === 'code' && !(Math.abs(nowMs - came.sinceMs) < DAY_MS)) {
       localStorage.removeItem(place);

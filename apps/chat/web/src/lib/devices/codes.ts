@@ -3,12 +3,12 @@
 import { hkdf } from '@noble/hashes/hkdf.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { areEqual, concat, toHex, utf8 } from '../bytes.ts';
-import { LETTERS, ticketOf } from '../chat/invitation.ts';
+import { BASE32_ALPHABET, ticketOf } from '../chat/invitation.ts';
 import type { Signer } from '../request.ts';
 import { pairOf } from '../sealed/hpke.ts';
 import { digest } from '../verify/digest.ts';
 import { bytesOf, type Listed, NO_KEY } from './list.ts';
-import type { Lists } from './lists.ts';
+import type { DeviceChain } from './lists.ts';
 import { after, normalized, whole, wordsOf } from './pasted.ts';
 
 const OFFER_LETTERS = 12;
@@ -19,7 +19,7 @@ const OFFER_LETTERS = 12;
 const [RANDOM_LETTERS, SECRET_LETTERS, RECOVERY_LETTERS] = [22, 26, 28];
 const GROUP = 4;
 
-const letter = (byte: number) => LETTERS.charAt(byte % LETTERS.length);
+const letter = (byte: number) => BASE32_ALPHABET.charAt(byte % BASE32_ALPHABET.length);
 const random = (count: number) => Array.from(crypto.getRandomValues(new Uint8Array(count)), letter).join('');
 const hashed = (text: string, count: number) => Array.from(digest(utf8(text)).slice(0, count), letter).join('');
 const checksum = (code: string) => hashed(`outvote recovery code${code.slice(0, SECRET_LETTERS)}`, 2);
@@ -82,7 +82,7 @@ export async function listedCode(code: string, person: string): Promise<Listed> 
  * Checks that the code belongs to the person with these lists. Finding its key there is not enough,
  * because anybody can put any public key on their own list. An older program's code is `unproven`.
  */
-export async function ownerOf(code: string, lists: Lists): Promise<'proven' | 'unproven' | 'forged'> {
+export async function ownerOf(code: string, lists: DeviceChain): Promise<'proven' | 'unproven' | 'forged'> {
   const expected = await listedCode(code, lists.person);
   const known = lists.ever.get(expected.key);
   if (known?.isCode !== true || !areEqual(known.encryptionKey ?? NO_KEY, expected.encryptionKey)) {

@@ -29,11 +29,11 @@ export function labelOf({ userAgent, maxTouchPoints }: Pick<Navigator, 'userAgen
   return `${browser ?? 'A browser'}${system === undefined ? '' : ` on ${system}`}`;
 }
 
-export function nounOf(label: string): 'phone' | 'tablet' | 'device' {
+export function deviceTypeOf(label: string): 'phone' | 'tablet' | 'device' {
   return /phone/i.test(label) ? 'phone' : /iPad|tablet/.test(label) ? 'tablet' : 'device';
 }
 
 /** Returns the display name of a device or recovery code, for use at the start of a sentence. */
-export function called({ isCode, label }: { isCode?: boolean; label: string }): string {
+export function deviceName({ isCode, label }: { isCode?: boolean; label: string }): string {
   return isCode === true ? 'A recovery code' : escapeName(label) || 'An unnamed device';
 }

@@ -14,7 +14,7 @@ export type Listed = { key: string; encryptionKey: Uint8Array; label: string };
  */
 export type DeviceList = { number: number; previous: string; devices: readonly Listed[]; codes: readonly Listed[] };
 
-export const [MOST_DEVICES, MOST_CODES, MOST_LABEL_BYTES] = [8, 2, 64];
+export const [MAX_DEVICES, MAX_CODES, MAX_LABEL_BYTES] = [8, 2, 64];
 export const NO_KEY = new Uint8Array(32);
 const [SET_ENCRYPTION_KEY, SET_DEVICES] = [8, 11];
 
@@ -47,13 +47,13 @@ export function readList(payload: Uint8Array): DeviceList | null {
   const one = (reader: Reader): Listed => ({
     key: toHex(reader.fixed(32)),
     encryptionKey: reader.fixed(32),
-    label: reader.string(MOST_LABEL_BYTES),
+    label: reader.string(MAX_LABEL_BYTES),
   });
   return whole(payload, SET_DEVICES, (reader) => ({
     number: reader.u32(),
     previous: toHex(reader.fixed(32)),
-    devices: reader.list(MOST_DEVICES, one),
-    codes: reader.list(MOST_CODES, one),
+    devices: reader.list(MAX_DEVICES, one),
+    codes: reader.list(MAX_CODES, one),
   }));
 }
 

@@ -4,10 +4,10 @@ import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { digest } from '../verify/digest.ts';
 import type { PersonDevices, SignedList } from './answers.ts';
 import { bytesOf, NO_KEY, readEncryptionKey, readList } from './list.ts';
-import { holds, type SignedOperation } from './signed.ts';
-import { after, awake, firstStanding, hasVote, keysOf, type Known, listedIn, type Standing } from './votes.ts';
+import { hasValidSignature, type SignedOperation } from './signed.ts';
+import { after, awake, initialState, canOverride, keysOf, type DeviceRecord, listedIn, type DeviceListState } from './votes.ts';
 
-export type { Known };
+export type { DeviceRecord };
 
 const WHY = {
   'other-person': 'the machines sent the device list of the wrong person',
@@ -21,7 +21,7 @@ const WHY = {
  * The replicas returned invalid device lists. Every code except `older` implies more liars than the
  * cluster tolerates.
  */
-export class ListsBroken extends Error {
+export class DeviceChainError extends Error {
   readonly code: keyof typeof WHY;
   constructor(code: keyof typeof WHY) {
     super(WHY[code]);
@@ -34,19 +34,19 @@ export type CodeUse = { list: number; timeUs: number; code: string; brought: str
 type Past = { id: string; keys: ReadonlySet<string> };
 
 const isSaid = async (signed: SignedOperation, clusters: readonly string[]) =>
-  clusters.includes(toHex(signed.cluster)) && holds(signed);
+  clusters.includes(toHex(signed.cluster)) && hasValidSignature(signed);
 
 /** One user's verified chain of device lists. It is immutable: `extend` returns a new instance. */
-export class Lists {
+export class DeviceChain {
   readonly person: string;
-  #standing: Standing;
+  #standing: DeviceListState;
   #history: readonly Past[];
   #codeUses: readonly CodeUse[] = [];
 
   /** Creates the initial state, in which the user's first key is their only device. */
   constructor(person: string) {
     this.person = person;
-    this.#standing = firstStanding(person);
+    this.#standing = initialState(person);
     this.#history = [{ id: person, keys: new Set([person]) }];
   }
 
@@ -61,12 +61,12 @@ export class Lists {
   }
 
   /** The devices and recovery codes on the newest list, oldest first. */
-  get keys(): Known[] {
+  get keys(): DeviceRecord[] {
     return listedIn(this.#standing);
   }
 
   /** All keys that were ever listed. Their signatures are attributed to this user. */
-  get ever(): ReadonlyMap<string, Known> {
+  get ever(): ReadonlyMap<string, DeviceRecord> {
     return this.#standing.keys;
   }
 
@@ -87,25 +87,25 @@ export class Lists {
   /** Returns true if the key can still take part in a successful recovery override. */
   hasVote(key: string, nowUs: number): boolean {
     const known = this.ever.get(key);
-    return known !== undefined && hasVote(this.#standing, known, nowUs);
+    return known !== undefined && canOverride(this.#standing, known, nowUs);
   }
 
   /**
-   * Returns this chain extended by the lists in a response, or throws `ListsBroken`. Signatures
+   * Returns this chain extended by the lists in a response, or throws `DeviceChainError`. Signatures
    * count only for `clusters` (this cluster and its predecessors), because a key may also have
    * signed lists in another chat.
    */
-  async extend(told: PersonDevices, clusters: readonly string[]): Promise<Lists> {
+  async extend(told: PersonDevices, clusters: readonly string[]): Promise<DeviceChain> {
     if (told.person !== this.person) {
-      throw new ListsBroken('other-person');
+      throw new DeviceChainError('other-person');
     }
-    const next = new Lists(this.person);
+    const next = new DeviceChain(this.person);
     [next.#standing, next.#history, next.#codeUses] = [this.#standing, this.#history, this.#codeUses];
     for (const list of told.lists) {
       await next.#takeList(list, clusters);
     }
     if (told.number < next.number) {
-      throw new ListsBroken('older');
+      throw new DeviceChainError('older');
     }
     for (const signed of told.encryptionKeys) {
       await next.#takeEncryptionKey(signed, clusters);
@@ -117,7 +117,7 @@ export class Lists {
     const list = readList(signed.payload);
     const isSeconded = second === null || (areEqual(second.payload, signed.payload) && (await isSaid(second, clusters)));
     if (list === null || !isSeconded || !(await isSaid(signed, clusters))) {
-      throw new ListsBroken('unsigned');
+      throw new DeviceChainError('unsigned');
     }
     const id = toHex(digest(utf8('outvote list'), signed.payload, bytesOf(signed.author + (second?.author ?? ''))));
     if (this.#history[list.number]?.id === id) {
@@ -128,7 +128,7 @@ export class Lists {
       ? after(this.#standing, { list, signer: signed.author, second: second?.author ?? null, timeUs })
       : null;
     if (standing === null) {
-      throw new ListsBroken('refused');
+      throw new DeviceChainError('refused');
     }
     if (this.ever.get(signed.author)?.isCode === true) {
       const brought = keysOf(list).filter((key) => this.at(this.number)?.has(key) !== true);
@@ -146,17 +146,17 @@ export class Lists {
   async #takeEncryptionKey(signed: SignedOperation, clusters: readonly string[]): Promise<void> {
     const [said, device] = [readEncryptionKey(signed.payload), this.ever.get(signed.author)];
     if (said === null || device === undefined || device.isCode) {
-      throw new ListsBroken('false-key');
+      throw new DeviceChainError('false-key');
     }
     // Skip keys that were verified before, because a large room loads hundreds at a time.
     if (said.version === device.version && areEqual(said.key, device.encryptionKey ?? NO_KEY)) {
       return;
     }
     if (said.version === device.version || !(await isSaid(signed, clusters))) {
-      throw new ListsBroken('false-key');
+      throw new DeviceChainError('false-key');
     }
     if (said.version < device.version) {
-      throw new ListsBroken('older');
+      throw new DeviceChainError('older');
     }
     const keys = new Map(this.ever).set(device.key, { ...device, encryptionKey: awake(said.key), version: said.version });
     this.#standing = { ...this.#standing, keys };

@@ -16,7 +16,7 @@ export type Note = { room: string } & (
 
 const NOTEBOOK = 7;
 /** The maximum total size of the notes in one message. A larger draft is not synchronised. */
-const MOST_BYTES = 16 * 1024;
+const MAX_BYTES = 16 * 1024;
 
 function encode(note: Note): Uint8Array {
   const writer = new Writer().u8(['read', 'wish', 'draft'].indexOf(note.kind)).string(note.room);
@@ -37,10 +37,10 @@ function encode(note: Note): Uint8Array {
 export function linesOf(notes: readonly Note[]): Uint8Array[] {
   const lines: Uint8Array[][] = [];
   let free = 0;
-  for (const bytes of notes.map(encode).filter(({ length }) => length <= MOST_BYTES)) {
+  for (const bytes of notes.map(encode).filter(({ length }) => length <= MAX_BYTES)) {
     if (bytes.length > free) {
       lines.push([]);
-      free = MOST_BYTES;
+      free = MAX_BYTES;
     }
     lines.at(-1)?.push(bytes);
     free -= bytes.length;
@@ -49,14 +49,14 @@ export function linesOf(notes: readonly Note[]): Uint8Array[] {
 }
 
 function read(reader: Reader): Note {
-  const [kind, room] = [reader.u8(), reader.string(MOST_BYTES)];
+  const [kind, room] = [reader.u8(), reader.string(MAX_BYTES)];
   switch (kind) {
     case 0:
       return { kind: 'read', room, next: Number(reader.u64()) };
     case 1:
       return { kind: 'wish', room, level: reader.u8() };
     case 2:
-      return { kind: 'draft', room, text: reader.string(2 * MOST_BYTES), reply: reader.option(() => Number(reader.u64())) };
+      return { kind: 'draft', room, text: reader.string(2 * MAX_BYTES), reply: reader.option(() => Number(reader.u64())) };
     default:
       throw new BorshError('this note needs a newer version of the app');
   }

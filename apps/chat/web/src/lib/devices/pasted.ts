@@ -3,10 +3,10 @@
  * messengers add characters that cannot be part of a code, so the text is reduced to its words.
  */
 
-import { LETTERS } from '../chat/invitation.ts';
+import { BASE32_ALPHABET } from '../chat/invitation.ts';
 
 /** The most text that is searched for a code. */
-const MOST_CHARACTERS = 65_536;
+const MAX_CHARACTERS = 65_536;
 
 function unescaped(text: string): string {
   return text.replace(/(?:%[0-9a-f]{2})+/gi, (escapes) =>
@@ -17,7 +17,7 @@ function unescaped(text: string): string {
 /** Returns the text in lower case, with full-width characters and percent escapes replaced. */
 export function normalized(text: string): string {
   // A link that passed through a redirector is escaped twice.
-  return unescaped(unescaped(text.slice(0, MOST_CHARACTERS)))
+  return unescaped(unescaped(text.slice(0, MAX_CHARACTERS)))
     .normalize('NFKC')
     .toLowerCase();
 }
@@ -31,7 +31,7 @@ export function after(prefix: string, words: readonly string[], count: number): 
   const joined = words.slice(0, length).reduce((text, word) => (text.length < length ? text + word : text), '');
   // Codes contain no `o`, `i` or `l`, so those are read as the digits that they resemble.
   const code = joined.slice(prefix.length).replaceAll('o', '0').replace(/[il]/g, '1');
-  return joined.startsWith(prefix) && code.length === count && [...code].every((one) => LETTERS.includes(one)) ? code : null;
+  return joined.startsWith(prefix) && code.length === count && [...code].every((one) => BASE32_ALPHABET.includes(one)) ? code : null;
 }
 
 /** Returns the code if the words consist of exactly `count` of its letters. */

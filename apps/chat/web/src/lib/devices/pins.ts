@@ -3,8 +3,8 @@
  * replicas could present an older list, or one that a thief signed in place of the real one.
  */
 
-import { keep, readKept } from '../kept.ts';
-import { type Lists, ListsBroken } from './lists.ts';
+import { saveSetting, readSetting } from '../kept.ts';
+import { type DeviceChain, DeviceChainError } from './lists.ts';
 
 /** The newest known list, and the version of each device's encryption key. */
 type Pin = { cluster: string; number: number; id: string; versions: Record<string, number> };
@@ -26,7 +26,7 @@ export class Pins {
    * continued from an older snapshot.
    */
   #read(person: string): Pin | null {
-    const pin = readKept(`outvote.lists.${person}.${this.#cluster}`) as Pin | null;
+    const pin = readSetting(`outvote.lists.${person}.${this.#cluster}`) as Pin | null;
     return pin?.cluster === this.#cluster ? pin : null;
   }
 
@@ -38,23 +38,23 @@ export class Pins {
   }
 
   /**
-   * Pins these lists. Throws `ListsBroken` if they are older than the earlier pin or conflict with
+   * Pins these lists. Throws `DeviceChainError` if they are older than the earlier pin or conflict with
    * it.
    */
-  hold(lists: Lists): void {
+  hold(lists: DeviceChain): void {
     const { person, number, id, keys } = lists;
     const before = this.#before.get(person);
     if (before && number >= before.number && lists.idAt(before.number) !== before.id) {
-      throw new ListsBroken('refused');
+      throw new DeviceChainError('refused');
     }
     if (before && (number < before.number || keys.some(({ key, version }) => version < (before.versions[key] ?? 0)))) {
-      throw new ListsBroken('older');
+      throw new DeviceChainError('older');
     }
     const kept = this.#read(person) ?? { cluster: this.#cluster, number: 0, id: person, versions: {} };
     const newer = keys.filter(({ key, version }) => version > (kept.versions[key] ?? 0));
     if (number > kept.number || newer.length > 0) {
       const versions = { ...kept.versions, ...Object.fromEntries(newer.map(({ key, version }) => [key, version])) };
-      keep(`outvote.lists.${person}.${this.#cluster}`, { ...kept, ...(number > kept.number && { number, id }), versions });
+      saveSetting(`outvote.lists.${person}.${this.#cluster}`, { ...kept, ...(number > kept.number && { number, id }), versions });
     }
   }
 }

@@ -1,17 +1,17 @@
 /** Computes the next device list for actions such as adding, revoking and recovering devices. */
 
 import { type DeviceList, type Listed, NO_KEY, readList } from './list.ts';
-import type { CodeUse, Known, Lists } from './lists.ts';
+import type { CodeUse, DeviceRecord, DeviceChain } from './lists.ts';
 import type { SignedOperation } from './signed.ts';
-import { keysOf, VOTE_AFTER_US, wasListedLongEnough } from './votes.ts';
+import { keysOf, OVERRIDE_AFTER_US, wasListedLongEnough } from './votes.ts';
 
 /** The keys to add to a list. `name` gives a label to an existing key that has none. */
 export type Additions = { devices?: Listed[]; codes?: Listed[]; name?: { key: string; label: string } };
 
 /** Builds the next list from the existing keys in `staying` and the additions. */
 export function nextList(
-  lists: Lists,
-  staying: readonly Known[],
+  lists: DeviceChain,
+  staying: readonly DeviceRecord[],
   { devices = [], codes = [], name }: Additions = {},
 ): DeviceList {
   const part = (added: Listed[], isCode: boolean): Listed[] => {
@@ -24,13 +24,13 @@ export function nextList(
 }
 
 /** Returns the key that added this key, then the key that added that one, and so on. */
-function bringersOf(lists: Lists, key: string): string[] {
+function bringersOf(lists: DeviceChain, key: string): string[] {
   const known = lists.ever.get(key);
   return known === undefined || known.age === 0 ? [] : [known.broughtBy, ...bringersOf(lists, known.broughtBy)];
 }
 
 /** Returns the listed keys that this key added, directly or indirectly. */
-export function letInBy(lists: Lists, key: string): Known[] {
+export function addedBy(lists: DeviceChain, key: string): DeviceRecord[] {
   return lists.keys.filter((known) => bringersOf(lists, known.key).includes(key));
 }
 
@@ -38,17 +38,17 @@ export function letInBy(lists: Lists, key: string): Known[] {
  * Returns the keys that a thief may have added with the `lost` device. These are its recent
  * additions, except for `own` and the keys through which `own` was added.
  */
-export function suspects(lists: Lists, lost: string, own: string, nowUs: number): Known[] {
+export function suspects(lists: DeviceChain, lost: string, own: string, nowUs: number): DeviceRecord[] {
   const trusted = [own, ...bringersOf(lists, own)];
-  return letInBy(lists, lost).filter(({ key, sinceUs }) => !trusted.includes(key) && nowUs - sinceUs < VOTE_AFTER_US);
+  return addedBy(lists, lost).filter(({ key, sinceUs }) => !trusted.includes(key) && nowUs - sinceUs < OVERRIDE_AFTER_US);
 }
 
 /**
  * Returns the current keys without this recovery code and everything added through this use of it.
  * This undoes a use of the code by a stranger.
  */
-export function withoutUse(lists: Lists, { code, list }: CodeUse): Known[] {
-  const cameByIt = ({ key }: Known) =>
+export function withoutUse(lists: DeviceChain, { code, list }: CodeUse): DeviceRecord[] {
+  const cameByIt = ({ key }: DeviceRecord) =>
     [key, ...bringersOf(lists, key)].some((one) => {
       const known = lists.ever.get(one);
       return known?.broughtBy === code && known.age >= list;
@@ -60,7 +60,7 @@ export function withoutUse(lists: Lists, { code, list }: CodeUse): Known[] {
  * Returns the keys that were listed just before this key was revoked, except for the revoker and
  * recently added keys.
  */
-export function asBefore(lists: Lists, { struck }: Known): Known[] {
+export function asBefore(lists: DeviceChain, { struck }: DeviceRecord): DeviceRecord[] {
   const before = [...(lists.at((struck?.list ?? 0) - 1) ?? [])].flatMap((key) => lists.ever.get(key) ?? []);
   return before.filter((known) => known.key !== struck?.by && wasListedLongEnough({ ...known, struck }, 0));
 }
@@ -70,7 +70,7 @@ export function asBefore(lists: Lists, { struck }: Known): Known[] {
  * the person's devices has asked for, or else those from before. Ballots come from the replicas, so
  * they only select among known keys, and the list always follows the newest verified one.
  */
-export function overrideList(lists: Lists, own: Known, ballots: readonly SignedOperation[]): DeviceList {
+export function overrideList(lists: DeviceChain, own: DeviceRecord, ballots: readonly SignedOperation[]): DeviceList {
   const revoker = own.struck?.by ?? '';
   const fitting = ballots
     .filter(({ author }) => lists.ever.has(author) && author !== revoker && author !== own.key)

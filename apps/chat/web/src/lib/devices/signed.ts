@@ -21,18 +21,18 @@ export type SignedOperation = {
   signature: Uint8Array;
 };
 
-const MOST_BYTES = 1 << 20;
+const MAX_BYTES = 1 << 20;
 
 export function readSignedOperation(reader: Reader): SignedOperation {
   const place = { cluster: reader.fixed(32), session: reader.fixed(32), nonce: reader.u64(), index: reader.u32() };
-  return { ...place, author: toHex(reader.fixed(32)), payload: reader.blob(MOST_BYTES), signature: reader.fixed(64) };
+  return { ...place, author: toHex(reader.fixed(32)), payload: reader.blob(MAX_BYTES), signature: reader.fixed(64) };
 }
 
 /**
  * Verifies the author's signature. Small-order keys are rejected, because anybody can sign for
  * them.
  */
-export async function holds({ cluster, session, nonce, index, author, payload, signature }: SignedOperation): Promise<boolean> {
+export async function hasValidSignature({ cluster, session, nonce, index, author, payload, signature }: SignedOperation): Promise<boolean> {
   const key = fromHex(author) ?? new Uint8Array();
   return isUsableKey(key) && isValid(key, authorBytes(clientDomain(cluster), session, nonce, index, payload), signature);
 }

@@ -12,10 +12,10 @@ export const DAY_US = 24 * 3_600 * 1_000_000;
  * How long a key must be listed before it can sign a recovery override, and how long it keeps that
  * right after being revoked.
  */
-export const [VOTE_AFTER_US, VOTE_KEPT_US] = [7 * DAY_US, 90 * DAY_US];
+export const [OVERRIDE_AFTER_US, OVERRIDE_KEPT_US] = [7 * DAY_US, 90 * DAY_US];
 
 /** A key that is or was on a user's device list. */
-export type Known = {
+export type DeviceRecord = {
   key: string;
   isCode: boolean;
   label: string;
@@ -38,31 +38,31 @@ export type Known = {
 
 type Vote = { list: number; timeUs: number; age: number };
 /** The state that results from applying all of a user's device lists. */
-export type Standing = { keys: ReadonlyMap<string, Known>; votes: readonly Vote[]; timeUs: number };
+export type DeviceListState = { keys: ReadonlyMap<string, DeviceRecord>; votes: readonly Vote[]; timeUs: number };
 /** A proposed next list, whose signatures and reference to the current list have been verified. */
 export type Step = { list: DeviceList; signer: string; second: string | null; timeUs: number };
 
 export const awake = (key: Uint8Array): Uint8Array | null => (areEqual(key, NO_KEY) ? null : key);
 export const keysOf = ({ devices, codes }: DeviceList): string[] => [...devices, ...codes].map(({ key }) => key);
-export const listedIn = ({ keys }: Standing): Known[] => [...keys.values()].filter(({ struck }) => struck === null);
+export const listedIn = ({ keys }: DeviceListState): DeviceRecord[] => [...keys.values()].filter(({ struck }) => struck === null);
 
-export function firstStanding(key: string): Standing {
+export function initialState(key: string): DeviceListState {
   const known = { key, isCode: false, label: '', encryptionKey: null, version: 0 };
   const history = { age: 0, sinceUs: 0, broughtBy: key, votesAtOnce: false, struck: null };
   return { keys: new Map([[key, { ...known, ...history }]]), votes: [], timeUs: 0 };
 }
 
-export function wasListedLongEnough({ votesAtOnce, struck, sinceUs }: Known, nowUs: number): boolean {
-  return votesAtOnce || (struck?.timeUs ?? nowUs) - sinceUs >= VOTE_AFTER_US;
+export function wasListedLongEnough({ votesAtOnce, struck, sinceUs }: DeviceRecord, nowUs: number): boolean {
+  return votesAtOnce || (struck?.timeUs ?? nowUs) - sinceUs >= OVERRIDE_AFTER_US;
 }
 
 /**
  * Returns true if the key is listed, or if an override by keys of this `age` can undo its
  * revocation.
  */
-function isUndone({ votes }: Standing, { struck }: Known, age: number, nowUs: number): boolean {
+function isUndone({ votes }: DeviceListState, { struck }: DeviceRecord, age: number, nowUs: number): boolean {
   return (
-    struck === null || (nowUs - struck.timeUs < VOTE_KEPT_US && votes.every((vote) => vote.list < struck.list || age < vote.age))
+    struck === null || (nowUs - struck.timeUs < OVERRIDE_KEPT_US && votes.every((vote) => vote.list < struck.list || age < vote.age))
   );
 }
 
@@ -70,11 +70,11 @@ function isUndone({ votes }: Standing, { struck }: Known, age: number, nowUs: nu
  * Returns true if the key can sign a successful override: alone if it is a recovery code, and
  * otherwise together with an older device.
  */
-export function hasVote(standing: Standing, known: Known, nowUs: number): boolean {
+export function canOverride(standing: DeviceListState, known: DeviceRecord, nowUs: number): boolean {
   return wasListedLongEnough(known, nowUs) && isUndone(standing, known, known.age, nowUs);
 }
 
-function isSound({ keys }: Standing, list: DeviceList): boolean {
+function isSound({ keys }: DeviceListState, list: DeviceList): boolean {
   const rises = (part: readonly Listed[]) => part.every(({ key }, at) => key > (part[at - 1]?.key ?? ''));
   const isAsKnown = (isCode: boolean) => (one: Listed) =>
     !keys.has(one.key) || (keys.get(one.key)?.isCode === isCode && awake(one.encryptionKey) === null);
@@ -93,7 +93,7 @@ function isSound({ keys }: Standing, list: DeviceList): boolean {
  * Returns true if one signature is enough for this list: the signer is listed, and the list changes
  * the set of keys without restoring a revoked one.
  */
-function isEnough(standing: Standing, signer: Known, list: DeviceList): boolean {
+function isEnough(standing: DeviceListState, signer: DeviceRecord, list: DeviceList): boolean {
   const [named, listed] = [keysOf(list), listedIn(standing)];
   const bringsBack = named.some((key) => (standing.keys.get(key)?.struck ?? null) !== null);
   const isSame = named.length === listed.length && listed.every(({ key }) => named.includes(key));
@@ -104,13 +104,13 @@ function isEnough(standing: Standing, signer: Known, list: DeviceList): boolean 
  * Validates a list. Returns the age of its signers if it is a recovery override, `null` if it is an
  * ordinary change, or `'refused'`.
  */
-function judge(standing: Standing, { list, signer, second, timeUs }: Step): number | null | 'refused' {
+function judge(standing: DeviceListState, { list, signer, second, timeUs }: Step): number | null | 'refused' {
   const { keys } = standing;
   const [one, other] = [keys.get(signer), second === null ? null : keys.get(second)];
   if (one === undefined || other === undefined || !isSound(standing, list)) {
     return 'refused';
   }
-  const isBallotOf = (device: Known) =>
+  const isBallotOf = (device: DeviceRecord) =>
     !device.isCode &&
     wasListedLongEnough(device, timeUs) &&
     keysOf(list).every((key) => keys.has(key)) &&
@@ -130,7 +130,7 @@ function judge(standing: Standing, { list, signer, second, timeUs }: Step): numb
  * K2: returns the state after applying this list, or `null` if honest replicas would have rejected
  * it.
  */
-export function after(standing: Standing, step: Step): Standing | null {
+export function after(standing: DeviceListState, step: Step): DeviceListState | null {
   const { list, signer } = step;
   const timeUs = Math.max(step.timeUs, standing.timeUs);
   const age = judge(standing, { ...step, timeUs });
@@ -149,6 +149,6 @@ export function after(standing: Standing, step: Step): Standing | null {
     const known = keys.get(one.key) ?? { ...one, ...history, isCode, encryptionKey: awake(one.encryptionKey), version: 0 };
     keys.set(one.key, { ...known, label: known.label || one.label, struck: null });
   }
-  const votes = standing.votes.filter((vote) => timeUs - vote.timeUs < VOTE_KEPT_US);
+  const votes = standing.votes.filter((vote) => timeUs - vote.timeUs < OVERRIDE_KEPT_US);
   return { keys, votes: age === null ? votes : [...votes, { list: list.number, timeUs, age }], timeUs };
 }

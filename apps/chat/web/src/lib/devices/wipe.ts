@@ -5,7 +5,7 @@
 
 import { toHex } from '../bytes.ts';
 import { STORES, transact } from '../database.ts';
-import { readKept } from '../kept.ts';
+import { readSetting } from '../kept.ts';
 import { scoped } from '../scope.ts';
 
 /**
@@ -54,7 +54,7 @@ export async function wipe(owner: Owner): Promise<void> {
 
 /** Repeats the wipe that is noted under this name in `localStorage`, and removes the note. */
 export async function finishWipe(note: string): Promise<void> {
-  const owner = readKept(note) as Owner | null;
+  const owner = readSetting(note) as Owner | null;
   if (owner !== null) {
     await wipe(owner);
   }

@@ -165,7 +165,7 @@ function bareGif(bytes: Uint8Array, view: DataView): Bare {
 }
 
 /** Returns true for an animated AVIF. */
-export function isMovingAvif(bytes: Uint8Array): boolean {
+export function isAnimatedAvif(bytes: Uint8Array): boolean {
   return /^.{4}ftyp(?:.{4})*?avis/s.test(wordAt(bytes, 0, 40));
 }
 
@@ -173,6 +173,6 @@ export function isMovingAvif(bytes: Uint8Array): boolean {
  * Returns true if a video, or a picture in a video container, has metadata that may contain a
  * location.
  */
-export function hasCameraNotes(bytes: Uint8Array): boolean {
+export function hasCameraMetadata(bytes: Uint8Array): boolean {
   return wordAt(bytes, 4) === 'ftyp' && /\xa9xyz|ISO6709|loci\0|Exif|xmpmeta/.test(asLetters(bytes));
 }

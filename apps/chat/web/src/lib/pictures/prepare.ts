@@ -3,13 +3,13 @@
  */
 
 import { toHex } from '../bytes.ts';
-import { fileName, isPicture, MOST_FILE_BYTES, type Ready, sizeOf } from '../files.ts';
+import { fileName, isPicture, MAX_FILE_BYTES, type Ready, formatSize } from '../files.ts';
 import { digest } from '../verify/digest.ts';
-import { hasCameraNotes, isMovingAvif, mediaOf, stripped } from './formats.ts';
-import { type Drawn, isCanvasTrue, redrawn } from './redraw.ts';
+import { hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from './formats.ts';
+import { type Drawn, isCanvasAccurate, redrawn } from './redraw.ts';
 
 /** The largest width or height that fits in a message's two-byte fields. */
-const MOST_STATED_SIDE = 0xffff;
+const MAX_STATED_SIDE = 0xffff;
 
 /** `mayTellPlace` is true if the file may contain location data that could not be removed. */
 export type Prepared = Ready & { mayTellPlace: boolean };
@@ -28,7 +28,7 @@ export async function prepare(file: File): Promise<Prepared> {
   }
   mustFit(file.size);
   const bytes = new Uint8Array(await file.arrayBuffer());
-  return prepared(file.name, { bytes, media: file.type, width: 0, height: 0 }, hasCameraNotes(bytes));
+  return prepared(file.name, { bytes, media: file.type, width: 0, height: 0 }, hasCameraMetadata(bytes));
 }
 
 /**
@@ -38,10 +38,10 @@ export async function prepare(file: File): Promise<Prepared> {
 async function preparePicture(file: File, kind: string | null): Promise<Prepared> {
   const original = new Uint8Array(await file.arrayBuffer());
   const bare = stripped(original);
-  const isMoving = bare?.isMoving ?? isMovingAvif(original);
+  const isMoving = bare?.isMoving ?? isAnimatedAvif(original);
   const picture = await createImageBitmap(file).catch(() => null);
   const [width, height] = [picture?.width ?? 0, picture?.height ?? 0];
-  const canDraw = picture !== null && !isMoving && isCanvasTrue();
+  const canDraw = picture !== null && !isMoving && isCanvasAccurate();
   const drawn = canDraw ? await redrawn(picture, kind === 'image/jpeg' || kind === 'image/heic').catch(() => null) : null;
   picture?.close();
   if (drawn !== null) {
@@ -49,14 +49,14 @@ async function preparePicture(file: File, kind: string | null): Promise<Prepared
   }
   const [bytes, media] = [bare?.bytes ?? original, kind ?? 'application/octet-stream'];
   mustFit(bytes.length, isMoving ? '. Animated pictures cannot be compressed' : '. This browser cannot compress it');
-  const isShown = isPicture(media) && Math.max(width, height) <= MOST_STATED_SIDE;
-  const mayTellPlace = bare === null && (!isMoving || hasCameraNotes(bytes));
+  const isShown = isPicture(media) && Math.max(width, height) <= MAX_STATED_SIDE;
+  const mayTellPlace = bare === null && (!isMoving || hasCameraMetadata(bytes));
   return prepared(file.name, { bytes, media, width: isShown ? width : 0, height: isShown ? height : 0 }, mayTellPlace);
 }
 
 function mustFit(size: number, more = ''): void {
-  if (size > MOST_FILE_BYTES) {
-    throw new Error(`the file is too large (${sizeOf(size)}). The limit is ${sizeOf(MOST_FILE_BYTES)}${more}`);
+  if (size > MAX_FILE_BYTES) {
+    throw new Error(`the file is too large (${formatSize(size)}). The limit is ${formatSize(MAX_FILE_BYTES)}${more}`);
   }
 }
 

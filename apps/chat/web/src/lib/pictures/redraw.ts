@@ -2,26 +2,26 @@
  * Re-encodes a picture through a canvas, so that it is small enough, upright and free of metadata.
  */
 
-import { MOST_FILE_BYTES } from '../files.ts';
+import { MAX_FILE_BYTES } from '../files.ts';
 
 /**
  * The pixel and byte budget for one screenful of a picture. A long screenshot counts as several.
  */
-const [MOST_PIXELS, MOST_BYTES] = [1_600 * 1_200, 256 * 1024];
+const [MAX_PIXELS, MAX_BYTES] = [1_600 * 1_200, 256 * 1024];
 /** The maximum width or height of a WebP image. */
-const MOST_SIDE = 16_383;
+const MAX_SIDE = 16_383;
 const QUALITY = 0.8;
 /** The maximum number of attempts. Each attempt scales the picture down by another 20%. */
-const MOST_STEPS = 10;
+const MAX_STEPS = 10;
 
 export type Drawn = { bytes: Uint8Array; media: string; width: number; height: number };
 
 /** Returns a picture's initial scale factor and its byte budget. */
 export function allowance(width: number, height: number): { scale: number; mostBytes: number } {
   const [long, short] = [Math.max(width, height), Math.min(width, height)];
-  const screens = Math.max(1, Math.min(long / short / 2.5, MOST_FILE_BYTES / MOST_BYTES));
-  const scale = Math.min(1, Math.sqrt((screens * MOST_PIXELS) / (width * height)), MOST_SIDE / long);
-  return { scale, mostBytes: screens * MOST_BYTES };
+  const screens = Math.max(1, Math.min(long / short / 2.5, MAX_FILE_BYTES / MAX_BYTES));
+  const scale = Math.min(1, Math.sqrt((screens * MAX_PIXELS) / (width * height)), MAX_SIDE / long);
+  return { scale, mostBytes: screens * MAX_BYTES };
 }
 
 function sheet(width: number, height: number): CanvasRenderingContext2D {
@@ -36,7 +36,7 @@ function sheet(width: number, height: number): CanvasRenderingContext2D {
  * Returns true if the canvas can be read back correctly. Browsers with fingerprinting protection
  * may return stripes or white instead. Invisible noise in the lowest bits is tolerated.
  */
-export function isCanvasTrue(): boolean {
+export function isCanvasAccurate(): boolean {
   const colour = [200, 100, 50, 255];
   try {
     const context = sheet(8, 8);
@@ -62,7 +62,7 @@ export async function redrawn(picture: ImageBitmap, isPhoto: boolean): Promise<D
   const hasWebp = (await encoded(sheet(1, 1), 'image/webp'))?.type === 'image/webp';
   const formats = hasWebp ? ['image/webp'] : isPhoto ? ['image/jpeg'] : ['image/png', 'image/jpeg'];
   const { scale, mostBytes } = allowance(picture.width, picture.height);
-  for (let step = 0; step < MOST_STEPS; step += 1) {
+  for (let step = 0; step < MAX_STEPS; step += 1) {
     const scaled = (side: number) => Math.max(1, Math.round(side * scale * 0.8 ** step));
     const [width, height] = [scaled(picture.width), scaled(picture.height)];
     for (const format of formats) {

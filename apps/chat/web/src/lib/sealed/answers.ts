@@ -8,15 +8,15 @@ import { readSignedOperation, type SignedOperation } from '../devices/signed.ts'
  * A roster entry: one member of an encrypted room. `keys` are the devices and recovery codes on the
  * member's device list number `list`.
  */
-export type Seat = { person: string; name: string; firstKey: number; list: number; keys: string[] };
+export type RosterEntry = { person: string; name: string; firstKey: number; list: number; keys: string[] };
 export type Admission = { signed: SignedOperation; person: string; list: number };
 /** The changes from one roster to the next. */
-export type Step = { admissions: Admission[]; gone: string[]; seats: Seat[]; links: string[] };
+export type Step = { admissions: Admission[]; gone: string[]; seats: RosterEntry[]; links: string[] };
 
 /**
  * The state of an encrypted room. `requests` and `shares` count its key requests and key shares.
  */
-export type Seal = {
+export type EncryptionState = {
   room: string;
   number: number;
   id: string;
@@ -69,7 +69,7 @@ function step(reader: Reader): Step {
   };
 }
 
-export function readSeals(answer: Uint8Array): Seal[] {
+export function readEncryptionStates(answer: Uint8Array): EncryptionState[] {
   return begin(answer, 153).list(MOST, (reader) => {
     const head = { room: reader.string(MOST), number: number(reader), id: key(reader) };
     const age = { isOutdated: reader.bool(), untilUs: number(reader) };

@@ -5,7 +5,7 @@
 import { Writer } from '../borsh.ts';
 import { bytesOf, concat, toHex, utf8 } from '../bytes.ts';
 import { digest } from '../verify/digest.ts';
-import type { Seat } from './answers.ts';
+import type { RosterEntry } from './answers.ts';
 
 /** The value of `previous` in a room's first key rotation. */
 export const NO_ID = '00'.repeat(32);
@@ -16,8 +16,8 @@ export type Header = { device: string; room: string; previous: string; roster: s
 const key = (writer: Writer, hex: string) => writer.fixed(bytesOf(hex), 32);
 
 /** Returns the digest of a roster. `seats` and `links` must be in ascending order. */
-export function rosterDigest(seats: readonly Seat[], links: readonly string[]): string {
-  const seat = (to: Writer, { person, name, firstKey, list, keys }: Seat) =>
+export function rosterDigest(seats: readonly RosterEntry[], links: readonly string[]): string {
+  const seat = (to: Writer, { person, name, firstKey, list, keys }: RosterEntry) =>
     key(to, person).string(name).u64(BigInt(firstKey)).u32(list).list(keys, key);
   return toHex(digest(new Writer().list(seats, seat).list(links, key).bytes()));
 }
@@ -42,7 +42,7 @@ export function directRoom(one: string, other: string): string {
 }
 
 /** K12: returns the room's safety number, which its members can compare. */
-export function roomDigits(id: string): string {
+export function safetyNumber(id: string): string {
   const group = (at: number) => String(Number.parseInt(id.slice(10 * at, 10 * at + 10), 16) % 100_000).padStart(5, '0');
   return [0, 1, 2, 3].map(group).join(' ');
 }

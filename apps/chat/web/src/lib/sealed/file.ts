@@ -1,10 +1,10 @@
 /** Encrypts and decrypts attachments. This mirrors `apps/chat/src/sealed/file.rs`. */
 
 import { concat } from '../bytes.ts';
-import { MOST_FILE_BYTES } from '../files.ts';
+import { MAX_FILE_BYTES } from '../files.ts';
 import { decrypt, encrypt } from './cipher.ts';
 
-export const MOST_SEALED_FILE_BYTES = MOST_FILE_BYTES - 16;
+export const MAX_SEALED_FILE_BYTES = MAX_FILE_BYTES - 16;
 
 /**
  * Returns a file's padded size, which hides its exact size. Except for small files, padding adds at
@@ -12,18 +12,18 @@ export const MOST_SEALED_FILE_BYTES = MOST_FILE_BYTES - 16;
  */
 export function paddedSize(bytes: number): number {
   const step = Math.max(256, 2 ** (31 - Math.clz32(bytes) - 3));
-  return Math.min(Math.ceil(bytes / step) * step, MOST_SEALED_FILE_BYTES);
+  return Math.min(Math.ceil(bytes / step) * step, MAX_SEALED_FILE_BYTES);
 }
 
 /** Pads and encrypts a file. `key` must be random and never reused. */
-export async function sealFile(key: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
-  if (bytes.length > MOST_SEALED_FILE_BYTES) {
+export async function encryptFile(key: Uint8Array, bytes: Uint8Array): Promise<Uint8Array> {
+  if (bytes.length > MAX_SEALED_FILE_BYTES) {
     throw new Error('the file is slightly too large for an encrypted room');
   }
   return encrypt(key, concat(bytes, new Uint8Array(paddedSize(bytes.length) - bytes.length)));
 }
 
-export async function openFile(key: Uint8Array, sealed: Uint8Array, size: number): Promise<Uint8Array> {
+export async function decryptFile(key: Uint8Array, sealed: Uint8Array, size: number): Promise<Uint8Array> {
   const plain = await decrypt(key, sealed);
   if (plain === null || plain.length < size) {
     throw new Error('the file does not match its message. Ask the sender to send it again');

@@ -7,7 +7,7 @@
 import type { CipherSuite } from 'hpke';
 import { areEqual, concat } from '../bytes.ts';
 
-export type Pair = { publicKey: Uint8Array; secret: Uint8Array };
+export type KeyPair = { publicKey: Uint8Array; secret: Uint8Array };
 
 const KEY_BYTES = 32;
 /** The X25519 base point 9. Multiplying it by a private key gives the public key (RFC 7748). */
@@ -55,7 +55,7 @@ async function attempt(keys: Uint8Array[], work: (suite: CipherSuite) => Promise
   return work((await import('./suite-portable.ts')).suite).catch(() => null);
 }
 
-export async function pairOf(secret: Uint8Array): Promise<Pair> {
+export async function pairOf(secret: Uint8Array): Promise<KeyPair> {
   const publicKey = await nativePublicKey(secret).catch(async () =>
     (await import('./suite-portable.ts')).x25519.getPublicKey(secret),
   );
@@ -66,12 +66,12 @@ export async function pairOf(secret: Uint8Array): Promise<Pair> {
  * Generates a key pair and tests it with a round trip. Keys with a leading zero byte are skipped,
  * because they would force WebKit onto the slower fallback.
  */
-export async function newPair(): Promise<Pair> {
+export async function newPair(): Promise<KeyPair> {
   for (let tries = 0; tries < 8; tries += 1) {
     const pair = await pairOf(random(KEY_BYTES));
     if (pair.secret[0] !== 0 && pair.publicKey[0] !== 0) {
-      const sealed = await sealFor(pair.publicKey, BASE, BASE);
-      const opened = sealed && (await openWith(pair, BASE, sealed));
+      const sealed = await encryptFor(pair.publicKey, BASE, BASE);
+      const opened = sealed && (await decryptWith(pair, BASE, sealed));
       if (opened !== null && areEqual(opened, BASE)) {
         return pair;
       }
@@ -81,7 +81,7 @@ export async function newPair(): Promise<Pair> {
 }
 
 /** Encrypts to a public key and returns `enc ‖ ciphertext`, or `null` if the key is unusable. */
-export function sealFor(publicKey: Uint8Array, info: Uint8Array, plain: Uint8Array): Promise<Uint8Array | null> {
+export function encryptFor(publicKey: Uint8Array, info: Uint8Array, plain: Uint8Array): Promise<Uint8Array | null> {
   const once = async (suite: CipherSuite) => {
     const { encapsulatedSecret, ciphertext } = await suite.Seal(await suite.DeserializePublicKey(publicKey), plain, { info });
     return concat(encapsulatedSecret, ciphertext);
@@ -93,7 +93,7 @@ export function sealFor(publicKey: Uint8Array, info: Uint8Array, plain: Uint8Arr
 /**
  * Decrypts a ciphertext. Returns `null` if it was encrypted for another key or with another `info`.
  */
-export function openWith(pair: Pair, info: Uint8Array, sealed: Uint8Array): Promise<Uint8Array | null> {
+export function decryptWith(pair: KeyPair, info: Uint8Array, sealed: Uint8Array): Promise<Uint8Array | null> {
   return attempt([pair.secret, pair.publicKey, sealed], async (suite) => {
     const own = {
       privateKey: await suite.DeserializePrivateKey(pair.secret),

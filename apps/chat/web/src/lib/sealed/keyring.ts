@@ -5,7 +5,7 @@
  */
 
 import { transact } from '../database.ts';
-import { agree, type Checked, unsealed } from './roster.ts';
+import { agree, type VerifiedRoster, unsealed } from './roster.ts';
 
 export type RoomKeys = ReadonlyMap<string, Uint8Array>;
 
@@ -31,17 +31,17 @@ export class Keyring {
     });
   }
 
-  checked(): Promise<Checked | undefined> {
-    return transact(['keys'], 'readonly', (store, wait) => wait<Checked | undefined>(store('keys').get(this.#checked)));
+  checked(): Promise<VerifiedRoster | undefined> {
+    return transact(['keys'], 'readonly', (store, wait) => wait<VerifiedRoster | undefined>(store('keys').get(this.#checked)));
   }
 
   /**
    * Stores verified rotations. Another tab may have stored some meanwhile, so only a longer chain
    * replaces the stored one. Returns false, and stores nothing, if the two chains diverge.
    */
-  keep(checked: Checked): Promise<boolean> {
+  keep(checked: VerifiedRoster): Promise<boolean> {
     return transact(['keys'], 'readwrite', async (store, wait) => {
-      const stored = (await wait<Checked | undefined>(store('keys').get(this.#checked))) ?? unsealed(checked.room);
+      const stored = (await wait<VerifiedRoster | undefined>(store('keys').get(this.#checked))) ?? unsealed(checked.room);
       const [isContinued, lead] = [agree(stored, checked), checked.rotations.length - stored.rotations.length];
       if (isContinued && (lead > 0 || (lead === 0 && stored.names === undefined))) {
         await wait(store('keys').put(checked, this.#checked));

@@ -10,14 +10,14 @@ import { digest } from '../verify/digest.ts';
 import { isValid } from '../verify/ed25519.ts';
 import { decrypt, encrypt } from './cipher.ts';
 
-export const MOST_CONTENT_BYTES = 17 * 1024;
+export const MAX_CONTENT_BYTES = 17 * 1024;
 /** The domain separation tag for the signature inside an encrypted message. */
 const SIGNED_LINE = 22;
 const [HEAD_BYTES, INNER_HEAD_BYTES, LEAST_BYTES] = [97, 100, 277];
 const LABEL = utf8('outvote message');
 
-export type Sealed = { kind: number; id: Uint8Array; salt: Uint8Array; tag: Uint8Array; ciphertext: Uint8Array };
-export type Opened = { device: Uint8Array; content: Uint8Array };
+export type EncryptedMessage = { kind: number; id: Uint8Array; salt: Uint8Array; tag: Uint8Array; ciphertext: Uint8Array };
+export type DecryptedMessage = { device: Uint8Array; content: Uint8Array };
 
 /**
  * Returns the unencrypted kind byte for this content. Replicas use that byte to count unread
@@ -40,7 +40,7 @@ export function secretOf(roomKey: Uint8Array, salt: Uint8Array): Uint8Array {
 }
 
 /** Splits an encrypted message into its fields. Returns `null` if the bytes are not one. */
-export function readSealed(bytes: Uint8Array): Sealed | null {
+export function readEncrypted(bytes: Uint8Array): EncryptedMessage | null {
   const [kind] = bytes;
   if ((kind !== SEALED && kind !== SEALED_ASIDE) || bytes.length < LEAST_BYTES) {
     return null;
@@ -63,7 +63,7 @@ export async function seal(roomKey: Uint8Array, id: Uint8Array, device: Signer, 
  * Decrypts a message. Returns `null` unless it has exactly the format that `seal` produces and a
  * valid device signature.
  */
-export async function open({ kind, id, salt, tag, ciphertext }: Sealed, secret: Uint8Array): Promise<Opened | null> {
+export async function open({ kind, id, salt, tag, ciphertext }: EncryptedMessage, secret: Uint8Array): Promise<DecryptedMessage | null> {
   const [key, ownTag] = keyAndTag(secret, id);
   const plain = areEqual(tag, ownTag) ? await decrypt(key, ciphertext, Uint8Array.of(kind)) : null;
   if (plain === null) {
@@ -73,7 +73,7 @@ export async function open({ kind, id, salt, tag, ciphertext }: Sealed, secret: 
   const [device, signature, rest] = [plain.subarray(0, 32), plain.subarray(32, 96), plain.subarray(INNER_HEAD_BYTES)];
   const content = rest.subarray(0, length);
   const inner = content[0] ?? FIRST_NOTE;
-  const isPadded = length <= MOST_CONTENT_BYTES && rest.length === padded(length) && rest.subarray(length).every((byte) => !byte);
+  const isPadded = length <= MAX_CONTENT_BYTES && rest.length === padded(length) && rest.subarray(length).every((byte) => !byte);
   const isOfPeople = inner < FIRST_NOTE && inner !== SEALED && inner !== SEALED_ASIDE && kind === outerKind(content);
   return isPadded && isOfPeople && (await isValid(device, signed(id, kind, salt, content), signature))
     ? { device, content }

@@ -4,7 +4,7 @@ import type { Writer } from '../borsh.ts';
 import { bytesOf } from '../bytes.ts';
 
 type Rotating = { previous: string; roster: string; commitment: string };
-export type SealedOperation = { room: string } & (
+export type EncryptionOperation = { room: string } & (
   | { kind: 'admit'; previous: string; person: string; list: number; firstKey: number }
   | ({ kind: 'rotate-key'; readers: Uint8Array; signature: Uint8Array; wrapped: Uint8Array } & Rotating)
   | { kind: 'request-keys'; first: number; last: number }
@@ -12,7 +12,7 @@ export type SealedOperation = { room: string } & (
 );
 
 /** Encodes the operation's fields that follow the room name. */
-export function writeSealed(writer: Writer, operation: SealedOperation): Writer {
+export function writeEncryptionOperation(writer: Writer, operation: EncryptionOperation): Writer {
   const key = (hex: string) => writer.fixed(bytesOf(hex), 32);
   switch (operation.kind) {
     case 'admit':

@@ -8,11 +8,11 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { Reader, Writer } from '../borsh.ts';
 import { concat, utf8 } from '../bytes.ts';
 import { nextTask } from '../tasks.ts';
-import { openWith, type Pair, random, sealFor } from './hpke.ts';
+import { decryptWith, type KeyPair, random, encryptFor } from './hpke.ts';
 
 export type Numbered = { number: number; key: Uint8Array };
 
-export const MOST_SHARED = 1_500;
+export const MAX_SHARED = 1_500;
 const WRAPPED_BYTES = 80;
 const SHARED = utf8('outvote shared keys');
 /**
@@ -35,29 +35,29 @@ export async function wrapForAll(encryptionKeys: readonly Uint8Array[], id: Uint
   const wrapped: Uint8Array[] = [];
   while (wrapped.length < encryptionKeys.length) {
     const some = encryptionKeys.slice(wrapped.length, wrapped.length + atOnce());
-    wrapped.push(...(await Promise.all(some.map(async (one) => (await sealFor(one, infoOf(id), key)) ?? random(WRAPPED_BYTES)))));
+    wrapped.push(...(await Promise.all(some.map(async (one) => (await encryptFor(one, infoOf(id), key)) ?? random(WRAPPED_BYTES)))));
     await nextTask();
   }
   return wrapped;
 }
 
-export function unwrap(pair: Pair, id: Uint8Array, wrapped: Uint8Array): Promise<Uint8Array | null> {
-  return openWith(pair, infoOf(id), wrapped);
+export function unwrap(pair: KeyPair, id: Uint8Array, wrapped: Uint8Array): Promise<Uint8Array | null> {
+  return decryptWith(pair, infoOf(id), wrapped);
 }
 
 export function share(encryptionKey: Uint8Array, keys: readonly Numbered[]): Promise<Uint8Array | null> {
   const plain = new Writer().list(keys, (list, { number, key }) => list.u64(BigInt(number)).fixed(key, 32)).bytes();
-  return sealFor(encryptionKey, SHARED, plain);
+  return encryptFor(encryptionKey, SHARED, plain);
 }
 
 /**
  * Decrypts shared room keys, or returns an empty list on failure. The caller must check each key
  * against its commitment.
  */
-export async function openShared(pair: Pair, sealed: Uint8Array): Promise<Numbered[]> {
-  const reader = new Reader((await openWith(pair, SHARED, sealed)) ?? new Uint8Array());
+export async function openShared(pair: KeyPair, sealed: Uint8Array): Promise<Numbered[]> {
+  const reader = new Reader((await decryptWith(pair, SHARED, sealed)) ?? new Uint8Array());
   try {
-    const keys = reader.list(MOST_SHARED, () => ({ number: Number(reader.u64()), key: reader.fixed(32) }));
+    const keys = reader.list(MAX_SHARED, () => ({ number: Number(reader.u64()), key: reader.fixed(32) }));
     reader.end();
     return keys;
   } catch {

@@ -1,24 +1,24 @@
 /**
  * K1: verifies an encrypted room's roster, to which only existing members' signatures can add
- * people. This mirrors `sealed::Checked` and uses the same test vectors. A `Checked` is plain data,
+ * people. This mirrors `sealed::Checked` and uses the same test vectors. A `VerifiedRoster` is plain data,
  * and no function here mutates it.
  */
 
 import { Reader } from '../borsh.ts';
 import { bytesOf, toHex } from '../bytes.ts';
-import { isDirect, isDrawn } from '../chat/rooms.ts';
-import type { Lists } from '../devices/lists.ts';
-import { holds } from '../devices/signed.ts';
-import { breathe } from '../tasks.ts';
+import { isDirect, hasRandomName } from '../chat/rooms.ts';
+import type { DeviceChain } from '../devices/lists.ts';
+import { hasValidSignature } from '../devices/signed.ts';
+import { yieldIfBusy } from '../tasks.ts';
 import { isUsableKey, isValid } from '../verify/ed25519.ts';
-import type { Admission, Rotation, Seat, Step } from './answers.ts';
+import type { Admission, Rotation, RosterEntry, Step } from './answers.ts';
 import { directRoom, guestMark, NO_ID, rosterDigest, rotationBytes, rotationId } from './digests.ts';
 
 /**
  * A response that no honest replica would give. The message is a machine-readable code, as in
  * `sealed::Lie`.
  */
-export class Lie extends Error {}
+export class VerificationError extends Error {}
 
 /** A verified device list (K2): all of its keys, and the subset that are devices. */
 export type List = { keys: readonly string[]; devices: readonly string[] };
@@ -29,12 +29,12 @@ type Link = { maker: string; firstKey: number; uses: number; guests: readonly st
 export type Accepted = Pick<Rotation, 'person' | 'commitment' | 'index' | 'timeUs'> & { id: string };
 export type Roster = {
   /** The roster entries, sorted by user ID. */
-  seats: readonly Seat[];
+  seats: readonly RosterEntry[];
   links: readonly string[];
   /** Every invitation link that was ever created for the room. */
   made: ReadonlyMap<string, Link>;
 };
-export type Checked = Roster & {
+export type VerifiedRoster = Roster & {
   room: string;
   /** The verified key rotations. Rotation numbers start at 1. */
   rotations: readonly Accepted[];
@@ -51,9 +51,9 @@ type May = Map<string, { firstKey: number; list: number }>;
 type Door = { may: May; open: Set<string>; made: Map<string, Link> };
 
 const [CREATE_TICKET, REDEEM_TICKET, ADMIT] = [9, 10, 13];
-const MOST_BYTES = 1 << 16;
+const MAX_BYTES = 1 << 16;
 
-export const unsealed = (room: string): Checked => ({
+export const unsealed = (room: string): VerifiedRoster => ({
   room,
   seats: [],
   links: [],
@@ -62,23 +62,23 @@ export const unsealed = (room: string): Checked => ({
   sat: new Map(),
   names: new Map(),
 });
-export const newestId = ({ rotations }: Checked) => rotations.at(-1)?.id ?? NO_ID;
+export const newestId = ({ rotations }: VerifiedRoster) => rotations.at(-1)?.id ?? NO_ID;
 
-export function listOf(lists: Lists, number: number): List | undefined {
+export function listOf(lists: DeviceChain, number: number): List | undefined {
   const keys = lists.at(number) && [...(lists.at(number) ?? [])].sort();
   return keys && { keys, devices: keys.filter((key) => lists.ever.get(key)?.isCode === false) };
 }
 
 function must(isSo: boolean, otherwise: string): asserts isSo {
   if (!isSo) {
-    throw new Lie(otherwise);
+    throw new VerificationError(otherwise);
   }
 }
 
 /** Decodes an operation that admits a person, creates an invitation link or redeems one. */
 function readAdmission(payload: Uint8Array) {
   const reader = new Reader(payload);
-  const [key, text, number] = [() => toHex(reader.fixed(32)), () => reader.string(MOST_BYTES), () => Number(reader.u64())];
+  const [key, text, number] = [() => toHex(reader.fixed(32)), () => reader.string(MAX_BYTES), () => Number(reader.u64())];
   try {
     const kind = reader.u8();
     if (kind === ADMIT) {
@@ -95,9 +95,9 @@ function readAdmission(payload: Uint8Array) {
   }
 }
 
-async function admit(before: Checked, { may, open, made }: Door, { signed, person, list }: Admission, lists: ListOf) {
+async function admit(before: VerifiedRoster, { may, open, made }: Door, { signed, person, list }: Admission, lists: ListOf) {
   const said = readAdmission(signed.payload);
-  must(said !== null && (await holds(signed)), 'signature');
+  must(said !== null && (await hasValidSignature(signed)), 'signature');
   const come = (who: string, firstKey: number, atLeast: number) =>
     may.set(who, { firstKey: firstKey || before.rotations.length + 1, list: Math.max(atLeast, may.get(who)?.list ?? 0) });
   if (said.kind === 'guest') {
@@ -126,9 +126,9 @@ async function admit(before: Checked, { may, open, made }: Door, { signed, perso
 }
 
 /**
- * Verifies a roster change and returns the new roster. Throws a `Lie`, or any error from `lists`.
+ * Verifies a roster change and returns the new roster. Throws a `VerificationError`, or any error from `lists`.
  */
-export async function nextRoster(before: Checked, step: Step, lists: ListOf): Promise<Roster> {
+export async function nextRoster(before: VerifiedRoster, step: Step, lists: ListOf): Promise<Roster> {
   const { room } = before;
   const isFirst = before.rotations.length === 0;
   const may: May = new Map(before.seats.map((seat) => [seat.person, seat]));
@@ -137,7 +137,7 @@ export async function nextRoster(before: Checked, step: Step, lists: ListOf): Pr
   await Promise.all([...step.admissions, ...step.seats].map(({ person, list }) => lists(person, list)));
   for (const admission of step.admissions) {
     await admit(before, door, admission, lists);
-    await breathe();
+    await yieldIfBusy();
   }
   const names = new Map(before.seats.map(({ person, name }) => [person, name]));
   const gone = new Set(step.gone);
@@ -159,14 +159,14 @@ export async function nextRoster(before: Checked, step: Step, lists: ListOf): Pr
   );
   must(new Set([...seats.values()].map(({ name }) => name)).size === seats.size, 'name');
   must(!isDirect(room) || (people.length <= 2 && directRoom(one, other) === room), 'founders');
-  must(!isFirst || !isDrawn(room) || people.length === 1, 'founders');
+  must(!isFirst || !hasRandomName(room) || people.length === 1, 'founders');
   return { seats: people.flatMap((person) => seats.get(person) ?? []), links: step.links, made: door.made };
 }
 
 /**
  * Verifies a key rotation and returns the room's new state. Throws the same errors as `nextRoster`.
  */
-export async function take(before: Checked, rotation: Rotation, lists: ListOf): Promise<Checked> {
+export async function take(before: VerifiedRoster, rotation: Rotation, lists: ListOf): Promise<VerifiedRoster> {
   const { step, person, device, commitment, signature, index, timeUs } = rotation;
   const { room } = before;
   const roster = await nextRoster(before, step, lists);
@@ -191,7 +191,7 @@ export async function take(before: Checked, rotation: Rotation, lists: ListOf): 
 }
 
 /** Returns true if one of the two chains of rotations continues the other. */
-export function agree({ rotations: one }: Checked, { rotations: other }: Checked): boolean {
+export function agree({ rotations: one }: VerifiedRoster, { rotations: other }: VerifiedRoster): boolean {
   const last = Math.min(one.length, other.length) - 1;
   return one[last]?.id === other[last]?.id;
 }
@@ -200,7 +200,7 @@ export function agree({ rotations: one }: Checked, { rotations: other }: Checked
  * Returns the number of a user's device list in that rotation, or `null` if the user was not on its
  * roster.
  */
-export function listIn({ sat, rotations }: Checked, number: number, person: string): number | null {
+export function listIn({ sat, rotations }: VerifiedRoster, number: number, person: string): number | null {
   const stay = number > rotations.length ? undefined : sat.get(person)?.findLast(([from]) => from <= number);
   return stay?.[1] ?? null;
 }

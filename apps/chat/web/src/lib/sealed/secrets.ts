@@ -5,9 +5,9 @@
 
 import { areEqual, toHex } from '../bytes.ts';
 import { transact } from '../database.ts';
-import { newPair, type Pair } from './hpke.ts';
+import { newPair, type KeyPair } from './hpke.ts';
 
-export type Secret = Pair & { madeMs: number };
+export type Secret = KeyPair & { madeMs: number };
 
 const placeOf = (device: Uint8Array) => `encryption/${toHex(device)}`;
 
@@ -32,9 +32,9 @@ export function secretsOf(device: Uint8Array): Promise<Secret[]> {
  * Creates the key pair that follows `newest`. If two tabs race, both get the pair that was stored
  * first.
  */
-export async function secretAfter(device: Uint8Array, newest: Pair | undefined): Promise<Secret> {
+export async function secretAfter(device: Uint8Array, newest: KeyPair | undefined): Promise<Secret> {
   const made = { ...(await newPair()), madeMs: Date.now() };
-  const isNewest = (one: Pair | undefined) => one === undefined || (newest && areEqual(one.publicKey, newest.publicKey));
+  const isNewest = (one: KeyPair | undefined) => one === undefined || (newest && areEqual(one.publicKey, newest.publicKey));
   return (await change(device, (all) => (isNewest(all.at(-1)) ? [...all, made] : all))).at(-1) ?? made;
 }
 

@@ -3,17 +3,17 @@
 import { Reader, Writer } from '../borsh.ts';
 import { areEqual } from '../bytes.ts';
 import { FIRST_NOTE, TITLE } from '../chat/content.ts';
-import type { Look } from '../chat/rooms.ts';
+import type { Appearance } from '../chat/rooms.ts';
 
 /**
  * `number` increases with each rename. The title with the highest number wins, and the later one
  * wins a tie.
  */
-export type Title = Look & { number: number };
+export type Title = Appearance & { number: number };
 
-export const MOST_TITLE_NUMBER = 2 ** 32 - 1;
-export const MOST_TITLE_BYTES = 64;
-const MOST_SIGN_BYTES = 32;
+export const MAX_TITLE_NUMBER = 2 ** 32 - 1;
+export const MAX_TITLE_BYTES = 64;
+const MAX_SIGN_BYTES = 32;
 
 /**
  * Encodes a title. A rename has one extra byte, which distinguishes it from a repetition of the
@@ -48,7 +48,7 @@ export function readTitle(content: Uint8Array): Title | null {
   }
   try {
     const reader = new Reader(content.subarray(1));
-    const [number, title, sign] = [reader.u32(), reader.string(MOST_TITLE_BYTES), reader.string(MOST_SIGN_BYTES)];
+    const [number, title, sign] = [reader.u32(), reader.string(MAX_TITLE_BYTES), reader.string(MAX_SIGN_BYTES)];
     const hue = reader.option(() => reader.u16());
     return /\p{Cc}/u.test(title) || (hue ?? 0) >= 360 ? null : { number, title, sign, hue };
   } catch {

@@ -10,19 +10,19 @@ import { isVote } from './seats.ts';
 import type { Story } from './story.ts';
 
 /** The maximum number of trace lines that are kept for finding stories. */
-const MOST_HEARD = 4_000;
+const MAX_HEARD = 4_000;
 /** A story is complete once no related message has arrived for this long. */
 const QUIET_US = 500_000;
 /** The interval between searches for new stories. */
 const LOOK_US = 200_000;
 /** A repeated lie by the same replica within this time is not reported again. */
 const AGAIN_US = 60_000_000;
-const MOST_NEWS = 12;
+const MAX_NEWS = 12;
 /**
  * How many ordinary commits to keep. Several are needed, because not every block has a message for
  * the current room.
  */
-const MOST_PLAIN = 30;
+const MAX_PLAIN = 30;
 
 /**
  * Returns a finder function for each possible story, with a key that stays stable as more messages
@@ -85,7 +85,7 @@ export class Chronicle {
   take(lines: string): void {
     const heard = readTrace(lines);
     const nowUs = heard.at(-1)?.atUs ?? this.#lookedUs;
-    this.#heard = [...this.#heard, ...heard].slice(-MOST_HEARD);
+    this.#heard = [...this.#heard, ...heard].slice(-MAX_HEARD);
     // Each replica has its own stream, and one stream may lag far behind the others.
     for (const { place } of heard.filter(({ word }) => word !== 'OTHER')) {
       this.#busyUs = Math.max(nowUs, this.#lookedUs) + QUIET_US;
@@ -119,9 +119,9 @@ export class Chronicle {
     // again.
     this.plain = this.plain.filter(({ place }) => place !== story.place || story.kind === 'made' || story.kind === 'dies');
     if (!isNews(story)) {
-      this.plain = [story, ...this.plain].slice(0, MOST_PLAIN);
+      this.plain = [story, ...this.plain].slice(0, MAX_PLAIN);
     } else if (!this.news.some((earlier) => isSameLiar(earlier) && (earlier.kind === 'made') === (story.kind === 'made'))) {
-      this.news = [story, ...this.news].slice(0, MOST_NEWS);
+      this.news = [story, ...this.news].slice(0, MAX_NEWS);
     }
   }
 }

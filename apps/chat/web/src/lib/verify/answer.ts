@@ -9,7 +9,7 @@ import { isValid } from './ed25519.ts';
 import type { Answer } from './format.ts';
 import { Kind, signingBytes } from './signing.ts';
 
-const MOST_ANSWER_BYTES = 1 << 20;
+const MAX_ANSWER_BYTES = 1 << 20;
 /** The first byte of a response that rejects the query. */
 const REFUSED = 1;
 
@@ -76,6 +76,6 @@ export function readAnswer(bytes: Uint8Array): Answer {
     throw new BorshError('there is no such answer');
   }
   return number === 0
-    ? { done: reader.blob(MOST_ANSWER_BYTES) }
-    : { refused: { code: reader.string(MOST_ANSWER_BYTES), message: reader.string(MOST_ANSWER_BYTES) } };
+    ? { done: reader.blob(MAX_ANSWER_BYTES) }
+    : { refused: { code: reader.string(MAX_ANSWER_BYTES), message: reader.string(MAX_ANSWER_BYTES) } };
 }

@@ -4,19 +4,19 @@
  */
 
 import { areEqual } from '../bytes.ts';
-import { commitDigest, headerId, MOST_BATCHES, MOST_CONTROL_BYTES } from './bodies.ts';
+import { commitDigest, headerId, MAX_BATCHES, MAX_CONTROL_BYTES } from './bodies.ts';
 import type { Committee } from './committee.ts';
 import { isValid } from './ed25519.ts';
 import { type BlockProof, type Header, ReceiptError, type SignaturePart } from './format.ts';
 import { Kind, signingBytes } from './signing.ts';
 
-const MOST_HEADERS = 256;
+const MAX_HEADERS = 256;
 
 /**
  * Verifies the header chain and its commit certificate, and returns the first header. Throws a
  * `ReceiptError` on failure.
  */
-export async function checkBlock(proof: BlockProof, committee: Committee, most = MOST_HEADERS): Promise<Header> {
+export async function checkBlock(proof: BlockProof, committee: Committee, most = MAX_HEADERS): Promise<Header> {
   const { headers, commits } = proof;
   const [first, last] = [headers[0], headers[headers.length - 1]];
   if (first === undefined || last === undefined || headers.length > most) {
@@ -52,7 +52,7 @@ export async function checkBlock(proof: BlockProof, committee: Committee, most =
 }
 
 function isBounded(header: Header): boolean {
-  return header.batches.length <= MOST_BATCHES && (header.control?.length ?? 0) <= MOST_CONTROL_BYTES;
+  return header.batches.length <= MAX_BATCHES && (header.control?.length ?? 0) <= MAX_CONTROL_BYTES;
 }
 
 /**

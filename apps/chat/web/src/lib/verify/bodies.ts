@@ -7,8 +7,8 @@ import { type Reader, Writer } from '../borsh.ts';
 import { digest, leaf } from './digest.ts';
 import { type Answer, type Header, type OperationPart, RESULT_KINDS, type ResultKind } from './format.ts';
 
-export const MOST_BATCHES = 8;
-export const MOST_CONTROL_BYTES = 16 * 1024;
+export const MAX_BATCHES = 8;
+export const MAX_CONTROL_BYTES = 16 * 1024;
 /** The encoded values of the two voting phases. */
 export const PREPARE_PHASE = 0;
 export const COMMIT_PHASE = 1;
@@ -40,7 +40,7 @@ export function readHeader(reader: Reader): Header {
     parent: reader.fixed(32),
     timeUs: reader.u64(),
     leader: reader.u16(),
-    batches: reader.list(MOST_BATCHES, (batch) => ({
+    batches: reader.list(MAX_BATCHES, (batch) => ({
       author: batch.u16(),
       laneSequence: batch.u64(),
       digest: batch.fixed(32),
@@ -49,7 +49,7 @@ export function readHeader(reader: Reader): Header {
     })),
     payloadRoot: reader.fixed(32),
     newViewDigest: reader.bool() ? reader.fixed(32) : null,
-    control: reader.bool() ? reader.blob(MOST_CONTROL_BYTES) : null,
+    control: reader.bool() ? reader.blob(MAX_CONTROL_BYTES) : null,
   };
 }
 

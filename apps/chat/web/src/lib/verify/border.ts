@@ -8,13 +8,13 @@ import { BorshError, Reader, Writer } from '../borsh.ts';
 import { areEqual, concat, toHex, utf8 } from '../bytes.ts';
 import { areSound, checkBlock } from './block.ts';
 import { COMMIT_PHASE, headerId, readHeader } from './bodies.ts';
-import { type Committee, CommitteeError, decodeCommittee, type Member, MOST_MEMBERS } from './committee.ts';
+import { type Committee, CommitteeError, decodeCommittee, type Member, MAX_MEMBERS } from './committee.ts';
 import { digest } from './digest.ts';
 import { isValid } from './ed25519.ts';
 import { type BlockProof, type Header, ReceiptError, type SignaturePart } from './format.ts';
 import { Kind, signingBytes } from './signing.ts';
 
-const MOST_HEADERS = 4096;
+const MAX_HEADERS = 4096;
 const CHANGE_OF_MEMBERS = 1;
 /**
  * If a genesis salt starts with this prefix, its next two bytes are the chat's initial rules
@@ -42,12 +42,12 @@ function asCommitteeError(error: unknown): unknown {
 }
 
 /** Decodes a membership change proof from its canonical encoding. */
-export function readBorder(bytes: Uint8Array): BlockProof {
+export function readEpochChangeProof(bytes: Uint8Array): BlockProof {
   try {
     const reader = new Reader(bytes);
-    const headers = reader.list(MOST_HEADERS, readHeader);
+    const headers = reader.list(MAX_HEADERS, readHeader);
     const [phase, view, sequence, id] = [reader.u8(), reader.u64(), reader.u64(), reader.fixed(32)];
-    const commits = reader.list(MOST_MEMBERS, readSigned);
+    const commits = reader.list(MAX_MEMBERS, readSigned);
     reader.end();
     const last = headers.at(-1);
     const isForLast = last?.view === view && last.sequence === sequence && areEqual(headerId(last), id);
@@ -65,9 +65,9 @@ export function readBorder(bytes: Uint8Array): BlockProof {
 async function checkChange({ control, timeUs }: Header, committee: Committee): Promise<Change> {
   const reader = new Reader(control ?? new Uint8Array(1));
   need(reader.u8() === CHANGE_OF_MEMBERS, 'the block contains no membership change');
-  const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MOST_MEMBERS, () => reader.u16())];
-  const come = reader.list(MOST_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
-  const [approvals, consents] = [reader.list(MOST_MEMBERS, readSigned), reader.list(MOST_MEMBERS, () => reader.fixed(64))];
+  const [mode, expiresUs, leave] = [reader.u8(), reader.u64(), reader.list(MAX_MEMBERS, () => reader.u16())];
+  const come = reader.list(MAX_MEMBERS, () => ({ consensusKey: reader.fixed(32), linkKey: reader.fixed(32) }));
+  const [approvals, consents] = [reader.list(MAX_MEMBERS, readSigned), reader.list(MAX_MEMBERS, () => reader.fixed(64))];
   reader.end();
   need(timeUs <= expiresUs, 'the block is later than its change allows');
   const written = new Writer().u8(mode).u64(expiresUs);
@@ -135,7 +135,7 @@ function committeeAfter(ended: Committee, change: Change, id: Uint8Array): Commi
 
 /** H10: verifies the proof of an epoch's final block, and returns the next committee. */
 async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
-  const border = await checkBlock(proof, ended, MOST_HEADERS);
+  const border = await checkBlock(proof, ended, MAX_HEADERS);
   const areEmpty = proof.headers.every(
     ({ batches, leader, view, control }, at) =>
       batches.length === 0 && BigInt(leader) === view % BigInt(ended.n) && (at === 0 || control === null),
@@ -154,7 +154,7 @@ async function cross(ended: Committee, proof: BlockProof): Promise<Committee> {
  * H12: applies the membership change proofs to the genesis committee, and returns the resulting
  * committee with its history.
  */
-export async function followBorders(first: Uint8Array, proofs: readonly BlockProof[]): Promise<Committee> {
+export async function followEpochChanges(first: Uint8Array, proofs: readonly BlockProof[]): Promise<Committee> {
   let committee = decodeCommittee(first);
   need(committee.epoch === 0n, 'a later committee needs a proof for every change since the first committee');
   try {

@@ -9,7 +9,7 @@ import { digest } from './digest.ts';
 import { isUsableMemberKey } from './ed25519.ts';
 import { clientDomain, replicaDomain } from './signing.ts';
 
-export const MOST_MEMBERS = 128;
+export const MAX_MEMBERS = 128;
 /** The fault tolerance modes, indexed by their encoded value. */
 const MODES = ['byzantine', 'federated'] as const;
 
@@ -109,7 +109,7 @@ function fields(bytes: Uint8Array) {
     const checkpoints = [reader.u64(), reader.u64()];
     reader.u64(); // Skip the leader rotation interval in blocks. Receipts do not depend on it.
     reader.u64(); // Skip the leader rotation interval in time, for the same reason.
-    const members = reader.list(MOST_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
+    const members = reader.list(MAX_MEMBERS, (member) => ({ consensusKey: member.fixed(32), linkKey: member.fixed(32) }));
     // H11: from epoch 1 on, the encoding ends with the cluster ID.
     const named = epoch === 0n ? null : reader.fixed(32);
     reader.end();

@@ -15,7 +15,7 @@ ed25519.hashes.sha512 = sha512;
  * The size of the verification cache, which avoids checking a block's signatures again for each of
  * its messages.
  */
-const MOST_VERDICTS = 4096;
+const MAX_VERDICTS = 4096;
 
 const verdicts = new Map<string, boolean>();
 /**
@@ -60,7 +60,7 @@ export async function isValid(key: Uint8Array, bytes: Uint8Array, signature: Uin
     return known;
   }
   const verdict = (await isValidNatively(key, bytes, signature)) || isValidZip215(key, bytes, signature);
-  if (verdicts.size >= MOST_VERDICTS) {
+  if (verdicts.size >= MAX_VERDICTS) {
     const oldest = verdicts.keys().next();
     if (oldest.done !== true) {
       verdicts.delete(oldest.value);
@@ -93,7 +93,7 @@ export function isUsableMemberKey(key: Uint8Array): boolean {
   try {
     const point = ed25519.Point.fromBytes(key, false);
     const isUsable = !point.isSmallOrder() && point.isTorsionFree();
-    if (isUsable && memberKeys.size < MOST_VERDICTS) {
+    if (isUsable && memberKeys.size < MAX_VERDICTS) {
       memberKeys.add(toHex(key));
     }
     return isUsable;

@@ -8,7 +8,7 @@ import { areEqual, concat, utf8 } from '../bytes.ts';
 import { CommitteeError, decodeCommittee } from './committee.ts';
 import { digest } from './digest.ts';
 
-const MOST_MEMBERS = 128;
+const MAX_MEMBERS = 128;
 /** The encoded size of a committee's fields before its member list, and of each member. */
 const [HEAD_BYTES, MEMBER_BYTES] = [74, 64];
 const SALT_BYTES = 32;
@@ -43,9 +43,9 @@ export function readHandover(bytes: Uint8Array): Handover {
   const nameBytes = new Reader(head.subarray(SALT_BYTES)).u64() === 0n ? 0 : 32;
   const committee = concat(head, new Writer().u32(count).bytes(), reader.fixed(count * MEMBER_BYTES + nameBytes));
   const checkpoint = reader.fixed(8 + 32 + 32);
-  reader.list(MOST_MEMBERS, signed);
+  reader.list(MAX_MEMBERS, signed);
   const [sequence, timeUs, successorKey] = [reader.u64(), reader.u64(), reader.fixed(32)];
-  const approvals = reader.list(MOST_MEMBERS, signed);
+  const approvals = reader.list(MAX_MEMBERS, signed);
   reader.fixed(SALT_BYTES);
   const signature = reader.option((rest) => rest.fixed(64));
   reader.end();

@@ -13,8 +13,8 @@ import { MAX_DEPTH, type Step, walk } from './digest.ts';
 import { type Answer, type BlockProof, type Header, type Receipt, ReceiptError, type ResultKind, readReceipt } from './format.ts';
 import { Kind } from './signing.ts';
 
-const MOST_ANSWER_BYTES = 1024 * 1024;
-const MOST_FILE_BYTES = 16 * 1024 * 1024;
+const MAX_ANSWER_BYTES = 1024 * 1024;
+const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
 /** The facts that a valid receipt proves. */
 export type VerifiedReceipt = {
@@ -50,7 +50,7 @@ export type VerifiedReceipt = {
 
 /** Parses and verifies the text of a receipt file that the user supplied. */
 export async function verifyReceiptText(text: string, committee: Committee): Promise<VerifiedReceipt> {
-  if (text.length > MOST_FILE_BYTES || utf8(text).length > MOST_FILE_BYTES) {
+  if (text.length > MAX_FILE_BYTES || utf8(text).length > MAX_FILE_BYTES) {
     throw new ReceiptError('it is longer than any receipt');
   }
   let json: Json;
@@ -121,7 +121,7 @@ async function answering({ lineage }: Receipt, known: Committee): Promise<Commit
     throw new ReceiptError('its committees do not begin with the cluster’s first one');
   }
   const own =
-    lineage === null ? first : await (await import('./border.ts')).followBorders(lineage.first, lineage.borders).catch(unproven);
+    lineage === null ? first : await (await import('./border.ts')).followEpochChanges(lineage.first, lineage.borders).catch(unproven);
   if (forkOf(own, known) !== null) {
     throw new ReceiptError('its membership change conflicts with the known one');
   }
@@ -148,7 +148,7 @@ function judgeOf({ headers }: BlockProof, own: Committee, known: Committee): Com
 /** R6: verifies that f + 1 members signed a result root that includes this operation's result. */
 async function checkReplies(receipt: Receipt, executed: Header, block: Uint8Array, committee: Committee): Promise<void> {
   const { operation, result } = receipt;
-  if ('done' in result.answer && result.answer.done.length > MOST_ANSWER_BYTES) {
+  if ('done' in result.answer && result.answer.done.length > MAX_ANSWER_BYTES) {
     throw new ReceiptError('the answer exceeds 1 MiB');
   }
   const leaf = resultLeaf(operation.request, operation.index, result.kind, result.answer);

@@ -8,8 +8,8 @@ import { digest } from './digest.ts';
 import { isValid } from './ed25519.ts';
 import { Kind, signingBytes } from './signing.ts';
 
-const MOST_MEMBERS = 128;
-const MOST_BEHAVIOUR_BYTES = 256;
+const MAX_MEMBERS = 128;
+const MAX_BEHAVIOUR_BYTES = 256;
 
 export type Statement = {
   replica: number;
@@ -38,7 +38,7 @@ export type Statement = {
 };
 
 const number = (reader: Reader) => Number(reader.u64());
-const members = (reader: Reader) => reader.list(MOST_MEMBERS, () => reader.u16());
+const members = (reader: Reader) => reader.list(MAX_MEMBERS, () => reader.u16());
 
 function read(reader: Reader): Statement {
   const head = { replica: reader.u16(), challenge: toHex(reader.fixed(16)), timeUs: number(reader), executed: number(reader) };
@@ -57,7 +57,7 @@ function read(reader: Reader): Statement {
     datedUs: reader.option(number),
     hears: members(reader),
     accuses: members(reader),
-    behaviour: reader.string(MOST_BEHAVIOUR_BYTES),
+    behaviour: reader.string(MAX_BEHAVIOUR_BYTES),
   };
 }
 

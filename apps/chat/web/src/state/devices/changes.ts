@@ -6,57 +6,57 @@
 import { toHex } from '../../lib/bytes.ts';
 import { listedCode, readRecoveryCode, recoveryKeys } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
-import { type DeviceList, type Listed, MOST_DEVICES } from '../../lib/devices/list.ts';
-import type { CodeUse, Known, Lists } from '../../lib/devices/lists.ts';
-import { letInBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
-import { keep } from '../../lib/kept.ts';
+import { type DeviceList, type Listed, MAX_DEVICES } from '../../lib/devices/list.ts';
+import type { CodeUse, DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
+import { addedBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
+import { saveSetting } from '../../lib/kept.ts';
 import { sentence } from '../../lib/words.ts';
-import { whyNot } from '../actions.ts';
+import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { SendingState } from '../sending.svelte.ts';
+import type { OutgoingState } from '../sending.svelte.ts';
 
 /** The maximum number of attempts when a concurrent change to the list gets in first. */
-const MOST_TRIES = 4;
+const MAX_TRIES = 4;
 
-export const TOO_MANY = `You have reached the limit of ${MOST_DEVICES} devices. Remove one first.`;
+export const TOO_MANY = `You have reached the limit of ${MAX_DEVICES} devices. Remove one first.`;
 
 export const NO_CODE = 'That is not your code. Compare it with your paper.';
 
-export const troubleOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
+export const errorMessageOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
 
 /**
  * Submits the list that `plan` derives from the current lists, and retries on a conflict. `plan`
  * returns `null` if there is nothing to change.
  */
 export async function setDevices(
-  fetch: () => Promise<Lists>,
-  plan: (lists: Lists) => DeviceList | null,
-  order: (list: DeviceList) => Promise<SendingState>,
+  fetch: () => Promise<DeviceChain>,
+  plan: (lists: DeviceChain) => DeviceList | null,
+  order: (list: DeviceList) => Promise<OutgoingState>,
 ): Promise<string> {
   try {
     for (let tried = 1; ; tried += 1) {
       const list = plan(await fetch());
-      if (list === null || list.devices.length > MOST_DEVICES) {
+      if (list === null || list.devices.length > MAX_DEVICES) {
         return list === null ? '' : TOO_MANY;
       }
       const end = await order(list);
-      if (end.kind !== 'rejected' || end.code !== 'list-changed' || tried === MOST_TRIES) {
-        return whyNot(end);
+      if (end.kind !== 'rejected' || end.code !== 'list-changed' || tried === MAX_TRIES) {
+        return failureMessage(end);
       }
     }
   } catch (error) {
-    return troubleOf(error);
+    return errorMessageOf(error);
   }
 }
 
-export async function changeList(chat: Chat, plan: (lists: Lists) => DeviceList | null): Promise<string> {
-  const trouble = await setDevices(
+export async function changeList(chat: Chat, plan: (lists: DeviceChain) => DeviceList | null): Promise<string> {
+  const errorText = await setDevices(
     () => chat.lists.fresh(chat.me),
     plan,
     (list) => chat.order({ kind: 'set-devices', ...list }),
   );
   await chat.devices.look();
-  return trouble;
+  return errorText;
 }
 
 /** Returns this device's label, because a user's first device has none until it signs a list. */
@@ -68,7 +68,7 @@ export function addDevice(chat: Chat, device: Listed): Promise<string> {
   );
 }
 
-function keepOnly(chat: Chat, staying: (lists: Lists) => Known[]): Promise<string> {
+function keepOnly(chat: Chat, staying: (lists: DeviceChain) => DeviceRecord[]): Promise<string> {
   return changeList(chat, (lists) =>
     staying(lists).length === lists.keys.length ? null : nextList(lists, staying(lists), { name: name(chat) }),
   );
@@ -78,9 +78,9 @@ function keepOnly(chat: Chat, staying: (lists: Lists) => Known[]): Promise<strin
  * Revokes a lost device and `keys`. Also revokes every key that the lost device added and that the
  * user was not `shown`.
  */
-export function strikeOff(chat: Chat, lost: string, keys: readonly string[], shown: readonly string[]): Promise<string> {
+export function revokeDevices(chat: Chat, lost: string, keys: readonly string[], shown: readonly string[]): Promise<string> {
   return keepOnly(chat, (lists) => {
-    const unseen = letInBy(lists, lost)
+    const unseen = addedBy(lists, lost)
       .map(({ key }) => key)
       .filter((key) => !shown.includes(key));
     return lists.keys.filter(({ key }) => ![lost, ...keys, ...unseen].includes(key));
@@ -89,7 +89,7 @@ export function strikeOff(chat: Chat, lost: string, keys: readonly string[], sho
 
 /** Shares the keys of all encrypted rooms with a newly listed device or recovery code. */
 export function shareWith(chat: Chat, key: string): Promise<string> {
-  return chat.sealed.shareWith(key).then(() => '', troubleOf);
+  return chat.sealed.shareWith(key).then(() => '', errorMessageOf);
 }
 
 /**
@@ -98,29 +98,29 @@ export function shareWith(chat: Chat, key: string): Promise<string> {
  */
 export async function supplyCode(chat: Chat, key: string): Promise<string> {
   const place = chat.devices.place('code-to-supply');
-  keep(place, key);
-  const trouble = await shareWith(chat, key);
-  if (trouble === '') {
+  saveSetting(place, key);
+  const errorText = await shareWith(chat, key);
+  if (errorText === '') {
     localStorage.removeItem(place);
   }
-  return trouble;
+  return errorText;
 }
 
 /** Replaces the user's recovery codes with this one, and shares all room keys with it. */
 export async function listCode(chat: Chat, code: string): Promise<string> {
   const listed = await listedCode(code, chat.me);
-  const devices = (lists: Lists) => lists.keys.filter(({ isCode }) => !isCode);
-  const trouble = await changeList(chat, (lists) =>
+  const devices = (lists: DeviceChain) => lists.keys.filter(({ isCode }) => !isCode);
+  const errorText = await changeList(chat, (lists) =>
     lists.ever.has(listed.key) ? null : nextList(lists, devices(lists), { codes: [listed], name: name(chat) }),
   );
-  return trouble || supplyCode(chat, listed.key);
+  return errorText || supplyCode(chat, listed.key);
 }
 
 /**
  * Returns another device that can override a recovery code together with this one. Both must be
  * allowed to sign overrides and be at least as old as the code.
  */
-export function secondAgainst(chat: Chat, lists: Lists, code: string): Known | undefined {
+export function secondAgainst(chat: Chat, lists: DeviceChain, code: string): DeviceRecord | undefined {
   const age = lists.ever.get(code)?.age ?? 0;
   const able = lists.keys.filter((one) => !one.isCode && one.age <= age && lists.hasVote(one.key, chat.source.nowUs));
   return able.some(({ key }) => key === chat.device) ? able.find(({ key }) => key !== chat.device) : undefined;
@@ -132,7 +132,7 @@ export function secondAgainst(chat: Chat, lists: Lists, code: string): Known | u
  * does the same.
  */
 export async function stopCode(chat: Chat, use: CodeUse): Promise<string> {
-  const isOpen = (lists: Lists) =>
+  const isOpen = (lists: DeviceChain) =>
     lists.hasVote(use.code, chat.source.nowUs) && secondAgainst(chat, lists, use.code) !== undefined;
   return (
     (await keepOnly(chat, (lists) => withoutUse(lists, use))) ||
@@ -150,7 +150,7 @@ export async function endCode(chat: Chat, code: string, typed: string): Promise<
   if (signer === null || toHex(signer.publicKey) !== code) {
     return NO_CODE;
   }
-  const trouble = await setDevices(
+  const errorText = await setDevices(
     () => chat.lists.fresh(chat.me),
     (lists) =>
       nextList(
@@ -166,5 +166,5 @@ export async function endCode(chat: Chat, code: string, typed: string): Promise<
     },
   );
   await chat.devices.look();
-  return trouble;
+  return errorText;
 }

@@ -4,26 +4,26 @@
  * user's device list.
  */
 
-import { Refused } from '../../lib/asker.ts';
+import { RejectedError } from '../../lib/asker.ts';
 import { toHex } from '../../lib/bytes.ts';
 import { type MyDevices, type Offer, readMyDevices, readOffer } from '../../lib/devices/answers.ts';
-import { type Came, forgetCame, type Linked } from '../../lib/devices/came.ts';
+import { type SignInRecord, forgetSignIn, type Linked } from '../../lib/devices/came.ts';
 import { offerKey, ownerOf, readOfferCode, readRecoveryCode, recoveryKeys, secondOfferKey } from '../../lib/devices/codes.ts';
 import { labelOf } from '../../lib/devices/labels.ts';
 import { carriedBy, COMMITMENT_LABEL, Link } from '../../lib/devices/link.ts';
-import { bytesOf, MOST_DEVICES } from '../../lib/devices/list.ts';
-import type { Known, Lists } from '../../lib/devices/lists.ts';
+import { bytesOf, MAX_DEVICES } from '../../lib/devices/list.ts';
+import type { DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { nextList } from '../../lib/devices/plans.ts';
-import { keep, readKept } from '../../lib/kept.ts';
-import { makeNextKey, nextKey, type OwnKey, settleNextKey } from '../../lib/keys.ts';
+import { saveSetting, readSetting } from '../../lib/kept.ts';
+import { makeNextKey, nextKey, type SigningKey, settleNextKey } from '../../lib/keys.ts';
 import type { Signer } from '../../lib/request.ts';
 import { pairOf } from '../../lib/sealed/hpke.ts';
 import { encryptionKeyOf } from '../../lib/sealed/secrets.ts';
-import { clearSeen } from '../../lib/seen.ts';
-import { whyNot } from '../actions.ts';
+import { clearReadPositions } from '../../lib/seen.ts';
+import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { Sender } from '../sender.svelte.ts';
-import { NO_CODE, setDevices, troubleOf } from './changes.ts';
+import { NO_CODE, setDevices, errorMessageOf } from './changes.ts';
 import { ASK_MS } from './offering.svelte.ts';
 
 const NO_OFFER = 'This code is wrong or has expired. Check it, or get a new one on your other device.';
@@ -37,20 +37,20 @@ const FORGED_OWNER =
  * How many consecutive polls must find neither offer before giving up, because a slow replica may
  * not know the second offer yet.
  */
-const MOST_MISSES = 3;
+const MAX_MISSES = 3;
 
 /** The devices that a recovery may remove: one of them by its key, or all. */
 export type Consent = { key: string } | 'all' | null;
 
 const clusterOf = (chat: Chat) => toHex(chat.committee.cluster);
 
-const cameOf = (chat: Chat, key: OwnKey) => readKept(chat.devices.place('came', toHex(key.publicKey))) as Came | null;
+const cameOf = (chat: Chat, key: SigningKey) => readSetting(chat.devices.place('came', toHex(key.publicKey))) as SignInRecord | null;
 
 function offerOf(chat: Chat, author: Signer): Promise<Offer | null> {
   return chat.source.ask({ kind: 'offer', key: author.publicKey }, author).then(readOffer);
 }
 
-async function senderOf(chat: Chat, key: OwnKey): Promise<Sender> {
+async function senderOf(chat: Chat, key: SigningKey): Promise<Sender> {
   const sender = new Sender(key, chat.committee, chat.replicas, chat.cluster, ({ verdict }) => chat.reached(verdict));
   await sender.resume();
   return sender;
@@ -61,7 +61,7 @@ async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
   try {
     return readMyDevices(await chat.source.ask({ kind: 'my-devices' }, key));
   } catch (error) {
-    if (error instanceof Refused && error.code === 'not-registered') {
+    if (error instanceof RejectedError && error.code === 'not-registered') {
       return null;
     }
     throw error;
@@ -69,7 +69,7 @@ async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
 }
 
 /** Reloads the web app with this key if the expected signer has listed it. Returns true if so. */
-async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
+async function adopt(chat: Chat, key: SigningKey): Promise<boolean> {
   const [device, came] = [toHex(key.publicKey), cameOf(chat, key)];
   const mine = await whose(chat, key);
   const known = mine?.standing === 'device' ? (await chat.lists.freshAs(key, key.person)).ever.get(device) : undefined;
@@ -82,7 +82,7 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
   await settleNextKey(clusterOf(chat), device, true);
   // A linking device will send its read positions. After a recovery none will arrive, so everything
   // counts as read.
-  clearSeen(clusterOf(chat), localStorage, came?.by === 'device');
+  clearReadPositions(clusterOf(chat), localStorage, came?.by === 'device');
   if (key.person !== chat.me) {
     sessionStorage.clear();
   }
@@ -91,7 +91,7 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
     chat.people.verify(key.person, came.name);
   }
   localStorage.setItem(chat.nameSlotOf(key.person), chat.people.verifiedName(key.person) ?? mine.name);
-  keep(chat.devices.place('replaced'), true);
+  saveSetting(chat.devices.place('replaced'), true);
   history.replaceState(null, '', location.pathname + location.search);
   location.reload();
   return true;
@@ -101,27 +101,27 @@ async function adopt(chat: Chat, key: OwnKey): Promise<boolean> {
  * Resumes linking at startup. Adopts a key that was listed while the tab was closed, or fetches the
  * room keys of the recovery code that added this device. The code's secret is then deleted.
  */
-export async function finishJoining(chat: Chat, next: OwnKey | null): Promise<void> {
+export async function finishSignIn(chat: Chat, next: SigningKey | null): Promise<void> {
   if (next !== null && (await adopt(chat, next))) {
     return;
   }
-  const came = readKept(chat.devices.place('came')) as Came | null;
+  const came = readSetting(chat.devices.place('came')) as SignInRecord | null;
   if (came?.by === 'code') {
     await chat.sealed.takeFromCode(came.code, await pairOf(bytesOf(came.secret)));
   }
-  forgetCame(chat.device);
+  forgetSignIn(chat.device);
 }
 
-export class Joining {
+export class SignIn {
   /** The name of the user to link to, while the user is being asked to confirm. */
   asking = $state('');
   /** The confirmation digits that both devices show, and the name of the user being linked to. */
   shown = $state.raw<{ digits: string; name: string } | null>(null);
   /** The devices that a recovery would remove, all or one of them, while the user is asked. */
-  removing = $state.raw<{ devices: (Known & { usedUs: number })[]; isAll: boolean } | null>(null);
+  removing = $state.raw<{ devices: (DeviceRecord & { usedUs: number })[]; isAll: boolean } | null>(null);
   /** Whether this browser has answered a link code, and waits for the other device. */
   isWaiting = $state(false);
-  trouble = $state('');
+  errorText = $state('');
   isBusy = $state(false);
   readonly #chat: Chat;
   #run = 0;
@@ -133,7 +133,7 @@ export class Joining {
   /** Abandons the attempt that is under way. */
   stop(): void {
     this.#run += 1;
-    [this.asking, this.shown, this.trouble, this.isBusy] = ['', null, '', false];
+    [this.asking, this.shown, this.errorText, this.isBusy] = ['', null, '', false];
     [this.removing, this.isWaiting] = [null, false];
   }
 
@@ -141,10 +141,10 @@ export class Joining {
     this.stop();
     const run = this.#run;
     this.isBusy = true;
-    const trouble = await work(() => run === this.#run).catch(troubleOf);
+    const errorText = await work(() => run === this.#run).catch(errorMessageOf);
     if (run === this.#run) {
-      [this.trouble, this.isBusy, this.isWaiting] = [trouble, false, false];
-      this.shown = trouble === '' ? this.shown : null;
+      [this.errorText, this.isBusy, this.isWaiting] = [errorText, false, false];
+      this.shown = errorText === '' ? this.shown : null;
     }
   }
 
@@ -154,7 +154,7 @@ export class Joining {
    */
   #hesitate({ person, name }: { person: string; name: string }, isSure: boolean): string | null {
     const chat = this.#chat;
-    if (chat.name === null || chat.devices.isStruckOff) {
+    if (chat.name === null || chat.devices.isRevoked) {
       return null;
     }
     if (person === chat.me) {
@@ -164,20 +164,20 @@ export class Joining {
     return isSure ? null : '';
   }
 
-  async #newDevice(person: string, came: Came): Promise<{ key: OwnKey; sender: Sender }> {
+  async #newDevice(person: string, came: SignInRecord): Promise<{ key: SigningKey; sender: Sender }> {
     const chat = this.#chat;
     const key = await makeNextKey(clusterOf(chat), person);
     if (key === null) {
       throw new Error('this window cannot store a key: open the chat in an ordinary window, and allow cookies for it');
     }
     void navigator.storage?.persist().catch(() => false);
-    keep(chat.devices.place('came', toHex(key.publicKey)), came);
+    saveSetting(chat.devices.place('came', toHex(key.publicKey)), came);
     return { key, sender: await senderOf(chat, key) };
   }
 
-  async #giveUp(key: OwnKey, why: string): Promise<string> {
+  async #giveUp(key: SigningKey, why: string): Promise<string> {
     const device = toHex(key.publicKey);
-    forgetCame(device);
+    forgetSignIn(device);
     await settleNextKey(clusterOf(this.#chat), device, false);
     return why;
   }
@@ -220,7 +220,7 @@ export class Joining {
   async #handshake(
     code: string,
     linked: Linked,
-    made: { key: OwnKey; sender: Sender },
+    made: { key: SigningKey; sender: Sender },
     isWanted: () => boolean,
   ): Promise<string> {
     const [chat, { key, sender }, first, second] = [this.#chat, made, offerKey(code), secondOfferKey(code)];
@@ -235,7 +235,7 @@ export class Joining {
       if (offer === null) {
         const isListed = await adopt(chat, key).catch(() => undefined);
         misses += Number(isListed === false);
-        if (isListed === true || misses === MOST_MISSES) {
+        if (isListed === true || misses === MAX_MISSES) {
           return isListed === true ? '' : this.#giveUp(key, NOT_ADDED);
         }
       } else if (offer !== undefined) {
@@ -247,8 +247,8 @@ export class Joining {
           const end = await sender.send({ kind: 'propose-device', ...answer }, null, author).end;
           // A reload may have sent this answer already. The next round shows whose was accepted.
           const isOver = end.kind === 'rejected' && end.code === 'revoked';
-          if (isOver ? await isOpen(chat, author) : whyNot(end) !== '') {
-            return this.#giveUp(key, isOver ? NO_OFFER : whyNot(end));
+          if (isOver ? await isOpen(chat, author) : failureMessage(end) !== '') {
+            return this.#giveUp(key, isOver ? NO_OFFER : failureMessage(end));
           }
         } else if (offer.answer.device !== own.device) {
           return this.#giveUp(key, TAKEN);
@@ -262,11 +262,11 @@ export class Joining {
   }
 
   /** Returns the first nonce that any tab accepted. An attacker could search for a later one. */
-  #fixNonce(key: OwnKey, linked: Linked, offered: number): number {
+  #fixNonce(key: SigningKey, linked: Linked, offered: number): number {
     linked.nonce ??= (cameOf(this.#chat, key) as Linked | null)?.nonce;
     if (linked.nonce === undefined) {
       linked.nonce = offered;
-      keep(this.#chat.devices.place('came', toHex(key.publicKey)), linked);
+      saveSetting(this.#chat.devices.place('came', toHex(key.publicKey)), linked);
     }
     return linked.nonce;
   }
@@ -295,21 +295,21 @@ export class Joining {
         return why;
       }
       const devices = lists.keys.filter(({ isCode }) => !isCode);
-      if (outvoted ? consent !== 'all' : consent === null && devices.length >= MOST_DEVICES) {
+      if (outvoted ? consent !== 'all' : consent === null && devices.length >= MAX_DEVICES) {
         const used = devices.map((one) => ({ ...one, usedUs: mine.usedUs.get(one.key) ?? one.sinceUs }));
         this.removing = { devices: used.sort((a, b) => a.usedUs - b.usedUs), isAll: outvoted };
         return '';
       }
-      const came: Came = { by: 'code', code: paper, secret: toHex(secret), outvoted, sinceMs: Date.now() };
+      const came: SignInRecord = { by: 'code', code: paper, secret: toHex(secret), outvoted, sinceMs: Date.now() };
       const { key, sender } = await this.#newDevice(mine.person, came);
       const own = { key: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
-      const trouble = await setDevices(
+      const errorText = await setDevices(
         fetch,
         (now) => nextList(now, stayingWith(now, paper, consent), { devices: [own] }),
         (list) => sender.send({ kind: 'set-devices', ...list }, null, signer).end,
       );
-      if (trouble !== '') {
-        return this.#giveUp(key, trouble);
+      if (errorText !== '') {
+        return this.#giveUp(key, errorText);
       }
       return (await adopt(chat, key)) ? '' : 'The machines do not show this device yet. Reload the page.';
     });
@@ -317,13 +317,13 @@ export class Joining {
 }
 
 const isOpen = async (chat: Chat, author: Signer) => (await offerOf(chat, author))?.answer === null;
-const isRevoked = (lists: Lists, key: string) => (lists.ever.get(key)?.struck ?? null) !== null;
+const isRevoked = (lists: DeviceChain, key: string) => (lists.ever.get(key)?.struck ?? null) !== null;
 
 /**
  * Returns the keys that stay when a code adds a device. A revoked code trusts none of the present
  * keys, because a thief may have revoked it.
  */
-function stayingWith(lists: Lists, code: string, consent: Consent): Known[] {
+function stayingWith(lists: DeviceChain, code: string, consent: Consent): DeviceRecord[] {
   if (consent === 'all') {
     return [...lists.ever.values()].filter(({ key }) => key === code);
   }

@@ -3,44 +3,44 @@
  * query.
  */
 
-import type { Source } from '../../lib/chat/source.ts';
+import type { ChatSource } from '../../lib/chat/source.ts';
 import { readDevices } from '../../lib/devices/answers.ts';
-import { Lists, ListsBroken } from '../../lib/devices/lists.ts';
+import { DeviceChain, DeviceChainError } from '../../lib/devices/lists.ts';
 import { Pins } from '../../lib/devices/pins.ts';
 import type { Signer } from '../../lib/request.ts';
 import { coalesced } from '../../lib/tasks.ts';
 
 /** The maximum number of users per query. The query is sent in a URL, whose length is limited. */
-const MOST_PEOPLE = 50;
+const MAX_PEOPLE = 50;
 
-type Wish = { person: string; resolve: (lists: Lists) => void; reject: (error: unknown) => void };
+type Wish = { person: string; resolve: (lists: DeviceChain) => void; reject: (error: unknown) => void };
 
 export class CheckedLists {
-  readonly #source: Pick<Source, 'ask'>;
+  readonly #source: Pick<ChatSource, 'ask'>;
   readonly #clusters: readonly string[];
-  readonly #known = new Map<string, Lists>();
+  readonly #known = new Map<string, DeviceChain>();
   readonly #pins: Pins;
   #wishes: Wish[] = [];
 
   /** `clusters` are the IDs of this cluster and its predecessors. */
-  constructor(source: Pick<Source, 'ask'>, clusters: readonly string[]) {
+  constructor(source: Pick<ChatSource, 'ask'>, clusters: readonly string[]) {
     [this.#source, this.#clusters] = [source, clusters];
     this.#pins = new Pins(clusters[0] ?? '');
   }
 
   /** Returns a user's cached lists without sending a query. */
-  known(person: string): Lists | undefined {
+  known(person: string): DeviceChain | undefined {
     return this.#known.get(person);
   }
 
   /** Returns the cached lists if they reach number `atLeast`, and otherwise calls `fresh`. */
-  async of(person: string, atLeast = 0): Promise<Lists> {
+  async of(person: string, atLeast = 0): Promise<DeviceChain> {
     const known = this.#known.get(person);
     return known !== undefined && known.number >= atLeast ? known : this.fresh(person);
   }
 
-  /** Fetches a user's current lists. Throws `ListsBroken`, or the error of the failed query. */
-  fresh(person: string): Promise<Lists> {
+  /** Fetches a user's current lists. Throws `DeviceChainError`, or the error of the failed query. */
+  fresh(person: string): Promise<DeviceChain> {
     return new Promise((resolve, reject) => {
       this.#wishes.push({ person, resolve, reject });
       void this.#serve();
@@ -51,9 +51,9 @@ export class CheckedLists {
    * Like `fresh`, but signs the query with another key, such as a recovery code or a device that is
    * being linked.
    */
-  async freshAs(signer: Signer, person: string): Promise<Lists> {
+  async freshAs(signer: Signer, person: string): Promise<DeviceChain> {
     const [lists] = await this.#fetch([person], signer);
-    if (!(lists instanceof Lists)) {
+    if (!(lists instanceof DeviceChain)) {
       throw lists;
     }
     return lists;
@@ -67,27 +67,27 @@ export class CheckedLists {
   readonly #serve = coalesced(async () => {
     const wishes = this.#wishes.splice(0);
     const people = [...new Set(wishes.map(({ person }) => person))];
-    const parts = Array.from({ length: Math.ceil(people.length / MOST_PEOPLE) }, (_, at) =>
-      people.slice(at * MOST_PEOPLE, (at + 1) * MOST_PEOPLE),
+    const parts = Array.from({ length: Math.ceil(people.length / MAX_PEOPLE) }, (_, at) =>
+      people.slice(at * MAX_PEOPLE, (at + 1) * MAX_PEOPLE),
     );
     const found = (
       await Promise.all(parts.map((part) => this.#fetch(part).catch((error: unknown) => part.map(() => error))))
     ).flat();
     for (const { person, resolve, reject } of wishes) {
       const lists = found[people.indexOf(person)];
-      (lists instanceof Lists ? resolve : reject)(lists as Lists);
+      (lists instanceof DeviceChain ? resolve : reject)(lists as DeviceChain);
     }
   });
 
   /**
-   * Returns each user's `Lists` or error, so that one user's invalid lists do not affect the
+   * Returns each user's `DeviceChain` or error, so that one user's invalid lists do not affect the
    * others.
    */
   async #fetch(people: readonly string[], signer?: Signer): Promise<unknown[]> {
     const outcomes = new Map<string, unknown>();
-    const known = (person: string) => this.#known.get(person) ?? new Lists(person);
+    const known = (person: string) => this.#known.get(person) ?? new DeviceChain(person);
     /** The lists verified so far from truncated responses. */
-    const begun = new Map<string, Lists>();
+    const begun = new Map<string, DeviceChain>();
     people.forEach((person) => this.#pins.recall(person));
     // Long responses are truncated, so keep querying until every user is complete.
     for (let rest = people; rest.length > 0; rest = people.filter((person) => !outcomes.has(person))) {
@@ -95,9 +95,9 @@ export class CheckedLists {
       const asked = before.map(({ person, number }) => ({ person, after: number }));
       const told = readDevices(await this.#source.ask({ kind: 'devices', people: asked }, signer));
       if (told.length === 0) {
-        throw new ListsBroken('other-person');
+        throw new DeviceChainError('other-person');
       }
-      const take = async (old: Lists, at: number) => {
+      const take = async (old: DeviceChain, at: number) => {
         const one = told[at];
         const lists = one && (await old.extend(one, this.#clusters));
         if (lists === undefined) {
@@ -109,7 +109,7 @@ export class CheckedLists {
           }
           outcomes.set(old.person, lists);
         } else if (at === 0 && lists.number === old.number) {
-          throw new ListsBroken('older');
+          throw new DeviceChainError('older');
         }
         begun.set(old.person, lists);
       };

@@ -5,12 +5,12 @@
  */
 
 import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
-import { keepDraft, readDraft, type Written } from '../../lib/drafts.ts';
-import { keep, readKept } from '../../lib/kept.ts';
+import { saveDraft, readDraft, type Written } from '../../lib/drafts.ts';
+import { saveSetting, readSetting } from '../../lib/kept.ts';
 import { scoped } from '../../lib/scope.ts';
 import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { notices } from '../notices.svelte.ts';
+import { notificationSettings } from '../notices.svelte.ts';
 
 const LOOK_MS = 2_000;
 /**
@@ -29,14 +29,14 @@ type Told = { last: number; notes: Map<string, Note> };
 
 const nameOf = (kind: Note['kind'], room: string) => `${kind} ${room}`;
 const spelled = ({ text, reply }: Written) => JSON.stringify(text === '' ? NO_DRAFT : { text, reply });
-const wishIn = (room: string) => LEVELS.indexOf(notices.wish(room));
+const wishIn = (room: string) => LEVELS.indexOf(notificationSettings.wish(room));
 
 function valueOf({ notes }: Told, kind: 'read' | 'wish', room: string): number {
   const note = notes.get(nameOf(kind, room));
   return note?.kind === 'read' ? note.next : note?.kind === 'wish' ? note.level : 0;
 }
 
-export class Notebook {
+export class DeviceSync {
   readonly #chat: Chat;
   /**
    * The freshness mark and key count at the last read of the notebook, used to skip redundant
@@ -58,12 +58,12 @@ export class Notebook {
 
   /** Loads the synchronised state from `localStorage`, which all tabs share. */
   #load(): Told {
-    const kept = readKept(this.#chat.devices.place('notebook')) as { last: number; notes: Note[] } | null;
+    const kept = readSetting(this.#chat.devices.place('notebook')) as { last: number; notes: Note[] } | null;
     return { last: kept?.last ?? -1, notes: new Map(kept?.notes.map((note) => [nameOf(note.kind, note.room), note])) };
   }
 
   #save({ last, notes }: Told): void {
-    keep(this.#chat.devices.place('notebook'), { last, notes: [...notes.values()] });
+    saveSetting(this.#chat.devices.place('notebook'), { last, notes: [...notes.values()] });
   }
 
   /**
@@ -113,7 +113,7 @@ export class Notebook {
     for (const note of notes) {
       const { kind, room } = note;
       if (kind === 'wish' && wishIn(room) === valueOf(told, kind, room)) {
-        notices.keepWish(room, LEVELS[note.level]);
+        notificationSettings.savePreference(room, LEVELS[note.level]);
       } else if (kind === 'read' && note.next > valueOf(told, kind, room)) {
         // This device's own notes are already in `told`, and must not remove its "New" line.
         rooms.readElsewhere(room, note.next);
@@ -137,8 +137,8 @@ export class Notebook {
         continue;
       }
       if (spelled(readDraft(note.room, sessionStorage)) === agreed) {
-        keepDraft(note.room, note, sessionStorage);
-        rooms.opened.find(({ name }) => name === note.room)?.writing.takeDraft(note);
+        saveDraft(note.room, note, sessionStorage);
+        rooms.opened.find(({ name }) => name === note.room)?.composer.takeDraft(note);
         void rooms.refresh();
       }
       sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));

@@ -4,10 +4,10 @@ import { areEqual } from '../../lib/bytes.ts';
 import { type Offer, type Proposal, readOffer } from '../../lib/devices/answers.ts';
 import { newOfferCode, offerKey, secondOfferKey } from '../../lib/devices/codes.ts';
 import { COMMITMENT_LABEL, deadlineWith, Link, newNonce } from '../../lib/devices/link.ts';
-import { MOST_DEVICES } from '../../lib/devices/list.ts';
-import { whyNot } from '../actions.ts';
+import { MAX_DEVICES } from '../../lib/devices/list.ts';
+import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { addDevice, shareWith, TOO_MANY, troubleOf } from './changes.ts';
+import { addDevice, shareWith, TOO_MANY, errorMessageOf } from './changes.ts';
 
 export const ASK_MS = 500;
 /** How long an offer lasts. */
@@ -20,13 +20,13 @@ const OLDER_PROGRAM =
 const FORGED =
   'The new device’s response was forged or changed on its way, so no device was added. Either somebody else has seen the code, or too many machines are lying.';
 
-export class Offering {
+export class LinkOffer {
   /** The link code; `''` until the replicas have the offer. */
   code = $state('');
   /** Whether a device has answered, and the handshake is under way. */
   isAnswered = $state(false);
   asking = $state.raw<(Proposal & { digits: string }) | null>(null);
-  trouble = $state('');
+  errorText = $state('');
   isBusy = $state(false);
   readonly #chat: Chat;
   /** The code of the attempt that is under way. */
@@ -37,8 +37,8 @@ export class Offering {
   }
 
   async begin(): Promise<void> {
-    const isFull = this.#chat.devices.others.length + 1 >= MOST_DEVICES;
-    [this.code, this.isAnswered, this.asking, this.trouble] = ['', false, null, isFull ? TOO_MANY : ''];
+    const isFull = this.#chat.devices.others.length + 1 >= MAX_DEVICES;
+    [this.code, this.isAnswered, this.asking, this.errorText] = ['', false, null, isFull ? TOO_MANY : ''];
     if (isFull) {
       return;
     }
@@ -47,7 +47,7 @@ export class Offering {
       this.asking = await this.#handshake(code);
     } catch (error) {
       if (this.#attempt === code) {
-        this.trouble = troubleOf(error);
+        this.errorText = errorMessageOf(error);
         this.end();
       }
     }
@@ -82,9 +82,9 @@ export class Offering {
 
   /** Replaces the person's offer. */
   async #offer(code: string, key: Uint8Array, untilUs: bigint): Promise<void> {
-    const trouble = whyNot(await this.#chat.order({ kind: 'offer-device', key, untilUs }));
-    if (trouble !== '' || this.#attempt !== code) {
-      throw new Error(trouble);
+    const errorText = failureMessage(await this.#chat.order({ kind: 'offer-device', key, untilUs }));
+    if (errorText !== '' || this.#attempt !== code) {
+      throw new Error(errorText);
     }
   }
 
@@ -114,13 +114,13 @@ export class Offering {
     const attempt = this.#attempt;
     // From here on, closing the dialog does not withdraw the offer.
     [this.isBusy, this.#attempt] = [true, null];
-    this.trouble = await addDevice(this.#chat, { key: device, encryptionKey, label });
-    [this.isBusy, this.#attempt] = [false, this.trouble === '' ? null : attempt];
-    if (this.trouble === '') {
+    this.errorText = await addDevice(this.#chat, { key: device, encryptionKey, label });
+    [this.isBusy, this.#attempt] = [false, this.errorText === '' ? null : attempt];
+    if (this.errorText === '') {
       // The new device requests any room keys that do not reach it.
       void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).tellAll());
     }
-    return this.trouble === '';
+    return this.errorText === '';
   }
 
   /** Withdraws the offer. A device that has answered it sees that as a refusal. */

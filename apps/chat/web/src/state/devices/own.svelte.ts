@@ -3,15 +3,15 @@
 import { toHex } from '../../lib/bytes.ts';
 import { LOBBY } from '../../lib/chat/rooms.ts';
 import { type MyDevices, readMyDevices } from '../../lib/devices/answers.ts';
-import { type Came, dropOldSecrets } from '../../lib/devices/came.ts';
-import { type CodeUse, type Known, Lists } from '../../lib/devices/lists.ts';
+import { type SignInRecord, dropOldSecrets } from '../../lib/devices/came.ts';
+import { type CodeUse, type DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { DAY_US } from '../../lib/devices/votes.ts';
-import { forgetful } from '../../lib/home-screen.ts';
-import { keep, readKept } from '../../lib/kept.ts';
+import { storageEvictingBrowser } from '../../lib/home-screen.ts';
+import { saveSetting, readSetting } from '../../lib/kept.ts';
 import { nextKey } from '../../lib/keys.ts';
 import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { Notebook } from './notebook.ts';
+import type { DeviceSync } from './notebook.ts';
 
 /**
  * After a device has been inactive this long, the user is asked about it. The question repeats at
@@ -31,9 +31,9 @@ export class OwnDevices {
   /** The device link code from the URL, if any. */
   offered = $state('');
   mine = $state.raw<MyDevices | null>(null);
-  lists = $state.raw<Lists | null>(null);
+  lists = $state.raw<DeviceChain | null>(null);
   /** How this browser was just linked or recovered, while the notice about that is shown. */
-  came = $state.raw<Came | null>(null);
+  came = $state.raw<SignInRecord | null>(null);
   /** Whether the browser has promised not to delete the key. A private window never does. */
   isPersistent = $state(false);
   /** The block as of which the device state is known to be current. */
@@ -50,7 +50,7 @@ export class OwnDevices {
   /** The result of `#countVisit`, which decides whether this visit offers a recovery code. */
   #visit: string | null = null;
   #notified = 0;
-  #notebook: Promise<Notebook> | null = null;
+  #notebook: Promise<DeviceSync> | null = null;
 
   constructor(chat: Chat) {
     this.#chat = chat;
@@ -65,7 +65,7 @@ export class OwnDevices {
   begin(): void {
     this.read();
     this.readAddress();
-    this.came = readKept(this.place('came')) as Came | null;
+    this.came = readSetting(this.place('came')) as SignInRecord | null;
     this.#visit = this.#countVisit();
     void navigator.storage?.persisted().then(
       (isPersistent) => (this.isPersistent = isPersistent),
@@ -82,9 +82,9 @@ export class OwnDevices {
 
   async #finish(): Promise<void> {
     const chat = this.#chat;
-    const [next, code] = [await nextKey(toHex(chat.committee.cluster)), readKept(this.place('code-to-supply'))];
+    const [next, code] = [await nextKey(toHex(chat.committee.cluster)), readSetting(this.place('code-to-supply'))];
     if (next !== null || this.came !== null) {
-      await (await import('../../components/later.ts')).finishJoining(chat, next);
+      await (await import('../../components/later.ts')).finishSignIn(chat, next);
     }
     if (typeof code === 'string') {
       await (await import('../../components/later.ts')).supplyCode(chat, code);
@@ -92,17 +92,17 @@ export class OwnDevices {
   }
 
   /** Returns the synchronisation between devices, and starts it on the first call. */
-  notebook(): Promise<Notebook> {
-    return (this.#notebook ??= import('../../components/later.ts').then(({ Notebook }) => new Notebook(this.#chat)));
+  notebook(): Promise<DeviceSync> {
+    return (this.#notebook ??= import('../../components/later.ts').then(({ DeviceSync }) => new DeviceSync(this.#chat)));
   }
 
   /** Reloads the stored state, because another tab may have changed it. */
   read(): void {
-    if (readKept(this.place('replaced')) === 'signed-out') {
+    if (readSetting(this.place('replaced')) === 'signed-out') {
       sessionStorage.clear();
     }
     this.#answered = this.#readAnswered();
-    this.#keptUs = (readKept(this.place('sleepers')) as Record<string, number> | null) ?? {};
+    this.#keptUs = (readSetting(this.place('sleepers')) as Record<string, number> | null) ?? {};
   }
 
   /** Returns true if the address contains another device's link code. */
@@ -131,9 +131,9 @@ export class OwnDevices {
     if (name === null) {
       sessionStorage.setItem(place, 'first');
     } else if (sessionStorage.getItem(place) === null) {
-      const isDue = source.nowUs - Number(readKept(place)) >= OFFER_US;
+      const isDue = source.nowUs - Number(readSetting(place)) >= OFFER_US;
       if (isDue) {
-        keep(place, source.nowUs);
+        saveSetting(place, source.nowUs);
       }
       sessionStorage.setItem(place, String(isDue));
     }
@@ -156,7 +156,7 @@ export class OwnDevices {
     }
     try {
       const mine = readMyDevices(await source.ask({ kind: 'my-devices' }));
-      [this.lists, this.mine] = [mine.number === 0 ? new Lists(me) : await lists.of(me, mine.number), mine];
+      [this.lists, this.mine] = [mine.number === 0 ? new DeviceChain(me) : await lists.of(me, mine.number), mine];
       this.block = mark;
       this.#notify();
       if (this.others.length > 0 || this.came !== null) {
@@ -177,18 +177,18 @@ export class OwnDevices {
         index: list,
         title: 'Your recovery code was used',
         body: 'Not you?',
-        isLoud: true,
+        hasSound: true,
       });
     }
   }
 
   /** This device's entry in the user's device lists. */
-  get own(): Known | undefined {
+  get own(): DeviceRecord | undefined {
     return this.lists?.ever.get(this.#chat.device);
   }
 
   /** True if a signed device list has revoked this device. A replica's claim alone never does. */
-  get isStruckOff(): boolean {
+  get isRevoked(): boolean {
     return (this.own?.struck ?? null) !== null;
   }
 
@@ -197,12 +197,12 @@ export class OwnDevices {
     return localStorage.getItem(this.place('replaced')) !== null;
   }
 
-  get listed(): Known[] {
+  get listed(): DeviceRecord[] {
     return this.lists?.keys ?? [];
   }
 
   /** The visitor's other devices. */
-  get others(): Known[] {
+  get others(): DeviceRecord[] {
     return this.listed.filter(({ key, isCode }) => !isCode && key !== this.#chat.device);
   }
 
@@ -219,7 +219,7 @@ export class OwnDevices {
   }
 
   #readAnswered(): number[] {
-    return (readKept(this.place('code-uses')) as number[] | null) ?? [];
+    return (readSetting(this.place('code-uses')) as number[] | null) ?? [];
   }
 
   /**
@@ -227,7 +227,7 @@ export class OwnDevices {
    * `putOff` is called.
    */
   answer(list: number): void {
-    keep(this.place('code-uses'), [...new Set([...this.#readAnswered(), list])]);
+    saveSetting(this.place('code-uses'), [...new Set([...this.#readAnswered(), list])]);
   }
 
   putOff(list: number): void {
@@ -235,23 +235,23 @@ export class OwnDevices {
     this.read();
   }
 
-  usedUs({ key, sinceUs }: Known): number {
+  usedUs({ key, sinceUs }: DeviceRecord): number {
     return Math.max(this.mine?.usedUs.get(key) ?? 0, sinceUs);
   }
 
-  isAsleep(device: Known): boolean {
+  isInactive(device: DeviceRecord): boolean {
     return this.#chat.source.nowUs - this.usedUs(device) >= SLEEP_US;
   }
 
   /** An inactive device to ask the user about, because a forgotten device still has access. */
-  get sleeper(): Known | undefined {
+  get inactiveDevice(): DeviceRecord | undefined {
     const { nowUs } = this.#chat.source;
-    return this.others.find((one) => this.isAsleep(one) && nowUs - (this.#keptUs[one.key] ?? 0) >= SLEEP_US);
+    return this.others.find((one) => this.isInactive(one) && nowUs - (this.#keptUs[one.key] ?? 0) >= SLEEP_US);
   }
 
-  keepSleeper(key: string): void {
+  keepInactiveDevice(key: string): void {
     this.#keptUs = { ...this.#keptUs, [key]: this.#chat.source.nowUs };
-    keep(this.place('sleepers'), this.#keptUs);
+    saveSetting(this.place('sleepers'), this.#keptUs);
   }
 
   /** Whether to offer a recovery code. Owners are always asked, since others depend on them. */
@@ -260,7 +260,7 @@ export class OwnDevices {
     if (committee.demo || this.lists === null || this.listed.some(({ isCode }) => isCode)) {
       return false;
     }
-    const isAtRisk = !this.isPersistent || forgetful(navigator) !== null;
+    const isAtRisk = !this.isPersistent || storageEvictingBrowser(navigator) !== null;
     const isDue = this.#visit === 'true' || (this.#visit === 'first' && isAtRisk);
     return ownMachine !== null || rooms.info(LOBBY)?.role === 'owner' || (isDue && this.listed.length === 1);
   }

@@ -4,13 +4,13 @@ import { toHex } from '../../lib/bytes.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { wipe } from '../../lib/devices/wipe.ts';
 import { clustersOf } from '../../lib/handover.ts';
-import { keep } from '../../lib/kept.ts';
+import { saveSetting } from '../../lib/kept.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { setDevices, troubleOf } from './changes.ts';
+import { setDevices, errorMessageOf } from './changes.ts';
 
 /** Revokes this device, and then deletes its keys. The person must have another device. */
 export async function signOut(chat: Chat): Promise<string> {
-  const trouble = await setDevices(
+  const errorText = await setDevices(
     () => chat.lists.fresh(chat.me),
     (lists) => {
       const staying = lists.keys.filter(({ key }) => key !== chat.device);
@@ -21,7 +21,7 @@ export async function signOut(chat: Chat): Promise<string> {
     },
     (list) => chat.order({ kind: 'set-devices', ...list }),
   );
-  return trouble || forgetThisDevice(chat);
+  return errorText || forgetThisDevice(chat);
 }
 
 /** Deletes the person's keys and data from this browser, without changing the device list. */
@@ -30,13 +30,13 @@ export async function forgetThisDevice(chat: Chat): Promise<string> {
   const keys = [chat.me, chat.device, ...(chat.devices.lists?.ever.keys() ?? [])];
   const owner = { clusters: [cluster, ...clustersOf(chat.description, chat.committee)], keys };
   // Running tabs may still write something, so the next start deletes everything once more.
-  keep(`outvote.signing-out.${cluster}`, owner);
+  saveSetting(`outvote.signing-out.${cluster}`, owner);
   try {
     await wipe(owner);
   } catch (error) {
-    return `${troubleOf(error)} Clear this site’s data in the browser’s settings.`;
+    return `${errorMessageOf(error)} Clear this site’s data in the browser’s settings.`;
   }
-  keep(chat.devices.place('replaced'), 'signed-out');
+  saveSetting(chat.devices.place('replaced'), 'signed-out');
   history.replaceState(null, '', location.pathname + location.search);
   location.reload();
   return '';

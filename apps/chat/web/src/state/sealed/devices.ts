@@ -5,11 +5,11 @@
 
 import { areEqual } from '../../lib/bytes.ts';
 import { NO_KEY } from '../../lib/devices/list.ts';
-import { type Lists, ListsBroken } from '../../lib/devices/lists.ts';
-import type { Seat } from '../../lib/sealed/answers.ts';
-import { Lie, listOf, type ListOf } from '../../lib/sealed/roster.ts';
+import { type DeviceChain, DeviceChainError } from '../../lib/devices/lists.ts';
+import type { RosterEntry } from '../../lib/sealed/answers.ts';
+import { VerificationError, listOf, type ListOf } from '../../lib/sealed/roster.ts';
 import type { Chat } from '../chat.svelte.ts';
-import { Behind } from './room.svelte.ts';
+import { StaleDataError } from './room.svelte.ts';
 
 export class Devices {
   readonly #chat: Chat;
@@ -18,11 +18,11 @@ export class Devices {
     this.#chat = chat;
   }
 
-  async #checked(asked: Promise<Lists>): Promise<Lists> {
+  async #checked(asked: Promise<DeviceChain>): Promise<DeviceChain> {
     try {
       return await asked;
     } catch (error) {
-      throw error instanceof ListsBroken ? new (error.code === 'older' ? Behind : Lie)(error.message) : error;
+      throw error instanceof DeviceChainError ? new (error.code === 'older' ? StaleDataError : VerificationError)(error.message) : error;
     }
   }
 
@@ -33,7 +33,7 @@ export class Devices {
         ? { keys: [person], devices: [person] }
         : listOf(await this.#checked(this.#chat.lists.of(person, number)), number);
     if (list === undefined) {
-      throw new Behind('the machines did not send everybody’s device list. Try again');
+      throw new StaleDataError('the machines did not send everybody’s device list. Try again');
     }
     return list;
   };
@@ -54,13 +54,13 @@ export class Devices {
    */
   async vouches(person: string, from: number, device: string): Promise<boolean> {
     const { lists } = this.#chat;
-    const has = (known: Lists | undefined) =>
+    const has = (known: DeviceChain | undefined) =>
       known !== undefined &&
       Array.from({ length: known.number + 1 - from }, (_, at) => from + at).some((number) =>
         listOf(known, number)?.devices.includes(device),
       );
     const fresh = () =>
-      lists.fresh(person).catch((error: unknown) => (error instanceof ListsBroken ? undefined : Promise.reject(error)));
+      lists.fresh(person).catch((error: unknown) => (error instanceof DeviceChainError ? undefined : Promise.reject(error)));
     return (from === 0 && device === person) || has(lists.known(person)) || has(await fresh());
   }
 
@@ -68,7 +68,7 @@ export class Devices {
    * Loads these members' device lists once per visit. Throws if they are older than, or conflict
    * with, those seen on earlier visits.
    */
-  async recall(seats: readonly Seat[]): Promise<void> {
+  async recall(seats: readonly RosterEntry[]): Promise<void> {
     await Promise.all(seats.map(({ person }) => this.#checked(this.#chat.lists.of(person))));
   }
 
@@ -76,7 +76,7 @@ export class Devices {
    * Returns true if a key of this roster entry is known to be revoked. No later response can undo
    * that.
    */
-  hasLostOne({ person, list, keys }: Seat): boolean {
+  hasLostOne({ person, list, keys }: RosterEntry): boolean {
     const known = this.#chat.lists.known(person);
     return known !== undefined && known.number > list && keys.some((key) => !known.at(known.number)?.has(key));
   }
@@ -85,15 +85,15 @@ export class Devices {
    * K6: throws unless the roster uses each member's newest device list, and each encryption key was
    * set by its own device.
    */
-  async checkReaders(seats: readonly Seat[], readers: readonly Uint8Array[]): Promise<void> {
+  async checkReaders(seats: readonly RosterEntry[], readers: readonly Uint8Array[]): Promise<void> {
     const all = await Promise.all(seats.map(({ person }) => this.#checked(this.#chat.lists.fresh(person))));
     const vouched = seats.flatMap(({ keys }, at) => keys.map((key) => all[at]?.ever.get(key)?.encryptionKey ?? NO_KEY));
     if (vouched.length !== readers.length) {
-      throw new Lie('keys');
+      throw new VerificationError('keys');
     }
     const isVouched = readers.every((reader, at) => areEqual(reader, NO_KEY) || areEqual(reader, vouched[at] ?? NO_KEY));
     if (!isVouched || seats.some(({ list }, at) => list < (all[at]?.number ?? 0))) {
-      throw new Behind('somebody’s linked devices have just changed. Try again');
+      throw new StaleDataError('somebody’s linked devices have just changed. Try again');
     }
   }
 }

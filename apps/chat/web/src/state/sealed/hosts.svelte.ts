@@ -28,8 +28,8 @@ export class Hosts {
     this.#chat = chat;
   }
 
-  async learn(isAnew = false): Promise<void> {
-    if ((this.#owners === null || isAnew) && !this.#chat.committee.demo) {
+  async learn(wasReset = false): Promise<void> {
+    if ((this.#owners === null || wasReset) && !this.#chat.committee.demo) {
       this.#owners = await this.#chat.source.ask({ kind: 'seats' }).then(readOwners, () => this.#owners);
     }
   }

@@ -3,53 +3,53 @@
  * `''` on success.
  */
 
-import { meant } from '../../lib/alike.ts';
-import { Refused } from '../../lib/asker.ts';
+import { splitNameAndTag } from '../../lib/alike.ts';
+import { RejectedError } from '../../lib/asker.ts';
 import { bytesOf, toHex, utf8 } from '../../lib/bytes.ts';
 import type { Operation } from '../../lib/chat/operations.ts';
-import { isDirect, type Look } from '../../lib/chat/rooms.ts';
+import { isDirect, type Appearance } from '../../lib/chat/rooms.ts';
 import { plainTitle } from '../../lib/chat/titles.ts';
-import type { Seat } from '../../lib/sealed/answers.ts';
+import type { RosterEntry } from '../../lib/sealed/answers.ts';
 import { random } from '../../lib/sealed/hpke.ts';
-import { MOST_TITLE_BYTES, MOST_TITLE_NUMBER } from '../../lib/sealed/title.ts';
+import { MAX_TITLE_BYTES, MAX_TITLE_NUMBER } from '../../lib/sealed/title.ts';
 import { sentence } from '../../lib/words.ts';
-import { act, whyNot } from '../actions.ts';
+import { submitOperation, failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { SendingState } from '../sending.svelte.ts';
-import { Behind, type SealedRoom } from './room.svelte.ts';
+import type { OutgoingState } from '../sending.svelte.ts';
+import { StaleDataError, type EncryptedRoom } from './room.svelte.ts';
 
 const NO_NAME = 'This name is too long or contains invisible characters. Choose another one.';
-const isTitle = (title: string) => utf8(title).length <= MOST_TITLE_BYTES && !/\p{Cc}/u.test(title);
+const isTitle = (title: string) => utf8(title).length <= MAX_TITLE_BYTES && !/\p{Cc}/u.test(title);
 
 async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
-  const trouble = await chat.sealed.sealing
+  const errorText = await chat.sealed.sealing
     .trying(work)
     .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
   void chat.rooms.refresh();
-  return trouble;
+  return errorText;
 }
 
 /**
  * Creates an encrypted room and returns its name. The name is random, so that the log reveals
  * nothing about the room.
  */
-export async function createSealed(chat: Chat, look: Look): Promise<{ room: string; trouble: string }> {
+export async function createEncryptedRoom(chat: Chat, look: Appearance): Promise<{ room: string; errorText: string }> {
   const { marks, sealing } = chat.sealed;
   const room = toHex(random(16));
   if (!isTitle(look.title)) {
-    return { room, trouble: NO_NAME };
+    return { room, errorText: NO_NAME };
   }
   marks.set(room, { origin: 'own', title: { ...look, number: 1, index: -1, rotation: 0 } });
-  const trouble = await act(chat, { kind: 'create-room', room, access: 'invite-only' });
+  const errorText = await submitOperation(chat, { kind: 'create-room', room, access: 'invite-only' });
   // Sending the title as the first message also creates the room's first key.
-  return { room, trouble: trouble || whyNot(await sealing.sayTitle(chat.sealed.room(room), { ...look, number: 1 }).end) };
+  return { room, errorText: errorText || failureMessage(await sealing.sendTitle(chat.sealed.room(room), { ...look, number: 1 }).end) };
 }
 
 /**
  * Sets a room's title, and turns on encryption if necessary. The key is rotated first, because
  * readers look for the title directly after a rotation.
  */
-export function nameSealed(chat: Chat, name: string, look?: Look): Promise<string> {
+export function nameEncryptedRoom(chat: Chat, name: string, look?: Appearance): Promise<string> {
   const { sealed, rooms } = chat;
   const room = sealed.room(name);
   return attempt(chat, async () => {
@@ -58,23 +58,23 @@ export function nameSealed(chat: Chat, name: string, look?: Look): Promise<strin
     }
     await sealed.sealing.look(room);
     await sealed.sealing.rotate(room);
-    const number = Math.min((sealed.marks.of(name)?.title?.number ?? 0) + 1, MOST_TITLE_NUMBER);
-    const title = look ?? rooms.looks.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
-    return whyNot(await sealed.sealing.sayTitle(room, { ...title, number }, look !== undefined).end);
+    const number = Math.min((sealed.marks.of(name)?.title?.number ?? 0) + 1, MAX_TITLE_NUMBER);
+    const title = look ?? rooms.appearances.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
+    return failureMessage(await sealed.sealing.sendTitle(room, { ...title, number }, look !== undefined).end);
   });
 }
 
 /**
- * S3: submits an invitation, which must refer to the newest key rotation. Throws `Behind` if there
+ * S3: submits an invitation, which must refer to the newest key rotation. Throws `StaleDataError` if there
  * is a newer one by now.
  */
-async function signed(chat: Chat, room: SealedRoom, operation: Operation): Promise<SendingState> {
+async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Promise<OutgoingState> {
   const end = await chat.order(operation);
   if (end.kind === 'rejected' && end.code === 'key-outdated') {
     await chat.sealed.sealing.rotate(room);
   }
   if (end.kind === 'rejected' && ['key-outdated', 'roster-changed', 'text-not-sealed'].includes(end.code)) {
-    throw new Behind('somebody else changed the room at the same time. Try again');
+    throw new StaleDataError('somebody else changed the room at the same time. Try again');
   }
   return end;
 }
@@ -83,11 +83,11 @@ async function signed(chat: Chat, room: SealedRoom, operation: Operation): Promi
  * Returns the ID of the newest key rotation, or `null` if the room is not encrypted and does not
  * have to be.
  */
-async function newest({ sealed }: Chat, room: SealedRoom): Promise<string | null> {
-  const told = sealed.mayBeSealed(room.name) ? await sealed.sealing.look(room) : null;
-  if (told === null && sealed.mustBeSealed(room.name)) {
+async function newest({ sealed }: Chat, room: EncryptedRoom): Promise<string | null> {
+  const told = sealed.mayBeEncrypted(room.name) ? await sealed.sealing.look(room) : null;
+  if (told === null && sealed.mustBeEncrypted(room.name)) {
     await sealed.sealing.rotate(room);
-    throw new Behind('the room’s encryption key has just changed. Try again');
+    throw new StaleDataError('the room’s encryption key has just changed. Try again');
   }
   return told?.id ?? null;
 }
@@ -100,8 +100,8 @@ export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: L
     const previous = await newest(chat, room);
     const link = { kind: 'create-ticket', room: name, ...terms } as const;
     return previous === null
-      ? act(chat, link)
-      : whyNot(await signed(chat, room, { ...link, label: '', previous, firstKey: hasHistory ? room.firstKey : 0 }));
+      ? submitOperation(chat, link)
+      : failureMessage(await signed(chat, room, { ...link, label: '', previous, firstKey: hasHistory ? room.firstKey : 0 }));
   });
 }
 
@@ -111,7 +111,7 @@ export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: L
  */
 export async function findInvitee(chat: Chat, typed: string): Promise<{ key: string; name: string } | string> {
   const { people } = chat;
-  const { name: wanted, tag } = meant(typed);
+  const { name: wanted, tag } = splitNameAndTag(typed);
   if (/^[0-9a-f]{64}$/.test(wanted)) {
     return { key: wanted, name: people.shown(wanted) || wanted };
   }
@@ -141,29 +141,29 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
 }
 
 /** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
-export async function letIn(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
+export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
   const { sealing, sharing, devices, marks } = chat.sealed;
   const room = chat.sealed.room(name);
   for (const person of people) {
-    const trouble = await attempt(chat, async () => {
+    const errorText = await attempt(chat, async () => {
       const previous = await newest(chat, room);
       if (previous === null) {
-        return act(chat, { kind: 'invite', room: name, member: bytesOf(person) });
+        return submitOperation(chat, { kind: 'invite', room: name, member: bytesOf(person) });
       }
       const [list, firstKey] = [await devices.newest(person), hasHistory ? room.firstKey : 0];
-      return whyNot(await signed(chat, room, { kind: 'admit', room: name, previous, person, list, firstKey }));
+      return failureMessage(await signed(chat, room, { kind: 'admit', room: name, previous, person, list, firstKey }));
     });
-    if (trouble !== '') {
-      return trouble;
+    if (errorText !== '') {
+      return errorText;
     }
   }
   // Members can request the keys that their roster entry covers, so only older ones must arrive.
-  const needsOlder = ({ person, firstKey }: Seat) =>
+  const needsOlder = ({ person, firstKey }: RosterEntry) =>
     hasHistory && people.includes(person) && room.held(1, firstKey - 1).length > 0;
-  const trouble = await attempt(chat, async () => {
+  const errorText = await attempt(chat, async () => {
     if (room.number > 0 && (await sealing.look(room))?.isOutdated) {
       const title = marks.of(name)?.title;
-      await (title === undefined ? sealing.rotate(room) : sealing.sayTitle(room, title).end);
+      await (title === undefined ? sealing.rotate(room) : sealing.sendTitle(room, title).end);
     }
     const seats = hasHistory && room.number > 0 ? (await room.next()).seats : [];
     for (const seat of seats.filter(({ person }) => people.includes(person))) {
@@ -173,13 +173,13 @@ export async function letIn(chat: Chat, name: string, people: readonly string[],
     }
     return '';
   });
-  return room.checked.seats.some(needsOlder) ? trouble : '';
+  return room.checked.seats.some(needsOlder) ? errorText : '';
 }
 
 /** K1: opens a new room with the remaining verified members, except `without`. */
-export async function goOnInNewRoom(chat: Chat, name: string, without = ''): Promise<string> {
+export async function continueInNewRoom(chat: Chat, name: string, without = ''): Promise<string> {
   const { sealed, rooms, source, me } = chat;
-  const here = await source.people(name).catch((error: unknown) => (error instanceof Refused ? [] : null));
+  const here = await source.people(name).catch((error: unknown) => (error instanceof RejectedError ? [] : null));
   if (here === null) {
     return 'The machines are not responding. Try again.';
   }
@@ -188,22 +188,22 @@ export async function goOnInNewRoom(chat: Chat, name: string, without = ''): Pro
     ({ person }) =>
       person !== me && person !== without && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
   );
-  const look = { sign: '', hue: null, ...rooms.looks.of(name) };
-  const { room, trouble } = await createSealed(chat, {
+  const look = { sign: '', hue: null, ...rooms.appearances.of(name) };
+  const { room, errorText } = await createEncryptedRoom(chat, {
     ...look,
     title: look.title || (isDirect(name) ? 'The two of us' : plainTitle(name)),
   });
-  if (trouble !== '') {
-    return trouble;
+  if (errorText !== '') {
+    return errorText;
   }
-  const { writing } = rooms.room(name);
+  const { composer } = rooms.room(name);
   const unsent = chat.sender.waiting.filter((one) => one.room === name && one.isOver && one.said.kind === 'text');
   const texts = unsent.map(({ said }) => (said.kind === 'text' ? said.text : ''));
-  rooms.room(room).writing.putBack([...texts, writing.draft].filter(Boolean).join('\n'));
+  rooms.room(room).composer.putBack([...texts, composer.draft].filter(Boolean).join('\n'));
   unsent.forEach((one) => chat.sender.dismiss(one));
-  writing.sent();
+  composer.sent();
   const people = others.map(({ person }) => person);
-  const left = await letIn(chat, room, people, false);
+  const left = await admitMember(chat, room, people, false);
   await rooms.learn(room);
   chat.open(room);
   return left;

@@ -3,7 +3,7 @@
  * encrypted, so replicas cannot downgrade it.
  */
 
-import { keep, readKept } from '../../lib/kept.ts';
+import { saveSetting, readSetting } from '../../lib/kept.ts';
 import type { Title } from '../../lib/sealed/title.ts';
 
 /** A title, with the index of its message and the number of the key rotation that encrypted it. */
@@ -43,7 +43,7 @@ export class Marks {
   of(room: string): Mark | null {
     void this.#news;
     if (!this.#known.has(room)) {
-      this.#known.set(room, readKept(this.#prefix + room) as Mark | null);
+      this.#known.set(room, readSetting(this.#prefix + room) as Mark | null);
     }
     return this.#known.get(room) ?? null;
   }
@@ -51,7 +51,7 @@ export class Marks {
   set(room: string, change: Mark = {}): void {
     if (this.of(room) === null || Object.keys(change).length > 0) {
       // Another tab may have stored something newer that this one has not heard of yet.
-      const [known, stored] = [{ ...this.of(room), ...change }, readKept(this.#prefix + room) as Mark | null];
+      const [known, stored] = [{ ...this.of(room), ...change }, readSetting(this.#prefix + room) as Mark | null];
       const mark = { ...known, ...stored, ...change };
       for (const { title, since } of [known, stored ?? {}]) {
         Object.assign(
@@ -61,7 +61,7 @@ export class Marks {
         );
       }
       this.#known.set(room, mark);
-      keep(this.#prefix + room, mark);
+      saveSetting(this.#prefix + room, mark);
       this.#news = {};
     }
   }

@@ -4,14 +4,14 @@ import { Writer } from '../../lib/borsh.ts';
 import { bytesOf, toHex } from '../../lib/bytes.ts';
 import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../../lib/chat/content.ts';
 import type { Entry } from '../../lib/chat/entries.ts';
-import { isDrawn } from '../../lib/chat/rooms.ts';
-import { open, readSealed, secretOf } from '../../lib/sealed/message.ts';
+import { hasRandomName } from '../../lib/chat/rooms.ts';
+import { open, readEncrypted, secretOf } from '../../lib/sealed/message.ts';
 import { listIn } from '../../lib/sealed/roster.ts';
 import { readTitle, shownOf } from '../../lib/sealed/title.ts';
 import { nextTask } from '../../lib/tasks.ts';
 import type { People } from '../people.svelte.ts';
-import type { Sealed } from './sealed.svelte.ts';
-import type { SealedRoom } from './room.svelte.ts';
+import type { EncryptedRooms } from './sealed.svelte.ts';
+import type { EncryptedRoom } from './room.svelte.ts';
 
 /**
  * The number of messages to decrypt per task. Without WebCrypto, each signature takes 4 ms to
@@ -31,10 +31,10 @@ const isSealedLine = (entry: Entry) => [SEALED, SEALED_ASIDE].includes(kindOf(en
 const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden: false });
 
 /** Returns true for an entry that can only occur in an encrypted room. */
-export const tellsOfSeal = (entry: Entry) => isSealedLine(entry) || kindOf(entry) === SEALING;
+export const showsEncryption = (entry: Entry) => isSealedLine(entry) || kindOf(entry) === SEALING;
 
 /** K13: returns the entries with false names replaced. A false name halts an encrypted room. */
-export function withVerifiedNames(people: People, entries: readonly Entry[], room?: SealedRoom): Entry[] {
+export function withVerifiedNames(people: People, entries: readonly Entry[], room?: EncryptedRoom): Entry[] {
   const corrected = (key: string, name: string) => {
     if (room !== undefined && people.contradicts(key, name)) {
       room.lie ||= 'name';
@@ -61,7 +61,7 @@ export function withVerifiedNames(people: People, entries: readonly Entry[], roo
 }
 
 /** Returns the entries with their encrypted content replaced by plaintext where possible. */
-export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonly Entry[]): Promise<Entry[]> {
+export async function decryptAll(sealed: EncryptedRooms, room: EncryptedRoom, entries: readonly Entry[]): Promise<Entry[]> {
   const numbers = () => new Map(room.checked.rotations.map(({ id }, at) => [id, at + 1]));
   let known = numbers();
   const isNew = (entry: Entry) => isSealedLine(entry) && idOf(entry).length === 64 && !known.has(idOf(entry));
@@ -89,8 +89,8 @@ export async function openAll(sealed: Sealed, room: SealedRoom, entries: readonl
  * must be forged. The first rotation's position is unsigned, but a valid encrypted message also
  * proves that encryption had begun.
  */
-function withoutForged({ marks }: Sealed, { name, checked }: SealedRoom, opened: readonly Entry[]): Entry[] {
-  const before = isDrawn(name) ? 0 : (marks.of(name)?.since ?? Infinity);
+function withoutForged({ marks }: EncryptedRooms, { name, checked }: EncryptedRoom, opened: readonly Entry[]): Entry[] {
+  const before = hasRandomName(name) ? 0 : (marks.of(name)?.since ?? Infinity);
   const since = Math.min(before, ...opened.flatMap(({ index, secret }) => (secret === undefined ? [] : index)));
   if (since < before) {
     marks.set(name, { since });
@@ -101,7 +101,7 @@ function withoutForged({ marks }: Sealed, { name, checked }: SealedRoom, opened:
   return opened.map((entry) => (isPlain(entry) && entry.index >= from ? ignored(entry) : entry));
 }
 
-async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
+async function openOne(sealed: EncryptedRooms, room: EncryptedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
   const kind = kindOf(entry);
   if (kind >= FIRST_NOTE) {
     // Hide the "room is now encrypted" note if the room was encrypted from the start.
@@ -111,7 +111,7 @@ async function openOne(sealed: Sealed, room: SealedRoom, entry: Entry, number: n
     // A deleted message has no signature, so only its kind is kept.
     return entry.index < room.floor ? ignored(entry) : entry.isHidden ? { ...entry, content: entry.content.slice(0, 2) } : entry;
   }
-  const line = readSealed(bytesOf(entry.content));
+  const line = readEncrypted(bytesOf(entry.content));
   const list = number === undefined ? null : listIn(room.checked, number, entry.key);
   if (line === null || number === undefined || list === null) {
     return ignored(entry);

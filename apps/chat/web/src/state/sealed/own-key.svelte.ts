@@ -1,7 +1,7 @@
 /** K11: publishes this device's encryption key on the first visit, and replaces it every week. */
 
 import { areEqual, toHex } from '../../lib/bytes.ts';
-import { keep, readKept } from '../../lib/kept.ts';
+import { saveSetting, readSetting } from '../../lib/kept.ts';
 import { loadSuite } from '../../lib/sealed/hpke.ts';
 import { dropSecretsBefore, type Secret, secretAfter, secretsOf } from '../../lib/sealed/secrets.ts';
 import type { Chat } from '../chat.svelte.ts';
@@ -11,7 +11,7 @@ const WEEK_MS = 7 * 24 * 3_600_000;
  * The interval after which the key's age is checked again, because a tab may stay open for weeks.
  */
 const LOOK_MS = 3_600_000;
-const MOST_FORMER = 60;
+const MAX_FORMER = 60;
 
 /**
  * Set if the chat has an encryption key for this device that this browser does not know. The user
@@ -19,7 +19,7 @@ const MOST_FORMER = 60;
  */
 type Doubt = 'asked' | 'copied' | null;
 
-export class OwnKey {
+export class DeviceEncryptionKey {
   doubt = $state<Doubt>(null);
   readonly #chat: Chat;
   readonly #place: string;
@@ -28,12 +28,12 @@ export class OwnKey {
   constructor(chat: Chat) {
     this.#chat = chat;
     this.#place = `outvote.doubt.${toHex(chat.committee.cluster)}.${chat.device}`;
-    this.doubt = readKept(this.#place) as Doubt;
+    this.doubt = readSetting(this.#place) as Doubt;
   }
 
   answer(doubt: Doubt): void {
     this.doubt = doubt;
-    keep(this.#place, doubt);
+    saveSetting(this.#place, doubt);
   }
 
   /**
@@ -84,7 +84,7 @@ export class OwnKey {
 
   /** The public keys of the secrets that this browser has deleted. */
   get #former(): string[] {
-    return (readKept(`outvote.former-keys.${this.#chat.device}`) as string[] | null) ?? [];
+    return (readSetting(`outvote.former-keys.${this.#chat.device}`) as string[] | null) ?? [];
   }
 
   /**
@@ -95,7 +95,7 @@ export class OwnKey {
     const { rooms, isWhole } = await this.#chat.sealed.follow();
     if (isWhole && rooms.every(({ number, seal, isHalted }) => isHalted || number === seal?.number)) {
       const all = (await secretsOf(this.#chat.key.publicKey)).map(({ publicKey }) => toHex(publicKey));
-      keep(`outvote.former-keys.${this.#chat.device}`, [...new Set([...this.#former, ...all])].slice(-MOST_FORMER));
+      saveSetting(`outvote.former-keys.${this.#chat.device}`, [...new Set([...this.#former, ...all])].slice(-MAX_FORMER));
       await dropSecretsBefore(this.#chat.key.publicKey, own.publicKey);
     }
   }

@@ -4,36 +4,36 @@
  */
 
 import { areEqual, bytesOf, toHex } from '../../lib/bytes.ts';
-import { isDrawn } from '../../lib/chat/rooms.ts';
+import { hasRandomName } from '../../lib/chat/rooms.ts';
 import {
   readNextRoster,
   readRotations,
-  readSeals,
+  readEncryptionStates,
   readShares,
   type Rotation,
-  type Seal,
-  type Seat,
+  type EncryptionState,
+  type RosterEntry,
 } from '../../lib/sealed/answers.ts';
-import type { Pair } from '../../lib/sealed/hpke.ts';
+import type { KeyPair } from '../../lib/sealed/hpke.ts';
 import { Keyring, type RoomKeys } from '../../lib/sealed/keyring.ts';
 import { commitmentOf, type Numbered, openShared, unwrap } from '../../lib/sealed/room-keys.ts';
-import { agree, type Checked, Lie, nextRoster, type Roster, take, unsealed } from '../../lib/sealed/roster.ts';
+import { agree, type VerifiedRoster, VerificationError, nextRoster, type Roster, take, unsealed } from '../../lib/sealed/roster.ts';
 import { secretsOf } from '../../lib/sealed/secrets.ts';
-import { breathe } from '../../lib/tasks.ts';
+import { yieldIfBusy } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 
 /**
  * A response is older than what this tab already knows. This is not a lie, so the query is retried.
  */
-export class Behind extends Error {}
+export class StaleDataError extends Error {}
 
-export class SealedRoom {
+export class EncryptedRoom {
   readonly name: string;
-  checked: Checked;
+  checked: VerifiedRoster;
   /** The room keys, by rotation ID. */
   keys: RoomKeys = new Map();
   /** The room's encryption state as last reported by the replicas. */
-  seal: Seal | null = null;
+  seal: EncryptionState | null = null;
   /** The code of the lie that the replicas have told about this room, if any. */
   lie = $state('');
   /** The secrets that decrypt individual reported messages, by message index. */
@@ -101,9 +101,9 @@ export class SealedRoom {
    * K4: fetches the room's current encryption state with a fresh query and catches up to it.
    * Returns `null` if the room is not encrypted.
    */
-  async look(): Promise<Seal | null> {
+  async look(): Promise<EncryptionState | null> {
     const answer = await this.#chat.source.askFresh({ kind: 'seals', rooms: [this.name] });
-    const seal = readSeals(answer).find(({ room }) => room === this.name) ?? null;
+    const seal = readEncryptionStates(answer).find(({ room }) => room === this.name) ?? null;
     await this.follow(seal);
     return seal;
   }
@@ -112,23 +112,23 @@ export class SealedRoom {
    * Verifies the key rotations up to `seal`, and decrypts the keys that were shared with this
    * device.
    */
-  follow(seal: Seal | null): Promise<void> {
+  follow(seal: EncryptionState | null): Promise<void> {
     const done = this.#turn.then(() => this.#halting(() => this.#follow(seal)));
     this.#turn = done.catch(() => undefined);
     // A lie is not an error here, because everything verified before it stays readable.
-    return done.catch((error: unknown) => (error instanceof Lie ? undefined : Promise.reject(error)));
+    return done.catch((error: unknown) => (error instanceof VerificationError ? undefined : Promise.reject(error)));
   }
 
   async #halting<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      this.lie ||= error instanceof Lie ? error.message : '';
+      this.lie ||= error instanceof VerificationError ? error.message : '';
       throw error;
     }
   }
 
-  async #follow(seal: Seal | null): Promise<void> {
+  async #follow(seal: EncryptionState | null): Promise<void> {
     if (!this.#isRead) {
       [this.checked, this.keys] = [(await this.#keyring.checked()) ?? this.checked, await this.#keyring.keys()];
       this.#isRead = true;
@@ -146,7 +146,7 @@ export class SealedRoom {
       checked = await this.#takeRotations(checked);
     }
     if (this.checked.rotations[seal.number - 1]?.id !== seal.id) {
-      throw new Lie('fork');
+      throw new VerificationError('fork');
     }
     if (seal.shares > this.#shares.count && this.held(1).length < this.number) {
       this.#shares.opened = await this.#takeShares(this.#chat.device, await this.#secrets(), this.#shares.opened);
@@ -154,14 +154,14 @@ export class SealedRoom {
     }
   }
 
-  async #secrets(): Promise<Pair[]> {
+  async #secrets(): Promise<KeyPair[]> {
     return (await secretsOf(this.#chat.key.publicKey)).slice().reverse();
   }
 
   async #rotations(after: number, reader: string): Promise<Rotation[]> {
     const rotations = readRotations(await this.#chat.source.ask({ kind: 'rotations', room: this.name, after, reader }));
     if (rotations.length === 0) {
-      throw new Behind('the machines sent outdated data. Try again');
+      throw new StaleDataError('the machines sent outdated data. Try again');
     }
     return rotations;
   }
@@ -170,12 +170,12 @@ export class SealedRoom {
    * K3: rotations are verified again after a move to a new cluster, which replicas can announce at
    * any time. The founder stays pinned, so they cannot follow it with a history of their own.
    */
-  #pinFounder({ rotations: [first] }: Checked): void {
+  #pinFounder({ rotations: [first] }: VerifiedRoster): void {
     const { marks } = this.#chat.sealed;
     const founder = marks.of(this.name)?.founder;
-    if (first !== undefined && first.person !== founder && isDrawn(this.name)) {
+    if (first !== undefined && first.person !== founder && hasRandomName(this.name)) {
       if (founder !== undefined) {
-        throw new Lie('fork');
+        throw new VerificationError('fork');
       }
       marks.set(this.name, { founder: first.person });
     }
@@ -191,7 +191,7 @@ export class SealedRoom {
   }
 
   /** Verifies the next page of rotations after `checked`, and stores their keys and names. */
-  async #takeRotations(checked: Checked): Promise<Checked> {
+  async #takeRotations(checked: VerifiedRoster): Promise<VerifiedRoster> {
     const { device, people, sealed } = this.#chat;
     const rotations = await this.#rotations(checked.rotations.length, device);
     const [secrets, found] = [await this.#secrets(), [] as Numbered[]];
@@ -200,14 +200,14 @@ export class SealedRoom {
         const [next, { seats }] = [await take(checked, rotation, sealed.devices.listOf), rotation.step];
         this.#pinFounder(next);
         if (!agree(next, this.checked)) {
-          throw new Lie('fork');
+          throw new VerificationError('fork');
         } else if (seats.some(({ person, name }) => people.contradicts(person, name))) {
-          throw new Lie('name');
+          throw new VerificationError('name');
         }
         this.#verifyNames(seats.map(({ person, name }) => [person, name] as const));
         found.push(...(await unwrapped(next, next.rotations.length, rotation, secrets)));
         checked = next;
-        await breathe();
+        await yieldIfBusy();
       }
     } finally {
       // The keys are stored first, because a stored rotation is not fetched again.
@@ -219,7 +219,7 @@ export class SealedRoom {
     return checked;
   }
 
-  async #takeShares(reader: string, secrets: readonly Pair[], from: number): Promise<number> {
+  async #takeShares(reader: string, secrets: readonly KeyPair[], from: number): Promise<number> {
     for (let after = from; ;) {
       const shares = readShares(await this.#chat.source.ask({ kind: 'shared-keys', room: this.name, after, reader }));
       if (shares.every(({ number }) => number <= after)) {
@@ -242,7 +242,7 @@ export class SealedRoom {
       if (rotation !== undefined && areEqual(commitmentOf(key), bytesOf(rotation.commitment))) {
         more.set(rotation.id, key);
       }
-      await breathe();
+      await yieldIfBusy();
     }
     const all = await this.#keyring.keys(more);
     const isNews = all.size > this.keys.size || checked !== this.checked;
@@ -261,13 +261,13 @@ export class SealedRoom {
   /**
    * Decrypts and stores all room keys that were encrypted for a recovery code or shared with it.
    */
-  async takeFrom(code: string, pair: Pair): Promise<void> {
+  async takeFrom(code: string, pair: KeyPair): Promise<void> {
     for (let number = this.firstKey - 1; number < this.number;) {
       const found: Numbered[] = [];
       for (const rotation of await this.#rotations(number, code)) {
         number += 1;
         found.push(...(await unwrapped(this.checked, number, rotation, [pair])));
-        await breathe();
+        await yieldIfBusy();
       }
       await this.#add(found);
     }
@@ -278,17 +278,17 @@ export class SealedRoom {
    * Returns the verified roster for the next rotation. Its `readers`, the encryption keys, come
    * from the replicas and are not verified yet.
    */
-  next(): Promise<Roster & { before: Checked; readers: Uint8Array[] }> {
+  next(): Promise<Roster & { before: VerifiedRoster; readers: Uint8Array[] }> {
     return this.#halting(async () => {
       const { people, source, sealed } = this.#chat;
       const { number, step, readers } = readNextRoster(await source.ask({ kind: 'roster', room: this.name }));
       const before = this.checked;
       if (number !== before.rotations.length) {
-        throw new Behind('somebody else changed the room at the same time. Try again');
+        throw new StaleDataError('somebody else changed the room at the same time. Try again');
       }
       const roster = await nextRoster(before, step, sealed.devices.listOf);
       if (roster.seats.some(({ person, name }) => people.isDisputed(person, name))) {
-        throw new Lie('name');
+        throw new VerificationError('name');
       }
       return { ...roster, before, readers };
     });
@@ -298,7 +298,7 @@ export class SealedRoom {
    * Returns the members who can read the next message. The list is derived from signatures, because
    * replicas could omit a reader.
    */
-  async readers(): Promise<readonly Seat[]> {
+  async readers(): Promise<readonly RosterEntry[]> {
     const seal = await this.look();
     return (seal?.isOutdated && !this.isHalted ? await this.next() : this.checked).seats;
   }
@@ -319,7 +319,7 @@ export class SealedRoom {
           ? this.checked.rotations[0]?.person === me
           : (this.checked.made.get(origin.link) ?? (await this.next()).made.get(origin.link))?.maker === origin.inviter;
       if (!isSo) {
-        throw new Lie('inviter');
+        throw new VerificationError('inviter');
       }
       // Keep checking until a rotation includes the link, because replicas could still substitute
       // another one.
@@ -330,7 +330,7 @@ export class SealedRoom {
   }
 }
 
-async function unwrapped({ rotations }: Checked, number: number, { wrapped }: Rotation, secrets: readonly Pair[]) {
+async function unwrapped({ rotations }: VerifiedRoster, number: number, { wrapped }: Rotation, secrets: readonly KeyPair[]) {
   const id = rotations[number - 1]?.id;
   for (const pair of secrets) {
     const key = wrapped === null || id === undefined ? null : await unwrap(pair, bytesOf(id), wrapped);

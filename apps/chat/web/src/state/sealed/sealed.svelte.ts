@@ -1,28 +1,28 @@
 /** The interface between encrypted rooms and the rest of the web app. */
 
-import { Refused } from '../../lib/asker.ts';
+import { RejectedError } from '../../lib/asker.ts';
 import { bytesOf, toHex } from '../../lib/bytes.ts';
 import type { EntryPage } from '../../lib/chat/answers.ts';
-import { type LineAddress, NOTEBOOK } from '../../lib/chat/content.ts';
+import { type MessageAddress, NOTEBOOK } from '../../lib/chat/content.ts';
 import type { Entry } from '../../lib/chat/entries.ts';
-import { isDirect, isDrawn, type RoomInfo } from '../../lib/chat/rooms.ts';
-import { MOST_ROOMS, type Opener } from '../../lib/chat/source.ts';
+import { isDirect, hasRandomName, type RoomInfo } from '../../lib/chat/rooms.ts';
+import { MAX_ROOMS, type Decryptor } from '../../lib/chat/source.ts';
 import type { Signer } from '../../lib/request.ts';
-import { readSeals, type Seal } from '../../lib/sealed/answers.ts';
+import { readEncryptionStates, type EncryptionState } from '../../lib/sealed/answers.ts';
 import { directRoom, guestMark, NO_ID } from '../../lib/sealed/digests.ts';
-import type { Pair } from '../../lib/sealed/hpke.ts';
+import type { KeyPair } from '../../lib/sealed/hpke.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { Devices } from './devices.ts';
 import { Hosts } from './hosts.svelte.ts';
 import { Marks } from './marks.svelte.ts';
-import { openAll, tellsOfSeal, withVerifiedNames } from './opening.ts';
-import { OwnKey } from './own-key.svelte.ts';
-import { SealedRoom } from './room.svelte.ts';
-import { Sealing } from './sealing.ts';
-import { Sharing } from './sharing.ts';
+import { decryptAll, showsEncryption, withVerifiedNames } from './opening.ts';
+import { DeviceEncryptionKey } from './own-key.svelte.ts';
+import { EncryptedRoom } from './room.svelte.ts';
+import { MessageEncryptor } from './sealing.ts';
+import { KeySharing } from './sharing.ts';
 
 /** The rules version that introduced encrypted rooms. */
-export const SEALING_RULES = 5;
+export const ENCRYPTION_RULES = 5;
 /**
  * How many of the newest key rotations are searched for a title, and how many entries after each.
  */
@@ -31,17 +31,17 @@ const [TITLE_ROTATIONS, TITLE_WITHIN] = [8, 20];
 const FIRST_NOTES = 1_000;
 const ROOMS_AT_ONCE = 8;
 
-export class Sealed implements Opener {
+export class EncryptedRooms implements Decryptor {
   readonly marks: Marks;
   readonly devices: Devices;
   readonly hosts: Hosts;
-  readonly ownKey: OwnKey;
-  readonly sealing: Sealing;
-  readonly sharing: Sharing;
+  readonly ownKey: DeviceEncryptionKey;
+  readonly sealing: MessageEncryptor;
+  readonly sharing: KeySharing;
   /** True once the replicas have reported which rooms are encrypted. */
   isKnown = $state(false);
   readonly #chat: Chat;
-  #rooms = $state.raw<ReadonlyMap<string, SealedRoom>>(new Map());
+  #rooms = $state.raw<ReadonlyMap<string, EncryptedRoom>>(new Map());
   /** Caches each room's decrypted newest message, with the room state for which it is valid. */
   readonly #previews = new Map<string, { state: string; latest: Entry | null }>();
 
@@ -51,67 +51,67 @@ export class Sealed implements Opener {
     this.marks = new Marks(toHex(chat.committee.cluster), chat.device);
     this.devices = new Devices(chat);
     this.hosts = new Hosts(chat);
-    this.ownKey = new OwnKey(chat);
-    this.sealing = new Sealing(chat);
-    this.sharing = new Sharing(chat);
+    this.ownKey = new DeviceEncryptionKey(chat);
+    this.sealing = new MessageEncryptor(chat);
+    this.sharing = new KeySharing(chat);
   }
 
   get isPossible(): boolean {
-    return this.#chat.source.version >= SEALING_RULES;
+    return this.#chat.source.version >= ENCRYPTION_RULES;
   }
 
-  isSealed(room: string): boolean {
+  isRoomEncrypted(room: string): boolean {
     return this.marks.of(room) !== null;
   }
 
-  mayBeSealed(room: string): boolean {
-    return this.isSealed(room) || (this.isPossible && (isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public'));
+  mayBeEncrypted(room: string): boolean {
+    return this.isRoomEncrypted(room) || (this.isPossible && (isDirect(room) || this.#chat.rooms.info(room)?.access !== 'public'));
   }
 
   /** Returns true if plaintext must never be sent to this room, whatever the replicas claim. */
-  mustBeSealed(room: string): boolean {
-    return this.isSealed(room) || (this.mayBeSealed(room) && (isDirect(room) || isDrawn(room)));
+  mustBeEncrypted(room: string): boolean {
+    return this.isRoomEncrypted(room) || (this.mayBeEncrypted(room) && (isDirect(room) || hasRandomName(room)));
   }
 
   /**
    * Returns true if this is an older, unencrypted private room that the user owns and can encrypt.
    */
-  canSeal(room: string): boolean {
+  canEncrypt(room: string): boolean {
     const info = this.#chat.rooms.info(room);
-    return this.isKnown && info?.access === 'invite-only' && info.role === 'owner' && !this.mustBeSealed(room);
+    return this.isKnown && info?.access === 'invite-only' && info.role === 'owner' && !this.mustBeEncrypted(room);
   }
 
   /**
    * Returns true if files for this room must be encrypted before upload. If the check fails, they
    * are.
    */
-  async sealsFiles(room: string): Promise<boolean> {
+  async encryptsFiles(room: string): Promise<boolean> {
     return (
-      this.mustBeSealed(room) ||
-      (this.mayBeSealed(room) &&
+      this.mustBeEncrypted(room) ||
+      (this.mayBeEncrypted(room) &&
         (await this.room(room)
           .look()
           .catch(() => true)) !== null)
     );
   }
 
-  room(name: string): SealedRoom {
-    const room = this.#rooms.get(name) ?? new SealedRoom(this.#chat, name, () => this.#chat.rooms.reopen(name));
+  room(name: string): EncryptedRoom {
+    const room = this.#rooms.get(name) ?? new EncryptedRoom(this.#chat, name, () => this.#chat.rooms.reopen(name));
     this.#rooms = this.#rooms.has(name) ? this.#rooms : new Map(this.#rooms).set(name, room);
     return room;
   }
 
   /** Returns an encrypted room's state without creating it, for use during rendering. */
-  known(name: string): SealedRoom | undefined {
-    return this.isSealed(name) ? this.#rooms.get(name) : undefined;
+  known(name: string): EncryptedRoom | undefined {
+    return this.isRoomEncrypted(name) ? this.#rooms.get(name) : undefined;
   }
 
   async open(name: string, page: EntryPage): Promise<EntryPage> {
-    if (!this.isSealed(name) && !(this.mayBeSealed(name) && page.entries.some(tellsOfSeal))) {
+    if (!this.isRoomEncrypted(name) && !(this.mayBeEncrypted(name) && page.entries.some(showsEncryption))) {
       return { ...page, entries: withVerifiedNames(this.#chat.people, page.entries) };
     }
     const room = this.room(name);
-    const entries = withVerifiedNames(this.#chat.people, await openAll(this, room, page.entries), room);
+    const entries = withVerifiedNames(this.#chat.people, await decryptAll(this, room, page.entries), room);
     return { ...page, entries, floor: Math.min(room.floor, page.nextIndex) };
   }
 
@@ -119,8 +119,8 @@ export class Sealed implements Opener {
    * Updates the named encrypted rooms, or all of the user's if none are named. Returns the rooms
    * that were updated, and whether that is all of them.
    */
-  async follow(names: readonly string[] = []): Promise<{ rooms: SealedRoom[]; isWhole: boolean }> {
-    const seals = readSeals(await this.#chat.source.ask({ kind: 'seals', rooms: names }));
+  async follow(names: readonly string[] = []): Promise<{ rooms: EncryptedRoom[]; isWhole: boolean }> {
+    const seals = readEncryptionStates(await this.#chat.source.ask({ kind: 'seals', rooms: names }));
     // A failure in one room must not keep the other rooms from being listed.
     const ends = await Promise.allSettled(seals.map((seal) => this.room(seal.room).follow(seal)));
     const rooms = seals.filter((_, at) => ends[at]?.status === 'fulfilled').map(({ room }) => this.room(room));
@@ -154,7 +154,7 @@ export class Sealed implements Opener {
       void this.hosts.learn();
       this.isKnown = true;
     }
-    return Promise.all(listed.map(async (info) => (this.isSealed(info.name) ? this.#listed(info) : info)));
+    return Promise.all(listed.map(async (info) => (this.isRoomEncrypted(info.name) ? this.#listed(info) : info)));
   }
 
   /**
@@ -196,7 +196,7 @@ export class Sealed implements Opener {
    * Finds the room's title by reading the entries after recent rotations. Decrypting a title
    * message stores the title as a side effect.
    */
-  async #seekTitle(room: SealedRoom): Promise<void> {
+  async #seekTitle(room: EncryptedRoom): Promise<void> {
     const oldest = isDirect(room.name) ? Infinity : Math.max(1, room.number - TITLE_ROTATIONS + 1);
     for (let number = room.number; number >= oldest; number -= 1) {
       const [title, rotation] = [this.marks.of(room.name)?.title, room.checked.rotations[number - 1]];
@@ -213,8 +213,8 @@ export class Sealed implements Opener {
    * Stores the secret from a report, which lets a moderator decrypt that message without the room
    * key.
    */
-  hearReport({ room: name, index }: LineAddress, secret: Uint8Array): void {
-    if (this.isSealed(name) && !this.room(name).reported.has(index)) {
+  hearReport({ room: name, index }: MessageAddress, secret: Uint8Array): void {
+    if (this.isRoomEncrypted(name) && !this.room(name).reported.has(index)) {
       this.room(name).reported.set(index, secret);
       this.#chat.rooms.reopen(name);
     }
@@ -224,13 +224,13 @@ export class Sealed implements Opener {
    * Returns the encryption state of an invitation's room, or `undefined` if the room is not
    * encrypted or the link no longer works.
    */
-  async sealFor(ticket: Signer, room: string): Promise<Seal | undefined> {
+  async sealFor(ticket: Signer, room: string): Promise<EncryptionState | undefined> {
     try {
       return this.isPossible && room !== ''
-        ? readSeals(await this.#chat.source.askFresh({ kind: 'seals', rooms: [room] }, ticket))[0]
+        ? readEncryptionStates(await this.#chat.source.askFresh({ kind: 'seals', rooms: [room] }, ticket))[0]
         : undefined;
     } catch (error) {
-      return error instanceof Refused ? undefined : Promise.reject(error);
+      return error instanceof RejectedError ? undefined : Promise.reject(error);
     }
   }
 
@@ -249,7 +249,7 @@ export class Sealed implements Opener {
     if (seal === undefined) {
       // Only links to encrypted rooms have a title, so this may be a downgrade. An expired link may
       // still lead to a room that is already known.
-      if (title !== '' && room !== '' && !this.isSealed(room)) {
+      if (title !== '' && room !== '' && !this.isRoomEncrypted(room)) {
         throw new Error('the private room for this invitation could not be loaded. Try again');
       }
       return { previous: NO_ID };
@@ -272,12 +272,12 @@ export class Sealed implements Opener {
    * Obtains all room keys that were encrypted for a recovery code. Throws if any room could not be
    * loaded.
    */
-  async takeFromCode(code: string, pair: Pair): Promise<void> {
+  async takeFromCode(code: string, pair: KeyPair): Promise<void> {
     await this.#forAll((room) => room.takeFrom(code, pair));
     await this.#chat.rooms.refresh();
   }
 
-  async #forAll(work: (room: SealedRoom) => Promise<unknown>): Promise<void> {
+  async #forAll(work: (room: EncryptedRoom) => Promise<unknown>): Promise<void> {
     const { rooms, isWhole } = await this.follow();
     for (let at = 0; at < rooms.length; at += ROOMS_AT_ONCE) {
       await Promise.all(rooms.slice(at, at + ROOMS_AT_ONCE).map(work));
@@ -294,7 +294,7 @@ export class Sealed implements Opener {
   /** Sends a synchronisation message to the user's other devices. */
   async note(content: Uint8Array): Promise<void> {
     const { sender, me } = this.#chat;
-    if (!this.isSealed(this.notebook)) {
+    if (!this.isRoomEncrypted(this.notebook)) {
       await sender.send({ kind: 'open-direct', person: bytesOf(me) }).end;
     }
     await sender.send({ kind: 'post-content', room: this.notebook, notify: [], content }).end;
@@ -307,12 +307,12 @@ export class Sealed implements Opener {
   async notes(after: number): Promise<{ contents: Uint8Array[]; last: number }> {
     const found = { contents: [] as Uint8Array[], last: after };
     const read = (range: { after?: number; limit: number }) => this.#chat.source.entries(this.notebook, range);
-    if (!this.isSealed(this.notebook)) {
+    if (!this.isRoomEncrypted(this.notebook)) {
       return found;
     }
     let [at, isLocked] = [after < 0 ? Math.max(0, (await read({ limit: 1 })).nextIndex - FIRST_NOTES) - 1 : after, false];
     for (let isMore = true; isMore;) {
-      const { entries, nextIndex } = await read({ after: at, limit: MOST_ROOMS });
+      const { entries, nextIndex } = await read({ after: at, limit: MAX_ROOMS });
       for (const { index, content, secret, locked } of entries) {
         isLocked ||= locked !== undefined;
         [at, found.last] = [index, isLocked ? found.last : index];

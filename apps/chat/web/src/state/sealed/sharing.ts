@@ -4,19 +4,19 @@
  */
 
 import { bytesOf, utf8 } from '../../lib/bytes.ts';
-import { type KeyRequest, readKeyRequests, type Seat } from '../../lib/sealed/answers.ts';
-import { MOST_SHARED, share } from '../../lib/sealed/room-keys.ts';
+import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/sealed/answers.ts';
+import { MAX_SHARED, share } from '../../lib/sealed/room-keys.ts';
 import { digest } from '../../lib/verify/digest.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { SealedRoom } from './room.svelte.ts';
+import type { EncryptedRoom } from './room.svelte.ts';
 
 /**
  * The maximum number of key requests per room and visit, because some keys may be unavailable to
  * everybody.
  */
-const MOST_REQUESTS = 3;
+const MAX_REQUESTS = 3;
 
-export class Sharing {
+export class KeySharing {
   readonly #chat: Chat;
   /** Each room's state at the time when its key requests were last processed. */
   readonly #looked = new Map<string, string>();
@@ -32,7 +32,7 @@ export class Sharing {
    * Requests and shares keys if the room's state has changed. A failure is retried on the next
    * change.
    */
-  async follow(room: SealedRoom): Promise<void> {
+  async follow(room: EncryptedRoom): Promise<void> {
     const { name, seal, missing } = room;
     const state = () =>
       `${room.seal?.requests} ${room.missing.length > 0 && room.seal?.shares} ${room.missing} ${room.keys.size}`;
@@ -55,11 +55,11 @@ export class Sharing {
     await this.follow(room);
   }
 
-  async #open({ name }: SealedRoom): Promise<KeyRequest[]> {
+  async #open({ name }: EncryptedRoom): Promise<KeyRequest[]> {
     return readKeyRequests(await this.#chat.source.ask({ kind: 'key-requests', room: name }));
   }
 
-  async #request(room: SealedRoom, open: readonly KeyRequest[]): Promise<void> {
+  async #request(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
     const { device, sealed, sender } = this.#chat;
     if (room.missing.length === 0) {
       return;
@@ -68,7 +68,7 @@ export class Sharing {
     // last check.
     await Promise.all([room.look(), sealed.ownKey.publish()]);
     const [first, last, count] = [room.missing[0], room.missing.at(-1), this.#requests.get(room.name) ?? 0];
-    if (first === undefined || last === undefined || count >= MOST_REQUESTS) {
+    if (first === undefined || last === undefined || count >= MAX_REQUESTS) {
       return;
     }
     if (!open.some((one) => one.device === device && one.first <= first && one.last >= last)) {
@@ -77,7 +77,7 @@ export class Sharing {
     }
   }
 
-  async #answer(room: SealedRoom, open: readonly KeyRequest[]): Promise<void> {
+  async #answer(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
     const { device, me, rooms, sender, sealed } = this.#chat;
     const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
     const isDue = (one: KeyRequest) =>
@@ -121,8 +121,8 @@ export class Sharing {
    * see the keys, so older history is declared under that number (ADR 0058).
    */
   async give(
-    room: SealedRoom,
-    member: Pick<Seat, 'person' | 'firstKey'>,
+    room: EncryptedRoom,
+    member: Pick<RosterEntry, 'person' | 'firstKey'>,
     devices: readonly string[],
     from = 1,
     to = Infinity,
@@ -133,8 +133,8 @@ export class Sharing {
     const awake = keys.length === 0 || floor > room.number ? [] : await sealed.devices.awake(member.person);
     const readers = awake.filter(({ key }) => devices.includes(key));
     for (const { key: device, encryptionKey } of readers) {
-      for (let at = 0; at < keys.length; at += MOST_SHARED) {
-        const some = keys.slice(at, at + MOST_SHARED);
+      for (let at = 0; at < keys.length; at += MAX_SHARED) {
+        const some = keys.slice(at, at + MAX_SHARED);
         const [first, last] = [Math.max(some[0]?.number ?? 0, floor), Math.max(some.at(-1)?.number ?? 0, floor)];
         const bytes = await share(encryptionKey, some);
         const end = bytes && (await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end);
