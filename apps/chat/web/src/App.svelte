@@ -1,7 +1,7 @@
 <script lang="ts">
   import ChatPage from './components/ChatPage.svelte';
   import { escapeName } from './lib/escape.ts';
-  import { lazy } from './state/later.svelte.ts';
+  import { lazy } from './state/lazy.svelte.ts';
   import { Startup } from './state/startup.svelte.ts';
 
   const startup = new Startup();

@@ -5,7 +5,7 @@
   import type { Room } from '../state/room.svelte.ts';
   import type { Upload } from '../state/upload.svelte.ts';
   import Icon from './Icon.svelte';
-  import UploadError from './UploadTrouble.svelte';
+  import UploadError from './UploadError.svelte';
 
   const chat = getChat();
 

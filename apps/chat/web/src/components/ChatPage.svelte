@@ -3,7 +3,7 @@
   import { MediaQuery } from 'svelte/reactivity';
   import Conversation from './Conversation.svelte';
   import Dialog from './Dialog.svelte';
-  import InvitationRequired from './Door.svelte';
+  import InvitationRequired from './InvitationRequired.svelte';
   import Rooms from './Rooms.svelte';
   import Welcome from './Welcome.svelte';
   import type { RoomInfo } from '../lib/chat/rooms.ts';
@@ -11,8 +11,8 @@
   import { blocked } from '../state/blocked.svelte.ts';
   import type { Chat } from '../state/chat.svelte.ts';
   import { setChat } from '../state/context.ts';
-  import { lazy } from '../state/later.svelte.ts';
-  import { notificationSettings } from '../state/notices.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
+  import { notificationSettings } from '../state/notification-settings.svelte.ts';
   import { PHONE, view } from '../state/view.svelte.ts';
 
   let { ready }: { ready: Chat } = $props();

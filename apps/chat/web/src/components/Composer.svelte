@@ -7,7 +7,7 @@
   import { isTextMeant, formatSize } from '../lib/files.ts';
   import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { lazy } from '../state/later.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { Upload } from '../state/upload.svelte.ts';
   import { view } from '../state/view.svelte.ts';

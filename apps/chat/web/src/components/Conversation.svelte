@@ -1,16 +1,16 @@
 <script lang="ts">
   import { until } from '../lib/chat/restrictions.ts';
   import { isChipShown } from '../lib/trust.ts';
-  import { plural } from '../lib/words.ts';
+  import { plural } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
-  import { lazy } from '../state/later.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Composer from './Composer.svelte';
   import Icon from './Icon.svelte';
-  import StatusIcon from './Mark.svelte';
+  import StatusIcon from './StatusIcon.svelte';
   import Messages from './Messages.svelte';
   import StatusLine from './StatusLine.svelte';
 

@@ -5,21 +5,21 @@
   import type { Person } from '../lib/chat/rooms.ts';
   import { clusterNowMs } from '../lib/cluster-clock.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { plural, sentence } from '../lib/words.ts';
+  import { plural, sentence } from '../lib/english.ts';
   import { submitOperation } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { Members } from '../state/members.svelte.ts';
-  import { type Level, notificationSettings } from '../state/notices.svelte.ts';
+  import { type Level, notificationSettings } from '../state/notification-settings.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Choice from './Choice.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
   import JumpTo from './JumpTo.svelte';
-  import NotificationHelp from './NoticesHelp.svelte';
-  import EncryptionDetails from './sealed/Readers.svelte';
+  import NotificationHelp from './NotificationHelp.svelte';
+  import EncryptionDetails from './encryption/EncryptionDetails.svelte';
 
   const chat = getChat();
 
@@ -104,7 +104,9 @@
           {/each}
         </div>
         {#if notificationSettings.permission === 'granted'}
-          <label class="t13 sound"><input type="checkbox" bind:checked={notificationSettings.hasSound} />Play a sound (all rooms)</label>
+          <label class="t13 sound">
+            <input type="checkbox" bind:checked={notificationSettings.hasSound} />Play a sound (all rooms)
+          </label>
         {/if}
         {#if notificationSettings.level(info) !== 'never'}
           <p class="t13 dim help"><NotificationHelp /></p>

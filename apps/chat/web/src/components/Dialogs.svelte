@@ -2,7 +2,7 @@
   import { escapeName } from '../lib/escape.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { notificationSettings } from '../state/notices.svelte.ts';
+  import { notificationSettings } from '../state/notification-settings.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import AddDevice from './devices/AddDevice.svelte';
   import CodeUsed from './devices/CodeUsed.svelte';
@@ -19,12 +19,12 @@
   import MessageText from './MessageText.svelte';
   import Change from './machines/Change.svelte';
   import NewRoom from './NewRoom.svelte';
-  import NotificationHelp from './NoticesHelp.svelte';
+  import NotificationHelp from './NotificationHelp.svelte';
   import Person from './Person.svelte';
   import Profile from './Profile.svelte';
   import Proof from './Proof.svelte';
   import Reactors from './Reactors.svelte';
-  import RejectionProof from './Refusal.svelte';
+  import RejectionProof from './RejectionProof.svelte';
   import Rename from './Rename.svelte';
   import Report from './Report.svelte';
   import Search from './Search.svelte';
@@ -59,7 +59,9 @@
 {:else if chat.devices.warning !== null && dialog === null}
   {#key chat.devices.warning}<CodeUsed number={chat.devices.warning} />{/key}
 {:else if chat.invitationFlow.errorText !== '' && dialog === null}
-  <Dialog title="Invitation" onclose={() => (chat.invitationFlow.errorText = '')}><p>{escapeName(chat.invitationFlow.errorText)}</p></Dialog>
+  <Dialog title="Invitation" onclose={() => (chat.invitationFlow.errorText = '')}>
+    <p>{escapeName(chat.invitationFlow.errorText)}</p>
+  </Dialog>
 {/if}
 {#key dialog}
   {#if dialog?.kind === 'search'}

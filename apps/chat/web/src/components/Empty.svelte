@@ -1,8 +1,8 @@
 <script lang="ts">
   import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { baseUrl, isLocal } from '../lib/home.ts';
-  import { sentence } from '../lib/words.ts';
+  import { baseUrl, isLocal } from '../lib/base-url.ts';
+  import { sentence } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -25,7 +25,7 @@
   const invite = () => (view.dialog = { kind: 'invite', room: room.name });
 
   async function copyInvitation() {
-    const links = isPublic ? null : new (await import('./later.ts')).Links(room.name, chat);
+    const links = isPublic ? null : new (await import('./lazy.ts')).Links(room.name, chat);
     await links?.begin();
     const url = links === null ? `${baseUrl()}/#${encodeURIComponent(room.name)}` : links.shown?.url;
     if (url !== undefined && (await copy(url))) {

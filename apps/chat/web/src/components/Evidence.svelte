@@ -1,7 +1,7 @@
 <script lang="ts">
   import { midSentence } from '../lib/machine-names.ts';
   import { saveBytes } from '../lib/save.ts';
-  import { conflictingBlocksIn } from '../lib/stories.ts';
+  import { conflictingBlocksIn } from '../lib/conflicting-blocks.ts';
   import type { Told } from '../stage/lines.ts';
   import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';

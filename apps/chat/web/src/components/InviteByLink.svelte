@@ -3,7 +3,7 @@
   import type { IssuedInvitation } from '../lib/chat/issued-invitations.ts';
   import { escapeName } from '../lib/escape.ts';
   import { dayName, deadline, lastDay } from '../lib/times.ts';
-  import { plural } from '../lib/words.ts';
+  import { plural } from '../lib/english.ts';
   import { inDays, Links, usualTerms } from '../state/links.svelte.ts';
   import type { Chat } from '../state/chat.svelte.ts';
   import InviteByName from './InviteByName.svelte';

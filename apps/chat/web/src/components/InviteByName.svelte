@@ -1,7 +1,7 @@
 <script lang="ts">
   import { escapeName } from '../lib/escape.ts';
   import { getChat } from '../state/context.ts';
-  import { findInvitee, admitMember } from '../state/sealed/inviting.ts';
+  import { findInvitee, admitMember } from '../state/encryption/inviting.ts';
 
   const chat = getChat();
 

@@ -12,7 +12,9 @@
    */
   const { invitationFlow } = chat;
   let inviter = $derived(chat.people.shown(invitationFlow.inviter));
-  let room = $derived(invitationFlow.room === '' ? 'the room' : titleOf({ name: invitationFlow.room, direct: null }, invitationFlow.look));
+  let room = $derived(
+    invitationFlow.room === '' ? 'the room' : titleOf({ name: invitationFlow.room, direct: null }, invitationFlow.look),
+  );
   let isBusy = $state(false);
 
   function join() {
@@ -36,6 +38,8 @@
   </p>
   <div class="ends">
     <button class="btn" onclick={() => view.dismiss()}>Not now</button>
-    <button class="btn main" disabled={isBusy} data-first onclick={join}>{invitationFlow.isOwnerLink ? 'It is mine' : 'Join'}</button>
+    <button class="btn main" disabled={isBusy} data-first onclick={join}>
+      {invitationFlow.isOwnerLink ? 'It is mine' : 'Join'}
+    </button>
   </div>
 </Dialog>

@@ -11,7 +11,7 @@
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
 
   const chat = getChat();
 

@@ -5,7 +5,7 @@
   import { midSentence } from '../lib/machine-names.ts';
   import { clock, fullDate, machineTime } from '../lib/times.ts';
   import { isLying, markOf } from '../lib/trust.ts';
-  import { capital, number } from '../lib/words.ts';
+  import { capital, number } from '../lib/english.ts';
   import { changesOf } from '../state/changes.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { stateOfMachine, titleOfChange, describeFaultOrigin } from '../state/machines.ts';
@@ -13,8 +13,8 @@
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import Icon from './Icon.svelte';
-  import MembershipNotice from './machines/Borders.svelte';
-  import StatusIcon from './Mark.svelte';
+  import MembershipNotice from './machines/MembershipNotice.svelte';
+  import StatusIcon from './StatusIcon.svelte';
   import StartOver from './StartOver.svelte';
 
   const chat = getChat();
@@ -125,10 +125,16 @@
       {@const side = cluster.side(replica)}
       <li data-replica={replica.id} data-side={side}>
         <StatusIcon marks={[markOf(side)]} size={9} />
-        <span class="grow t13">{cluster.nameOf(replica.id)}<small class="t12 dim">{describeFaultOrigin(chat, replica)}</small></span>
+        <span class="grow t13">
+          {cluster.nameOf(replica.id)}<small class="t12 dim">{describeFaultOrigin(chat, replica)}</small>
+        </span>
         <span class={['t13', side === 'lies' ? 'bad' : 'dim']}>{stateOfMachine(chat, replica, side)}</span>
         {#if lost.includes(replica)}{:else if committee.demo && isLying(replica)}
-          <button class="link t13" aria-label="Fix it: {midSentence(cluster.nameOf(replica.id))}" onclick={() => mend(replica.id)}>
+          <button
+            class="link t13"
+            aria-label="Fix it: {midSentence(cluster.nameOf(replica.id))}"
+            onclick={() => mend(replica.id)}
+          >
             Fix it
           </button>
         {:else if committee.demo}

@@ -1,18 +1,18 @@
 <script lang="ts">
   import { isPlain } from '../lib/chat/markup.ts';
-  import { systemMessageOf } from '../lib/chat/notes.ts';
+  import { systemMessageOf } from '../lib/chat/system-messages.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/escape.ts';
   import { placeOf } from '../lib/rows.ts';
   import { clock, dayName, dayOf, machineTime, saidTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { lazy } from '../state/later.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
   import Reactions from './Reactions.svelte';
@@ -84,7 +84,9 @@
   {#if isFirstNew}<div class="new">New</div>{/if}
 {/if}
 {#if item.kind === 'change'}
-  <div class="note">{systemMessageOf({ ...item, name: called(item.person, item.name), author: called(item.key, item.author) })}</div>
+  <div class="note">
+    {systemMessageOf({ ...item, name: called(item.person, item.name), author: called(item.key, item.author) })}
+  </div>
 {:else if item.kind === 'renaming'}
   <div class="note">{systemMessageOf({ ...item, author: shown })}</div>
 {:else if isBlocked}

@@ -1,13 +1,13 @@
 <script lang="ts">
   import { tick, untrack } from 'svelte';
-  import { notShownYet } from '../lib/chat/echoes.ts';
+  import { notShownYet } from '../lib/chat/local-echo.ts';
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { placeOf } from '../lib/rows.ts';
-  import { plural } from '../lib/words.ts';
+  import { plural } from '../lib/english.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { Gestures } from '../state/finger.svelte.ts';
-  import { lazy } from '../state/later.svelte.ts';
+  import { Gestures } from '../state/gestures.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { VisibleRows } from '../state/visible-rows.ts';
   import { view } from '../state/view.svelte.ts';
@@ -265,7 +265,10 @@
         i: () => (view.dialog = { kind: 'proof', ...place }),
         p: () => (view.dialog = { kind: 'proof', ...place }),
         ...(chat.version > 1 &&
-          !item.isDeleted && { r: () => room.composer.answer(place.index), e: () => (view.dialog = { kind: 'react', ...place }) }),
+          !item.isDeleted && {
+            r: () => room.composer.answer(place.index),
+            e: () => (view.dialog = { kind: 'react', ...place }),
+          }),
       }),
     };
     const action = actions[event.key];

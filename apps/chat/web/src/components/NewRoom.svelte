@@ -3,8 +3,8 @@
   import { escapeName, typedName } from '../lib/escape.ts';
   import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { createEncryptedRoom } from '../state/sealed/inviting.ts';
-  import { ENCRYPTION_RULES } from '../state/sealed/sealed.svelte.ts';
+  import { createEncryptedRoom } from '../state/encryption/inviting.ts';
+  import { ENCRYPTION_RULES } from '../state/encryption/encrypted-rooms.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
 

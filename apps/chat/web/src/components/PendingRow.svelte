@@ -1,10 +1,10 @@
 <script lang="ts">
   import { copy } from '../lib/copy.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { ordinal } from '../lib/words.ts';
+  import { ordinal } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
-  import type { OutgoingRequest } from '../state/sending.svelte.ts';
+  import type { OutgoingRequest } from '../state/outgoing-request.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';

@@ -10,13 +10,13 @@
   import { getChat } from '../state/context.ts';
   import { Links } from '../state/links.svelte.ts';
   import { Members } from '../state/members.svelte.ts';
-  import { continueInNewRoom, admitMember } from '../state/sealed/inviting.ts';
+  import { continueInNewRoom, admitMember } from '../state/encryption/inviting.ts';
   import { titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import BlockChoice from './BlockChoice.svelte';
   import Choice from './Choice.svelte';
   import Dialog from './Dialog.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
 
   const chat = getChat();
 

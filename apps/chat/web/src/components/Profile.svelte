@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { OVERRIDE_AFTER_US, wasListedLongEnough } from '../lib/devices/votes.ts';
+  import { OVERRIDE_AFTER_US, wasListedLongEnough } from '../lib/devices/list-rules.ts';
   import { escapeName } from '../lib/escape.ts';
   import { storageEvictingBrowser } from '../lib/home-screen.ts';
   import { dayName, fullDate } from '../lib/times.ts';
@@ -11,7 +11,7 @@
   import SafariHint from './devices/SafariHint.svelte';
   import SignOut from './devices/SignOut.svelte';
   import Dialog from './Dialog.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
 
   const chat = getChat();
@@ -29,7 +29,9 @@
       return `${since}. Please make a new one: this code is from an older version, and lying machines could link it to the wrong account`;
     }
     const isYoung = !wasListedLongEnough(code, chat.source.nowUs);
-    return isYoung ? `${since}. Protects you if a device is stolen, starting ${fullDate(code.sinceUs + OVERRIDE_AFTER_US)}` : since;
+    return isYoung
+      ? `${since}. Protects you if a device is stolen, starting ${fullDate(code.sinceUs + OVERRIDE_AFTER_US)}`
+      : since;
   });
   let isSigningOut = $state(false);
 

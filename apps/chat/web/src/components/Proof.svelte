@@ -43,7 +43,11 @@
       receipt={check.receipt}
       person={line?.entry.key ?? ''}
       line={{ room: room.name, index }}
-      about={describeSignatures(check.verdict.committee, check.verdict.committers.length, isOwn ? 'your message' : 'this message')}
+      about={describeSignatures(
+        check.verdict.committee,
+        check.verdict.committers.length,
+        isOwn ? 'your message' : 'this message',
+      )}
       secret={line?.entry.secret}
       hint={line?.entry.secret === undefined
         ? 'The proof shows who wrote it, and when. Everybody in this room can save it.'

@@ -1,10 +1,10 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { isTouchDevice } from '../lib/fields.ts';
-  import { list } from '../lib/words.ts';
+  import { list } from '../lib/english.ts';
   import { react } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { lazy } from '../state/later.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
 

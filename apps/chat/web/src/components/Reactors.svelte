@@ -7,7 +7,7 @@
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
 
   const chat = getChat();
 

@@ -5,11 +5,11 @@
   import { escapeName, typedName } from '../lib/escape.ts';
   import { submitOperation } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
-  import { nameEncryptedRoom } from '../state/sealed/inviting.ts';
+  import { nameEncryptedRoom } from '../state/encryption/inviting.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
   import EmojiPicker from './EmojiPicker.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
 
   const chat = getChat();
@@ -51,7 +51,11 @@
     const look = { title: title === plain && !isRoomEncrypted ? '' : title, sign, hue };
     const isSame = look.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
     isBusy = true;
-    errorText = isSame ? '' : await (isRoomEncrypted ? nameEncryptedRoom(chat, room, look) : submitOperation(chat, { kind: 'rename-room', room, ...look }));
+    errorText = isSame
+      ? ''
+      : await (isRoomEncrypted
+          ? nameEncryptedRoom(chat, room, look)
+          : submitOperation(chat, { kind: 'rename-room', room, ...look }));
     isBusy = false;
     if (errorText === '' && view.dialog?.kind === 'rename') {
       view.dismiss();

@@ -2,7 +2,7 @@
   import { escapeName } from '../lib/escape.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { cancelReset } from '../state/traitor.ts';
+  import { cancelReset } from '../state/demo-reset.ts';
 
   /**
    * Warns every user that the demo is about to restart, and lets any of them cancel the restart.

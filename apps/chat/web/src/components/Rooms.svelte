@@ -7,16 +7,16 @@
   import { machineTime, shortTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
-  import { lazy } from '../state/later.svelte.ts';
-  import { notificationSettings } from '../state/notices.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
+  import { notificationSettings } from '../state/notification-settings.svelte.ts';
   import { now } from '../state/now.svelte.ts';
   import type { Rooms } from '../state/rooms.svelte.ts';
   import { shownTitle } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
-  import LazySignedInNotice from './devices/Told.svelte';
-  import Avatar from './Face.svelte';
+  import LazySignedInNotice from './devices/LazySignedInNotice.svelte';
+  import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
-  import StatusIcon from './Mark.svelte';
+  import StatusIcon from './StatusIcon.svelte';
 
   const chat = getChat();
 

@@ -6,7 +6,7 @@
   import { excerpt } from '../lib/chat/text.ts';
   import { escapeName } from '../lib/escape.ts';
   import { fullDate, fullTime, saidTime } from '../lib/times.ts';
-  import { plural } from '../lib/words.ts';
+  import { plural } from '../lib/english.ts';
   import { openDirectMessage } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
@@ -14,7 +14,7 @@
   import { shownTitle, titleByName } from '../state/titles.ts';
   import { view } from '../state/view.svelte.ts';
   import Dialog from './Dialog.svelte';
-  import Avatar from './Face.svelte';
+  import Avatar from './Avatar.svelte';
   import Icon from './Icon.svelte';
   import JumpTo from './JumpTo.svelte';
 

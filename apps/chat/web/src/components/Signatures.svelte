@@ -1,6 +1,6 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
-  import { placeIn } from '../lib/borders.ts';
+  import { placeIn } from '../lib/current-committee.ts';
   import { toHex } from '../lib/bytes.ts';
   import type { MessageAddress } from '../lib/chat/content.ts';
   import { escapeName } from '../lib/escape.ts';
@@ -9,7 +9,7 @@
   import { saveBytes } from '../lib/save.ts';
   import { explanationOf } from '../lib/verify/conclusion.ts';
   import type { VerifiedReceipt } from '../lib/verify/receipt.ts';
-  import { number } from '../lib/words.ts';
+  import { number } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Icon from './Icon.svelte';

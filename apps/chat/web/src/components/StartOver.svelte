@@ -5,7 +5,7 @@
   import { setReplicaBehaviour } from '../state/behaviours.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { startOver } from '../state/traitor.ts';
+  import { startOver } from '../state/demo-reset.ts';
 
   const chat = getChat();
 

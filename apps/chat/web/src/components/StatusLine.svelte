@@ -1,13 +1,13 @@
 <script lang="ts">
   import { midSentence } from '../lib/machine-names.ts';
-  import { capital } from '../lib/words.ts';
+  import { capital } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
   import { demo } from '../state/demo.svelte.ts';
-  import { lazy } from '../state/later.svelte.ts';
-  import { notificationSettings } from '../state/notices.svelte.ts';
+  import { lazy } from '../state/lazy.svelte.ts';
+  import { notificationSettings } from '../state/notification-settings.svelte.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
-  import LazyDeviceReminder from './devices/Reminder.svelte';
+  import LazyDeviceReminder from './devices/LazyDeviceReminder.svelte';
   import Icon from './Icon.svelte';
 
   const chat = getChat();

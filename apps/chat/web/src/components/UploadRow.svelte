@@ -7,7 +7,7 @@
   import Attachment from './Attachment.svelte';
   import Icon from './Icon.svelte';
   import MessageText from './MessageText.svelte';
-  import UploadError from './UploadTrouble.svelte';
+  import UploadError from './UploadError.svelte';
 
   const chat = getChat();
 

@@ -3,14 +3,14 @@
   import { readRegistered } from '../lib/chat/entries.ts';
   import { titleOf } from '../lib/chat/titles.ts';
   import { escapeName, typedName } from '../lib/escape.ts';
-  import { baseUrl } from '../lib/home.ts';
+  import { baseUrl } from '../lib/base-url.ts';
   import { failureMessage } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { nameFromBefore } from '../state/restart-name.ts';
-  import type { OutgoingRequest } from '../state/sending.svelte.ts';
-  import Avatar from './Face.svelte';
-  import LazyStorageWarning from './KeepingHint.svelte';
-  import WelcomeLayout from './Hello.svelte';
+  import type { OutgoingRequest } from '../state/outgoing-request.svelte.ts';
+  import Avatar from './Avatar.svelte';
+  import LazyStorageWarning from './LazyStorageWarning.svelte';
+  import WelcomeLayout from './WelcomeLayout.svelte';
 
   const chat = getChat();
 

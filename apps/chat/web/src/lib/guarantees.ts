@@ -1,7 +1,7 @@
 /** What a committee of a given size and mode guarantees, in words. */
 
 import type { Sizes } from './trust.ts';
-import { capital, number } from './words.ts';
+import { capital, number } from './english.ts';
 
 /** Returns a text that describes which failures this committee tolerates. */
 export function describeFaultTolerance({ mode, n, f, quorum }: Sizes): string {

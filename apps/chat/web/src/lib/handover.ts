@@ -3,7 +3,7 @@
  * committee keeps its key, user name and read positions.
  */
 
-import { verifyCommitteeChain } from './borders.ts';
+import { verifyCommitteeChain } from './current-committee.ts';
 import { COMMITTEE, type Store } from './pinned-committee.ts';
 import { areEqual, fromHex, toHex } from './bytes.ts';
 import type { Json } from './json.ts';

@@ -9,7 +9,11 @@ type Browser = Pick<Navigator, 'userAgent' | 'maxTouchPoints'> & { standalone?: 
  * Returns the browser's name if it will delete the user's key, and whether to suggest the Dock
  * instead of the home screen. Returns `null` if the key is not at risk.
  */
-export function storageEvictingBrowser({ userAgent, maxTouchPoints, standalone }: Browser): { who: string; isDock: boolean } | null {
+export function storageEvictingBrowser({
+  userAgent,
+  maxTouchPoints,
+  standalone,
+}: Browser): { who: string; isDock: boolean } | null {
   const isWebKit = /AppleWebKit/.test(userAgent) && /iPhone|iPad|Macintosh/.test(userAgent) && !/Chrome\//.test(userAgent);
   if (!isWebKit || standalone === true) {
     return null;

@@ -1,6 +1,6 @@
 /** Chooses the addresses that go into a link for other people. */
 
-import { baseUrl, isLocal } from './home.ts';
+import { baseUrl, isLocal } from './base-url.ts';
 import { field, type Json } from './json.ts';
 
 /**

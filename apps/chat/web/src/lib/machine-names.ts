@@ -1,7 +1,7 @@
 /** The display names of replicas, used consistently throughout the web app. */
 
-import { skeletonOf } from './alike.ts';
-import { NO_REPLICA_ID } from './borders.ts';
+import { skeletonOf } from './lookalike-names.ts';
+import { NO_REPLICA_ID } from './current-committee.ts';
 import { escapeName } from './escape.ts';
 import type { Json } from './json.ts';
 import { field } from './replicas.ts';
@@ -17,7 +17,8 @@ export const replicaName: NameOf = (id) => (id === NO_REPLICA_ID ? 'A former mac
  */
 export function ownMachine(cluster: Json, isLocal: boolean, name: string | null): number | null {
   const me = isLocal ? Number(field(cluster, 'me') ?? 0) : NO_REPLICA_ID;
-  const id = me === NO_REPLICA_ID ? ownersIn(cluster).findIndex((owner) => owner.toLowerCase() === (name || null)?.toLowerCase()) : me;
+  const id =
+    me === NO_REPLICA_ID ? ownersIn(cluster).findIndex((owner) => owner.toLowerCase() === (name || null)?.toLowerCase()) : me;
   return id < 0 ? null : id;
 }
 

@@ -3,7 +3,7 @@
  */
 
 import type { MessageAddress } from './chat/content.ts';
-import { baseUrl } from './home.ts';
+import { baseUrl } from './base-url.ts';
 import { scoped } from './scope.ts';
 
 export type Notice = MessageAddress & { title: string; body: string; hasSound: boolean };

@@ -91,7 +91,9 @@ export class Outbox {
     return transact(['sessions', 'outbox'], 'readwrite', async (store, wait) => {
       const next = (await wait<number | undefined>(store('sessions').get(this.#session))) ?? 1;
       const entries = await wait<OutboxEntry[]>(store('outbox').getAll(this.#range()));
-      const waiting = (await wait<QueuedMessage[]>(store('outbox').getAll(this.#range(this.#queueKey)))).sort((a, b) => a.id - b.id);
+      const waiting = (await wait<QueuedMessage[]>(store('outbox').getAll(this.#range(this.#queueKey)))).sort(
+        (a, b) => a.id - b.id,
+      );
       const sent = entries.flatMap(({ nonce, letter }) => (letter === undefined ? [] : [{ ...letter, nonce }]));
       return body({ next, waiting, sent, entries }, store('outbox'));
     });

@@ -3,7 +3,7 @@
  * description is unsigned, so the web app shows only the parts that profiles confirm.
  */
 
-import { NO_REPLICA_ID } from './borders.ts';
+import { NO_REPLICA_ID } from './current-committee.ts';
 import { count, field, type Json, type JsonObject } from './json.ts';
 import { attestedIn, keysOf, listIn, textIn } from './verify/attestation.ts';
 import type { Committee } from './verify/committee.ts';

@@ -2,7 +2,7 @@
 
 import type { ReplicaStatus } from './status.ts';
 import type { Committee } from './verify/committee.ts';
-import { capital, number, ordinal } from './words.ts';
+import { capital, number, ordinal } from './english.ts';
 
 /**
  * A replica's state. `clock` means that its vote does not count because its clock is wrong, and

@@ -1,7 +1,7 @@
 <script lang="ts">
   import Icon from '../components/Icon.svelte';
   import { aboutMachine, type Action, type Facts, isLiar, type Notice } from '../lib/stage/present.ts';
-  import { capital } from '../lib/words.ts';
+  import { capital } from '../lib/english.ts';
   import Heading from './Heading.svelte';
   import Scenes from './Scenes.svelte';
   import Words from './Words.svelte';

@@ -3,7 +3,7 @@
   import Icon from '../components/Icon.svelte';
   import { DINNER, duration, readingMs, type Step, whoWasTold, wordOn } from '../lib/stage/film.ts';
   import type { Player, Screening } from '../lib/stage/player.ts';
-  import { list } from '../lib/words.ts';
+  import { list } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Arena from './Arena.svelte';

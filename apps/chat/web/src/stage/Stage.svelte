@@ -1,7 +1,7 @@
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
   import Icon from '../components/Icon.svelte';
-  import StatusIcon from '../components/Mark.svelte';
+  import StatusIcon from '../components/StatusIcon.svelte';
   import Restart from '../components/Restart.svelte';
   import StartOver from '../components/StartOver.svelte';
   import { escapeName } from '../lib/escape.ts';
@@ -239,7 +239,9 @@
   {:else}
     <div class="now-line">
       <b class="live">Now</b>
-      <StatusIcon marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isHeard ? 'agrees' : 'away'))} />
+      <StatusIcon
+        marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isHeard ? 'agrees' : 'away'))}
+      />
       <span class="grow">{isHeard ? inShort(facts.machines) : 'No machine answers'}</span>
       {#if offered !== null}<button class="link" onclick={() => offered && player.replay(offered)}>New replay</button>{/if}
       <button class="link" onclick={() => player.backToNow()}>Back to now</button>

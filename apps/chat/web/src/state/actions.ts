@@ -12,16 +12,21 @@ import type { Person, RoomInfo } from '../lib/chat/rooms.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import type { Written } from '../lib/drafts.ts';
 import { isSameEmoji } from '../lib/emoji-comparison.ts';
-import { directRoom } from '../lib/sealed/digests.ts';
-import { sentence } from '../lib/words.ts';
+import { directRoom } from '../lib/encryption/digests.ts';
+import { sentence } from '../lib/english.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';
-import type { OutgoingRequest, OutgoingState } from './sending.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './outgoing-request.svelte.ts';
 import type { Upload } from './upload.svelte.ts';
 
 const MAX_MENTIONS = 16;
 
-function write(chat: Chat, room: Room, content: Parameters<typeof encodeContent>[0], notify: readonly string[] = []): OutgoingRequest {
+function write(
+  chat: Chat,
+  room: Room,
+  content: Parameters<typeof encodeContent>[0],
+  notify: readonly string[] = [],
+): OutgoingRequest {
   const after = room.isLoaded ? room.lines.newest : null;
   return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
 }
@@ -69,7 +74,10 @@ export function sendDraft(chat: Chat, room: Room, written: string): void {
 export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[], written: string): Promise<void> {
   const { composer } = room;
   files.slice(0, 1).forEach((first) => ([first.text, first.reply] = [wellFormed(written), composer.reply]));
-  [composer.attached, composer.leaving] = [composer.attached.filter((one) => !files.includes(one)), [...composer.leaving, ...files]];
+  [composer.attached, composer.leaving] = [
+    composer.attached.filter((one) => !files.includes(one)),
+    [...composer.leaving, ...files],
+  ];
   composer.sent();
   for (const one of files) {
     const ready = await one.done;

@@ -6,7 +6,7 @@
 import { bytesOf } from '../lib/bytes.ts';
 import type { File } from '../lib/chat/content.ts';
 import { toDataUrl } from '../lib/files.ts';
-import { decryptFile } from '../lib/sealed/file.ts';
+import { decryptFile } from '../lib/encryption/file.ts';
 import type { Chat } from './chat.svelte.ts';
 
 const MAX_KEPT = 60;

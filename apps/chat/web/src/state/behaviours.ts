@@ -2,7 +2,7 @@
 
 import { midSentence } from '../lib/machine-names.ts';
 import { HttpError } from '../lib/replicas.ts';
-import { capital, number } from '../lib/words.ts';
+import { capital, number } from '../lib/english.ts';
 import type { Chat } from './chat.svelte.ts';
 
 /** How long to retry, because the connection to the target replica may still be opening. */

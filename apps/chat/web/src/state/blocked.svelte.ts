@@ -3,7 +3,7 @@
  * anywhere.
  */
 
-import { saveSetting, readSetting } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/settings.ts';
 import { scoped } from '../lib/scope.ts';
 
 const PLACE = scoped('outvote.blocked');

@@ -3,10 +3,10 @@
  * approvals are verified. New approvals are requested from the replica that serves the web app.
  */
 
-import { readOfflineSince, signChangeRequest, type MembershipChangeRequest } from '../lib/changes.ts';
-import { baseUrl } from '../lib/home.ts';
+import { readOfflineSince, signChangeRequest, type MembershipChangeRequest } from '../lib/membership-request.ts';
+import { baseUrl } from '../lib/base-url.ts';
 import { count, field, type Json } from '../lib/json.ts';
-import { changesIn, delayOf, type PendingChange } from '../lib/open-changes.ts';
+import { changesIn, delayOf, type PendingChange } from '../lib/pending-changes.ts';
 import { HttpError } from '../lib/replicas.ts';
 import { textIn } from '../lib/verify/attestation.ts';
 import type { Chat } from './chat.svelte.ts';

@@ -3,14 +3,14 @@
  * replicas.
  */
 
-import { skeletonOf, splitNameAndTag } from '../lib/alike.ts';
-import { QueryClient } from '../lib/asker.ts';
+import { skeletonOf, splitNameAndTag } from '../lib/lookalike-names.ts';
+import { QueryClient } from '../lib/query-client.ts';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { provenEntry } from '../lib/chat/entries.ts';
 import type { Operation } from '../lib/chat/operations.ts';
 import { LOBBY } from '../lib/chat/rooms.ts';
 import { ChatSource } from '../lib/chat/source.ts';
-import { baseUrl, isLocal } from '../lib/home.ts';
+import { baseUrl, isLocal } from '../lib/base-url.ts';
 import type { Json } from '../lib/json.ts';
 import { type SigningKey, ownKey } from '../lib/keys.ts';
 import { namesOf, ownMachine } from '../lib/machine-names.ts';
@@ -23,22 +23,22 @@ import { scoped } from '../lib/scope.ts';
 import { Statements } from '../lib/statements.ts';
 import type { Outcome } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
-import { sentence } from '../lib/words.ts';
-import { InvitationFlow } from './arrival.svelte.ts';
+import { sentence } from '../lib/english.ts';
+import { InvitationFlow } from './invitation-flow.svelte.ts';
 import { Attachments } from './attachments.ts';
 import { Cluster } from './cluster.svelte.ts';
 import { CheckedLists } from './devices/lists.ts';
 import { OwnDevices } from './devices/own.svelte.ts';
-import { CommitteeFollower } from './following.svelte.ts';
+import { CommitteeFollower } from './committee-follower.svelte.ts';
 import { Live } from './live.ts';
 import { namedRoom, openRoom, showRoom } from './navigation.ts';
 import { Notifier } from './notifier.ts';
 import { People } from './people.svelte.ts';
 import { Reading } from './reading.svelte.ts';
 import { Rooms } from './rooms.svelte.ts';
-import { EncryptedRooms } from './sealed/sealed.svelte.ts';
+import { EncryptedRooms } from './encryption/encrypted-rooms.svelte.ts';
 import { Sender } from './sender.svelte.ts';
-import type { OutgoingRequest, OutgoingState } from './sending.svelte.ts';
+import type { OutgoingRequest, OutgoingState } from './outgoing-request.svelte.ts';
 import { view } from './view.svelte.ts';
 
 /** The maximum number of users requested for a name prefix. */

@@ -5,7 +5,7 @@
 
 import { SvelteMap } from 'svelte/reactivity';
 import { fromHex, toHex } from '../lib/bytes.ts';
-import type { StatusChange } from '../lib/happenings.ts';
+import type { StatusChange } from '../lib/status-changes.ts';
 import { field, type Json } from '../lib/json.ts';
 import { replicaName } from '../lib/machine-names.ts';
 import type { Origin } from '../lib/replicas.ts';
@@ -121,7 +121,9 @@ export class Cluster {
   }
 
   side(replica: ReplicaStatus): ReplicaState {
-    return replica.id === this.serving && this.isOwnSilent && replicaStateOf(replica) !== 'lies' ? 'away' : replicaStateOf(replica);
+    return replica.id === this.serving && this.isOwnSilent && replicaStateOf(replica) !== 'lies'
+      ? 'away'
+      : replicaStateOf(replica);
   }
 
   /** Returns when a replica went offline, or `null` if this tab did not see that happen. */
@@ -213,7 +215,7 @@ export class Cluster {
       this.status = now;
       this.look();
       if (before !== null) {
-        import('../lib/happenings.ts').then(
+        import('../lib/status-changes.ts').then(
           ({ statusChanges }) => this.#tell(statusChanges(before, now, this.nameOf)),
           () => undefined, // The list of events is optional.
         );

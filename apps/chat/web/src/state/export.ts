@@ -4,12 +4,12 @@
  */
 
 import { toHex } from '../lib/bytes.ts';
-import { messageJson, transcript } from '../lib/chat/folder.ts';
+import { messageJson, transcript } from '../lib/chat/export-format.ts';
 import type { MessageItem } from '../lib/chat/timeline.ts';
 import { formatJson } from '../lib/json.ts';
 import { saveBytes } from '../lib/save.ts';
 import { digest } from '../lib/verify/digest.ts';
-import { list, plural } from '../lib/words.ts';
+import { list, plural } from '../lib/english.ts';
 import { zip, type ZipEntry } from '../lib/zip.ts';
 import type { Chat } from './chat.svelte.ts';
 import type { Room } from './room.svelte.ts';

@@ -8,7 +8,7 @@ import { linkAddress, replicaAddresses } from '../lib/link-address.ts';
 import { type OwnLink, OwnLinks } from '../lib/own-links.ts';
 import { submitOperation } from './actions.ts';
 import type { Chat } from './chat.svelte.ts';
-import { createLink } from './sealed/inviting.ts';
+import { createLink } from './encryption/inviting.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -4,7 +4,7 @@
  * that, and the data is queried.
  */
 
-import type { QueryClient } from '../lib/asker.ts';
+import type { QueryClient } from '../lib/query-client.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { NEWEST_RULES } from '../lib/chat/source.ts';
 import { Events, type News, type ServerEvent } from '../lib/events.ts';

@@ -1,6 +1,6 @@
 /** Short display texts for replicas and membership changes. */
 
-import type { PendingChange } from '../lib/open-changes.ts';
+import type { PendingChange } from '../lib/pending-changes.ts';
 import { escapeName } from '../lib/escape.ts';
 import { midSentence } from '../lib/machine-names.ts';
 import type { ReplicaStatus } from '../lib/status.ts';

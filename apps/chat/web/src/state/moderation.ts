@@ -67,7 +67,10 @@ export async function report(chat: Chat, room: Room, item: MessageItem, why: str
   const told: string[] = [];
   for (const moderator of reportGoesTo(chat, room, item)) {
     const direct = await openDirectMessage(chat, moderator);
-    if (direct !== null && (await submitOperation(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === '') {
+    if (
+      direct !== null &&
+      (await submitOperation(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === ''
+    ) {
       told.push(moderator);
     }
   }

@@ -8,7 +8,7 @@ import { previewOf } from '../lib/chat/titles.ts';
 import { isWatched, type Notifications } from '../lib/notifications.ts';
 import { coalesced } from '../lib/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
-import { notificationSettings } from './notices.svelte.ts';
+import { notificationSettings } from './notification-settings.svelte.ts';
 import { shownTitle } from './titles.ts';
 
 /** The maximum number of notifications shown for one room at a time. */
@@ -32,7 +32,12 @@ export class Notifier {
   tell(room: RoomInfo, entry: Entry): void {
     const chat = this.#chat;
     notificationSettings.read();
-    if (notificationSettings.permission !== 'granted' || entry.isHidden || isWatched() || !notificationSettings.isWanted(room, entry, chat.me)) {
+    if (
+      notificationSettings.permission !== 'granted' ||
+      entry.isHidden ||
+      isWatched() ||
+      !notificationSettings.isWanted(room, entry, chat.me)
+    ) {
       return;
     }
     const content = decodeContent(entry.content);

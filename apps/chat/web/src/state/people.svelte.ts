@@ -3,10 +3,10 @@
  * about other people. A name never changes and belongs to one person.
  */
 
-import { skeletonOf, looksTagged, tagged } from '../lib/alike.ts';
+import { skeletonOf, looksTagged, tagged } from '../lib/lookalike-names.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
 import { escapeName } from '../lib/escape.ts';
-import { saveSetting, readSetting } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/settings.ts';
 
 /** Shown for a person to whom the replicas have given somebody else's verified name. */
 const UNVERIFIED = '(unverified)';

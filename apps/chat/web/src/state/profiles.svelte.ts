@@ -1,7 +1,7 @@
 /** Fetches the machines' signed profiles, and keeps them so that an offline machine has a name. */
 
 import { toHex } from '../lib/bytes.ts';
-import { saveSetting, readSetting } from '../lib/kept.ts';
+import { saveSetting, readSetting } from '../lib/settings.ts';
 import { type Profiles, withProfiles } from '../lib/profiles.ts';
 import type { Replicas } from '../lib/replicas.ts';
 import { keysOf } from '../lib/verify/attestation.ts';

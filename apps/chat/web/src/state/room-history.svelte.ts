@@ -8,7 +8,7 @@ import { type ChangeLog, changeLogOf, readSpan, targetOf } from '../lib/chat/cha
 import type { Entry } from '../lib/chat/entries.ts';
 import { isAccessDenied, type ChatSource } from '../lib/chat/source.ts';
 import { coalesced } from '../lib/tasks.ts';
-import type { LoadedEntries } from './lines.svelte.ts';
+import type { LoadedEntries } from './loaded-entries.svelte.ts';
 
 /** Entries loaded before and after the target of a jump, and per page while the user scrolls. */
 const [BEFORE, AFTER, PAGE] = [40, 60, 100];

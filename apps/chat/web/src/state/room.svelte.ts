@@ -1,15 +1,15 @@
 /** The state of one room: its loaded entries, the user's draft and the read position. */
 
-import type { EntryPage } from '../lib/chat/answers.ts';
+import type { EntryPage } from '../lib/chat/responses.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { isAccessDenied, isAccessLost } from '../lib/chat/source.ts';
 import type { Item } from '../lib/chat/timeline.ts';
 import type { Checked } from '../lib/receipts.ts';
 import { coalesced } from '../lib/tasks.ts';
-import { LoadedEntries } from './lines.svelte.ts';
+import { LoadedEntries } from './loaded-entries.svelte.ts';
 import type { RoomHistory } from './room-history.svelte.ts';
 import type { RoomServices } from './room-services.ts';
-import { ComposerState } from './writing.svelte.ts';
+import { ComposerState } from './composer.svelte.ts';
 
 /** The number of entries requested when a room is opened. */
 const PAGE = 100;

@@ -1,14 +1,14 @@
 /** The user's room list, sorted by latest message, and the room that is currently open. */
 
 import { toHex } from '../lib/bytes.ts';
-import type { EntryPage } from '../lib/chat/answers.ts';
+import type { EntryPage } from '../lib/chat/responses.ts';
 import { type Content, contentOfText, decodeContent } from '../lib/chat/content.ts';
 import type { Entry } from '../lib/chat/entries.ts';
 import { latestFirst, type RoomInfo } from '../lib/chat/rooms.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
 import { Timeline } from '../lib/chat/timeline.ts';
 import { coalesced } from '../lib/tasks.ts';
-import { Appearances } from './looks.svelte.ts';
+import { Appearances } from './appearances.svelte.ts';
 import type { Reading } from './reading.svelte.ts';
 import { Room } from './room.svelte.ts';
 import type { RoomServices } from './room-services.ts';

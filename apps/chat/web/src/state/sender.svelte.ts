@@ -11,8 +11,8 @@ import { type SignedRequest, type Signer, signRequest } from '../lib/request.ts'
 import { type Outcome, type Report, submit } from '../lib/submit.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import type { Cluster } from './cluster.svelte.ts';
-import { EncryptedSendQueue, type Encryptor } from './letters.ts';
-import { OutgoingRequest, type OutgoingState } from './sending.svelte.ts';
+import { EncryptedSendQueue, type Encryptor } from './encrypted-send-queue.ts';
+import { OutgoingRequest, type OutgoingState } from './outgoing-request.svelte.ts';
 
 /** The backoff delays between automatic retries of a request that has no outcome. */
 const AGAIN_MS = [3_000, 6_000, 12_000, 30_000, 60_000];

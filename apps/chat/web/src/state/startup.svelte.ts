@@ -1,9 +1,9 @@
 /** The startup sequence, from fetching and checking the committee to opening the chat. */
 
-import { latestCommitteeOf, placeIn, verifyCommitteeChain } from '../lib/borders.ts';
+import { latestCommitteeOf, placeIn, verifyCommitteeChain } from '../lib/current-committee.ts';
 import { areEqual, toHex } from '../lib/bytes.ts';
 import { followHandover } from '../lib/handover.ts';
-import { baseUrl } from '../lib/home.ts';
+import { baseUrl } from '../lib/base-url.ts';
 import { type Json, type JsonObject, parseJson } from '../lib/json.ts';
 import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/pinned-committee.ts';
 import { field, type Origin, originsIn, otherLoopback, reachableFrom, Replicas } from '../lib/replicas.ts';
@@ -27,7 +27,9 @@ const pins = new Pins(localStorage);
 async function describedBefore(isWanted: () => boolean): Promise<Json> {
   await new Promise((resolve) => setTimeout(resolve, OTHERS_MS));
   const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
-  const others = new Replicas(isWanted() ? reachableFrom(baseUrl(), originsIn(before)).filter(({ url }) => url !== baseUrl()) : []);
+  const others = new Replicas(
+    isWanted() ? reachableFrom(baseUrl(), originsIn(before)).filter(({ url }) => url !== baseUrl()) : [],
+  );
   return others.first(async (origin) => {
     if (field(await others.getFrom(origin, CLUSTER), 'committee') !== field(before, 'committee')) {
       throw new Error('it belongs to a different set of machines');
@@ -60,7 +62,11 @@ async function latest(description: Json): Promise<[Json, Committee]> {
     try {
       const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
       const known = await verifyCommitteeChain(before);
-      if (field(before, 'committee') === pinned && areEqual(known.cluster, shown.cluster) && latestCommitteeOf(shown, [known]) === known) {
+      if (
+        field(before, 'committee') === pinned &&
+        areEqual(known.cluster, shown.cluster) &&
+        latestCommitteeOf(shown, [known]) === known
+      ) {
         const me = BigInt(placeIn(known, shown, Number(field(description, 'me'))));
         return [{ ...(before as JsonObject), me }, known];
       }

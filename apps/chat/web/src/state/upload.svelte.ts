@@ -4,8 +4,8 @@
 
 import { fromHex, toHex } from '../lib/bytes.ts';
 import { toDataUrl, isPicture, CHUNK_BYTES, type Ready } from '../lib/files.ts';
-import { encryptFile } from '../lib/sealed/file.ts';
-import { random } from '../lib/sealed/hpke.ts';
+import { encryptFile } from '../lib/encryption/file.ts';
+import { random } from '../lib/encryption/hpke.ts';
 import { digest } from '../lib/verify/digest.ts';
 import type { Chat } from './chat.svelte.ts';
 

@@ -3,11 +3,11 @@
 import { expect, type Page } from '@playwright/test';
 import { Writer } from '../../src/lib/borsh.ts';
 import { bytesOf, concat } from '../../src/lib/bytes.ts';
-import { readEntries } from '../../src/lib/chat/answers.ts';
+import { readEntries } from '../../src/lib/chat/responses.ts';
 import { contentOfText } from '../../src/lib/chat/content.ts';
-import { readEncryptionStates } from '../../src/lib/sealed/answers.ts';
-import { newPair, random } from '../../src/lib/sealed/hpke.ts';
-import { unwrap, wrapForAll } from '../../src/lib/sealed/room-keys.ts';
+import { readEncryptionStates } from '../../src/lib/encryption/responses.ts';
+import { newPair, random } from '../../src/lib/encryption/hpke.ts';
+import { unwrap, wrapForAll } from '../../src/lib/encryption/room-keys.ts';
 import { type Lie, LyingReplicas, QUERY, replaced } from '../support/all-lie.ts';
 import type { Demo } from '../support/demo.ts';
 import { composer, createRoom, lines, post, search, texts, waiting, write } from '../support/page.ts';

@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, type Page, type Route } from '@playwright/test';
-import { verifyCommitteeChain } from '../../src/lib/borders.ts';
-import { signChangeRequest } from '../../src/lib/changes.ts';
+import { verifyCommitteeChain } from '../../src/lib/current-committee.ts';
+import { signChangeRequest } from '../../src/lib/membership-request.ts';
 import { committeeFile } from '../../src/lib/committee-file.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { complaints } from '../support/axe.ts';
@@ -184,7 +184,10 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     const description = parseJson(await (await fetch(`${cluster.url(0)}/api/v1/cluster`)).text());
     const later = join(cluster.folder, 'later');
     await cluster.run('init', '--home', later, '--address', `127.0.0.1:${port + 101}`);
-    await writeFile(join(later, 'config/committee.toml'), committeeFile(await verifyCommitteeChain(description), description, {}));
+    await writeFile(
+      join(later, 'config/committee.toml'),
+      committeeFile(await verifyCommitteeChain(description), description, {}),
+    );
     expect(await cluster.run('committee', 'show', '--home', later, '--output', 'json')).toMatch(/"epoch": ?1/);
     await expect((await openMachines(sam)).getByRole('link')).toHaveCount(4);
     for (const page of [mira, jonas, tove, sam]) {

@@ -3,7 +3,7 @@
 import { expect, type Page } from '@playwright/test';
 import { Writer } from '../../src/lib/borsh.ts';
 import { toHex } from '../../src/lib/bytes.ts';
-import { encodeQuery, type Query } from '../../src/lib/chat/questions.ts';
+import { encodeQuery, type Query } from '../../src/lib/chat/queries.ts';
 import { Chat, type Shown } from '../support/chat.ts';
 import { expectCaught, forbid, hex, test, withField } from '../support/lies.ts';
 import { createRoom, lines, openMachines, openPage, openRoom, post, settleIn, texts } from '../support/page.ts';

@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs';
 import { chromium, type Page } from '@playwright/test';
-import { newPair } from '../../src/lib/sealed/hpke.ts';
+import { newPair } from '../../src/lib/encryption/hpke.ts';
 import { Client } from '../support/client.ts';
 import { Demo } from '../support/demo.ts';
 import { composer, lines, openPage, openRoom, register, title } from '../support/page.ts';

@@ -11,7 +11,7 @@ import * as ed25519 from '@noble/ed25519';
 import { Reader } from '../../src/lib/borsh.ts';
 import { areEqual, fromHex, toHex } from '../../src/lib/bytes.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
-import { encodeQuery } from '../../src/lib/chat/questions.ts';
+import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import { signRequest } from '../../src/lib/request.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
 import type { Answer, OperationPart } from '../../src/lib/verify/format.ts';

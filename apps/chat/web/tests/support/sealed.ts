@@ -6,7 +6,7 @@ import type { Page, Request } from '@playwright/test';
 import { Reader } from '../../src/lib/borsh.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { decodeWritten } from '../../src/lib/chat/operations.ts';
-import { type KeyPair, pairOf } from '../../src/lib/sealed/hpke.ts';
+import { type KeyPair, pairOf } from '../../src/lib/encryption/hpke.ts';
 import { committeeAt } from './client.ts';
 import type { TestCluster } from './cluster.ts';
 import type { Demo } from './demo.ts';

@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { NO_REPLICA_ID } from '../../src/lib/borders.ts';
+import { NO_REPLICA_ID } from '../../src/lib/current-committee.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { toHex } from '../../src/lib/bytes.ts';
 import { field, parseJson } from '../../src/lib/json.ts';
 import { namesOf } from '../../src/lib/machine-names.ts';
 import { signedNonce } from '../../src/lib/nonces.ts';
-import { changesIn, delayOf } from '../../src/lib/open-changes.ts';
+import { changesIn, delayOf } from '../../src/lib/pending-changes.ts';
 import { confirmed, serves, withProfiles } from '../../src/lib/profiles.ts';
 import { originsIn, Replicas } from '../../src/lib/replicas.ts';
 import type { Member } from '../../src/lib/verify/committee.ts';

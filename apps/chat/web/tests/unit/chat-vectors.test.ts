@@ -10,7 +10,7 @@ import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import { decodeContent, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
-import { encodeQuery, type Query, signedBody, signedQuery } from '../../src/lib/chat/questions.ts';
+import { encodeQuery, type Query, signedBody, signedQuery } from '../../src/lib/chat/queries.ts';
 import { type Item, Timeline } from '../../src/lib/chat/timeline.ts';
 import { type Json, parseJson } from '../../src/lib/json.ts';
 import { field } from '../../src/lib/replicas.ts';

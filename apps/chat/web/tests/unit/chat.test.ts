@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { type QueryClient, RejectedError } from '../../src/lib/asker.ts';
+import { type QueryClient, RejectedError } from '../../src/lib/query-client.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
-import { notShownYet } from '../../src/lib/chat/echoes.ts';
+import { notShownYet } from '../../src/lib/chat/local-echo.ts';
 import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import { type Entry, isReceiptOf, provenEntry, readPosted } from '../../src/lib/chat/entries.ts';
 import { decodeWritten, encodeOperation } from '../../src/lib/chat/operations.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { skeletonOf, splitNameAndTag } from '../../src/lib/alike.ts';
+import { skeletonOf, splitNameAndTag } from '../../src/lib/lookalike-names.ts';
 import { escapeName } from '../../src/lib/escape.ts';
 import { People } from '../../src/state/people.svelte.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import type { QueryClient } from '../../src/lib/asker.ts';
+import type { QueryClient } from '../../src/lib/query-client.ts';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
 import {
   claimsOf,
@@ -17,7 +17,7 @@ import {
   writeInvitation,
 } from '../../src/lib/chat/invitation.ts';
 import { encodeOperation } from '../../src/lib/chat/operations.ts';
-import { encodeQuery } from '../../src/lib/chat/questions.ts';
+import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';
 import { signRequest } from '../../src/lib/request.ts';
 

@@ -3,24 +3,24 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import * as ed25519 from '@noble/ed25519';
-import type { QueryClient } from '../../src/lib/asker.ts';
+import type { QueryClient } from '../../src/lib/query-client.ts';
 import { Writer } from '../../src/lib/borsh.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import type { RoomInfo } from '../../src/lib/chat/rooms.ts';
 import { ChatSource } from '../../src/lib/chat/source.ts';
 import { carry } from '../../src/lib/handover.ts';
-import type { EncryptionState } from '../../src/lib/sealed/answers.ts';
-import { directRoom, NO_ID, rosterDigest, rotationBytes, rotationId } from '../../src/lib/sealed/digests.ts';
-import { Keyring } from '../../src/lib/sealed/keyring.ts';
-import { seal } from '../../src/lib/sealed/message.ts';
-import { unsealed } from '../../src/lib/sealed/roster.ts';
+import type { EncryptionState } from '../../src/lib/encryption/responses.ts';
+import { directRoom, NO_ID, rosterDigest, rotationBytes, rotationId } from '../../src/lib/encryption/digests.ts';
+import { Keyring } from '../../src/lib/encryption/keyring.ts';
+import { seal } from '../../src/lib/encryption/message.ts';
+import { unsealed } from '../../src/lib/encryption/roster.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
-import { freshness } from '../../src/state/letters.ts';
+import { freshness } from '../../src/state/encrypted-send-queue.ts';
 import { People } from '../../src/state/people.svelte.ts';
-import { findInvitee } from '../../src/state/sealed/inviting.ts';
-import type { EncryptedRoom } from '../../src/state/sealed/room.svelte.ts';
-import { EncryptedRooms } from '../../src/state/sealed/sealed.svelte.ts';
+import { findInvitee } from '../../src/state/encryption/inviting.ts';
+import type { EncryptedRoom } from '../../src/state/encryption/room.svelte.ts';
+import { EncryptedRooms } from '../../src/state/encryption/encrypted-rooms.svelte.ts';
 
 // Outside of a page nothing follows these values, and the storage is in memory.
 const plain = (value: unknown) => value;
@@ -140,7 +140,10 @@ function foundedBy(founder: Uint8Array, room: string) {
   const answer = new Writer().u8(155).u32(1).u32(0).u32(0).u32(1);
   answer.fixed(bytesOf(person), 32).string(seat.name).u64(1n).u32(0).u32(1).fixed(bytesOf(person), 32).u32(0);
   answer.fixed(bytesOf(person + person + commitment), 96).fixed(ed25519.sign(rotationBytes(id, commitment), founder), 64);
-  return { rotations: answer.u64(0n).u64(0n).u8(0).bytes(), seal: { room, id, number: 1, firstKey: 1, shares: 0 } as EncryptionState };
+  return {
+    rotations: answer.u64(0n).u64(0n).u8(0).bytes(),
+    seal: { room, id, number: 1, firstKey: 1, shares: 0 } as EncryptionState,
+  };
 }
 
 test('K3, K13: after a move to a new cluster a room keeps its founder, and names are free again', async () => {

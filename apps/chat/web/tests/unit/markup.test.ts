@@ -44,7 +44,13 @@ test('a name is meant in lower case, and where a language writes no blanks', () 
     '',
   ]);
   assert.deepEqual(['@Ben', '@ben', '@BEN', '@小明你好', '@राम ', '@रामू'].map(named), ['Ben', 'ben', '', '小明', 'राम', '']);
-  assert.deepEqual(['请@ol', '(@', 'mail@ol', 'x.org/@ol', '@ol '].map(partialMention), ['ol', '', undefined, undefined, undefined]);
+  assert.deepEqual(['请@ol', '(@', 'mail@ol', 'x.org/@ol', '@ol '].map(partialMention), [
+    'ol',
+    '',
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });
 
 test('a text that is taken for plain is one piece', () => {

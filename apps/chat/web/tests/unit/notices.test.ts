@@ -8,7 +8,7 @@ const plain = (value: unknown) => value;
 Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), Notification: { permission: 'default' } });
 await import('../../src/lib/storage.ts');
 const { blocked } = await import('../../src/state/blocked.svelte.ts');
-const { NotificationSettings } = await import('../../src/state/notices.svelte.ts');
+const { NotificationSettings } = await import('../../src/state/notification-settings.svelte.ts');
 
 const room = (members: number, name = 'attic') => ({ name, direct: null, members, role: 'member' }) as const;
 const direct = { ...room(2, 'letters'), direct: { key: 'sam', name: 'Sam' } };

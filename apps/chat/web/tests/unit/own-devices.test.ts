@@ -6,11 +6,11 @@ import test from 'node:test';
 import { Reader } from '../../src/lib/borsh.ts';
 import { toHex } from '../../src/lib/bytes.ts';
 import { encodeOperation, type Operation } from '../../src/lib/chat/operations.ts';
-import { readPersonDevices } from '../../src/lib/devices/answers.ts';
+import { readPersonDevices } from '../../src/lib/devices/responses.ts';
 import { bytesOf } from '../../src/lib/devices/list.ts';
 import { DeviceChain } from '../../src/lib/devices/lists.ts';
 import { linesOf, type Note, notesIn } from '../../src/lib/devices/notes.ts';
-import { DAY_US } from '../../src/lib/devices/votes.ts';
+import { DAY_US } from '../../src/lib/devices/list-rules.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 import { OwnDevices } from '../../src/state/devices/own.svelte.ts';
 
@@ -29,7 +29,8 @@ const { chains, cluster, person } = read('devices') as {
 const told = (name: string) => readPersonDevices(new Reader(bytesOf(chains.find((one) => one.name === name)?.answers[0] ?? '')));
 /** On day 100 the first device lists two more and a code, on day 110 it strikes the code off. */
 const story = told('a lost paper that two older devices ended');
-const upTo = (number: number) => new DeviceChain(person).extend({ ...story, number, lists: story.lists.slice(0, number) }, [cluster]);
+const upTo = (number: number) =>
+  new DeviceChain(person).extend({ ...story, number, lists: story.lists.slice(0, number) }, [cluster]);
 
 test('a device is asked about after 90 days without use, and again 90 days after it was kept', async () => {
   const source = { nowUs: 189 * DAY_US };

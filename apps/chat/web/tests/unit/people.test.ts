@@ -4,21 +4,21 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { fromHex, toHex } from '../../src/lib/bytes.ts';
-import { readTitles } from '../../src/lib/chat/answers.ts';
+import { readTitles } from '../../src/lib/chat/responses.ts';
 import { decodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
 import { ownerCandidates, recipientsOf } from '../../src/lib/chat/moderation.ts';
 import { HOUR_US, NO_END_US } from '../../src/lib/chat/restrictions.ts';
-import { systemMessageOf } from '../../src/lib/chat/notes.ts';
+import { systemMessageOf } from '../../src/lib/chat/system-messages.ts';
 import { encodeOperation, type Role } from '../../src/lib/chat/operations.ts';
-import { encodeQuery } from '../../src/lib/chat/questions.ts';
+import { encodeQuery } from '../../src/lib/chat/queries.ts';
 import type { Appearance } from '../../src/lib/chat/rooms.ts';
 import { iconTextOf } from '../../src/lib/chat/titles.ts';
-import { isLocal } from '../../src/lib/home.ts';
+import { isLocal } from '../../src/lib/base-url.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { namesOf, ownMachine } from '../../src/lib/machine-names.ts';
 import { Swipe } from '../../src/lib/swipe.ts';
-import { Appearances } from '../../src/state/looks.svelte.ts';
+import { Appearances } from '../../src/state/appearances.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;

@@ -5,7 +5,7 @@ import test from 'node:test';
 import { toHex } from '../../src/lib/bytes.ts';
 import { contentOfText, encodeContent } from '../../src/lib/chat/content.ts';
 import type { Entry } from '../../src/lib/chat/entries.ts';
-import type { Range } from '../../src/lib/chat/questions.ts';
+import type { Range } from '../../src/lib/chat/queries.ts';
 import type { RoomServices } from '../../src/state/room-services.ts';
 import { MAX_KEPT, Room } from '../../src/state/room.svelte.ts';
 

@@ -5,17 +5,17 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { Writer } from '../../src/lib/borsh.ts';
 import { bytesOf, concat } from '../../src/lib/bytes.ts';
-import type { Query } from '../../src/lib/chat/questions.ts';
-import { readDevices } from '../../src/lib/devices/answers.ts';
+import type { Query } from '../../src/lib/chat/queries.ts';
+import { readDevices } from '../../src/lib/devices/responses.ts';
 import { DeviceChain } from '../../src/lib/devices/lists.ts';
-import { readRotations, readEncryptionStates } from '../../src/lib/sealed/answers.ts';
-import { safetyNumber } from '../../src/lib/sealed/digests.ts';
-import { VerificationError, listIn, newestId, take, unsealed } from '../../src/lib/sealed/roster.ts';
+import { readRotations, readEncryptionStates } from '../../src/lib/encryption/responses.ts';
+import { safetyNumber } from '../../src/lib/encryption/digests.ts';
+import { VerificationError, listIn, newestId, take, unsealed } from '../../src/lib/encryption/roster.ts';
 import type { Chat } from '../../src/state/chat.svelte.ts';
 import { People } from '../../src/state/people.svelte.ts';
-import { Devices } from '../../src/state/sealed/devices.ts';
-import { StaleDataError, EncryptedRoom } from '../../src/state/sealed/room.svelte.ts';
-import { MessageEncryptor } from '../../src/state/sealed/sealing.ts';
+import { Devices } from '../../src/state/encryption/devices.ts';
+import { StaleDataError, EncryptedRoom } from '../../src/state/encryption/room.svelte.ts';
+import { MessageEncryptor } from '../../src/state/encryption/message-encryptor.ts';
 import type { Loose } from '../support/cluster.ts';
 
 // Outside of a page nothing follows these values.
@@ -77,7 +77,11 @@ async function outcomeOf(one: Loose): Promise<string> {
     return 'fine';
   } catch (error) {
     const { message } = error as Error;
-    return error instanceof VerificationError ? room.lie || message : error instanceof StaleDataError ? 'behind' : (message.split('\n')[0] ?? '');
+    return error instanceof VerificationError
+      ? room.lie || message
+      : error instanceof StaleDataError
+        ? 'behind'
+        : (message.split('\n')[0] ?? '');
   }
 }
 

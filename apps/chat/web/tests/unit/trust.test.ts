@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../../src/lib/behaviours.ts';
 import { describeFaultTolerance, describeSignatures } from '../../src/lib/guarantees.ts';
-import { statusChanges } from '../../src/lib/happenings.ts';
+import { statusChanges } from '../../src/lib/status-changes.ts';
 import type { ReplicaStatus, Status } from '../../src/lib/status.ts';
 import { isChipShown, markOf, replicaStateOf, trust } from '../../src/lib/trust.ts';
 

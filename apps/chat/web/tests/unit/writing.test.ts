@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { storageEvictingBrowser } from '../../src/lib/home-screen.ts';
 import type { Upload } from '../../src/state/upload.svelte.ts';
-import { ComposerState } from '../../src/state/writing.svelte.ts';
+import { ComposerState } from '../../src/state/composer.svelte.ts';
 
 // Outside of a page nothing follows these values.
 const plain = (value: unknown) => value;
@@ -63,7 +63,11 @@ test('a reload brings back what was sent and is in no outbox yet, with the messa
 
 test('Safari forgets, and so does each browser on an iPhone, but not on the home screen', () => {
   const of = (system: string, rest: string, maxTouchPoints = 5, standalone = false) =>
-    storageEvictingBrowser({ userAgent: `Mozilla/5.0 (${system}) AppleWebKit/605.1.15 ${rest} Safari/604.1`, maxTouchPoints, standalone });
+    storageEvictingBrowser({
+      userAgent: `Mozilla/5.0 (${system}) AppleWebKit/605.1.15 ${rest} Safari/604.1`,
+      maxTouchPoints,
+      standalone,
+    });
   assert.deepEqual(of('iPhone', 'Version/18.1'), { who: 'Safari', isDock: false });
   assert.deepEqual(of('iPhone', 'CriOS/131'), { who: 'This browser', isDock: false });
   assert.deepEqual([of('Macintosh', 'Version/18.1')?.isDock, of('Macintosh', 'Version/18.1', 0)?.isDock], [false, true]);

@@ -2,14 +2,14 @@
   import { onMount } from 'svelte';
   import { deviceName, deviceTypeOf } from '../../lib/devices/labels.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { isLocal } from '../../lib/home.ts';
+  import { isLocal } from '../../lib/base-url.ts';
   import { linkAddress } from '../../lib/link-address.ts';
   import { getChat } from '../../state/context.ts';
-  import { LinkOffer } from '../../state/devices/offering.svelte.ts';
+  import { LinkOffer } from '../../state/devices/link-offer.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
   import Qr from '../Qr.svelte';
-  import CodeDisplay from './Signs.svelte';
+  import CodeDisplay from './CodeDisplay.svelte';
 
   const chat = getChat();
   const offering = new LinkOffer(chat);
@@ -31,10 +31,14 @@
   }
 </script>
 
-<Dialog title={asking === null ? 'Link a new device' : `Is this your new ${deviceTypeOf(asking.label)}?`} step={asking?.device ?? ''}>
+<Dialog
+  title={asking === null ? 'Link a new device' : `Is this your new ${deviceTypeOf(asking.label)}?`}
+  step={asking?.device ?? ''}
+>
   {#if asking !== null}
     <p>
-      <bdi>{deviceName(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this number:
+      <bdi>{deviceName(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this
+      number:
     </p>
     <CodeDisplay signs={asking.digits} kind="digits" />
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}

@@ -1,10 +1,10 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { deviceName } from '../../lib/devices/labels.ts';
-  import { OVERRIDE_KEPT_US } from '../../lib/devices/votes.ts';
+  import { OVERRIDE_KEPT_US } from '../../lib/devices/list-rules.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { fullDate, fullTime } from '../../lib/times.ts';
-  import { list } from '../../lib/words.ts';
+  import { list } from '../../lib/english.ts';
   import { getChat } from '../../state/context.ts';
   import { endCode, secondAgainst, stopCode } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';
@@ -80,8 +80,8 @@
       </p>
     {:else}
       <p>
-        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and whoever has it could take over your
-        account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
+        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and whoever has it could take over
+        your account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
       </p>
     {/if}
     <form onsubmit={end}>

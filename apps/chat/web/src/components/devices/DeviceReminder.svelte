@@ -11,7 +11,9 @@
 
 {#if inactiveDevice !== undefined}
   {@const { key } = inactiveDevice}
-  <span class="cut"><bdi>{deviceName(inactiveDevice)}</bdi> has not been used since {dayName(devices.usedUs(inactiveDevice))}.</span>
+  <span class="cut">
+    <bdi>{deviceName(inactiveDevice)}</bdi> has not been used since {dayName(devices.usedUs(inactiveDevice))}.
+  </span>
   <button class="link" onclick={() => (view.dialog = { kind: 'remove-device', key })}>Remove it</button>
   <button class="link wide" onclick={() => devices.keepInactiveDevice(key)}>Keep</button>
 {:else if devices.wantsCode}

@@ -1,12 +1,12 @@
 <script lang="ts">
   import { newRecoveryCode } from '../../lib/devices/codes.ts';
   import { escapeName } from '../../lib/escape.ts';
-  import { baseUrl } from '../../lib/home.ts';
+  import { baseUrl } from '../../lib/base-url.ts';
   import { getChat } from '../../state/context.ts';
   import { listCode } from '../../state/devices/changes.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
-  import CodeDisplay from './Signs.svelte';
+  import CodeDisplay from './CodeDisplay.svelte';
 
   const chat = getChat();
   const { devices } = chat;

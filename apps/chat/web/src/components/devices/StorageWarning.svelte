@@ -1,7 +1,7 @@
 <script lang="ts">
   import { escapeName } from '../../lib/escape.ts';
   import { storageEvictingBrowser } from '../../lib/home-screen.ts';
-  import { list } from '../../lib/words.ts';
+  import { list } from '../../lib/english.ts';
   import { getChat } from '../../state/context.ts';
   import SafariHint from './SafariHint.svelte';
 

@@ -1,19 +1,19 @@
 <script lang="ts">
-  import { codeOf, readPublicIdentity, type MembershipChangeRequest } from '../../lib/changes.ts';
+  import { codeOf, readPublicIdentity, type MembershipChangeRequest } from '../../lib/membership-request.ts';
   import { committeeFile } from '../../lib/committee-file.ts';
   import { copy } from '../../lib/copy.ts';
   import { escapeName } from '../../lib/escape.ts';
   import { midSentence } from '../../lib/machine-names.ts';
   import { plainName } from '../../lib/profiles.ts';
   import { saveBytes } from '../../lib/save.ts';
-  import { ordinal } from '../../lib/words.ts';
+  import { ordinal } from '../../lib/english.ts';
   import { changesOf, whyNotSigned } from '../../state/changes.svelte.ts';
   import { getChat } from '../../state/context.ts';
   import { titleOfChange } from '../../state/machines.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
   import Icon from '../Icon.svelte';
-  import ChangeSummary from './Picture.svelte';
+  import ChangeSummary from './ChangeSummary.svelte';
 
   const chat = getChat();
 
@@ -109,8 +109,8 @@ cp committee.toml chat/config/ && outvote start --home chat`;
     {/if}
   {:else if id === ''}
     <p>
-      Ask a friend whose computer is always on to take over from {midSentence(cluster.nameOf(leave))}. Send them these steps and the
-      file.
+      Ask a friend whose computer is always on to take over from {midSentence(cluster.nameOf(leave))}. Send them these steps and
+      the file.
     </p>
     <pre class="t12 steps">{STEPS}</pre>
     <div class="ends">

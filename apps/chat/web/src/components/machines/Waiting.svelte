@@ -1,16 +1,16 @@
 <script lang="ts">
-  import { baseUrl } from '../../lib/home.ts';
+  import { baseUrl } from '../../lib/base-url.ts';
   import { count, field, type Json } from '../../lib/json.ts';
   import { namesOf } from '../../lib/machine-names.ts';
-  import { changesIn, delayOf, type PendingChange, reportOf } from '../../lib/open-changes.ts';
+  import { changesIn, delayOf, type PendingChange, reportOf } from '../../lib/pending-changes.ts';
   import { confirmed, type Profiles, withProfiles } from '../../lib/profiles.ts';
   import { Replicas } from '../../lib/replicas.ts';
   import { keysOf, textIn } from '../../lib/verify/attestation.ts';
   import type { Committee } from '../../lib/verify/committee.ts';
-  import { plural } from '../../lib/words.ts';
-  import CodeDisplay from '../devices/Signs.svelte';
-  import WelcomeLayout from '../Hello.svelte';
-  import Approvals from './Yeses.svelte';
+  import { plural } from '../../lib/english.ts';
+  import CodeDisplay from '../devices/CodeDisplay.svelte';
+  import WelcomeLayout from '../WelcomeLayout.svelte';
+  import Approvals from './Approvals.svelte';
 
   /**
    * The screen served by a replica that is not a member yet. Its code and progress come from that

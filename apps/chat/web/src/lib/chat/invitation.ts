@@ -40,7 +40,9 @@ function number(bit: (at: number) => number, from: number, count: number): numbe
 
 function letters(bytes: Uint8Array): string {
   const bit = (at: number) => ((bytes[at >> 3] ?? 0) >> (7 - (at & 7))) & 1;
-  return Array.from({ length: Math.ceil((8 * bytes.length) / 5) }, (_, at) => BASE32_ALPHABET.charAt(number(bit, 5 * at, 5))).join('');
+  return Array.from({ length: Math.ceil((8 * bytes.length) / 5) }, (_, at) =>
+    BASE32_ALPHABET.charAt(number(bit, 5 * at, 5)),
+  ).join('');
 }
 
 /** Decodes base32. Returns `null` unless the text is exactly what `letters` would produce. */

@@ -1,6 +1,6 @@
 /** Finds `@name` mentions in a text. */
 
-import { looksTagged } from '../alike.ts';
+import { looksTagged } from '../lookalike-names.ts';
 import { UNSPACED } from './links.ts';
 
 /**

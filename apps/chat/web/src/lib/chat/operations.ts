@@ -3,7 +3,7 @@
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { bytesOf, fromHex, toHex } from '../bytes.ts';
 import { type DeviceList, writeList } from '../devices/list.ts';
-import { type EncryptionOperation, writeEncryptionOperation } from '../sealed/operations.ts';
+import { type EncryptionOperation, writeEncryptionOperation } from '../encryption/operations.ts';
 import { contentOfText } from './content.ts';
 
 export type Access = 'public' | 'invite-only';

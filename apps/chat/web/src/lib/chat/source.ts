@@ -5,17 +5,17 @@
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { type QueryClient, RejectedError } from '../asker.ts';
+import { type QueryClient, RejectedError } from '../query-client.ts';
 import { concat, fromHex, toHex } from '../bytes.ts';
 import { count, field, type Json } from '../json.ts';
-import { saveSetting, readSetting } from '../kept.ts';
+import { saveSetting, readSetting } from '../settings.ts';
 import type { Origin } from '../replicas.ts';
 import type { Signer } from '../request.ts';
 import { digest } from '../verify/digest.ts';
 import { Kind, signingBytes } from '../verify/signing.ts';
-import * as answers from './answers.ts';
+import * as answers from './responses.ts';
 import { isPart } from './invitation.ts';
-import { encodeQuery, isVouched, type Query, type Range, signedBody, signedQuery } from './questions.ts';
+import { encodeQuery, isVouched, type Query, type Range, signedBody, signedQuery } from './queries.ts';
 import { LOBBY, type Appearance, type Named, type Person, type RoomInfo } from './rooms.ts';
 import type { IssuedInvitation } from './issued-invitations.ts';
 
@@ -160,7 +160,9 @@ export class ChatSource {
    * response can serve all clients.
    */
   async #askOpenly(question: Query, signer?: Signer): Promise<Uint8Array> {
-    return this.#isDemo || (await this.#hasFirstRules()) || !this.isInviteOnly ? this.#askBare(question) : this.ask(question, signer);
+    return this.#isDemo || (await this.#hasFirstRules()) || !this.isInviteOnly
+      ? this.#askBare(question)
+      : this.ask(question, signer);
   }
 
   /** Sends a query on behalf of the user, and returns the verified response. */

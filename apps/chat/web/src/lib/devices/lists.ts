@@ -2,10 +2,19 @@
 
 import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { digest } from '../verify/digest.ts';
-import type { PersonDevices, SignedList } from './answers.ts';
+import type { PersonDevices, SignedList } from './responses.ts';
 import { bytesOf, NO_KEY, readEncryptionKey, readList } from './list.ts';
 import { hasValidSignature, type SignedOperation } from './signed.ts';
-import { after, awake, initialState, canOverride, keysOf, type DeviceRecord, listedIn, type DeviceListState } from './votes.ts';
+import {
+  after,
+  awake,
+  initialState,
+  canOverride,
+  keysOf,
+  type DeviceRecord,
+  listedIn,
+  type DeviceListState,
+} from './list-rules.ts';
 
 export type { DeviceRecord };
 

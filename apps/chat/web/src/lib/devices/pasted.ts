@@ -31,7 +31,9 @@ export function after(prefix: string, words: readonly string[], count: number): 
   const joined = words.slice(0, length).reduce((text, word) => (text.length < length ? text + word : text), '');
   // Codes contain no `o`, `i` or `l`, so those are read as the digits that they resemble.
   const code = joined.slice(prefix.length).replaceAll('o', '0').replace(/[il]/g, '1');
-  return joined.startsWith(prefix) && code.length === count && [...code].every((one) => BASE32_ALPHABET.includes(one)) ? code : null;
+  return joined.startsWith(prefix) && code.length === count && [...code].every((one) => BASE32_ALPHABET.includes(one))
+    ? code
+    : null;
 }
 
 /** Returns the code if the words consist of exactly `count` of its letters. */

@@ -3,7 +3,7 @@
 import { type DeviceList, type Listed, NO_KEY, readList } from './list.ts';
 import type { CodeUse, DeviceRecord, DeviceChain } from './lists.ts';
 import type { SignedOperation } from './signed.ts';
-import { keysOf, OVERRIDE_AFTER_US, wasListedLongEnough } from './votes.ts';
+import { keysOf, OVERRIDE_AFTER_US, wasListedLongEnough } from './list-rules.ts';
 
 /** The keys to add to a list. `name` gives a label to an existing key that has none. */
 export type Additions = { devices?: Listed[]; codes?: Listed[]; name?: { key: string; label: string } };

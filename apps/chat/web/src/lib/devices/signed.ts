@@ -32,7 +32,15 @@ export function readSignedOperation(reader: Reader): SignedOperation {
  * Verifies the author's signature. Small-order keys are rejected, because anybody can sign for
  * them.
  */
-export async function hasValidSignature({ cluster, session, nonce, index, author, payload, signature }: SignedOperation): Promise<boolean> {
+export async function hasValidSignature({
+  cluster,
+  session,
+  nonce,
+  index,
+  author,
+  payload,
+  signature,
+}: SignedOperation): Promise<boolean> {
   const key = fromHex(author) ?? new Uint8Array();
   return isUsableKey(key) && isValid(key, authorBytes(clientDomain(cluster), session, nonce, index, payload), signature);
 }

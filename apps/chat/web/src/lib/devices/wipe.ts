@@ -5,7 +5,7 @@
 
 import { toHex } from '../bytes.ts';
 import { STORES, transact } from '../database.ts';
-import { readSetting } from '../kept.ts';
+import { readSetting } from '../settings.ts';
 import { scoped } from '../scope.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** Generates the captions of a replay from the recorded messages. */
 
-import { capital, list, number } from '../words.ts';
+import { capital, list, number } from '../english.ts';
 import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, twoStories, whoWasTold } from './film.ts';
 import type { Moment } from './seats.ts';
 import { type Story, summary } from './story.ts';

@@ -4,7 +4,7 @@
  */
 
 import { BEHAVIOURS, MORE_BEHAVIOURS } from '../behaviours.ts';
-import { capital, list, number, ordinal, plural } from '../words.ts';
+import { capital, list, number, ordinal, plural } from '../english.ts';
 import { type Film, quorumOf } from './film.ts';
 import type { Story } from './story.ts';
 

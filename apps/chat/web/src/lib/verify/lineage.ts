@@ -1,4 +1,4 @@
-/** Compares the histories of verified committees. `border.ts` verifies them. */
+/** Compares the histories of verified committees. `epoch-change.ts` verifies them. */
 
 import { areEqual } from '../bytes.ts';
 import type { Committee } from './committee.ts';

@@ -121,7 +121,9 @@ async function answering({ lineage }: Receipt, known: Committee): Promise<Commit
     throw new ReceiptError('its committees do not begin with the cluster’s first one');
   }
   const own =
-    lineage === null ? first : await (await import('./border.ts')).followEpochChanges(lineage.first, lineage.borders).catch(unproven);
+    lineage === null
+      ? first
+      : await (await import('./epoch-change.ts')).followEpochChanges(lineage.first, lineage.borders).catch(unproven);
   if (forkOf(own, known) !== null) {
     throw new ReceiptError('its membership change conflicts with the known one');
   }

@@ -9,11 +9,11 @@ import { labelOf } from '../../lib/devices/labels.ts';
 import { type DeviceList, type Listed, MAX_DEVICES } from '../../lib/devices/list.ts';
 import type { CodeUse, DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
 import { addedBy, nextList, withoutUse } from '../../lib/devices/plans.ts';
-import { saveSetting } from '../../lib/kept.ts';
-import { sentence } from '../../lib/words.ts';
+import { saveSetting } from '../../lib/settings.ts';
+import { sentence } from '../../lib/english.ts';
 import { failureMessage } from '../actions.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { OutgoingState } from '../sending.svelte.ts';
+import type { OutgoingState } from '../outgoing-request.svelte.ts';
 
 /** The maximum number of attempts when a concurrent change to the list gets in first. */
 const MAX_TRIES = 4;

@@ -4,7 +4,7 @@
  */
 
 import type { ChatSource } from '../../lib/chat/source.ts';
-import { readDevices } from '../../lib/devices/answers.ts';
+import { readDevices } from '../../lib/devices/responses.ts';
 import { DeviceChain, DeviceChainError } from '../../lib/devices/lists.ts';
 import { Pins } from '../../lib/devices/pins.ts';
 import type { Signer } from '../../lib/request.ts';

@@ -2,16 +2,16 @@
 
 import { toHex } from '../../lib/bytes.ts';
 import { LOBBY } from '../../lib/chat/rooms.ts';
-import { type MyDevices, readMyDevices } from '../../lib/devices/answers.ts';
-import { type SignInRecord, dropOldSecrets } from '../../lib/devices/came.ts';
+import { type MyDevices, readMyDevices } from '../../lib/devices/responses.ts';
+import { type SignInRecord, dropOldSecrets } from '../../lib/devices/sign-in-record.ts';
 import { type CodeUse, type DeviceRecord, DeviceChain } from '../../lib/devices/lists.ts';
-import { DAY_US } from '../../lib/devices/votes.ts';
+import { DAY_US } from '../../lib/devices/list-rules.ts';
 import { storageEvictingBrowser } from '../../lib/home-screen.ts';
-import { saveSetting, readSetting } from '../../lib/kept.ts';
+import { saveSetting, readSetting } from '../../lib/settings.ts';
 import { nextKey } from '../../lib/keys.ts';
 import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
-import type { DeviceSync } from './notebook.ts';
+import type { DeviceSync } from './sync.ts';
 
 /**
  * After a device has been inactive this long, the user is asked about it. The question repeats at
@@ -84,16 +84,16 @@ export class OwnDevices {
     const chat = this.#chat;
     const [next, code] = [await nextKey(toHex(chat.committee.cluster)), readSetting(this.place('code-to-supply'))];
     if (next !== null || this.came !== null) {
-      await (await import('../../components/later.ts')).finishSignIn(chat, next);
+      await (await import('../../components/lazy.ts')).finishSignIn(chat, next);
     }
     if (typeof code === 'string') {
-      await (await import('../../components/later.ts')).supplyCode(chat, code);
+      await (await import('../../components/lazy.ts')).supplyCode(chat, code);
     }
   }
 
   /** Returns the synchronisation between devices, and starts it on the first call. */
   notebook(): Promise<DeviceSync> {
-    return (this.#notebook ??= import('../../components/later.ts').then(({ DeviceSync }) => new DeviceSync(this.#chat)));
+    return (this.#notebook ??= import('../../components/lazy.ts').then(({ DeviceSync }) => new DeviceSync(this.#chat)));
   }
 
   /** Reloads the stored state, because another tab may have changed it. */

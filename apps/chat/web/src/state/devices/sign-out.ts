@@ -4,7 +4,7 @@ import { toHex } from '../../lib/bytes.ts';
 import { nextList } from '../../lib/devices/plans.ts';
 import { wipe } from '../../lib/devices/wipe.ts';
 import { clustersOf } from '../../lib/handover.ts';
-import { saveSetting } from '../../lib/kept.ts';
+import { saveSetting } from '../../lib/settings.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { setDevices, errorMessageOf } from './changes.ts';
 

@@ -1,0 +1,66 @@
+<script lang="ts">
+  import { deviceName } from '../../lib/devices/labels.ts';
+  import { overrideList } from '../../lib/devices/plans.ts';
+  import { hasValidSignature, type SignedOperation } from '../../lib/devices/signed.ts';
+  import { keysOf } from '../../lib/devices/list-rules.ts';
+  import { escapeName } from '../../lib/escape.ts';
+  import { fullTime } from '../../lib/times.ts';
+  import { list } from '../../lib/english.ts';
+  import { getChat } from '../../state/context.ts';
+  import { changeList } from '../../state/devices/changes.ts';
+
+  /**
+   * The screen of a revoked device. It deletes no data, because a thief with one phone could
+   * otherwise wipe all the other devices.
+   */
+  const chat = getChat();
+  const { devices } = chat;
+  let { own, lists, mine } = $derived(devices);
+  let by = $derived(lists?.ever.get(own?.struck?.by ?? ''));
+  let use = $derived(devices.codeUses.at(-1));
+  let user = $derived(list((use?.brought ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(deviceName)) || 'somebody');
+  let name = $derived(escapeName(mine?.name ?? ''));
+
+  /** The ballots of other devices whose signatures are valid. */
+  let ballots = $state.raw<SignedOperation[]>([]);
+  $effect(() => {
+    const told = mine;
+    void Promise.all((told?.ballots ?? []).map(async (one) => ((await hasValidSignature(one)) ? [one] : []))).then((valid) => {
+      ballots = told === mine ? valid.flat() : ballots;
+    });
+  });
+
+  /** The device list that undoes the revocation. It is built locally, from verified keys. */
+  let wish = $derived(lists === null || own === undefined ? null : overrideList(lists, own, ballots));
+  let staying = $derived(wish === null ? [] : keysOf(wish).flatMap((key) => lists?.ever.get(key) ?? []));
+  /**
+   * The devices that can take part in a recovery override. To override a recovery code, both voting
+   * devices must be older than the code.
+   */
+  let voters = $derived(staying.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));
+  let canUndo = $derived(voters.length > 1 && voters.some(({ key }) => key === chat.device));
+  let said = $state('');
+
+  async function undo() {
+    const wanted = wish;
+    said = (await changeList(chat, () => wanted)) || 'Now press “That was not me” on one of your other devices, too.';
+  }
+</script>
+
+<h1>This device was removed</h1>
+<p class="lead">
+  {#if by?.isCode === true}Your recovery code{:else}<bdi>{deviceName(by ?? { label: '' })}</bdi>{/if} removed it
+  {fullTime(own?.struck?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Nothing was deleted here.
+  {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
+</p>
+<div class="ways">
+  <button class="btn" onclick={() => devices.turn('device')}>Link this device</button>
+  <button class="btn" onclick={() => devices.turn('code')}>Use a recovery code</button>
+  {#if canUndo}<button class="btn" aria-describedby="about-undo" onclick={undo}>That was not me</button>{/if}
+</div>
+<p class="answer" role="status">{escapeName(said)}</p>
+{#if canUndo}
+  <small id="about-undo">
+    If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(staying.map(deviceName))}</bdi>.
+  </small>
+{/if}

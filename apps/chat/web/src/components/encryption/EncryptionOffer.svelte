@@ -1,0 +1,37 @@
+<script lang="ts">
+  import { untrack, type Snippet } from 'svelte';
+  import { escapeName } from '../../lib/escape.ts';
+  import { list } from '../../lib/english.ts';
+  import { getChat } from '../../state/context.ts';
+  import { Members } from '../../state/members.svelte.ts';
+  import { nameEncryptedRoom } from '../../state/encryption/inviting.ts';
+
+  const chat = getChat();
+
+  /** Tells the owner of an unencrypted private room which non-members could read it, if any. */
+  let { room, children }: { room: string; children: Snippet } = $props();
+  const members = untrack(() => new Members(chat, room));
+  let names = $derived(members.isKnown ? chat.sealed.hosts.outsiders(members.all) : []);
+  let isBusy = $state(false);
+  let errorText = $state('');
+
+  async function seal() {
+    isBusy = true;
+    errorText = await nameEncryptedRoom(chat, room);
+    isBusy = false;
+  }
+</script>
+
+{#if names.length === 0}
+  {@render children()}
+{:else}
+  {#if errorText === ''}
+    <span class="desk">
+      {list(names)} could read this room, too: it is stored unencrypted on their {names.length === 1 ? 'machine' : 'machines'}.
+    </span>
+    <span class="phone">{list(names)} could read this.</span>
+  {:else}
+    <span>{escapeName(errorText)}</span>
+  {/if}
+  <button class="link" disabled={isBusy} onclick={seal}>Encrypt it</button>
+{/if}

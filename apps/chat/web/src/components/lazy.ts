@@ -1,0 +1,33 @@
+/**
+ * Components that the first screen does not need. They form one bundle, which is fetched when the
+ * web app is idle.
+ */
+
+export { default as IdentityWarning } from './IdentityWarning.svelte';
+export { default as AttachedFile } from './AttachedFile.svelte';
+export { default as Details } from './Details.svelte';
+export { default as Dialogs } from './Dialogs.svelte';
+export { default as EmojiPicker } from './EmojiPicker.svelte';
+export { default as SignedInNotice } from './devices/SignedInNotice.svelte';
+export { default as DeviceReminder } from './devices/DeviceReminder.svelte';
+export { default as StorageWarning } from './devices/StorageWarning.svelte';
+export { default as SignInScreen } from './devices/SignInScreen.svelte';
+export { default as CopiedKeyWarning } from './encryption/CopiedKeyWarning.svelte';
+export { default as SendingBlocked } from './encryption/SendingBlocked.svelte';
+export { default as EncryptionOffer } from './encryption/EncryptionOffer.svelte';
+export { Links } from '../state/links.svelte.ts';
+export { default as Machines } from './Machines.svelte';
+export { default as MessageActions } from './MessageActions.svelte';
+export { default as Restart } from './Restart.svelte';
+export { default as UploadRow } from './UploadRow.svelte';
+export { emojiName } from '../lib/emoji.ts';
+export { supplyCode } from '../state/devices/changes.ts';
+export { finishSignIn } from '../state/devices/sign-in.svelte.ts';
+export { RoomHistory } from '../state/room-history.svelte.ts';
+export { DeviceSync } from '../state/devices/sync.ts';
+export { default as ApprovalPrompt } from './machines/ApprovalPrompt.svelte';
+// These are imported on demand. Fetching them now keeps them available if the server fails.
+export { statusChanges } from '../lib/status-changes.ts';
+export { followEpochChanges } from '../lib/verify/epoch-change.ts';
+export { checkEvidence } from '../lib/verify/evidence.ts';
+export { default as Waiting } from './machines/Waiting.svelte';

@@ -1,0 +1,105 @@
+/**
+ * Exports a room's messages in the format of `outvote chat export`, which `outvote chat import`
+ * reads.
+ */
+
+import { escapeName } from '../escape.ts';
+import { machineTime } from '../times.ts';
+import type { Entry } from './entries.ts';
+import { senderNameOf } from './titles.ts';
+import { systemMessageOf } from './system-messages.ts';
+import type { Item, MessageItem } from './timeline.ts';
+
+/** Returns the object that represents one message in `messages.json`. */
+export function messageJson(
+  room: string,
+  item: MessageItem,
+  place: Pick<Entry, 'sequence' | 'position' | 'secret'> | undefined,
+): object {
+  const { index, author, key, text, reply, reported, file, reactions, notify } = item;
+  return {
+    room,
+    edited: item.isEdited,
+    deleted: item.isDeleted,
+    index,
+    sequence: place?.sequence,
+    position: place?.position,
+    author,
+    key,
+    time_us: item.timeUs,
+    said_us: item.saidUs,
+    ...(item.nick !== undefined && { nick: item.nick }),
+    text,
+    first_text: item.isEdited ? item.firstText : null,
+    is_edited: item.isEdited,
+    is_deleted: item.isDeleted,
+    deleted_by: item.deletedBy,
+    reply,
+    ...(reported !== null && { reported }),
+    file: file && {
+      file: file.file,
+      size: file.size,
+      name: file.name,
+      media: file.media,
+      width: file.width,
+      height: file.height,
+    },
+    reactions,
+    notify,
+    is_unknown: item.isUnknown,
+    ...(place?.secret !== undefined && !item.isDeleted && { secret: place.secret }),
+  };
+}
+
+/**
+ * Characters that would move a terminal's cursor or reorder its text. The direction marks of Hebrew
+ * and Arabic do neither, so they are kept.
+ */
+const CONTROL = /(?![\t\n\u061c\u200e\u200f])[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
+const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.charCodeAt(0).toString(16)}}`);
+
+/**
+ * Returns the text of `messages.txt`. Times are in UTC, except that imported messages keep their
+ * original times.
+ */
+export function transcript(items: readonly Item[]): string {
+  let heading = '';
+  const lines = items.flatMap((item) => {
+    const saidUs = item.kind === 'message' ? item.saidUs : null;
+    const [, day, clock] = /^(.*)T(..:..)/.exec(machineTime(saidUs ?? item.timeUs)) ?? [];
+    if (item.kind !== 'message') {
+      return [`${clock} (${systemMessageOf(item)})`];
+    }
+    // Escape ": " in a name, because it would be mistaken for the end of the name.
+    const head = `${clock} ${escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
+    const words = escaped(wordsOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
+    const before = heading;
+    heading = `--- ${day}${saidUs === null ? ' (UTC)' : ', from a log'} ---`;
+    return [...(heading === before ? [] : [heading]), head + words, ...remarksOn(item)];
+  });
+  return `${lines.join('\n')}\n`;
+}
+
+/**
+ * Formats the reply, edit and reaction annotations on a separate line, so that an import does not
+ * mistake them for message text.
+ */
+function remarksOn({ reply, isEdited, reactions }: MessageItem): string[] {
+  const remarks = [
+    ...(reply === null ? [] : [`(to message ${reply})`]),
+    ...(isEdited ? ['(edited)'] : []),
+    ...reactions.map(({ symbol, keys }) => `[${escaped(symbol).replaceAll('\n', '\\n')} ${keys.length}]`),
+  ];
+  return remarks.length === 0 ? [] : [`  ~ ${remarks.join(' ')}`];
+}
+
+function wordsOf({ isDeleted, deletedBy, isUnknown, file, text }: MessageItem): string {
+  if (isDeleted) {
+    return deletedBy === null ? '(deleted)' : `(deleted by ${escapeName(deletedBy)})`;
+  }
+  return isUnknown
+    ? '(this takes a newer version of this program)'
+    : file === null
+      ? text
+      : `[file ${file.name}] ${text}`.trimEnd();
+}

@@ -1,0 +1,84 @@
+/** Encrypts and decrypts messages. This mirrors `apps/chat/src/sealed/message.rs`. */
+
+import { expand, extract } from '@noble/hashes/hkdf.js';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { Writer } from '../borsh.ts';
+import { areEqual, concat, utf8 } from '../bytes.ts';
+import { FIRST_NOTE, NOTEBOOK, SEALED, SEALED_ASIDE, TITLE } from '../chat/content.ts';
+import type { Signer } from '../request.ts';
+import { digest } from '../verify/digest.ts';
+import { isValid } from '../verify/ed25519.ts';
+import { decrypt, encrypt } from './cipher.ts';
+
+export const MAX_CONTENT_BYTES = 17 * 1024;
+/** The domain separation tag for the signature inside an encrypted message. */
+const SIGNED_LINE = 22;
+const [HEAD_BYTES, INNER_HEAD_BYTES, LEAST_BYTES] = [97, 100, 277];
+const LABEL = utf8('outvote message');
+
+export type EncryptedMessage = { kind: number; id: Uint8Array; salt: Uint8Array; tag: Uint8Array; ciphertext: Uint8Array };
+export type DecryptedMessage = { device: Uint8Array; content: Uint8Array };
+
+/**
+ * Returns the unencrypted kind byte for this content. Replicas use that byte to count unread
+ * messages.
+ */
+const outerKind = ([kind]: Uint8Array) => ([1, 2, TITLE, NOTEBOOK].includes(kind ?? 0) ? SEALED_ASIDE : SEALED);
+const padded = (bytes: number) => [64, 128, 256, 512].find((step) => bytes <= step) ?? Math.ceil(bytes / 1024) * 1024;
+
+const signed = (id: Uint8Array, kind: number, salt: Uint8Array, content: Uint8Array) =>
+  concat(id, Uint8Array.of(SIGNED_LINE), digest(Uint8Array.of(kind), salt, content));
+
+function keyAndTag(secret: Uint8Array, id: Uint8Array): [Uint8Array, Uint8Array] {
+  const both = expand(sha256, secret, concat(LABEL, id), 64);
+  return [both.subarray(0, 32), both.subarray(32)];
+}
+
+/** Derives the per-message secret, which decrypts one message and no other. */
+export function secretOf(roomKey: Uint8Array, salt: Uint8Array): Uint8Array {
+  return extract(sha256, roomKey, salt);
+}
+
+/** Splits an encrypted message into its fields. Returns `null` if the bytes are not one. */
+export function readEncrypted(bytes: Uint8Array): EncryptedMessage | null {
+  const [kind] = bytes;
+  if ((kind !== SEALED && kind !== SEALED_ASIDE) || bytes.length < LEAST_BYTES) {
+    return null;
+  }
+  const part = (at: number) => bytes.subarray(at, at + 32);
+  return { kind, id: part(1), salt: part(33), tag: part(65), ciphertext: bytes.subarray(HEAD_BYTES) };
+}
+
+/** Signs, pads and encrypts a message. `salt` must be random and never reused. */
+export async function seal(roomKey: Uint8Array, id: Uint8Array, device: Signer, content: Uint8Array, salt: Uint8Array) {
+  const kind = outerKind(content);
+  const signature = await device.sign(signed(id, kind, salt, content));
+  const plain = new Writer().fixed(device.publicKey, 32).fixed(signature, 64).blob(content).bytes();
+  const [key, tag] = keyAndTag(secretOf(roomKey, salt), id);
+  const padding = new Uint8Array(padded(content.length) - content.length);
+  return concat(Uint8Array.of(kind), id, salt, tag, await encrypt(key, concat(plain, padding), Uint8Array.of(kind)));
+}
+
+/**
+ * Decrypts a message. Returns `null` unless it has exactly the format that `seal` produces and a
+ * valid device signature.
+ */
+export async function open(
+  { kind, id, salt, tag, ciphertext }: EncryptedMessage,
+  secret: Uint8Array,
+): Promise<DecryptedMessage | null> {
+  const [key, ownTag] = keyAndTag(secret, id);
+  const plain = areEqual(tag, ownTag) ? await decrypt(key, ciphertext, Uint8Array.of(kind)) : null;
+  if (plain === null) {
+    return null;
+  }
+  const length = new DataView(plain.buffer, plain.byteOffset).getUint32(INNER_HEAD_BYTES - 4, true);
+  const [device, signature, rest] = [plain.subarray(0, 32), plain.subarray(32, 96), plain.subarray(INNER_HEAD_BYTES)];
+  const content = rest.subarray(0, length);
+  const inner = content[0] ?? FIRST_NOTE;
+  const isPadded = length <= MAX_CONTENT_BYTES && rest.length === padded(length) && rest.subarray(length).every((byte) => !byte);
+  const isOfPeople = inner < FIRST_NOTE && inner !== SEALED && inner !== SEALED_ASIDE && kind === outerKind(content);
+  return isPadded && isOfPeople && (await isValid(device, signed(id, kind, salt, content), signature))
+    ? { device, content }
+    : null;
+}

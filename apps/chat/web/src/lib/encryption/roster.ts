@@ -1,0 +1,206 @@
+/**
+ * K1: verifies an encrypted room's roster, to which only existing members' signatures can add
+ * people. This mirrors `sealed::Checked` and uses the same test vectors. A `VerifiedRoster` is plain data,
+ * and no function here mutates it.
+ */
+
+import { Reader } from '../borsh.ts';
+import { bytesOf, toHex } from '../bytes.ts';
+import { isDirect, hasRandomName } from '../chat/rooms.ts';
+import type { DeviceChain } from '../devices/lists.ts';
+import { hasValidSignature } from '../devices/signed.ts';
+import { yieldIfBusy } from '../tasks.ts';
+import { isUsableKey, isValid } from '../verify/ed25519.ts';
+import type { Admission, Rotation, RosterEntry, Step } from './responses.ts';
+import { directRoom, guestMark, NO_ID, rosterDigest, rotationBytes, rotationId } from './digests.ts';
+
+/**
+ * A response that no honest replica would give. The message is a machine-readable code, as in
+ * `sealed::Lie`.
+ */
+export class VerificationError extends Error {}
+
+/** A verified device list (K2): all of its keys, and the subset that are devices. */
+export type List = { keys: readonly string[]; devices: readonly string[] };
+/** Returns a user's device list by its number, and throws if that list is unknown. */
+export type ListOf = (person: string, number: number) => Promise<List>;
+
+type Link = { maker: string; firstKey: number; uses: number; guests: readonly string[] };
+export type Accepted = Pick<Rotation, 'person' | 'commitment' | 'index' | 'timeUs'> & { id: string };
+export type Roster = {
+  /** The roster entries, sorted by user ID. */
+  seats: readonly RosterEntry[];
+  links: readonly string[];
+  /** Every invitation link that was ever created for the room. */
+  made: ReadonlyMap<string, Link>;
+};
+export type VerifiedRoster = Roster & {
+  room: string;
+  /** The verified key rotations. Rotation numbers start at 1. */
+  rotations: readonly Accepted[];
+  /**
+   * Each user's membership history, as pairs of a rotation number and the device list used from
+   * then on. A `null` list means that the user left.
+   */
+  sat: ReadonlyMap<string, readonly (readonly [number, number | null])[]>;
+  /** The name of everybody who was ever on the roster. Older versions stored none. */
+  names?: ReadonlyMap<string, string>;
+};
+
+type May = Map<string, { firstKey: number; list: number }>;
+type Door = { may: May; open: Set<string>; made: Map<string, Link> };
+
+const [CREATE_TICKET, REDEEM_TICKET, ADMIT] = [9, 10, 13];
+const MAX_BYTES = 1 << 16;
+
+export const unsealed = (room: string): VerifiedRoster => ({
+  room,
+  seats: [],
+  links: [],
+  made: new Map(),
+  rotations: [],
+  sat: new Map(),
+  names: new Map(),
+});
+export const newestId = ({ rotations }: VerifiedRoster) => rotations.at(-1)?.id ?? NO_ID;
+
+export function listOf(lists: DeviceChain, number: number): List | undefined {
+  const keys = lists.at(number) && [...(lists.at(number) ?? [])].sort();
+  return keys && { keys, devices: keys.filter((key) => lists.ever.get(key)?.isCode === false) };
+}
+
+function must(isSo: boolean, otherwise: string): asserts isSo {
+  if (!isSo) {
+    throw new VerificationError(otherwise);
+  }
+}
+
+/** Decodes an operation that admits a person, creates an invitation link or redeems one. */
+function readAdmission(payload: Uint8Array) {
+  const reader = new Reader(payload);
+  const [key, text, number] = [() => toHex(reader.fixed(32)), () => reader.string(MAX_BYTES), () => Number(reader.u64())];
+  try {
+    const kind = reader.u8();
+    if (kind === ADMIT) {
+      return { kind: 'admit', room: text(), previous: key(), person: key(), list: reader.u32(), firstKey: number() } as const;
+    } else if (kind === CREATE_TICKET) {
+      const [link, target] = [key(), reader.u8()];
+      return target === 0
+        ? ({ kind: 'link', link, room: text(), previous: key(), firstKey: number(), uses: reader.u16() } as const)
+        : null;
+    }
+    return kind === REDEEM_TICKET ? ({ kind: 'guest', name: text(), encryptionKey: key(), previous: key() } as const) : null;
+  } catch {
+    return null;
+  }
+}
+
+async function admit(before: VerifiedRoster, { may, open, made }: Door, { signed, person, list }: Admission, lists: ListOf) {
+  const said = readAdmission(signed.payload);
+  must(said !== null && (await hasValidSignature(signed)), 'signature');
+  const come = (who: string, firstKey: number, atLeast: number) =>
+    may.set(who, { firstKey: firstKey || before.rotations.length + 1, list: Math.max(atLeast, may.get(who)?.list ?? 0) });
+  if (said.kind === 'guest') {
+    const link = made.get(signed.author);
+    must(link !== undefined && open.has(signed.author), 'link');
+    must(said.previous === guestMark(newestId(before), person, list), 'replayed');
+    const guests = [...new Set([...link.guests, person])];
+    must(guests.length <= link.uses, 'used-up');
+    made.set(signed.author, { ...link, guests });
+    come(person, link.firstKey, list);
+    return;
+  }
+  const host = may.get(person);
+  must(said.room === before.room && said.previous === newestId(before), 'replayed');
+  must(host !== undefined, 'stranger');
+  must(list >= host.list, 'old-list');
+  must((await lists(person, list)).devices.includes(signed.author), 'device');
+  must(said.firstKey === 0 || said.firstKey >= host.firstKey, 'history');
+  if (said.kind === 'admit') {
+    come(said.person, said.firstKey, said.list);
+  } else {
+    must(!made.has(said.link), 'link');
+    made.set(said.link, { maker: person, firstKey: said.firstKey, uses: said.uses, guests: [] });
+    open.add(said.link);
+  }
+}
+
+/**
+ * Verifies a roster change and returns the new roster. Throws a `VerificationError`, or any error from `lists`.
+ */
+export async function nextRoster(before: VerifiedRoster, step: Step, lists: ListOf): Promise<Roster> {
+  const { room } = before;
+  const isFirst = before.rotations.length === 0;
+  const may: May = new Map(before.seats.map((seat) => [seat.person, seat]));
+  const door = { may, open: new Set(before.links), made: new Map(before.made) };
+  // Request all device lists at once, so that they can be batched into one query.
+  await Promise.all([...step.admissions, ...step.seats].map(({ person, list }) => lists(person, list)));
+  for (const admission of step.admissions) {
+    await admit(before, door, admission, lists);
+    await yieldIfBusy();
+  }
+  const names = new Map(before.seats.map(({ person, name }) => [person, name]));
+  const gone = new Set(step.gone);
+  const seats = new Map(before.seats.filter(({ person }) => !gone.has(person)).map((seat) => [seat.person, seat]));
+  for (const seat of step.seats) {
+    const allowed = isFirst ? { firstKey: 1, list: 0 } : may.get(seat.person);
+    must(allowed !== undefined, 'uninvited');
+    must(seat.firstKey === allowed.firstKey, 'history');
+    must(seat.list >= allowed.list, 'old-list');
+    must((names.get(seat.person) ?? seat.name) === seat.name, 'name');
+    must((await lists(seat.person, seat.list)).keys.join() === seat.keys.join(), 'keys');
+    seats.set(seat.person, seat);
+  }
+  const people = [...seats.keys()].sort();
+  const [one = '', other = one] = people;
+  must(
+    step.links.every((link) => door.open.has(link)),
+    'link',
+  );
+  must(new Set([...seats.values()].map(({ name }) => name)).size === seats.size, 'name');
+  must(!isDirect(room) || (people.length <= 2 && directRoom(one, other) === room), 'founders');
+  must(!isFirst || !hasRandomName(room) || people.length === 1, 'founders');
+  return { seats: people.flatMap((person) => seats.get(person) ?? []), links: step.links, made: door.made };
+}
+
+/**
+ * Verifies a key rotation and returns the room's new state. Throws the same errors as `nextRoster`.
+ */
+export async function take(before: VerifiedRoster, rotation: Rotation, lists: ListOf): Promise<VerifiedRoster> {
+  const { step, person, device, commitment, signature, index, timeUs } = rotation;
+  const { room } = before;
+  const roster = await nextRoster(before, step, lists);
+  const seat = roster.seats.find((one) => one.person === person);
+  must(seat !== undefined && (await lists(person, seat.list)).devices.includes(device), 'author');
+  const id = rotationId({
+    device,
+    room,
+    previous: newestId(before),
+    roster: rosterDigest(roster.seats, roster.links),
+    commitment,
+  });
+  const isSigned = isUsableKey(bytesOf(device)) && (await isValid(bytesOf(device), rotationBytes(id, commitment), signature));
+  must(isSigned, 'signature');
+  const rotations = [...before.rotations, { id, person, commitment, index, timeUs }];
+  const sat = new Map(before.sat);
+  const note = (who: string, list: number | null) => sat.set(who, [...(sat.get(who) ?? []), [rotations.length, list]]);
+  step.gone.forEach((who) => note(who, null));
+  step.seats.forEach((one) => note(one.person, one.list));
+  const names = new Map([...(before.names ?? []), ...step.seats.map((one) => [one.person, one.name] as const)]);
+  return { ...roster, room, rotations, sat, names };
+}
+
+/** Returns true if one of the two chains of rotations continues the other. */
+export function agree({ rotations: one }: VerifiedRoster, { rotations: other }: VerifiedRoster): boolean {
+  const last = Math.min(one.length, other.length) - 1;
+  return one[last]?.id === other[last]?.id;
+}
+
+/**
+ * Returns the number of a user's device list in that rotation, or `null` if the user was not on its
+ * roster.
+ */
+export function listIn({ sat, rotations }: VerifiedRoster, number: number, person: string): number | null {
+  const stay = number > rotations.length ? undefined : sat.get(person)?.findLast(([from]) => from <= number);
+  return stay?.[1] ?? null;
+}

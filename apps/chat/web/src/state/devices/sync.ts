@@ -1,0 +1,190 @@
+/**
+ * Synchronises read positions, notification preferences and drafts between the user's devices. They
+ * are sent as encrypted messages in the user's direct message room with themselves (the
+ * "notebook"). Local changes that have not been sent yet are never overwritten.
+ */
+
+import { linesOf, type Note, notesIn } from '../../lib/devices/notes.ts';
+import { saveDraft, readDraft, type Written } from '../../lib/drafts.ts';
+import { saveSetting, readSetting } from '../../lib/settings.ts';
+import { scoped } from '../../lib/scope.ts';
+import { coalesced } from '../../lib/tasks.ts';
+import type { Chat } from '../chat.svelte.ts';
+import { notificationSettings } from '../notification-settings.svelte.ts';
+
+const LOOK_MS = 2_000;
+/**
+ * An update is sent after `CALM_MS` without changes, and at least `PAUSE_MS` after the previous
+ * one.
+ */
+const [CALM_MS, PAUSE_MS] = [10_000, 30_000];
+const LEVELS = [undefined, 'always', 'mentions', 'never'] as const;
+const NO_DRAFT: Written = { text: '', reply: null };
+
+/**
+ * The synchronised state: the latest note of each kind for each room, and the index of the last
+ * notebook entry read.
+ */
+type Told = { last: number; notes: Map<string, Note> };
+
+const nameOf = (kind: Note['kind'], room: string) => `${kind} ${room}`;
+const spelled = ({ text, reply }: Written) => JSON.stringify(text === '' ? NO_DRAFT : { text, reply });
+const wishIn = (room: string) => LEVELS.indexOf(notificationSettings.wish(room));
+
+function valueOf({ notes }: Told, kind: 'read' | 'wish', room: string): number {
+  const note = notes.get(nameOf(kind, room));
+  return note?.kind === 'read' ? note.next : note?.kind === 'wish' ? note.level : 0;
+}
+
+export class DeviceSync {
+  readonly #chat: Chat;
+  /**
+   * The freshness mark and key count at the last read of the notebook, used to skip redundant
+   * reads.
+   */
+  #read = '';
+  #waiting = { notes: '', sinceMs: 0 };
+  #wroteMs = -Infinity;
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+    setInterval(() => void this.#look(), LOOK_MS);
+    // Send updates when the tab loses focus, because the user may be switching to another device.
+    const leave = () => this.#write(this.#untold());
+    addEventListener('blur', leave);
+    document.addEventListener('visibilitychange', () => document.visibilityState === 'hidden' && leave());
+    void this.#look();
+  }
+
+  /** Loads the synchronised state from `localStorage`, which all tabs share. */
+  #load(): Told {
+    const kept = readSetting(this.#chat.devices.place('notebook')) as { last: number; notes: Note[] } | null;
+    return { last: kept?.last ?? -1, notes: new Map(kept?.notes.map((note) => [nameOf(note.kind, note.room), note])) };
+  }
+
+  #save({ last, notes }: Told): void {
+    saveSetting(this.#chat.devices.place('notebook'), { last, notes: [...notes.values()] });
+  }
+
+  /**
+   * Returns the `sessionStorage` key for the draft that this tab last sent or received. Each tab
+   * has its own drafts.
+   */
+  #agreedPlace(room: string): string {
+    return scoped(`outvote.draft-told.${room}`);
+  }
+
+  #agreed(room: string): string {
+    return sessionStorage.getItem(this.#agreedPlace(room)) ?? spelled(NO_DRAFT);
+  }
+
+  readonly #look = coalesced(async () => {
+    const { sealed, source, isOutside } = this.#chat;
+    if (isOutside) {
+      return;
+    }
+    const state = `${source.mark} ${sealed.known(sealed.notebook)?.keys.size}`;
+    if (state !== this.#read) {
+      const found = await sealed.notes(this.#load().last).catch(() => null);
+      if (found === null) {
+        return;
+      }
+      this.#read = state;
+      this.#take(found.contents.flatMap(notesIn), found.last);
+    }
+    this.#showDrafts();
+    const [notes, nowMs] = [this.#untold(), performance.now()];
+    if (JSON.stringify(notes) !== this.#waiting.notes) {
+      this.#waiting = { notes: JSON.stringify(notes), sinceMs: nowMs };
+    }
+    // Report a cleared draft at once, so that the user does not send it again from another device.
+    const isUrgent = notes.some((note) => note.kind === 'draft' && note.text === '');
+    if (isUrgent || (nowMs - this.#waiting.sinceMs >= CALM_MS && nowMs - this.#wroteMs >= PAUSE_MS)) {
+      this.#write(notes);
+    }
+  });
+
+  #take(notes: readonly Note[], last: number): void {
+    const [told, { rooms }] = [this.#load(), this.#chat];
+    // Another tab may have processed these notes already.
+    if (last <= told.last) {
+      return;
+    }
+    for (const note of notes) {
+      const { kind, room } = note;
+      if (kind === 'wish' && wishIn(room) === valueOf(told, kind, room)) {
+        notificationSettings.savePreference(room, LEVELS[note.level]);
+      } else if (kind === 'read' && note.next > valueOf(told, kind, room)) {
+        // This device's own notes are already in `told`, and must not remove its "New" line.
+        rooms.readElsewhere(room, note.next);
+      } else if (kind === 'read') {
+        rooms.reading.saw(room, note.next);
+      }
+      if (kind !== 'read' || note.next > valueOf(told, kind, room)) {
+        told.notes.set(nameOf(kind, room), note);
+      }
+    }
+    this.#save({ ...told, last });
+    // Reload the room list, because the replicas compute the unread counts.
+    void rooms.refresh();
+  }
+
+  #showDrafts(): void {
+    const { rooms } = this.#chat;
+    for (const note of this.#load().notes.values()) {
+      const agreed = this.#agreed(note.room);
+      if (note.kind !== 'draft' || spelled(note) === agreed) {
+        continue;
+      }
+      if (spelled(readDraft(note.room, sessionStorage)) === agreed) {
+        saveDraft(note.room, note, sessionStorage);
+        rooms.opened.find(({ name }) => name === note.room)?.composer.takeDraft(note);
+        void rooms.refresh();
+      }
+      sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
+    }
+  }
+
+  /** Returns the notes that the other devices have not received, or every note if `all` is set. */
+  #untold(all = false): Note[] {
+    const { rooms, sealed } = this.#chat;
+    const told = this.#load();
+    return rooms.list.flatMap(({ name: room }): Note[] => {
+      const [next, level, draft] = [rooms.reading.next(room), wishIn(room), readDraft(room, sessionStorage)];
+      // Skip the notebook's own read position, because every update would move it again.
+      const isFurther = room !== sealed.notebook && next > (all ? 0 : valueOf(told, 'read', room));
+      return [
+        ...(isFurther ? [{ kind: 'read', room, next } as const] : []),
+        ...(level !== valueOf(told, 'wish', room) || (all && level > 0) ? [{ kind: 'wish', room, level } as const] : []),
+        ...(spelled(draft) !== this.#agreed(room) || (all && draft.text !== '')
+          ? [{ kind: 'draft', room, ...draft } as const]
+          : []),
+      ];
+    });
+  }
+
+  /**
+   * Sends the complete state for a newly linked device, which reads only the latest notebook
+   * entries.
+   */
+  tellAll(): void {
+    this.#write(this.#untold(true));
+  }
+
+  #write(notes: readonly Note[]): void {
+    const { devices, sealed, isOutside } = this.#chat;
+    if (notes.length === 0 || devices.others.length === 0 || isOutside) {
+      return;
+    }
+    const told = this.#load();
+    for (const note of notes) {
+      told.notes.set(nameOf(note.kind, note.room), note);
+      if (note.kind === 'draft') {
+        sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
+      }
+    }
+    this.#save(told);
+    this.#wroteMs = performance.now();
+    linesOf(notes).forEach((line) => void sealed.note(line));
+  }
+}

@@ -1,0 +1,139 @@
+/** Decrypts the entries of encrypted rooms. All reads pass through this module. */
+
+import { Writer } from '../../lib/borsh.ts';
+import { bytesOf, toHex } from '../../lib/bytes.ts';
+import { decodeContent, FIRST_NOTE, SEALED, SEALED_ASIDE, SEALING } from '../../lib/chat/content.ts';
+import type { Entry } from '../../lib/chat/entries.ts';
+import { hasRandomName } from '../../lib/chat/rooms.ts';
+import { open, readEncrypted, secretOf } from '../../lib/encryption/message.ts';
+import { listIn } from '../../lib/encryption/roster.ts';
+import { readTitle, shownOf } from '../../lib/encryption/title.ts';
+import { nextTask } from '../../lib/tasks.ts';
+import type { People } from '../people.svelte.ts';
+import type { EncryptedRooms } from './encrypted-rooms.svelte.ts';
+import type { EncryptedRoom } from './room.svelte.ts';
+
+/**
+ * The number of messages to decrypt per task. Without WebCrypto, each signature takes 4 ms to
+ * verify.
+ */
+const atOnce = () => (globalThis.crypto.subtle === undefined ? 3 : 40);
+/**
+ * The content that replaces an invalid entry. It is an unknown system note, which is not displayed.
+ */
+const NOTHING = 'ff';
+/** The content kind of a system note about a member. */
+const CHANGED = FIRST_NOTE + 1;
+
+const kindOf = ({ content }: Entry) => Number.parseInt(content.slice(0, 2) || '0', 16);
+const idOf = ({ content }: Entry) => content.slice(2, 66);
+const isSealedLine = (entry: Entry) => [SEALED, SEALED_ASIDE].includes(kindOf(entry));
+const ignored = (entry: Entry): Entry => ({ ...entry, content: NOTHING, isHidden: false });
+
+/** Returns true for an entry that can only occur in an encrypted room. */
+export const showsEncryption = (entry: Entry) => isSealedLine(entry) || kindOf(entry) === SEALING;
+
+/** K13: returns the entries with false names replaced. A false name halts an encrypted room. */
+export function withVerifiedNames(people: People, entries: readonly Entry[], room?: EncryptedRoom): Entry[] {
+  const corrected = (key: string, name: string) => {
+    if (room !== undefined && people.contradicts(key, name)) {
+      room.lie ||= 'name';
+    }
+    return people.corrected(key, name);
+  };
+  return entries.map((entry) => {
+    const [author, note] = [corrected(entry.key, entry.author), kindOf(entry) === CHANGED ? decodeContent(entry.content) : null];
+    if (note?.kind !== 'changed' || !people.contradicts(note.person, note.name)) {
+      return author === entry.author ? entry : { ...entry, author };
+    }
+    const head = new Writer().u8(CHANGED).fixed(bytesOf(note.person), 32).string(corrected(note.person, note.name));
+    return {
+      ...entry,
+      author,
+      content: toHex(
+        head
+          .u8(note.change)
+          .u64(BigInt.asUintN(64, BigInt(note.untilUs)))
+          .bytes(),
+      ),
+    };
+  });
+}
+
+/** Returns the entries with their encrypted content replaced by plaintext where possible. */
+export async function decryptAll(sealed: EncryptedRooms, room: EncryptedRoom, entries: readonly Entry[]): Promise<Entry[]> {
+  const numbers = () => new Map(room.checked.rotations.map(({ id }, at) => [id, at + 1]));
+  let known = numbers();
+  const isNew = (entry: Entry) => isSealedLine(entry) && idOf(entry).length === 64 && !known.has(idOf(entry));
+  if (room.seal === null || (!room.isHalted && entries.some(isNew))) {
+    await room.look();
+  }
+  for (;;) {
+    const [count, opened] = [room.keys.size, [] as Entry[]];
+    known = numbers();
+    while (opened.length < entries.length) {
+      await (opened.length > 0 ? nextTask() : undefined);
+      const some = entries.slice(opened.length, opened.length + atOnce());
+      opened.push(...(await Promise.all(some.map((entry) => openOne(sealed, room, entry, known.get(idOf(entry)))))));
+    }
+    // Repeat if keys arrived meanwhile, because the room was notified of them before it had these
+    // entries.
+    if (room.keys.size === count || opened.every((entry) => entry.locked === undefined)) {
+      return withoutForged(sealed, room, opened);
+    }
+  }
+}
+
+/**
+ * K10: ignores plaintext messages after encryption began. Honest replicas reject those, so they
+ * must be forged. The first rotation's position is unsigned, but a valid encrypted message also
+ * proves that encryption had begun.
+ */
+function withoutForged({ marks }: EncryptedRooms, { name, checked }: EncryptedRoom, opened: readonly Entry[]): Entry[] {
+  const before = hasRandomName(name) ? 0 : (marks.of(name)?.since ?? Infinity);
+  const since = Math.min(before, ...opened.flatMap(({ index, secret }) => (secret === undefined ? [] : index)));
+  if (since < before) {
+    marks.set(name, { since });
+  }
+  const from = Math.min(since, checked.rotations[0]?.index ?? Infinity);
+  const isPlain = (entry: Entry) =>
+    entry.secret === undefined && entry.locked === undefined && !entry.isHidden && kindOf(entry) < FIRST_NOTE;
+  return opened.map((entry) => (isPlain(entry) && entry.index >= from ? ignored(entry) : entry));
+}
+
+async function openOne(sealed: EncryptedRooms, room: EncryptedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
+  const kind = kindOf(entry);
+  if (kind >= FIRST_NOTE) {
+    // Hide the "room is now encrypted" note if the room was encrypted from the start.
+    return (kind === SEALING && entry.index === 0) || entry.index < room.floor ? ignored(entry) : entry;
+  }
+  if (entry.isHidden || !isSealedLine(entry)) {
+    // A deleted message has no signature, so only its kind is kept.
+    return entry.index < room.floor ? ignored(entry) : entry.isHidden ? { ...entry, content: entry.content.slice(0, 2) } : entry;
+  }
+  const line = readEncrypted(bytesOf(entry.content));
+  const list = number === undefined ? null : listIn(room.checked, number, entry.key);
+  if (line === null || number === undefined || list === null) {
+    return ignored(entry);
+  }
+  const key = room.keys.get(idOf(entry));
+  const secret = key === undefined ? room.reported.get(entry.index) : secretOf(key, line.salt);
+  const opened = secret === undefined ? null : await open(line, secret);
+  if (opened === null && key === undefined) {
+    return { ...(number < room.firstKey ? ignored(entry) : entry), locked: entry.content };
+  }
+  // K10: the signing device must be on the author's device list.
+  if (opened === null || secret === undefined || !(await sealed.devices.vouches(entry.key, list, toHex(opened.device)))) {
+    return ignored(entry);
+  }
+  const title = readTitle(opened.content);
+  const content = toHex(title === null ? opened.content : shownOf(opened.content, title));
+  if (title !== null) {
+    sealed.marks.hearTitle(room.name, { ...title, index: entry.index, rotation: number });
+  }
+  const said = room.name.startsWith('@') ? decodeContent(content) : null;
+  if (said?.kind === 'text' && said.reported && said.secret !== undefined) {
+    sealed.hearReport(said.reported, bytesOf(said.secret));
+  }
+  return { ...entry, content, secret: toHex(secret) };
+}

@@ -1,0 +1,213 @@
+/**
+ * Creates and renames encrypted rooms, and admits members. Each action returns an error message, or
+ * `''` on success.
+ */
+
+import { splitNameAndTag } from '../../lib/lookalike-names.ts';
+import { RejectedError } from '../../lib/query-client.ts';
+import { bytesOf, toHex, utf8 } from '../../lib/bytes.ts';
+import type { Operation } from '../../lib/chat/operations.ts';
+import { isDirect, type Appearance } from '../../lib/chat/rooms.ts';
+import { plainTitle } from '../../lib/chat/titles.ts';
+import type { RosterEntry } from '../../lib/encryption/responses.ts';
+import { random } from '../../lib/encryption/hpke.ts';
+import { MAX_TITLE_BYTES, MAX_TITLE_NUMBER } from '../../lib/encryption/title.ts';
+import { sentence } from '../../lib/english.ts';
+import { submitOperation, failureMessage } from '../actions.ts';
+import type { Chat } from '../chat.svelte.ts';
+import type { OutgoingState } from '../outgoing-request.svelte.ts';
+import { StaleDataError, type EncryptedRoom } from './room.svelte.ts';
+
+const NO_NAME = 'This name is too long or contains invisible characters. Choose another one.';
+const isTitle = (title: string) => utf8(title).length <= MAX_TITLE_BYTES && !/\p{Cc}/u.test(title);
+
+async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
+  const errorText = await chat.sealed.sealing
+    .trying(work)
+    .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
+  void chat.rooms.refresh();
+  return errorText;
+}
+
+/**
+ * Creates an encrypted room and returns its name. The name is random, so that the log reveals
+ * nothing about the room.
+ */
+export async function createEncryptedRoom(chat: Chat, look: Appearance): Promise<{ room: string; errorText: string }> {
+  const { marks, sealing } = chat.sealed;
+  const room = toHex(random(16));
+  if (!isTitle(look.title)) {
+    return { room, errorText: NO_NAME };
+  }
+  marks.set(room, { origin: 'own', title: { ...look, number: 1, index: -1, rotation: 0 } });
+  const errorText = await submitOperation(chat, { kind: 'create-room', room, access: 'invite-only' });
+  // Sending the title as the first message also creates the room's first key.
+  return {
+    room,
+    errorText: errorText || failureMessage(await sealing.sendTitle(chat.sealed.room(room), { ...look, number: 1 }).end),
+  };
+}
+
+/**
+ * Sets a room's title, and turns on encryption if necessary. The key is rotated first, because
+ * readers look for the title directly after a rotation.
+ */
+export function nameEncryptedRoom(chat: Chat, name: string, look?: Appearance): Promise<string> {
+  const { sealed, rooms } = chat;
+  const room = sealed.room(name);
+  return attempt(chat, async () => {
+    if (look !== undefined && !isTitle(look.title)) {
+      return NO_NAME;
+    }
+    await sealed.sealing.look(room);
+    await sealed.sealing.rotate(room);
+    const number = Math.min((sealed.marks.of(name)?.title?.number ?? 0) + 1, MAX_TITLE_NUMBER);
+    const title = look ?? rooms.appearances.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
+    return failureMessage(await sealed.sealing.sendTitle(room, { ...title, number }, look !== undefined).end);
+  });
+}
+
+/**
+ * S3: submits an invitation, which must refer to the newest key rotation. Throws `StaleDataError` if there
+ * is a newer one by now.
+ */
+async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Promise<OutgoingState> {
+  const end = await chat.order(operation);
+  if (end.kind === 'rejected' && end.code === 'key-outdated') {
+    await chat.sealed.sealing.rotate(room);
+  }
+  if (end.kind === 'rejected' && ['key-outdated', 'roster-changed', 'text-not-sealed'].includes(end.code)) {
+    throw new StaleDataError('somebody else changed the room at the same time. Try again');
+  }
+  return end;
+}
+
+/**
+ * Returns the ID of the newest key rotation, or `null` if the room is not encrypted and does not
+ * have to be.
+ */
+async function newest({ sealed }: Chat, room: EncryptedRoom): Promise<string | null> {
+  const told = sealed.mayBeEncrypted(room.name) ? await sealed.sealing.look(room) : null;
+  if (told === null && sealed.mustBeEncrypted(room.name)) {
+    await sealed.sealing.rotate(room);
+    throw new StaleDataError('the room’s encryption key has just changed. Try again');
+  }
+  return told?.id ?? null;
+}
+
+export type LinkTerms = { key: Uint8Array; uses: number; untilUs: number; label: string; hasHistory: boolean };
+
+export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: LinkTerms): Promise<string> {
+  const room = chat.sealed.room(name);
+  return attempt(chat, async () => {
+    const previous = await newest(chat, room);
+    const link = { kind: 'create-ticket', room: name, ...terms } as const;
+    return previous === null
+      ? submitOperation(chat, link)
+      : failureMessage(await signed(chat, room, { ...link, label: '', previous, firstKey: hasHistory ? room.firstKey : 0 }));
+  });
+}
+
+/**
+ * Returns the person whom a typed name means, or a sentence that explains why there is none.
+ * Verified names come first (K13). Any other name is pinned, so that the roster must agree with it.
+ */
+export async function findInvitee(chat: Chat, typed: string): Promise<{ key: string; name: string } | string> {
+  const { people } = chat;
+  const { name: wanted, tag } = splitNameAndTag(typed);
+  if (/^[0-9a-f]{64}$/.test(wanted)) {
+    return { key: wanted, name: people.shown(wanted) || wanted };
+  }
+  // "klaus" means the verified Klaus, even if the replicas offer a "klaus". A tag overrides that.
+  const verified = tag === '' ? people.verifiedLike(wanted) : [];
+  const isExact = verified.length > 0 ? verified.includes(wanted) : (await chat.memberKey(typed)) !== null;
+  const names = isExact ? [wanted] : verified.length > 0 ? verified : await chat.findAlike(wanted);
+  const [name = wanted] = names;
+  const key = names.length === 1 ? await people.keyOf(name) : null;
+  if (key === null || !key.startsWith(tag)) {
+    return names.length > 1
+      ? `Do you mean ${names.join(' or ')}?`
+      : `Nobody here is called “${typed}”. Send them an invitation link instead.`;
+  }
+  const stranger = isExact ? null : await people.keyOf(wanted);
+  if (stranger !== null && stranger !== key) {
+    people.hear(stranger, wanted);
+    return `Do you mean “${people.shown(key)}”, whom you know, or “${people.shown(stranger)}”? Type one of these names.`;
+  }
+  // Rosters have the name as it was registered, which may be another Unicode form of the typed one.
+  const registered = people.verifiedName(key) ?? (await chat.source.nameOf(key));
+  if (registered?.normalize() !== name.normalize()) {
+    return `The machines did not confirm who “${typed}” is. Try again, or send them an invitation link.`;
+  }
+  people.verify(key, registered);
+  return { key, name };
+}
+
+/** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
+export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
+  const { sealing, sharing, devices, marks } = chat.sealed;
+  const room = chat.sealed.room(name);
+  for (const person of people) {
+    const errorText = await attempt(chat, async () => {
+      const previous = await newest(chat, room);
+      if (previous === null) {
+        return submitOperation(chat, { kind: 'invite', room: name, member: bytesOf(person) });
+      }
+      const [list, firstKey] = [await devices.newest(person), hasHistory ? room.firstKey : 0];
+      return failureMessage(await signed(chat, room, { kind: 'admit', room: name, previous, person, list, firstKey }));
+    });
+    if (errorText !== '') {
+      return errorText;
+    }
+  }
+  // Members can request the keys that their roster entry covers, so only older ones must arrive.
+  const needsOlder = ({ person, firstKey }: RosterEntry) =>
+    hasHistory && people.includes(person) && room.held(1, firstKey - 1).length > 0;
+  const errorText = await attempt(chat, async () => {
+    if (room.number > 0 && (await sealing.look(room))?.isOutdated) {
+      const title = marks.of(name)?.title;
+      await (title === undefined ? sealing.rotate(room) : sealing.sendTitle(room, title).end);
+    }
+    const seats = hasHistory && room.number > 0 ? (await room.next()).seats : [];
+    for (const seat of seats.filter(({ person }) => people.includes(person))) {
+      if ((await sharing.give(room, seat, seat.keys)) === 0 && needsOlder(seat)) {
+        return `The earlier messages were not shared. Ask ${seat.name} to open the chat, then try again.`;
+      }
+    }
+    return '';
+  });
+  return room.checked.seats.some(needsOlder) ? errorText : '';
+}
+
+/** K1: opens a new room with the remaining verified members, except `without`. */
+export async function continueInNewRoom(chat: Chat, name: string, without = ''): Promise<string> {
+  const { sealed, rooms, source, me } = chat;
+  const here = await source.people(name).catch((error: unknown) => (error instanceof RejectedError ? [] : null));
+  if (here === null) {
+    return 'The machines are not responding. Try again.';
+  }
+  const { seats } = sealed.room(name).checked;
+  const others = seats.filter(
+    ({ person }) =>
+      person !== me && person !== without && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
+  );
+  const look = { sign: '', hue: null, ...rooms.appearances.of(name) };
+  const { room, errorText } = await createEncryptedRoom(chat, {
+    ...look,
+    title: look.title || (isDirect(name) ? 'The two of us' : plainTitle(name)),
+  });
+  if (errorText !== '') {
+    return errorText;
+  }
+  const { composer } = rooms.room(name);
+  const unsent = chat.sender.waiting.filter((one) => one.room === name && one.isOver && one.said.kind === 'text');
+  const texts = unsent.map(({ said }) => (said.kind === 'text' ? said.text : ''));
+  rooms.room(room).composer.putBack([...texts, composer.draft].filter(Boolean).join('\n'));
+  unsent.forEach((one) => chat.sender.dismiss(one));
+  composer.sent();
+  const people = others.map(({ person }) => person);
+  const left = await admitMember(chat, room, people, false);
+  await rooms.learn(room);
+  chat.open(room);
+  return left;
+}

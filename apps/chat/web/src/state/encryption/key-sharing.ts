@@ -1,0 +1,148 @@
+/**
+ * K7: requests the room keys that this device lacks and answers other devices' requests, in the
+ * background.
+ */
+
+import { bytesOf, utf8 } from '../../lib/bytes.ts';
+import { type KeyRequest, readKeyRequests, type RosterEntry } from '../../lib/encryption/responses.ts';
+import { MAX_SHARED, share } from '../../lib/encryption/room-keys.ts';
+import { digest } from '../../lib/verify/digest.ts';
+import type { Chat } from '../chat.svelte.ts';
+import type { EncryptedRoom } from './room.svelte.ts';
+
+/**
+ * The maximum number of key requests per room and visit, because some keys may be unavailable to
+ * everybody.
+ */
+const MAX_REQUESTS = 3;
+
+export class KeySharing {
+  readonly #chat: Chat;
+  /** Each room's state at the time when its key requests were last processed. */
+  readonly #looked = new Map<string, string>();
+  readonly #busy = new Set<string>();
+  readonly #requests = new Map<string, number>();
+  readonly #answered = new Set<string>();
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
+
+  /**
+   * Requests and shares keys if the room's state has changed. A failure is retried on the next
+   * change.
+   */
+  async follow(room: EncryptedRoom): Promise<void> {
+    const { name, seal, missing } = room;
+    const state = () =>
+      `${room.seal?.requests} ${room.missing.length > 0 && room.seal?.shares} ${room.missing} ${room.keys.size}`;
+    const before = state();
+    const isIdle = missing.length === 0 && seal?.requests === 0;
+    if (seal === null || isIdle || room.isHalted || this.#busy.has(name) || this.#looked.get(name) === before) {
+      return;
+    }
+    this.#busy.add(name);
+    try {
+      const open = await this.#open(room);
+      await this.#request(room, open);
+      await this.#answer(room, open);
+      this.#looked.set(name, before);
+    } catch {
+      return;
+    } finally {
+      this.#busy.delete(name);
+    }
+    await this.follow(room);
+  }
+
+  async #open({ name }: EncryptedRoom): Promise<KeyRequest[]> {
+    return readKeyRequests(await this.#chat.source.ask({ kind: 'key-requests', room: name }));
+  }
+
+  async #request(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
+    const { device, sealed, sender } = this.#chat;
+    if (room.missing.length === 0) {
+      return;
+    }
+    // Refresh first, because the share that fulfilled an earlier request may have arrived since the
+    // last check.
+    await Promise.all([room.look(), sealed.ownKey.publish()]);
+    const [first, last, count] = [room.missing[0], room.missing.at(-1), this.#requests.get(room.name) ?? 0];
+    if (first === undefined || last === undefined || count >= MAX_REQUESTS) {
+      return;
+    }
+    if (!open.some((one) => one.device === device && one.first <= first && one.last >= last)) {
+      this.#requests.set(room.name, count + 1);
+      await sender.send({ kind: 'request-keys', room: room.name, first, last }).end;
+    }
+  }
+
+  async #answer(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
+    const { device, me, rooms, sender, sealed } = this.#chat;
+    const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
+    const isDue = (one: KeyRequest) =>
+      one.device !== device && room.held(one.first, one.last).length > 0 && !this.#answered.has(nameOf(one));
+    const [oldest] = open.filter(isDue);
+    if (oldest === undefined) {
+      return;
+    }
+    // Wait for a pseudo-random time, so that one online device answers and the others find the
+    // request fulfilled.
+    const place = (digest(utf8(`${oldest.device} ${oldest.timeUs} ${device}`))[0] ?? 0) / 255;
+    const others = room.checked.seats.filter(({ person }) => person !== oldest.person).length;
+    const isAtOnce = others <= 1 || open.some((one) => isDue(one) && one.person === me);
+    await new Promise((resolve) => setTimeout(resolve, isAtOnce ? 0 : 1_000 + 9_000 * place));
+    if (!(await this.#open(room)).some(isDue)) {
+      return;
+    }
+    // Commit a harmless operation to raise the freshness mark, so that replicas cannot present an
+    // old roster as the current one.
+    const direct = rooms.info(room.name)?.direct?.key ?? (room.name.startsWith('@') ? me : undefined);
+    const end = await sender.send(
+      direct === undefined ? { kind: 'join', room: room.name } : { kind: 'open-direct', person: bytesOf(direct) },
+    ).end;
+    if (end.kind !== 'agreed') {
+      return;
+    }
+    await sealed.sealing.look(room);
+    const { seats } = await room.next();
+    for (const one of (await this.#open(room)).filter(isDue)) {
+      const seat = seats.find(({ person, keys }) => person === one.person && keys.includes(one.device));
+      if (seat !== undefined) {
+        await this.give(room, seat, [one.device], Math.max(one.first, seat.firstKey), one.last);
+        this.#answered.add(nameOf(one));
+      }
+    }
+  }
+
+  /**
+   * Shares keys with those of a member's devices that are listed and have an encryption key, and
+   * returns their number. Replicas accept no key numbers below either member's first key and cannot
+   * see the keys, so older history is declared under that number (ADR 0058).
+   */
+  async give(
+    room: EncryptedRoom,
+    member: Pick<RosterEntry, 'person' | 'firstKey'>,
+    devices: readonly string[],
+    from = 1,
+    to = Infinity,
+  ): Promise<number> {
+    const { sealed, sender } = this.#chat;
+    const keys = room.held(from, to);
+    const floor = Math.max(member.firstKey, room.firstKey);
+    const awake = keys.length === 0 || floor > room.number ? [] : await sealed.devices.awake(member.person);
+    const readers = awake.filter(({ key }) => devices.includes(key));
+    for (const { key: device, encryptionKey } of readers) {
+      for (let at = 0; at < keys.length; at += MAX_SHARED) {
+        const some = keys.slice(at, at + MAX_SHARED);
+        const [first, last] = [Math.max(some[0]?.number ?? 0, floor), Math.max(some.at(-1)?.number ?? 0, floor)];
+        const bytes = await share(encryptionKey, some);
+        const end = bytes && (await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end);
+        if (end !== null && end.kind !== 'agreed') {
+          throw new Error('the machines did not accept all room keys. Try again');
+        }
+      }
+    }
+    return readers.length;
+  }
+}

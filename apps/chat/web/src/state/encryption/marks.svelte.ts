@@ -1,0 +1,74 @@
+/**
+ * The locally stored record (a "mark") of each encrypted room. A marked room is always treated as
+ * encrypted, so replicas cannot downgrade it.
+ */
+
+import { saveSetting, readSetting } from '../../lib/settings.ts';
+import type { Title } from '../../lib/encryption/title.ts';
+
+/** A title, with the index of its message and the number of the key rotation that encrypted it. */
+export type Said = Title & { index: number; rotation: number };
+export type Mark = {
+  title?: Said;
+  /** The lowest index of a valid encrypted message. Plaintext messages after it are ignored. */
+  since?: number;
+  /**
+   * K3: how the user got the room, by creating it or through this link. It is cleared once the
+   * roster confirms that.
+   */
+  origin?: 'own' | { link: string; inviter: string } | undefined;
+  /** K3: the verified founder of an ID-named room. */
+  founder?: string;
+};
+
+const isNewer = (title: Said, known?: Said) =>
+  known === undefined || (title.number - known.number || title.index - known.index) > 0;
+
+export class Marks {
+  readonly #prefix: string;
+  /** Replaced whenever a mark changes, to trigger reactive updates. */
+  #news = $state.raw({});
+  readonly #known = new Map<string, Mark | null>();
+
+  constructor(cluster: string, device: string) {
+    this.#prefix = `outvote.sealed.${cluster}.${device}.`;
+    addEventListener('storage', ({ key }) => {
+      if (key?.startsWith(this.#prefix)) {
+        this.#known.delete(key.slice(this.#prefix.length));
+        this.#news = {};
+      }
+    });
+  }
+
+  of(room: string): Mark | null {
+    void this.#news;
+    if (!this.#known.has(room)) {
+      this.#known.set(room, readSetting(this.#prefix + room) as Mark | null);
+    }
+    return this.#known.get(room) ?? null;
+  }
+
+  set(room: string, change: Mark = {}): void {
+    if (this.of(room) === null || Object.keys(change).length > 0) {
+      // Another tab may have stored something newer that this one has not heard of yet.
+      const [known, stored] = [{ ...this.of(room), ...change }, readSetting(this.#prefix + room) as Mark | null];
+      const mark = { ...known, ...stored, ...change };
+      for (const { title, since } of [known, stored ?? {}]) {
+        Object.assign(
+          mark,
+          title && isNewer(title, mark.title) && { title },
+          (since ?? Infinity) < (mark.since ?? Infinity) && { since },
+        );
+      }
+      this.#known.set(room, mark);
+      saveSetting(this.#prefix + room, mark);
+      this.#news = {};
+    }
+  }
+
+  hearTitle(room: string, title: Said): void {
+    if (isNewer(title, this.of(room)?.title)) {
+      this.set(room, { title });
+    }
+  }
+}

@@ -1,0 +1,180 @@
+/** Encrypts outgoing messages and rotates room keys. No other module does either. */
+
+import { RejectedError } from '../../lib/query-client.ts';
+import { areEqual, bytesOf, concat, toHex } from '../../lib/bytes.ts';
+import { TITLE } from '../../lib/chat/content.ts';
+import type { Written } from '../../lib/chat/operations.ts';
+import { isAccessLost } from '../../lib/chat/source.ts';
+import type { EncryptionState } from '../../lib/encryption/responses.ts';
+import { rosterDigest, rotationBytes, rotationId } from '../../lib/encryption/digests.ts';
+import { random } from '../../lib/encryption/hpke.ts';
+import { MAX_CONTENT_BYTES, readEncrypted, seal } from '../../lib/encryption/message.ts';
+import { commitmentOf, wrapForAll } from '../../lib/encryption/room-keys.ts';
+import { VerificationError, newestId } from '../../lib/encryption/roster.ts';
+import { encodeTitle, type Title } from '../../lib/encryption/title.ts';
+import { digest } from '../../lib/verify/digest.ts';
+import type { Chat } from '../chat.svelte.ts';
+import { freshness, type Encryptor, UnsendableError } from '../encrypted-send-queue.ts';
+import type { OutgoingRequest } from '../outgoing-request.svelte.ts';
+import { StaleDataError, type EncryptedRoom } from './room.svelte.ts';
+
+/** The maximum number of immediate attempts when concurrent changes by others get in first. */
+const MAX_TRIES = 6;
+/**
+ * How long a key's creator has to repeat the title under the new key. After that, any member who
+ * writes does so.
+ */
+const TITLE_US = 10_000_000;
+const ASLEEP = new Uint8Array(32);
+const HALTED = 'the machines are lying about who is in this room';
+
+export class MessageEncryptor implements Encryptor {
+  readonly #chat: Chat;
+  /**
+   * The IDs of the room keys that this tab created. They are exempt from the expiry check, in case
+   * the local clock is wrong.
+   */
+  readonly #made = new Set<string>();
+  /** The IDs of the room keys under which this tab has sent the title. */
+  readonly #titled = new Set<string>();
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+  }
+
+  mayBeEncrypted(room: string): boolean {
+    return this.#chat.sealed.mayBeEncrypted(room);
+  }
+
+  isUrgent({ content }: Written): boolean {
+    return content[0] === TITLE;
+  }
+
+  async seal({ room: name, content }: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }> {
+    const room = this.#chat.sealed.room(name);
+    return this.trying(async () => {
+      const isFresh = freshness();
+      const told = await this.look(room);
+      if (told === null && !this.#chat.sealed.mustBeEncrypted(name)) {
+        return { content, isFresh };
+      } else if (content.length > MAX_CONTENT_BYTES) {
+        throw new UnsendableError('the message is too long');
+      }
+      const key = told === null || this.isOutdated(room, told) ? undefined : room.keys.get(told.id);
+      if (told === null || key === undefined) {
+        await this.rotate(room);
+        throw new StaleDataError('the room’s encryption key has just changed. Try again');
+      }
+      await this.#resendTitle(room, told, content);
+      if (!isFresh()) {
+        throw new StaleDataError('the machines are responding too slowly');
+      }
+      return { content: await seal(key, bytesOf(told.id), this.#chat.key, content, random(32)), isFresh };
+    });
+  }
+
+  async isCurrent({ room: name, content }: Written): Promise<boolean> {
+    const room = this.#chat.sealed.room(name);
+    try {
+      const [told, line] = [await this.look(room), readEncrypted(content)];
+      return told === null
+        ? line === null && !this.#chat.sealed.mustBeEncrypted(name)
+        : line !== null && toHex(line.id) === told.id && !this.isOutdated(room, told);
+    } catch (error) {
+      if (error instanceof RejectedError || error instanceof VerificationError) {
+        return false;
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * Runs `work`, and retries it while it throws `StaleDataError`. Lies and rejections are permanent, so
+   * they become `UnsendableError`.
+   */
+  async trying<T>(work: () => Promise<T>): Promise<T> {
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await work();
+      } catch (error) {
+        if (error instanceof VerificationError || error instanceof RejectedError) {
+          throw new UnsendableError(
+            error instanceof VerificationError ? HALTED : isAccessLost(error) ? 'you are no longer in this room' : error.message,
+          );
+        } else if (!(error instanceof StaleDataError) || tries === MAX_TRIES) {
+          throw error;
+        }
+      }
+    }
+  }
+
+  /** K4: fetches the room's current encryption state, and throws unless it is safe to write. */
+  async look(room: EncryptedRoom): Promise<EncryptionState | null> {
+    const told = await room.look();
+    if (room.isHalted) {
+      throw new VerificationError(HALTED);
+    }
+    if (told === null && room.number > 0) {
+      // Replicas omit rooms of which the user is not a member. This query throws with the reason.
+      await this.#chat.source.room(room.name, 0);
+    }
+    if ((told?.number ?? 0) !== room.number) {
+      throw new StaleDataError('the machines sent outdated data. Try again');
+    }
+    await room.checkOrigin();
+    await this.#chat.sealed.devices.recall(room.checked.seats);
+    return told;
+  }
+
+  isOutdated(room: EncryptedRoom, { id, isOutdated, untilUs }: EncryptionState): boolean {
+    const isOld = Date.now() * 1_000 >= untilUs && !this.#made.has(id);
+    return isOutdated || isOld || room.checked.seats.some((seat) => this.#chat.sealed.devices.hasLostOne(seat));
+  }
+
+  /** Creates and publishes the room's next key. Throws `StaleDataError` if another change got in first. */
+  async rotate(room: EncryptedRoom): Promise<void> {
+    const { device, key: signer, sealed, sender } = this.#chat;
+    await sealed.ownKey.publish();
+    const { before, seats, links, readers } = await room.next();
+    await sealed.devices.checkReaders(seats, readers);
+    const key = random(32);
+    const roster = rosterDigest(seats, links);
+    const header = { device, room: room.name, previous: newestId(before), roster, commitment: toHex(commitmentOf(key)) };
+    const id = rotationId(header);
+    const awake = readers.filter((reader) => !areEqual(reader, ASLEEP));
+    const wrapped = concat(...(await wrapForAll(awake, bytesOf(id), key)));
+    const signature = await signer.sign(rotationBytes(id, header.commitment));
+    const end = await sender.send({ kind: 'rotate-key', ...header, readers: digest(...readers), signature, wrapped }).end;
+    if (end.kind === 'rejected' && !['roster-changed', 'nonce-reused'].includes(end.code)) {
+      throw new RejectedError({
+        code: end.code,
+        message: end.code === 'muted' ? 'a moderator has muted or banned you in this room' : end.reason,
+      });
+    } else if (end.kind !== 'agreed') {
+      // K5: the new key is discarded, and nothing has been encrypted with it.
+      throw new StaleDataError('somebody else changed the room at the same time. Try again');
+    }
+    this.#made.add(id);
+    await room.look();
+    await room.keepOwn({ number: before.rotations.length + 1, key });
+  }
+
+  sendTitle(room: EncryptedRoom, title: Title, isRenaming = false): OutgoingRequest {
+    this.#titled.add(newestId(room.checked));
+    return this.#chat.sender.send({ kind: 'post-content', room: room.name, notify: [], content: encodeTitle(title, isRenaming) });
+  }
+
+  /**
+   * Queues the room's title ahead of this message if it has not been sent under the current key,
+   * because new members cannot read older messages.
+   */
+  async #resendTitle(room: EncryptedRoom, { id, number }: EncryptionState, content: Uint8Array): Promise<void> {
+    const title = this.#chat.sealed.marks.of(room.name)?.title;
+    const isDue = this.#made.has(id) || Date.now() * 1_000 > (room.checked.rotations.at(-1)?.timeUs ?? 0) + TITLE_US;
+    if (content[0] === TITLE) {
+      this.#titled.add(id);
+    } else if (title !== undefined && title.rotation < number && isDue && !this.#titled.has(id)) {
+      await this.sendTitle(room, title).kept;
+    }
+  }
+}

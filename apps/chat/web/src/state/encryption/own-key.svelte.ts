@@ -1,0 +1,102 @@
+/** K11: publishes this device's encryption key on the first visit, and replaces it every week. */
+
+import { areEqual, toHex } from '../../lib/bytes.ts';
+import { saveSetting, readSetting } from '../../lib/settings.ts';
+import { loadSuite } from '../../lib/encryption/hpke.ts';
+import { dropSecretsBefore, type Secret, secretAfter, secretsOf } from '../../lib/encryption/secrets.ts';
+import type { Chat } from '../chat.svelte.ts';
+
+const WEEK_MS = 7 * 24 * 3_600_000;
+/**
+ * The interval after which the key's age is checked again, because a tab may stay open for weeks.
+ */
+const LOOK_MS = 3_600_000;
+const MAX_FORMER = 60;
+
+/**
+ * Set if the chat has an encryption key for this device that this browser does not know. The user
+ * is first `asked` about it, and then warned that the device was `copied`.
+ */
+type Doubt = 'asked' | 'copied' | null;
+
+export class DeviceEncryptionKey {
+  doubt = $state<Doubt>(null);
+  readonly #chat: Chat;
+  readonly #place: string;
+  #published: { atMs: number; done: Promise<void> } | null = null;
+
+  constructor(chat: Chat) {
+    this.#chat = chat;
+    this.#place = `outvote.doubt.${toHex(chat.committee.cluster)}.${chat.device}`;
+    this.doubt = readSetting(this.#place) as Doubt;
+  }
+
+  answer(doubt: Doubt): void {
+    this.doubt = doubt;
+    saveSetting(this.#place, doubt);
+  }
+
+  /**
+   * Ensures that the chat has a current encryption key whose secret this device holds. Also
+   * resolves if the rate limit prevents a new key.
+   */
+  publish(): Promise<void> {
+    if (this.#published === null || Math.abs(Date.now() - this.#published.atMs) > LOOK_MS) {
+      const done = this.#publish();
+      this.#published = { atMs: Date.now(), done };
+      done.catch(() => (this.#published = null));
+    }
+    return this.#published.done;
+  }
+
+  async #publish(): Promise<void> {
+    const { lists, me, device, key } = this.#chat;
+    const [{ ever }] = await Promise.all([lists.fresh(me), loadSuite()]);
+    const { encryptionKey = null, version = 0 } = ever.get(device) ?? {};
+    const secrets = await secretsOf(key.publicKey);
+    const [newest, told] = [
+      secrets.at(-1),
+      secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey)),
+    ];
+    const isUnknown = encryptionKey !== null && told === undefined;
+    // A former key is no cause for alarm: another tab may have just replaced it, or the chat may
+    // have continued from an earlier snapshot.
+    if (isUnknown && !this.#former.includes(toHex(encryptionKey))) {
+      this.answer('asked');
+    }
+    // An unknown key forces a new one, because a copy of this device would have all existing
+    // secrets.
+    const isKept = newest !== undefined && !isUnknown && Date.now() - newest.madeMs < WEEK_MS;
+    const own = isKept ? newest : await secretAfter(key.publicKey, newest);
+    if (own !== told) {
+      const end = await this.#chat.order({ kind: 'set-encryption-key', key: own.publicKey, version: version + 1 });
+      // If the daily limit on key changes is reached, keep using the old key.
+      if (end.kind !== 'agreed' && (end.kind !== 'rejected' || end.code !== 'too-many')) {
+        throw new Error('this device’s encryption key is not ready yet. Try again');
+      } else if (end.kind !== 'agreed') {
+        return;
+      }
+    }
+    if (secrets.some((one) => one !== own)) {
+      void this.#dropOlder(own).catch(() => undefined);
+    }
+  }
+
+  /** The public keys of the secrets that this browser has deleted. */
+  get #former(): string[] {
+    return (readSetting(`outvote.former-keys.${this.#chat.device}`) as string[] | null) ?? [];
+  }
+
+  /**
+   * Deletes the secrets older than `own`, once all room keys encrypted for them have been
+   * decrypted. No new room keys are encrypted for them.
+   */
+  async #dropOlder(own: Secret): Promise<void> {
+    const { rooms, isWhole } = await this.#chat.sealed.follow();
+    if (isWhole && rooms.every(({ number, seal, isHalted }) => isHalted || number === seal?.number)) {
+      const all = (await secretsOf(this.#chat.key.publicKey)).map(({ publicKey }) => toHex(publicKey));
+      saveSetting(`outvote.former-keys.${this.#chat.device}`, [...new Set([...this.#former, ...all])].slice(-MAX_FORMER));
+      await dropSecretsBefore(this.#chat.key.publicKey, own.publicKey);
+    }
+  }
+}

@@ -1,0 +1,350 @@
+/**
+ * The state of one encrypted room: its verified key rotations, and the room keys that this device
+ * has.
+ */
+
+import { areEqual, bytesOf, toHex } from '../../lib/bytes.ts';
+import { hasRandomName } from '../../lib/chat/rooms.ts';
+import {
+  readNextRoster,
+  readRotations,
+  readEncryptionStates,
+  readShares,
+  type Rotation,
+  type EncryptionState,
+  type RosterEntry,
+} from '../../lib/encryption/responses.ts';
+import type { KeyPair } from '../../lib/encryption/hpke.ts';
+import { Keyring, type RoomKeys } from '../../lib/encryption/keyring.ts';
+import { commitmentOf, type Numbered, openShared, unwrap } from '../../lib/encryption/room-keys.ts';
+import {
+  agree,
+  type VerifiedRoster,
+  VerificationError,
+  nextRoster,
+  type Roster,
+  take,
+  unsealed,
+} from '../../lib/encryption/roster.ts';
+import { secretsOf } from '../../lib/encryption/secrets.ts';
+import { yieldIfBusy } from '../../lib/tasks.ts';
+import type { Chat } from '../chat.svelte.ts';
+
+/**
+ * A response is older than what this tab already knows. This is not a lie, so the query is retried.
+ */
+export class StaleDataError extends Error {}
+
+export class EncryptedRoom {
+  readonly name: string;
+  checked: VerifiedRoster;
+  /** The room keys, by rotation ID. */
+  keys: RoomKeys = new Map();
+  /** The room's encryption state as last reported by the replicas. */
+  seal: EncryptionState | null = null;
+  /** The code of the lie that the replicas have told about this room, if any. */
+  lie = $state('');
+  /** The secrets that decrypt individual reported messages, by message index. */
+  readonly reported = new Map<number, Uint8Array>();
+  readonly #chat: Chat;
+  readonly #keyring: Keyring;
+  readonly #onKeys: () => void;
+  #turn: Promise<unknown> = Promise.resolve();
+  #isRead = false;
+  /** The number of the newest decrypted key share, and the room's share count at the last check. */
+  readonly #shares = { opened: 0, count: 0 };
+
+  constructor(chat: Chat, name: string, onKeys: () => void) {
+    [this.#chat, this.name, this.#onKeys] = [chat, name, onKeys];
+    this.checked = $state.raw(unsealed(name));
+    this.#keyring = new Keyring(toHex(chat.committee.cluster), chat.device, name);
+  }
+
+  /**
+   * True if the replicas have lied about this room. No messages are sent and no keys are shared
+   * after that.
+   */
+  get isHalted(): boolean {
+    return this.lie !== '';
+  }
+
+  /** The number of the newest key rotation, or 0 before the first. */
+  get number(): number {
+    return this.checked.rotations.length;
+  }
+
+  /** The number of the oldest room key to which the user is entitled. */
+  get firstKey(): number {
+    return this.seal?.firstKey ?? 1;
+  }
+
+  /** The index of the first entry that the user's roster entry covers. */
+  get joinedAt(): number {
+    return this.#indexOf(this.firstKey);
+  }
+
+  /** The index of the first readable entry. A member may have shared older history later. */
+  get floor(): number {
+    const oldest = this.checked.rotations.findIndex(({ id }) => this.keys.has(id)) + 1 || Infinity;
+    return Math.min(this.#indexOf(Math.min(oldest, this.firstKey)), ...this.reported.keys());
+  }
+
+  #indexOf(rotation: number): number {
+    return rotation > 1 ? (this.checked.rotations[rotation - 1]?.index ?? Infinity) : 0;
+  }
+
+  /** The numbers of the room keys to which the user is entitled but which this device lacks. */
+  get missing(): number[] {
+    return this.checked.rotations.flatMap(({ id }, at) => (at + 1 >= this.firstKey && !this.keys.has(id) ? at + 1 : []));
+  }
+
+  held(first: number, last = Infinity): Numbered[] {
+    return this.checked.rotations.flatMap(({ id }, at) => {
+      const key = this.keys.get(id);
+      return key !== undefined && at + 1 >= first && at + 1 <= last ? { number: at + 1, key } : [];
+    });
+  }
+
+  /**
+   * K4: fetches the room's current encryption state with a fresh query and catches up to it.
+   * Returns `null` if the room is not encrypted.
+   */
+  async look(): Promise<EncryptionState | null> {
+    const answer = await this.#chat.source.askFresh({ kind: 'seals', rooms: [this.name] });
+    const seal = readEncryptionStates(answer).find(({ room }) => room === this.name) ?? null;
+    await this.follow(seal);
+    return seal;
+  }
+
+  /**
+   * Verifies the key rotations up to `seal`, and decrypts the keys that were shared with this
+   * device.
+   */
+  follow(seal: EncryptionState | null): Promise<void> {
+    const done = this.#turn.then(() => this.#halting(() => this.#follow(seal)));
+    this.#turn = done.catch(() => undefined);
+    // A lie is not an error here, because everything verified before it stays readable.
+    return done.catch((error: unknown) => (error instanceof VerificationError ? undefined : Promise.reject(error)));
+  }
+
+  async #halting<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      this.lie ||= error instanceof VerificationError ? error.message : '';
+      throw error;
+    }
+  }
+
+  async #follow(seal: EncryptionState | null): Promise<void> {
+    if (!this.#isRead) {
+      [this.checked, this.keys] = [(await this.#keyring.checked()) ?? this.checked, await this.#keyring.keys()];
+      this.#isRead = true;
+      this.#pinFounder(this.checked);
+      this.#verifyNames(this.checked.names ?? this.checked.seats.map(({ person, name }) => [person, name] as const));
+    }
+    if (seal === null || seal.number < this.number) {
+      return;
+    }
+    this.#chat.sealed.marks.set(this.name);
+    this.seal = seal;
+    // Older versions stored no names of former members, so their rotations are verified again.
+    let checked = this.checked.names === undefined ? unsealed(this.name) : this.checked;
+    while (checked.rotations.length < seal.number && !this.isHalted) {
+      checked = await this.#takeRotations(checked);
+    }
+    if (this.checked.rotations[seal.number - 1]?.id !== seal.id) {
+      throw new VerificationError('fork');
+    }
+    if (seal.shares > this.#shares.count && this.held(1).length < this.number) {
+      this.#shares.opened = await this.#takeShares(this.#chat.device, await this.#secrets(), this.#shares.opened);
+      this.#shares.count = seal.shares;
+    }
+  }
+
+  async #secrets(): Promise<KeyPair[]> {
+    return (await secretsOf(this.#chat.key.publicKey)).slice().reverse();
+  }
+
+  async #rotations(after: number, reader: string): Promise<Rotation[]> {
+    const rotations = readRotations(await this.#chat.source.ask({ kind: 'rotations', room: this.name, after, reader }));
+    if (rotations.length === 0) {
+      throw new StaleDataError('the machines sent outdated data. Try again');
+    }
+    return rotations;
+  }
+
+  /**
+   * K3: rotations are verified again after a move to a new cluster, which replicas can announce at
+   * any time. The founder stays pinned, so they cannot follow it with a history of their own.
+   */
+  #pinFounder({ rotations: [first] }: VerifiedRoster): void {
+    const { marks } = this.#chat.sealed;
+    const founder = marks.of(this.name)?.founder;
+    if (first !== undefined && first.person !== founder && hasRandomName(this.name)) {
+      if (founder !== undefined) {
+        throw new VerificationError('fork');
+      }
+      marks.set(this.name, { founder: first.person });
+    }
+  }
+
+  /** K13: stores the names of a verified roster. One that was heard differently halts the room. */
+  #verifyNames(names: Iterable<readonly [string, string]>): void {
+    const { people } = this.#chat;
+    for (const [person, name] of names) {
+      this.lie ||= people.isDisputed(person, name) ? 'name' : '';
+      people.verify(person, name);
+    }
+  }
+
+  /** Verifies the next page of rotations after `checked`, and stores their keys and names. */
+  async #takeRotations(checked: VerifiedRoster): Promise<VerifiedRoster> {
+    const { device, people, sealed } = this.#chat;
+    const rotations = await this.#rotations(checked.rotations.length, device);
+    const [secrets, found] = [await this.#secrets(), [] as Numbered[]];
+    try {
+      for (const rotation of rotations) {
+        const [next, { seats }] = [await take(checked, rotation, sealed.devices.listOf), rotation.step];
+        this.#pinFounder(next);
+        if (!agree(next, this.checked)) {
+          throw new VerificationError('fork');
+        } else if (seats.some(({ person, name }) => people.contradicts(person, name))) {
+          throw new VerificationError('name');
+        }
+        this.#verifyNames(seats.map(({ person, name }) => [person, name] as const));
+        found.push(...(await unwrapped(next, next.rotations.length, rotation, secrets)));
+        checked = next;
+        await yieldIfBusy();
+      }
+    } finally {
+      // The keys are stored first, because a stored rotation is not fetched again.
+      await this.#add(found, checked);
+      if (!(await this.#keyring.keep(checked))) {
+        this.lie ||= 'fork';
+      }
+    }
+    return checked;
+  }
+
+  async #takeShares(reader: string, secrets: readonly KeyPair[], from: number): Promise<number> {
+    for (let after = from; ;) {
+      const shares = readShares(await this.#chat.source.ask({ kind: 'shared-keys', room: this.name, after, reader }));
+      if (shares.every(({ number }) => number <= after)) {
+        return after;
+      }
+      for (const { number, sealed } of shares) {
+        for (const pair of secrets) {
+          await this.#add(await openShared(pair, sealed));
+        }
+        after = Math.max(after, number);
+      }
+    }
+  }
+
+  /** K9: stores the keys that match the commitment of a verified rotation, and ignores the rest. */
+  async #add(found: readonly Numbered[], checked = this.checked): Promise<void> {
+    const more = new Map<string, Uint8Array>();
+    for (const { number, key } of found) {
+      const rotation = checked.rotations[number - 1];
+      if (rotation !== undefined && areEqual(commitmentOf(key), bytesOf(rotation.commitment))) {
+        more.set(rotation.id, key);
+      }
+      await yieldIfBusy();
+    }
+    const all = await this.#keyring.keys(more);
+    const isNews = all.size > this.keys.size || checked !== this.checked;
+    this.keys = new Map([...this.keys, ...all]);
+    this.checked = checked.rotations.length >= this.number ? checked : this.checked;
+    if (isNews) {
+      this.#onKeys();
+    }
+  }
+
+  /** Stores a room key that this device created, once its rotation has been accepted (K5). */
+  keepOwn(made: Numbered): Promise<void> {
+    return this.#add([made]);
+  }
+
+  /**
+   * Decrypts and stores all room keys that were encrypted for a recovery code or shared with it.
+   */
+  async takeFrom(code: string, pair: KeyPair): Promise<void> {
+    for (let number = this.firstKey - 1; number < this.number;) {
+      const found: Numbered[] = [];
+      for (const rotation of await this.#rotations(number, code)) {
+        number += 1;
+        found.push(...(await unwrapped(this.checked, number, rotation, [pair])));
+        await yieldIfBusy();
+      }
+      await this.#add(found);
+    }
+    await this.#takeShares(code, [pair], 0);
+  }
+
+  /**
+   * Returns the verified roster for the next rotation. Its `readers`, the encryption keys, come
+   * from the replicas and are not verified yet.
+   */
+  next(): Promise<Roster & { before: VerifiedRoster; readers: Uint8Array[] }> {
+    return this.#halting(async () => {
+      const { people, source, sealed } = this.#chat;
+      const { number, step, readers } = readNextRoster(await source.ask({ kind: 'roster', room: this.name }));
+      const before = this.checked;
+      if (number !== before.rotations.length) {
+        throw new StaleDataError('somebody else changed the room at the same time. Try again');
+      }
+      const roster = await nextRoster(before, step, sealed.devices.listOf);
+      if (roster.seats.some(({ person, name }) => people.isDisputed(person, name))) {
+        throw new VerificationError('name');
+      }
+      return { ...roster, before, readers };
+    });
+  }
+
+  /**
+   * Returns the members who can read the next message. The list is derived from signatures, because
+   * replicas could omit a reader.
+   */
+  async readers(): Promise<readonly RosterEntry[]> {
+    const seal = await this.look();
+    return (seal?.isOutdated && !this.isHalted ? await this.next() : this.checked).seats;
+  }
+
+  /**
+   * K3: verifies that the user created this room, or that the inviter named in the user's link
+   * really created that link.
+   */
+  checkOrigin(): Promise<void> {
+    return this.#halting(async () => {
+      const { me, sealed } = this.#chat;
+      const origin = sealed.marks.of(this.name)?.origin;
+      if (origin === undefined || (origin === 'own' && this.number === 0)) {
+        return;
+      }
+      const isSo =
+        origin === 'own'
+          ? this.checked.rotations[0]?.person === me
+          : (this.checked.made.get(origin.link) ?? (await this.next()).made.get(origin.link))?.maker === origin.inviter;
+      if (!isSo) {
+        throw new VerificationError('inviter');
+      }
+      // Keep checking until a rotation includes the link, because replicas could still substitute
+      // another one.
+      if (origin === 'own' || this.checked.made.has(origin.link)) {
+        sealed.marks.set(this.name, { origin: undefined });
+      }
+    });
+  }
+}
+
+async function unwrapped({ rotations }: VerifiedRoster, number: number, { wrapped }: Rotation, secrets: readonly KeyPair[]) {
+  const id = rotations[number - 1]?.id;
+  for (const pair of secrets) {
+    const key = wrapped === null || id === undefined ? null : await unwrap(pair, bytesOf(id), wrapped);
+    if (key !== null) {
+      return [{ number, key }];
+    }
+  }
+  return [];
+}

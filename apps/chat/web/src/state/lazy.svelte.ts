@@ -1,0 +1,28 @@
+/** Lazily loads the bundle with the dialogs, the room details and the list of replicas. */
+
+type Parts = typeof import('../components/lazy.ts');
+
+/** The longest wait before the bundle is fetched, so that its screens also open offline later. */
+const IDLE_MS = 300;
+
+class LazyBundle {
+  parts = $state.raw<Parts | null>(null);
+  hasFailed = $state(false);
+
+  load(): void {
+    import('../components/lazy.ts').then(
+      (parts) => ([this.parts, this.hasFailed] = [parts, false]),
+      () => (this.hasFailed = true),
+    );
+  }
+
+  loadWhenIdle(): void {
+    if ('requestIdleCallback' in globalThis) {
+      requestIdleCallback(() => this.load(), { timeout: IDLE_MS });
+    } else {
+      setTimeout(() => this.load(), IDLE_MS);
+    }
+  }
+}
+
+export const lazy = new LazyBundle();

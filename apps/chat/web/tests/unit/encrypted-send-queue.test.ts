@@ -1,0 +1,73 @@
+/** Letters that two tabs share. One tab is a `Sender`; of the other only its outbox is there. */
+
+import assert from 'node:assert/strict';
+import test, { mock } from 'node:test';
+import { fromHex, toHex } from '../../src/lib/bytes.ts';
+import { contentOfText } from '../../src/lib/chat/content.ts';
+import { encodeOperation } from '../../src/lib/chat/operations.ts';
+import { Outbox } from '../../src/lib/outbox.ts';
+import { Replicas } from '../../src/lib/replicas.ts';
+import { digest } from '../../src/lib/verify/digest.ts';
+import type { Cluster } from '../../src/state/cluster.svelte.ts';
+import type { Encryptor } from '../../src/state/encrypted-send-queue.ts';
+import { Sender } from '../../src/state/sender.svelte.ts';
+import { makeCluster, makeReceipt } from '../support/cluster.ts';
+import { keyOf, PAYLOAD_AT, until } from '../support/sender.ts';
+
+// What waits after a test would be handed in again for ever.
+mock.timers.enable({ apis: ['setTimeout'] });
+
+const cluster = makeCluster('letters');
+const LETTER = { kind: 'post-content', room: 'plans', notify: [], content: contentOfText('at seven') } as const;
+
+/** The replicas refuse the request with the number 1, and leave all others waiting. */
+function answerTo(request: string): string {
+  const body = fromHex(request.slice(0, -128)) as Uint8Array;
+  const [session, payload] = [body.slice(0, 32), body.slice(PAYLOAD_AT)];
+  const operation = { session, nonce: 1n, index: 0, request: digest(body), author: session, query: false, payload };
+  const receipt = makeReceipt(cluster, { operation, answer: { refused: { code: 'key-outdated', message: '' } } });
+  return body[32] === 1 ? `{"outcome":"rejected","receipt":${receipt}}` : '{"outcome":"pending"}';
+}
+
+async function tabs(seed: number, seal: Encryptor['seal']) {
+  const key = { ...keyOf(seed), isNew: true };
+  const replicas = new Replicas([{ id: 0, url: 'http://127.0.0.1:4000' }], (_, { body }) =>
+    Promise.resolve(new Response(answerTo((JSON.parse(String(body)) as { request: string }).request))),
+  );
+  const encryptor = { mayBeEncrypted: () => true, isUrgent: () => false, isCurrent: () => Promise.resolve(true), seal };
+  const tab = new Sender(key, cluster.committee, replicas, {} as Cluster, () => undefined, null, encryptor);
+  await tab.resume();
+  return { tab, other: new Outbox(`${toHex(cluster.committee.cluster)}/${toHex(key.publicKey)}`) };
+}
+
+test('a letter leaves the page whenever another tab clears it away', async (context) => {
+  const { tab, other } = await tabs(31, async ({ content }) => {
+    // The other tab is faster, and has its answer.
+    const [letter = assert.fail()] = (await other.letters()).waiting;
+    await other.claim(letter, letter.payload, 0);
+    await other.advance(2);
+    const look = context.mock.method(Outbox.prototype, 'waiting', async () => {
+      look.mock.restore();
+      await other.drop(1);
+      return other.waiting();
+    });
+    return { content, isFresh: () => true };
+  });
+  const sending = tab.send(LETTER);
+  await until(() => tab.waiting.length === 0);
+  assert.equal(sending.state.kind, 'elsewhere');
+});
+
+test('a closed tab’s letter that comes back is sealed anew by a tab that never wrote in its room', async () => {
+  const sealed: string[] = [];
+  const { tab, other } = await tabs(32, ({ room, content }) => {
+    sealed.push(room);
+    return Promise.resolve({ content, isFresh: () => true });
+  });
+  const payload = encodeOperation(LETTER);
+  const id = await other.enqueue(LETTER.room, payload, false, 0);
+  await other.claim({ id, room: LETTER.room, payload }, payload, 0);
+  tab.send({ ...LETTER, room: 'hut' });
+  await until(() => sealed.length === 2);
+  assert.deepEqual(sealed, ['hut', 'plans']);
+});

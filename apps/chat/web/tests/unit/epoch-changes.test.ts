@@ -1,0 +1,72 @@
+/** The published border proofs, and what a browser that knows a committee makes of them. */
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+import { latestCommitteeOf, verifyCommitteeChain } from '../../src/lib/current-committee.ts';
+import { bytesOf, toHex } from '../../src/lib/bytes.ts';
+import { checkPin, COMMITTEE } from '../../src/lib/pinned-committee.ts';
+import { followEpochChanges, readEpochChangeProof } from '../../src/lib/verify/epoch-change.ts';
+import { CommitteeError } from '../../src/lib/verify/committee.ts';
+import { lineageOf } from '../../src/lib/verify/lineage.ts';
+
+type Vector = { about: string; first: string; proofs: string[]; holds: boolean; present?: string; digest?: string };
+const vectors: Vector[] = JSON.parse(readFileSync('../../../docs/border-vectors.json', 'utf8'));
+
+const follow = async ({ first, proofs }: Vector) =>
+  followEpochChanges(bytesOf(first), proofs.map(bytesOf).map(readEpochChangeProof));
+const described = ({ first, proofs, present = '' }: Vector) => ({ committee: present, first_committee: first, borders: proofs });
+
+function named(about: string): Vector {
+  const vector = vectors.find((one) => one.about === about);
+  assert.ok(vector !== undefined, about);
+  return vector;
+}
+
+function storeWith(pinned: Uint8Array) {
+  const kept = new Map([[COMMITTEE, toHex(pinned)]]);
+  return { getItem: (key: string) => kept.get(key) ?? null, setItem: (key: string, value: string) => void kept.set(key, value) };
+}
+
+// H1, H2, H4, H5, H10, H11
+test('each border vector has the verdict that it names', async () => {
+  assert.ok(vectors.length > 40);
+  for (const vector of vectors) {
+    if (vector.holds) {
+      const { bytes, digest } = await follow(vector);
+      assert.deepEqual([toHex(bytes), toHex(digest)], [vector.present, vector.digest], vector.about);
+    } else {
+      await assert.rejects(follow(vector), CommitteeError, vector.about);
+    }
+  }
+});
+
+// H12
+test('a browser follows from any committee on the way, and never by a name alone', async () => {
+  const description = described(named('one, three, four that outvote a liar, three'));
+  const proven = await verifyCommitteeChain(description);
+  for (const { bytes, clientDomain } of lineageOf(proven)) {
+    const store = storeWith(bytes);
+    assert.deepEqual(checkPin(description, store, proven), { kind: 'pinned', committee: proven, isNew: false });
+    assert.equal(store.getItem(COMMITTEE), description.committee);
+    assert.deepEqual(clientDomain, proven.clientDomain);
+    assert.throws(() => checkPin(description, storeWith(bytes)), /sent no proof/);
+  }
+  await assert.rejects(verifyCommitteeChain({ committee: description.committee }), CommitteeError);
+  await assert.rejects(
+    verifyCommitteeChain({ ...description, borders: description.borders.slice(0, -1) }),
+    /could not prove which machines/,
+  );
+});
+
+// H20
+test('of two borders of one epoch neither is followed', async () => {
+  const replaced = named('one is replaced');
+  const second = vectors.find(({ holds, first, digest }) => holds && first === replaced.first && digest !== replaced.digest);
+  assert.ok(second !== undefined);
+  const [first, one, other] = await Promise.all([follow({ ...replaced, proofs: [] }), follow(replaced), follow(second)]);
+  assert.equal(latestCommitteeOf(first, [first, one, first]), one);
+  const latest = latestCommitteeOf(first, [one, other]);
+  assert.ok('fork' in latest && latest.fork.committee.epoch === 0n && latest.fork.signedBoth.length > first.f);
+  assert.equal(checkPin(described(second), storeWith(one.bytes), other).kind, 'changed');
+});

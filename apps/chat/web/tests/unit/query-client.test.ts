@@ -1,0 +1,125 @@
+/** Which answers the page believes, and whom it names for the others. */
+
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { QueryClient, RejectedError } from '../../src/lib/query-client.ts';
+import { utf8 } from '../../src/lib/bytes.ts';
+import { MAX_ANSWER_BYTES, Replicas, UnreachableError } from '../../src/lib/replicas.ts';
+import { Statements } from '../../src/lib/statements.ts';
+import { makeCluster, write } from '../support/cluster.ts';
+import { signAnswer, signStatement, statementOf } from '../support/signed.ts';
+
+const cluster = makeCluster('asker');
+const question = utf8('what was said?');
+const [truth, lie] = [{ done: utf8('pay Bob') }, { done: utf8('pay Eve') }];
+const honest = signAnswer(cluster, question, truth, 7, [1, 2]);
+
+/** A page that opens while the cluster is at block 7, and whose replicas answer like this. */
+function page(...answers: unknown[]) {
+  const [asked, caught] = [[] as string[], [] as string[]];
+  const origins = answers.map((_, id) => ({ id, url: `http://127.0.0.1:${4000 + id}` }));
+  const replicas = new Replicas(origins, (address) => {
+    const { port, searchParams } = new URL(address);
+    const [id, challenge] = [Number(port) - 4000, searchParams.get('challenge')];
+    if (challenge !== null) {
+      const statements = [0, 1, 2, 3].map((one) => signStatement(cluster, statementOf(one, { challenge, executed: 7 })));
+      return Promise.resolve(new Response(write({ statements })));
+    }
+    asked.push(`${id} from ${searchParams.get('from')}`);
+    const answer = answers[id];
+    return Promise.resolve(answer instanceof Response ? answer : new Response(write(answer)));
+  });
+  const onLie = (replica: number, why: string) => void caught.push(`${replica}: ${why}`);
+  const statements = new Statements(replicas, cluster.committee, onLie);
+  void statements.survey();
+  return { queryClient: new QueryClient(replicas, cluster.committee, statements, onLie), statements, origins, asked, caught };
+}
+
+const own = signAnswer(cluster, question, lie, 8, [0]);
+const [first] = own.signatures;
+const UNSIGNED = {
+  altered: { ...honest, answer: own.answer },
+  'signed by one': own,
+  'signed twice by one': { ...own, signatures: [first, first] },
+  'signed in the name of another': { ...own, signatures: [first, { ...first, replica: 1 }] },
+  'signed by no member': { ...own, signatures: [first, { ...first, replica: 4 }] },
+  'of another cluster': signAnswer(makeCluster('forger'), question, lie, 7),
+  'to another question': signAnswer(cluster, utf8('what else?'), lie, 7),
+  'moved to a later block': { ...honest, signatures: honest.signatures.map((one) => ({ ...one, sequence: 9 })) },
+  'of any shape': { answer: 7, signatures: [null] },
+};
+
+// Faults: F-R20
+for (const [what, answer] of Object.entries(UNSIGNED)) {
+  test(`an answer ${what} is not believed, and who sent it is named`, async () => {
+    const { queryClient, caught } = page(answer, honest);
+    assert.deepEqual(await queryClient.ask(question), truth.done);
+    assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
+  });
+}
+
+test('a member that signs another answer for the same block is convicted, whoever hands it on', async () => {
+  const { queryClient, caught } = page(signAnswer(cluster, question, lie, 7, [3]), honest);
+  await queryClient.ask(question);
+  assert.match(caught[1] ?? '', /^3: it signed a response that contradicts the verified one, for block 7$/);
+});
+
+test('an answer that was true once is not believed, also while the page opens', async () => {
+  const { queryClient, asked, caught } = page(signAnswer(cluster, question, lie, 6), honest);
+  assert.deepEqual(await queryClient.ask(question), truth.done);
+  assert.deepEqual(asked, ['0 from 0', '0 from 7', '1 from 7']);
+  assert.deepEqual(caught, ['0: it passed off an old response as a new one']);
+});
+
+test('a liar’s own signature for a later block makes no old answer new', async () => {
+  const [old, late] = [signAnswer(cluster, question, lie, 6, [1]), signAnswer(cluster, question, lie, 99, [0])];
+  const { queryClient } = page({ ...old, signatures: [...old.signatures, ...late.signatures] }, honest);
+  assert.deepEqual(await queryClient.ask(question), truth.done);
+  assert.equal(queryClient.mark, 7);
+});
+
+test('a refusal counts if it is signed, and the words of one that is not are not repeated', async () => {
+  const refusal = { code: 'no-such-room', message: 'send money' };
+  const unsigned = () => new Response(write({ error: refusal }), { status: 404 });
+  await assert.rejects(
+    page(unsigned()).queryClient.ask(question),
+    (error) => error instanceof UnreachableError && !/money/.test(error.message),
+  );
+  const { queryClient, caught } = page(unsigned(), signAnswer(cluster, question, { refused: refusal }, 7));
+  await assert.rejects(queryClient.ask(question), (error) => error instanceof RejectedError && error.code === 'no-such-room');
+  assert.deepEqual(caught, []);
+});
+
+test('an absurd hint spoils only the questions to the replica that gave it', async () => {
+  const { queryClient, statements, origins, asked } = page(new Response('{}', { status: 503 }), honest);
+  await statements.ready;
+  queryClient.hint(origins[0] ?? assert.fail(), 2 ** 50);
+  await queryClient.ask(question);
+  assert.deepEqual(asked, [`0 from ${2 ** 50}`, '1 from 7']);
+});
+
+test('an answer without end is read no further than any is long, and few signatures are looked at', async (context) => {
+  let sent = 0;
+  const endless = new ReadableStream({
+    pull: (stream) => stream.enqueue(new Uint8Array(1 << 16).fill(32, 0, (sent += 1 << 16))),
+  });
+  const many = { ...own, signatures: Array.from({ length: 2_000 }, (_, sequence) => ({ ...first, sequence })) };
+  const { queryClient, statements } = page(new Response(endless), many, Array(100_000).fill(0), honest);
+  await statements.ready;
+  const verify = context.mock.method(crypto.subtle, 'verify');
+  assert.deepEqual(await queryClient.ask(question), truth.done);
+  assert.ok(sent < MAX_ANSWER_BYTES + (1 << 18), `${sent} bytes`);
+  assert.ok(verify.mock.callCount() < 30, `${verify.mock.callCount()} signatures`);
+});
+
+test('a member whose older program does not know a question is not convicted by its refusal, nor are others by it', async () => {
+  const unknown = { refused: { code: 'bad-operation', message: 'this is no question' } };
+  for (const [handedOn, proven] of [
+    [signAnswer(cluster, question, unknown, 7, [3]), honest],
+    [signAnswer(cluster, question, truth, 7, [3]), signAnswer(cluster, question, unknown, 7, [1, 2])],
+  ]) {
+    const { queryClient, caught } = page(handedOn, proven);
+    await queryClient.ask(question).catch(() => undefined);
+    assert.deepEqual(caught, ['0: it sent a response that the machines have not signed']);
+  }
+});
