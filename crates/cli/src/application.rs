@@ -56,7 +56,7 @@ impl App {
             Ok(None) => return Ok(wanted.unwrap_or(Self::Chat)),
             Ok(Some(name)) => name,
             Err(NodeError::Read { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
-                return Err(files::closed(&path));
+                return Err(files::access_denied(&path));
             }
             Err(NodeError::NotText { .. }) => "?".into(),
             Err(error) => return Err(error.into()),

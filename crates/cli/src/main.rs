@@ -16,8 +16,8 @@ use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use output::Output;
 use outvote_command::{
-    address, cluster_report, connection, failure, files, first_process, home_folder, identities, output,
-    sending, text_arguments,
+    address, cluster_report, connection, failure, files, home_folder, identities, output, pid1, sending,
+    text_arguments,
 };
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -122,7 +122,7 @@ fn command_parser() -> clap::Command {
 /// 5000`.
 fn parsed() -> Result<Arguments, clap::Error> {
     let words = command_line::with_help_last(std::env::args_os().collect());
-    let words = text_arguments::in_order(words, &Arguments::command());
+    let words = text_arguments::reorder(words, &Arguments::command());
     command_line::parse(command_parser(), words).or_else(|error: clap::Error| {
         if error.kind() != ErrorKind::UnknownArgument {
             return Err(error);
@@ -139,7 +139,7 @@ fn parsed() -> Result<Arguments, clap::Error> {
 
 fn main() -> ExitCode {
     outvote_operator::memory::protect_secrets();
-    first_process::handle_signals();
+    pid1::handle_signals();
     let arguments = match parsed() {
         Ok(arguments) => arguments,
         Err(error) => {

@@ -8,14 +8,14 @@ const EXPECTED_FORMAT: &str = "the address must be HOST:PORT, such as ada.exampl
 
 /// A validated address at which others can connect to a replica.
 #[derive(Clone, Debug)]
-pub struct Reached {
+pub struct PublicAddress {
     text: String,
     /// The IP address, or `None` for a host name.
     ip: Option<IpAddr>,
     port: u16,
 }
 
-impl Reached {
+impl PublicAddress {
     /// Parses `HOST:PORT`. The error explains what is wrong with the text.
     pub fn parse(text: &str) -> Result<Self, String> {
         let (host, port) = text.rsplit_once(':').ok_or(EXPECTED_FORMAT)?;
@@ -67,15 +67,15 @@ fn is_host_name(host: &str) -> bool {
 }
 
 /// Returns true for a loopback address, which leads each machine to itself.
-pub fn is_here(address: &str) -> bool {
-    Reached::parse(address).is_ok_and(|address| address.is_loopback())
+pub fn is_loopback_address(address: &str) -> bool {
+    PublicAddress::parse(address).is_ok_and(|address| address.is_loopback())
 }
 
 /// Returns a replica's web address if other machines can use it. A loopback address would lead each
 /// of them to its own web server, so it is kept only if the replica itself is on loopback.
-pub fn page_for_others<'a>(http: &'a str, address: &str) -> Option<&'a str> {
-    let page = Reached::parse(http).ok()?;
-    (is_here(address) || !page.is_loopback()).then_some(http)
+pub fn public_web_address<'a>(http: &'a str, address: &str) -> Option<&'a str> {
+    let page = PublicAddress::parse(http).ok()?;
+    (is_loopback_address(address) || !page.is_loopback()).then_some(http)
 }
 
 /// The members' addresses in the order in which an invitation link lists them: starting with the
@@ -84,17 +84,17 @@ pub fn addresses_for_link(file: &CommitteeFile, own: Option<PublicKey>) -> Vec<S
     let position = file.committee.members.iter().position(|member| Some(member.consensus_key) == own);
     let mut addresses = file.addresses.clone();
     addresses.rotate_left(position.unwrap_or(0));
-    addresses.retain(|address| Reached::parse(address).is_ok());
-    if !addresses.iter().all(|address| is_here(address)) {
-        addresses.retain(|address| !is_here(address));
+    addresses.retain(|address| PublicAddress::parse(address).is_ok());
+    if !addresses.iter().all(|address| is_loopback_address(address)) {
+        addresses.retain(|address| !is_loopback_address(address));
     }
     addresses
 }
 
 /// Returns a warning if a demo cluster has non-loopback addresses. Operators compare only the
 /// cluster ID, which does not show them that the file's creator enabled demo mode.
-pub fn open_demo(file: &CommitteeFile) -> Option<&'static str> {
-    let is_open = file.committee.demo && !file.addresses.iter().all(|address| is_here(address));
+pub fn public_demo_warning(file: &CommitteeFile) -> Option<&'static str> {
+    let is_open = file.committee.demo && !file.addresses.iter().all(|address| is_loopback_address(address));
     is_open.then_some(
         "its committee file says `demo = true`: anyone who can connect to a replica can make it lie",
     )

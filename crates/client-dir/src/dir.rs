@@ -56,7 +56,7 @@ impl ClientDir {
 
     /// Returns true if a committee file has been installed in this directory.
     pub fn has_committee(&self) -> Result<bool, Error> {
-        Ok(files::is_there(&self.path.join(OF_CLUSTER))? || files::is_there(&self.path.join(OF_REPLICA))?)
+        Ok(files::exists(&self.path.join(OF_CLUSTER))? || files::exists(&self.path.join(OF_REPLICA))?)
     }
 
     /// The IDs of this cluster and of the earlier clusters whose state it took over.
@@ -129,7 +129,7 @@ impl ClientDir {
     /// directory.
     fn installed_path(&self) -> Result<PathBuf, Error> {
         for path in [self.path.join(OF_CLUSTER), self.path.join(OF_REPLICA)] {
-            if files::is_there(&path)? {
+            if files::exists(&path)? {
                 return Ok(path);
             }
         }

@@ -38,7 +38,7 @@ fn put(path: &Path, content: &[u8], mode: u32) -> Result<(), Error> {
 
 /// Returns true if the file exists. Missing permission is an error, so that it is not mistaken for
 /// a missing file.
-pub fn is_there(path: &Path) -> Result<bool, Error> {
+pub fn exists(path: &Path) -> Result<bool, Error> {
     match fs::metadata(path) {
         Ok(found) => Ok(found.is_file()),
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Err(access_denied(path)),

@@ -17,7 +17,7 @@ pub const OUTBOX: &str = "outbox";
 /// The extension of an identity's file of read positions.
 pub const READ: &str = "read";
 /// The extension of an identity's file of notification levels.
-pub const WISHES: &str = "wishes";
+pub const NOTIFICATION_LEVELS: &str = "wishes";
 /// The extension of an identity's file of verified device lists.
 pub const DEVICES: &str = "devices";
 /// The extension of an identity's file of unsent drafts.
@@ -57,19 +57,19 @@ impl Identity {
 
     /// Returns the path of this identity's data file with the extension `extension`. The name depends on
     /// the cluster, so that a new cluster in the same directory ignores the old one's data.
-    pub fn file_about(&self, cluster: &Digest, extension: &str) -> PathBuf {
+    pub fn data_file(&self, cluster: &Digest, extension: &str) -> PathBuf {
         let session = Digest::of_parts(&[&cluster.0, &self.keys.public_key().0]).to_hex();
         self.file.with_extension(format!("{}.{extension}", &session[..16]))
     }
 
     /// Renames this identity's data files from a predecessor cluster so that they apply to
     /// `cluster`. This preserves pending requests, read positions and room keys across a snapshot.
-    pub fn take_along(&self, cluster: &Digest, handovers: &[Handover]) {
-        for extension in [OUTBOX, READ, WISHES, DEVICES, DRAFTS, KEYRING, UNSENT, EVENTS] {
-            let own = self.file_about(cluster, extension);
+    pub fn migrate_files(&self, cluster: &Digest, handovers: &[Handover]) {
+        for extension in [OUTBOX, READ, NOTIFICATION_LEVELS, DEVICES, DRAFTS, KEYRING, UNSENT, EVENTS] {
+            let own = self.data_file(cluster, extension);
             for handover in handovers.iter().filter(|_| !own.exists()) {
                 // Errors are ignored, because the old file usually does not exist.
-                let _ = fs::rename(self.file_about(&handover.record.committee.cluster_id(), extension), &own);
+                let _ = fs::rename(self.data_file(&handover.record.committee.cluster_id(), extension), &own);
             }
         }
     }

@@ -45,9 +45,9 @@ impl Sender {
     ) -> Result<Self, Error> {
         let committee = dir.committee()?;
         let cluster = committee.committee.cluster_id();
-        identity.take_along(&cluster, &dir.handovers());
+        identity.migrate_files(&cluster, &dir.handovers());
         // Nonces are specific to a key and a cluster, so each pair has its own outbox.
-        let outbox_file = identity.file_about(&cluster, OUTBOX);
+        let outbox_file = identity.data_file(&cluster, OUTBOX);
         // Lock the key file, as older versions do, because one of them may be running at the same
         // time.
         let outbox = Outbox::new(&outbox_file, identity.signer()).locking(&identity.file).best_effort();

@@ -1,9 +1,9 @@
 //! Builds the cluster's status report by asking each replica about itself and merging the
 //! responses.
 
-use crate::address::is_here;
+use crate::address::is_loopback_address;
 use crate::failure::Failure;
-use crate::time_words::now_us;
+use crate::time_format::now_us;
 use crate::{evidence_report, members_report};
 use outvote::{Client, CommitteeFile, ReplicaId};
 use outvote_node::clocks::{ClockFound, ClockReading, Compared, compare};
@@ -18,7 +18,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Adds each replica's machine name from the committee file to a report.
-pub fn name_machines(report: &mut Value, names: &[String]) {
+pub fn add_machine_names(report: &mut Value, names: &[String]) {
     let replicas = report["replicas"].as_array_mut().into_iter().flatten();
     for (replica, name) in replicas.zip(names) {
         replica["name"] = name.as_str().into();
@@ -90,7 +90,7 @@ fn confirmed_maximum(replicas: &[Value], field: &str, f: usize) -> Option<u64> {
 
 /// Returns the cluster's progress in `field`, discounting `f` possible liars. Replicas with a lower
 /// value are behind.
-pub fn furthest(report: &Value, field: &str) -> u64 {
+pub fn confirmed_progress(report: &Value, field: &str) -> u64 {
     let f = report["f"].as_u64().and_then(|f| usize::try_from(f).ok()).unwrap_or(0);
     report["replicas"].as_array().and_then(|replicas| confirmed_maximum(replicas, field, f)).unwrap_or(0)
 }
@@ -185,7 +185,7 @@ fn reached_by(file: &CommitteeFile, reports: &[Option<Value>], id: ReplicaId) ->
     };
     let others =
         reports.iter().enumerate().filter(|(other, report)| *other != id.index() && is_reached(report));
-    let is_remote = file.address(id).is_some_and(|address| !is_here(address));
+    let is_remote = file.address(id).is_some_and(|address| !is_loopback_address(address));
     others.filter(|_| is_remote).map(|(other, _)| other).collect()
 }
 

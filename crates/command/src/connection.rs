@@ -13,7 +13,7 @@ pub fn runtime() -> Result<Runtime, Failure> {
 }
 
 /// Builds a runtime with one thread per CPU, for commands that drive many clients.
-pub fn wide_runtime() -> Result<Runtime, Failure> {
+pub fn multi_thread_runtime() -> Result<Runtime, Failure> {
     Builder::new_multi_thread().enable_all().build().map_err(Failure::failed)
 }
 

@@ -1,6 +1,6 @@
 //! The error type of commands: an exit code, and a message that says what failed and how to fix it.
 
-use crate::following::UNHEARD;
+use crate::following::STALE_COMMITTEE;
 use crate::home_folder::no_committee_hint;
 use crate::output::note;
 use outvote::{ClientError, OutboxError, load_committee};
@@ -184,7 +184,7 @@ impl From<Error> for Failure {
             Error::InvalidCommittee { ref path, .. } => {
                 load_committee(path).map_or_else(Self::from, |_| Self::usage(&error))
             }
-            Error::StaleCommittee => Self::usage(UNHEARD),
+            Error::StaleCommittee => Self::usage(STALE_COMMITTEE),
             Error::UnknownIdentity { ref name, .. } => Self::usage(format!(
                 "{error}. To create it, run `outvote chat register {}`",
                 shell_word(name)

@@ -31,8 +31,8 @@ pub fn replace_public(path: &Path, content: &[u8]) -> Result<(), Failure> {
 }
 
 /// Returns true if the file exists. Missing permission is an error.
-pub fn is_there(path: &Path) -> Result<bool, Failure> {
-    Ok(files::is_there(path)?)
+pub fn exists(path: &Path) -> Result<bool, Failure> {
+    Ok(files::exists(path)?)
 }
 
 /// Reads a text file of at most `bytes_max` bytes.
@@ -46,7 +46,7 @@ pub fn read_secret(path: &Path) -> Result<Option<String>, Failure> {
 }
 
 /// Returns the error for a path that this user may not access.
-pub fn closed(path: &Path) -> Failure {
+pub fn access_denied(path: &Path) -> Failure {
     files::access_denied(path).into()
 }
 

@@ -1,6 +1,6 @@
 //! Follows membership changes for commands, and asks the current members for their status.
 
-use crate::cluster_report::{gather, name_machines};
+use crate::cluster_report::{add_machine_names, gather};
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
 use outvote::LatestCommittee;
@@ -11,7 +11,7 @@ use serde_json::Value;
 
 /// H23: the error after 180 days without contact. It deliberately omits the new committee's digest,
 /// which must come from an operator.
-pub const UNHEARD: &str = "the replicas report a membership change, but this directory has had no contact with its cluster for 180 \
+pub const STALE_COMMITTEE: &str = "the replicas report a membership change, but this directory has had no contact with its cluster for 180 \
     days. The change cannot be trusted automatically, because it could be forged with the keys of retired replicas. Ask an operator \
     for the committee's name, which `outvote committee show` prints on their machine, and run `outvote committee fetch --committee NAME`";
 
@@ -31,7 +31,7 @@ pub fn text_of(folder: &HomeFolder, latest: &LatestCommittee) -> String {
 }
 
 /// See [`following::save`].
-pub fn keep(folder: &HomeFolder, latest: &LatestCommittee) -> Result<(), Failure> {
+pub fn save(folder: &HomeFolder, latest: &LatestCommittee) -> Result<(), Failure> {
     Ok(following::save(&folder.dir(), latest)?)
 }
 
@@ -41,7 +41,7 @@ pub async fn survey(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Fai
 }
 
 /// Like `survey`, but also saves the committee if it has changed.
-pub async fn survey_and_keep(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
+pub async fn survey_and_save(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
     let known = stored(&folder.dir())?;
     let (latest, report) = survey_from(folder, &known).await?;
     // Compare with the file as it was before the survey, because a demo that started meanwhile may
@@ -64,6 +64,6 @@ async fn survey_from(
         return Err(Error::StaleCommittee.into());
     }
     let mut report = if latest.file == file { report? } else { gather(latest.file.clone()).await? };
-    name_machines(&mut report, &latest.names);
+    add_machine_names(&mut report, &latest.names);
     Ok((latest, report))
 }

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 /// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
 /// The default directory that `outvote join` creates.
-pub const GUEST_HOME: &str = "outvote-chat";
+pub const JOINED_HOME: &str = "outvote-chat";
 
 /// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
@@ -44,8 +44,8 @@ impl Default for HomeFolder {
 pub fn default_client_home() -> &'static str {
     let demo = HomeFolder { home: DEFAULT_HOME.into() };
     let is_demo_running = || demo.committee().is_ok_and(|file| !are_all_stopped(&file.addresses));
-    let has_joined = Path::new(GUEST_HOME).join("committee.toml").is_file();
-    if has_joined && !is_demo_running() { GUEST_HOME } else { DEFAULT_HOME }
+    let has_joined = Path::new(JOINED_HOME).join("committee.toml").is_file();
+    if has_joined && !is_demo_running() { JOINED_HOME } else { DEFAULT_HOME }
 }
 
 /// Returns true if an environment variable is set and not empty.
@@ -114,7 +114,7 @@ impl HomeFolder {
     }
 
     /// See [`ClientDir::saved_committee_path`].
-    pub fn kept_path(&self) -> PathBuf {
+    pub fn saved_committee_path(&self) -> PathBuf {
         self.dir().saved_committee_path()
     }
 
@@ -126,7 +126,7 @@ impl HomeFolder {
     /// Fails if a directory of another cluster exists next to this one. Commands that create a key
     /// without an explicit `--home` call this, because a user who later looks in the other
     /// directory would not find the key.
-    pub fn check_it_is_the_only_one(&self) -> Result<(), Failure> {
+    pub fn check_unambiguous(&self) -> Result<(), Failure> {
         let cluster =
             |path: &Path| Self { home: path.into() }.committee().ok().map(|file| file.committee.cluster_id());
         let own = self.committee()?.committee.cluster_id();

@@ -9,7 +9,7 @@ pub mod failure;
 pub mod output;
 pub mod program_name;
 pub mod progress;
-pub mod time_words;
+pub mod time_format;
 
 // Arguments and input files.
 pub mod files;
@@ -18,7 +18,7 @@ pub mod text_arguments;
 pub mod web_address;
 
 // Signals.
-pub mod first_process;
+pub mod pid1;
 pub mod stopping;
 
 // Communication with a cluster.

@@ -76,7 +76,7 @@ static NOTE_HANDLER: Mutex<Option<NoteHandler>> = Mutex::new(None);
 
 /// Redirects all notes to `handler`, or back to stderr if it is `None`. A full-screen interface uses
 /// this so that notes do not corrupt its display.
-pub fn take_notes(handler: Option<NoteHandler>) {
+pub fn redirect_notes(handler: Option<NoteHandler>) {
     *NOTE_HANDLER.lock().unwrap_or_else(PoisonError::into_inner) = handler;
 }
 

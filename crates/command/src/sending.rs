@@ -20,7 +20,7 @@ pub const REPORT_AFTER: Duration = Duration::from_secs(2);
 
 /// A callback for the outcome of an operation that an earlier command left pending. The outcome is
 /// `None` if the replicas no longer report it.
-pub type Hearer = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
+pub type OutcomeCallback = Box<dyn Fn(&[u8], Option<&Outcome>) + Send + Sync>;
 
 /// Awaits `work`. After a short delay it tells the user that nothing will be lost, and after a
 /// longer one it fails with the result of `on_timeout`.
@@ -83,7 +83,7 @@ impl Sender {
         identity: Identity,
         client: Option<Client>,
         next_time: String,
-        on_outcome: Hearer,
+        on_outcome: OutcomeCallback,
     ) -> Result<Self, Failure> {
         let name = identity.name.clone();
         let inner = sending::Sender::new(&folder.dir(), identity, client, move |event| match event {
@@ -96,7 +96,7 @@ impl Sender {
     }
 
     /// Submits an operation, with the progress note and the time limit of [`with_timeout`].
-    pub async fn say(&self, operation: Vec<u8>) -> Result<Finished, Failure> {
+    pub async fn submit(&self, operation: Vec<u8>) -> Result<Finished, Failure> {
         self.patiently(self.submit_by(None, operation)).await
     }
 

@@ -1,28 +1,28 @@
 //! Handles Ctrl-C and SIGTERM for commands that must clean up before they exit.
 
 use crate::failure::{Failure, STOPPED};
-use crate::first_process::leave_to_command;
 use crate::output::note;
+use crate::pid1::defer_to_command;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
 /// A listener for SIGINT and SIGTERM. Once it is created, neither signal terminates the process.
-pub struct Stop {
+pub struct StopSignal {
     interrupt: Signal,
     terminate: Signal,
 }
 
-impl Stop {
+impl StopSignal {
     /// Installs the signal handlers.
     pub fn listen() -> Result<Self, Failure> {
         let interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
-        leave_to_command();
+        defer_to_command();
         Ok(Self { interrupt, terminate })
     }
 
     /// Waits for either signal.
-    pub async fn told(&mut self) {
+    pub async fn recv(&mut self) {
         tokio::select! {
             _ = self.interrupt.recv() => {}
             _ = self.terminate.recv() => {}
@@ -33,9 +33,9 @@ impl Stop {
 /// Runs `work` until it completes or a signal arrives. On a signal the future is dropped, which
 /// cleans up its child processes and its possibly very large directories.
 pub async fn unless_stopped<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let stop = Stop::listen()?;
-    let (told, stopped) = oneshot::channel();
-    tokio::spawn(watch(stop, told));
+    let stop = StopSignal::listen()?;
+    let (notify, stopped) = oneshot::channel();
+    tokio::spawn(watch(stop, notify));
     tokio::select! {
         biased;
         _ = stopped => Err(Failure::stopped()),
@@ -45,11 +45,11 @@ pub async fn unless_stopped<T>(work: impl Future<Output = Result<T, Failure>>) -
 
 /// Waits for signals on a separate task, because a simulation blocks its own thread until it
 /// finishes.
-async fn watch(mut stop: Stop, told: oneshot::Sender<()>) {
-    stop.told().await;
+async fn watch(mut stop: StopSignal, notify: oneshot::Sender<()>) {
+    stop.recv().await;
     note("stopping (press Ctrl-C again to exit immediately)");
     // The receiver is gone if the work has just finished.
-    let _ = told.send(());
+    let _ = notify.send(());
     stop.interrupt.recv().await;
     std::process::exit(STOPPED.into());
 }

@@ -29,7 +29,7 @@ pub fn words_before_text(command: &str) -> Option<usize> {
 
 /// Reorders the command line so that it is unambiguous: options first, then `--`, then the
 /// positional arguments.
-pub fn in_order(words: Vec<OsString>, program: &Command) -> Vec<OsString> {
+pub fn reorder(words: Vec<OsString>, program: &Command) -> Vec<OsString> {
     let Some(Grammar { start, before_text, is_optional, options }) = find(&words, program) else {
         return words;
     };

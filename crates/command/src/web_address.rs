@@ -1,6 +1,6 @@
 //! Chooses the web address that a link made in this directory leads to.
 
-use crate::address::is_here;
+use crate::address::is_loopback_address;
 use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
 use outvote::{CommitteeFile, Home, NodeConfig};
@@ -30,7 +30,7 @@ fn of_replica(home: &Home, file: &CommitteeFile) -> Option<String> {
     let key = home.keys().ok()?.consensus.public_key();
     let id = file.committee.members.iter().position(|member| member.consensus_key == key)?;
     let network = NodeConfig::load(&home.config()).ok()?.network;
-    let announced = file.http.get(id).filter(|http| !http.is_empty() && !is_here(http));
+    let announced = file.http.get(id).filter(|http| !http.is_empty() && !is_loopback_address(http));
     let public = outvote_node::public_url(&network, file.addresses.get(id)?);
     public.or(announced.map(|http| format!("http://{http}"))).or_else(|| Some(local_url(network.http)))
 }
@@ -48,7 +48,7 @@ pub fn local_url(mut listen: SocketAddr) -> String {
 /// Returns true if the URL leads every machine to itself.
 pub fn is_local(url: &str) -> bool {
     let authority = url.split('/').nth(2).unwrap_or_default();
-    is_here(authority) || is_here(&format!("{authority}:80"))
+    is_loopback_address(authority) || is_loopback_address(&format!("{authority}:80"))
 }
 
 /// Stores the URL that the user's invitation led to, for the links that they make later.

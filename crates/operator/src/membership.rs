@@ -4,7 +4,7 @@
 use crate::hooks::Hooks;
 use crate::votes::{QuorumStatus, Votes};
 use outvote_command::following::FETCH_ADVICE;
-use outvote_command::time_words::{DAY_US, day, now_us, span};
+use outvote_command::time_format::{DAY_US, day, format_duration, now_us};
 use outvote_text::{escape, escape_name};
 use serde_json::Value;
 use std::path::Path;
@@ -41,7 +41,7 @@ pub(crate) fn offline_text(replica: &Value) -> Option<String> {
     let since = replica["away_since_us"].as_u64()?;
     let long = now_us().saturating_sub(since);
     let date = if long > DAY_US { format!(", since {}", day(since)) } else { String::new() };
-    Some(format!("has been offline for {}{date}", span(long)))
+    Some(format!("has been offline for {}{date}", format_duration(long)))
 }
 
 /// Returns advice on how to replace the replica with this ID.

@@ -6,7 +6,7 @@ use crate::memory;
 use clap::{FromArgMatches as _, Subcommand as _};
 use outvote::{AppRoutes, Application, Home, Node, NodeConfig, NodeHandle};
 use outvote_command::failure::Failure;
-use outvote_command::{first_process, program_name};
+use outvote_command::{pid1, program_name};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::{fmt, panic, thread};
@@ -83,7 +83,7 @@ impl Program {
     pub fn run(self, command: Command) -> ExitCode {
         program_name::set(self.name);
         memory::protect_secrets();
-        first_process::handle_signals();
+        pid1::handle_signals();
         let hooks: Arc<dyn Hooks> = Arc::new(self.hooks);
         // Tokio panics if a runtime is started on a thread that already drives one.
         let thread = thread::Builder::new().name("operator".into()).stack_size(STACK_BYTES);

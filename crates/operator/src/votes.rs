@@ -1,6 +1,6 @@
 //! Determines from a status report whether enough replicas can vote.
 
-use outvote_command::address::is_here;
+use outvote_command::address::is_loopback_address;
 use outvote_node::clocks::costs_the_vote;
 use serde_json::Value;
 
@@ -60,7 +60,7 @@ impl Votes {
             };
         }
         let is_reached = replica["reached_by"].as_array().is_some_and(|by| !by.is_empty());
-        match (is_here(text("address")) || !text("other_cluster").is_empty(), is_reached) {
+        match (is_loopback_address(text("address")) || !text("other_cluster").is_empty(), is_reached) {
             (true, _) => &mut self.offline,
             (_, true) => &mut self.reachable_by_peers,
             _ => &mut self.unreachable,

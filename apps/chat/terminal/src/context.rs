@@ -73,7 +73,7 @@ impl CommandContext {
     pub(crate) fn folder_for_keys(&self) -> Result<&HomeFolder, CommandError> {
         self.folder.committee()?;
         if self.is_folder_assumed {
-            self.folder.check_it_is_the_only_one()?;
+            self.folder.check_unambiguous()?;
         }
         Ok(&self.folder)
     }

@@ -7,7 +7,7 @@ use outvote_chat::{ChatAnswer, ChatOperation, Content, Opens};
 use outvote_crypto::shell::shell_word;
 
 /// How many characters of a message are quoted to identify it.
-const BEGINNING: usize = 40;
+const QUOTED_CHARACTERS: usize = 40;
 
 /// Describes the outcome of an operation from the outbox, in one line.
 pub(crate) fn describe_outbox_outcome(operation: &[u8], outcome: Option<&Outcome>) -> String {
@@ -55,10 +55,10 @@ fn sent(what: &str, answer: Option<ChatAnswer>) -> String {
 fn what(operation: &[u8]) -> String {
     match ChatOperation::decode(operation) {
         Ok(ChatOperation::Post { room, text }) => {
-            format!("{} in {}", beginning(&text), escape_name(&room))
+            format!("{} in {}", quote_start(&text), escape_name(&room))
         }
         Ok(ChatOperation::PostContent { room, content, .. }) => match Content::read(&content) {
-            Some(Content::Text { text, .. }) => format!("{} in {}", beginning(&text), escape_name(&room)),
+            Some(Content::Text { text, .. }) => format!("{} in {}", quote_start(&text), escape_name(&room)),
             Some(Content::File(file)) => format!("{} in {}", escape(&file.name), escape_name(&room)),
             _ => format!("your message in {}", escape_name(&room)),
         },
@@ -83,9 +83,9 @@ fn what(operation: &[u8]) -> String {
 }
 
 /// Quotes the beginning of a text's first line.
-fn beginning(text: &str) -> String {
+fn quote_start(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default();
-    let shown: String = line.chars().take(BEGINNING).collect();
+    let shown: String = line.chars().take(QUOTED_CHARACTERS).collect();
     let rest = if shown.len() < text.len() { "..." } else { "" };
     format!("\"{}{rest}\"", escape(&shown))
 }

@@ -3,10 +3,10 @@
 use crate::application::App;
 use crate::browser;
 use crate::failure::Failure;
-use crate::first_process::leave_to_command;
 use crate::home_folder::HomeFolder;
 use crate::http_probe::{get, livez};
 use crate::output::{Output, note};
+use crate::pid1::defer_to_command;
 use clap::Args;
 use greeting::greet;
 use outvote_crypto::shell::shell_word;
@@ -199,7 +199,7 @@ impl Demo {
     ) -> Result<bool, Failure> {
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
-        leave_to_command();
+        defer_to_command();
         let file = self.folder.committee()?;
         let homes = folder.member_dirs(&file);
         note(&format!("starting {} replicas, with logs in {}", homes.len(), self.logs()));

@@ -1,9 +1,9 @@
 //! `outvote join`: joins a chat with nothing but an invitation link.
 
-use crate::address::Reached;
+use crate::address::PublicAddress;
 use crate::connection::runtime;
 use crate::failure::Failure;
-use crate::home_folder::{GUEST_HOME, HomeFolder};
+use crate::home_folder::{HomeFolder, JOINED_HOME};
 use crate::output::{Output, note};
 use clap::Args;
 use outvote_chat_terminal::{Chat, set_up_folder};
@@ -25,11 +25,11 @@ pub(crate) struct Join {
     #[arg(long = "as", value_name = "NAME")]
     name: Option<String>,
     /// The directory for your key, or your replica directory.
-    #[arg(long, env = "OUTVOTE_HOME", default_value = GUEST_HOME)]
+    #[arg(long, env = "OUTVOTE_HOME", default_value = JOINED_HOME)]
     home: PathBuf,
     /// A replica to ask besides those in the link. It does not have to be trusted.
-    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
-    from: Vec<Reached>,
+    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    from: Vec<PublicAddress>,
     /// Only sets up the directory, for `outvote chat devices join` or `outvote chat recover`. Any
     /// invitation link to the chat works, even an expired one.
     #[arg(long, conflicts_with = "name")]

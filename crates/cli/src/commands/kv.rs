@@ -117,7 +117,7 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
     let on_outcome =
         |operation: &[u8], outcome: Option<&Outcome>| note(&describe_earlier_write(operation, outcome));
     let sender = Sender::new(folder, writer, None, next_time, Box::new(on_outcome))?;
-    let finished = sender.say(operation.encode()).await?;
+    let finished = sender.submit(operation.encode()).await?;
     if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == BAD_OPERATION) {
         if is_new {
             // In a chat's directory, this key would be mistaken for a chat user's.

@@ -75,7 +75,7 @@ impl Config {
 /// directory.
 fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
     let own = Home::new(folder.path()).config();
-    if files::is_there(&own)? {
+    if files::exists(&own)? {
         return Ok(vec![own]);
     }
     let homes = crate::cluster_dir::ClusterDir::new(folder.path()).homes();

@@ -5,7 +5,7 @@ mod pasted;
 use crate::hooks::Hooks;
 use clap::Args;
 use outvote::{Home, NodeConfig, NodeError};
-use outvote_command::address::Reached;
+use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::home_folder::HomeFolder;
@@ -37,8 +37,8 @@ pub struct Init {
     folder: HomeFolder,
     /// The host name or IP address, and the port, at which other replicas and clients can reach
     /// this replica.
-    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
-    address: Reached,
+    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    address: PublicAddress,
     /// The local address to listen on. Defaults to all network interfaces, with the port of
     /// --address.
     #[arg(long, value_name = "IP:PORT")]

@@ -6,11 +6,11 @@ use crate::log_writer::{FlushGuard, LogWriter};
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
 use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
-use outvote_command::address::open_demo;
+use outvote_command::address::public_demo_warning;
 use outvote_command::failure::Failure;
-use outvote_command::first_process::leave_to_command;
 use outvote_command::home_folder::{HomeFolder, is_set};
 use outvote_command::output::{Output, line, note};
+use outvote_command::pid1::defer_to_command;
 use outvote_node::{LogFormat, RunningNode};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
@@ -74,13 +74,13 @@ impl Start {
         // response is handled.
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
-        leave_to_command();
+        defer_to_command();
         let (handle, own) = (running.handle().clone(), own?);
         match handle.place() {
             Some(me) => tracing::info!("replica {me} serves http://{http}"),
             None => note(&membership_status(hooks, &handle, &own)),
         }
-        if let Some(found) = open_demo(running.handle().committee()) {
+        if let Some(found) = public_demo_warning(running.handle().committee()) {
             tracing::warn!("use this cluster only for testing: {found}");
         }
         let invitation = hooks.owner_invitation(&handle, &own, &network).await;

@@ -9,7 +9,7 @@ use outvote_command::failure::Failure;
 use outvote_command::following;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::Output;
-use outvote_command::time_words::{clocks_apart, wrong_clock, wrong_date};
+use outvote_command::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
 use outvote_text::escape_name;
 use outvote_types::{Mode, Quorum};
 use serde_json::Value;
@@ -24,7 +24,7 @@ pub struct Status {
 
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (_, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
+        let (_, report) = runtime()?.block_on(following::survey_and_save(&self.folder))?;
         output.print(&report, to_text)
     }
 }
@@ -95,18 +95,18 @@ fn remarks(report: &Value) -> Vec<String> {
     remarks.extend(split.or_else(shortage));
     remarks.extend(membership::remarks(report));
     remarks.extend(
-        list("replicas")
-            .filter(|replica| replica["clock_wrong"] == true)
-            .map(|replica| format!("replica {}: its clock is {}", replica["id"], wrong_clock(replica))),
+        list("replicas").filter(|replica| replica["clock_wrong"] == true).map(|replica| {
+            format!("replica {}: its clock is {}", replica["id"], describe_wrong_clock(replica))
+        }),
     );
     if report["clocks_agree"] == false {
         remarks.push(format!(
             "the replicas' clocks differ, and no majority agrees on the time ({}). Run `outvote \
              doctor` for details",
-            clocks_apart(report)
+            describe_clock_offsets(report)
         ));
     }
-    remarks.extend(wrong_date(report));
+    remarks.extend(future_date_warning(report));
     remarks.extend(list("replicas").filter_map(|replica| {
         let other = replica["other_cluster"].as_str().filter(|name| !name.is_empty())?;
         Some(format!(

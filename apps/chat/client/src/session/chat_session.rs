@@ -205,8 +205,8 @@ impl ChatSession {
         let cluster = self.dir.committee()?.committee.cluster_id();
         let me = self.identity();
         Ok(me.ok().map(|me| {
-            me.take_along(&cluster, &self.dir.handovers());
-            me.file_about(&cluster, extension)
+            me.migrate_files(&cluster, &self.dir.handovers());
+            me.data_file(&cluster, extension)
         }))
     }
 

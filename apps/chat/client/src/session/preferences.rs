@@ -4,7 +4,7 @@ use super::chat_session::ChatSession;
 use crate::error::Error;
 use crate::store::{NotifyLevels, load_by_room, write_json};
 use outvote_chat::ReadMark;
-use outvote_client_dir::identities::{DRAFTS, READ, WISHES};
+use outvote_client_dir::identities::{DRAFTS, NOTIFICATION_LEVELS, READ};
 use std::collections::BTreeMap;
 
 impl ChatSession {
@@ -22,12 +22,12 @@ impl ChatSession {
 
     /// Loads the user's locally stored notification levels.
     pub fn notify_levels(&self) -> Result<NotifyLevels, Error> {
-        Ok(self.user_file_if_any(WISHES)?.map(|path| load_by_room(&path)).unwrap_or_default())
+        Ok(self.user_file_if_any(NOTIFICATION_LEVELS)?.map(|path| load_by_room(&path)).unwrap_or_default())
     }
 
     /// Saves the user's notification levels.
     pub fn save_notify_levels(&self, levels: &NotifyLevels) -> Result<(), Error> {
-        self.user_file_if_any(WISHES)?.map_or(Ok(()), |path| write_json(&path, levels))
+        self.user_file_if_any(NOTIFICATION_LEVELS)?.map_or(Ok(()), |path| write_json(&path, levels))
     }
 
     /// Loads the user's draft for each room. An empty text marks a draft that was sent or

@@ -61,7 +61,7 @@ impl QueueDir {
     /// Returns the index of a reply that has been committed.
     pub(crate) fn sent_reply(&self, reply: &ReplyId) -> Result<Option<u64>, Error> {
         let path = self.record_path(reply);
-        if !files::is_there(&path)? {
+        if !files::exists(&path)? {
             return Ok(None);
         }
         let index = files::read(&path, RECORD_BYTES_MAX)?.parse().map_err(|_| {

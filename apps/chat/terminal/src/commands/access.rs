@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// How long a warning waits for the replicas. The command itself is queued if they are offline.
-const PATIENCE: Duration = Duration::from_secs(6);
+const TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Returns the number of members of a private room: 0 if the replicas do not say, and `None` for a
 /// public room or a direct message.
@@ -21,7 +21,7 @@ async fn private_members(context: &CommandContext, room: &str) -> Option<u64> {
         return None;
     }
     let asked = async { context.reader().await?.query(&ChatQuestion::Room { room: room.into() }).await };
-    match timeout(PATIENCE, asked).await {
+    match timeout(TIMEOUT, asked).await {
         Ok(Ok((ChatAnswer::Room { room: RoomView { access: Access::InviteOnly, members, .. } }, _))) => {
             Some(members)
         }

@@ -1,8 +1,8 @@
 //! The `outvote chat` subcommands and their dispatch.
 
 use super::{
-    export, fetch, history, invitations, members, notify, register, rename, report, roles, rooms, say, seal,
-    send, show, tail,
+    encryption, export, fetch, history, invitations, members, messages, notify, register, rename, report,
+    roles, rooms, send, show, tail,
 };
 use crate::context::CommandContext;
 use crate::devices::{Devices, Recover};
@@ -34,19 +34,19 @@ pub(crate) enum Command {
     History(history::History),
     Tail(tail::Tail),
     Show(show::Show),
-    Reply(say::Reply),
-    React(say::React),
-    Edit(say::Edit),
-    Delete(say::Delete),
-    Direct(say::Direct),
+    Reply(messages::Reply),
+    React(messages::React),
+    Edit(messages::Edit),
+    Delete(messages::Delete),
+    Direct(messages::Direct),
     Report(report::Report),
     Role(roles::Role),
     Mute(roles::Mute),
     Ban(roles::Ban),
     Claim(roles::Claim),
-    Seal(seal::Seal),
-    Digits(seal::Digits),
-    GoOn(seal::GoOn),
+    Seal(encryption::Seal),
+    Digits(encryption::Digits),
+    GoOn(encryption::GoOn),
     Notify(notify::Notify),
     Export(export::Export),
     Import(Import),

@@ -2,7 +2,7 @@
 
 use super::fetch::free_name;
 use crate::context::CommandContext;
-use crate::display::{Shown, Transcript};
+use crate::display::{DisplayedMessage, Transcript};
 use crate::error::CommandError;
 use crate::output::{CommandOutput, counted};
 use clap::Args;
@@ -64,7 +64,7 @@ impl Export {
             let names = context.room_names();
             for item in items {
                 text.append(&format!("{}\n", transcript.tell(&item)))?;
-                let Some(message) = Shown::of(&room, item) else { continue };
+                let Some(message) = DisplayedMessage::of(&room, item) else { continue };
                 let mut value = message.to_json(&names)?;
                 let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else {
                     continue;
@@ -100,7 +100,7 @@ impl Export {
 async fn save_attachment(
     reader: &Reader,
     (room, folder): (&str, &Path),
-    (message, entry): (&Shown, &EntryView),
+    (message, entry): (&DisplayedMessage, &EntryView),
     value: &mut Value,
 ) -> Result<(), CommandError> {
     let Some(file) = &message.file else { return Ok(()) };

@@ -1,6 +1,6 @@
 //! `outvote chat fetch`: downloads the file or picture attached to a message.
 
-use super::say::MessageArgs;
+use super::messages::MessageArgs;
 use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;

@@ -38,12 +38,12 @@ pub(super) fn prepare(
     is_original: bool,
 ) -> Result<(Attachment, Vec<u8>), CommandError> {
     let mut bytes = read(path)?;
-    let picture = picture::without_notes(&bytes);
+    let picture = picture::strip_metadata(&bytes);
     let is_on_its_side = picture.as_ref().is_some_and(|picture| picture.is_on_its_side);
     match picture {
         _ if is_original => {}
         Some(picture) => bytes = picture.bytes,
-        None if picture::may_tell_a_place(&bytes) => warn(path)?,
+        None if picture::may_contain_location(&bytes) => warn(path)?,
         None => {}
     }
     let media = media_of(path, &bytes);

@@ -1,7 +1,7 @@
 //! `outvote chat history`: prints a room's messages, one page at a time.
 
 use crate::context::CommandContext;
-use crate::display::{Shown, Transcript};
+use crate::display::{DisplayedMessage, Transcript};
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::terminal::escape_lines;
@@ -43,7 +43,7 @@ impl History {
             }
         };
         let mut pages = Pages::latest(&reader, &room, before, self.limit).await?;
-        let mut transcript = Transcript::knowing(reader.known_people());
+        let mut transcript = Transcript::with_people(reader.known_people());
         pages.authors.iter().for_each(|(key, name)| transcript.introduce(*key, name));
         let (mut pending, between, ending) = match output {
             Output::Text => (String::new(), "\n", "\n"),
@@ -56,7 +56,7 @@ impl History {
             for item in page.items {
                 let text = match output {
                     Output::Text => escape_lines(&transcript.tell(&item), 0),
-                    Output::Json => match Shown::of(&room, item) {
+                    Output::Json => match DisplayedMessage::of(&room, item) {
                         Some(message) => output::json(&message.to_json(&names)?)?,
                         None => continue,
                     },

@@ -11,9 +11,9 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationView, MAX_GUESTS, Opens,
 };
 use outvote_chat_client::low_level::{Sent, parse_link, unexpected_response};
-use outvote_command::address::{addresses_for_link, is_here};
+use outvote_command::address::{addresses_for_link, is_loopback_address};
 use outvote_command::output::note;
-use outvote_command::time_words::span;
+use outvote_command::time_format::format_duration;
 use outvote_command::web_address;
 use outvote_types::{Digest, PublicKey, WallTime};
 use serde_json::json;
@@ -125,14 +125,15 @@ impl Invite {
         let title = context.require_keyring()?.title(&room).map(|shown| shown.title).unwrap_or_default();
         let own = replica_keys(context.folder.path(), &file.committee).first().map(KeyPair::public_key);
         let link = invitation.link(&page, &title, &addresses_for_link(&file, own));
-        if web_address::is_local(&page) && !file.addresses.iter().all(|address| is_here(address)) {
+        if web_address::is_local(&page) && !file.addresses.iter().all(|address| is_loopback_address(address))
+        {
             note(
                 "Friends can use this link with `outvote join LINK --as NAME`. It does not open in their browsers, \
                  because no public web address is configured: set up HTTPS (docs/deploy.md), or pass one with --page URL.",
             );
         }
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
-        let left = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
+        let left = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words =
             format!("{link}\nThis link admits {people} to {} and expires in {left}", escape_name(&room));
         let operation = ChatOperation::CreateTicket { key, opens, until, label: self.label };
@@ -188,7 +189,7 @@ fn line(invitation: &InvitationView, now_us: u64) -> String {
     let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
     let state = match invitation.state {
         InvitationState::Open => {
-            format!("expires in {}", span(invitation.until_us.saturating_sub(now_us)))
+            format!("expires in {}", format_duration(invitation.until_us.saturating_sub(now_us)))
         }
         over => over.in_words().into(),
     };

@@ -17,8 +17,8 @@ const INTERNAL_LINK_US: u64 = 3600 * 1_000_000;
 
 /// Returns the key of an invitation for the speaker: the unused owner's invitation of a replica in
 /// this directory, or else a new one from a user here who may invite to the lobby.
-pub(super) async fn own_link(context: &CommandContext) -> Result<KeyPair, CommandError> {
-    match link_of_machine(context).await? {
+pub(super) async fn local_invitation(context: &CommandContext) -> Result<KeyPair, CommandError> {
+    match replica_invitation(context).await? {
         Some(link) => {
             note(
                 "registering with the replica's owner invitation, which can be used only once and is meant for the \
@@ -26,11 +26,11 @@ pub(super) async fn own_link(context: &CommandContext) -> Result<KeyPair, Comman
             );
             Ok(link)
         }
-        None => link_of_inviter(context).await?.ok_or_else(|| invitation_required().into()),
+        None => create_invitation(context).await?.ok_or_else(|| invitation_required().into()),
     }
 }
 
-async fn link_of_machine(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
+async fn replica_invitation(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
     let committee = context.folder.committee()?.committee;
     for member in replica_keys(context.folder.path(), &committee) {
         let link = Invitation::of_machine(committee.cluster_id(), &member).ticket;
@@ -49,7 +49,7 @@ async fn link_of_machine(context: &CommandContext) -> Result<Option<KeyPair>, Co
     Ok(None)
 }
 
-async fn link_of_inviter(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
+async fn create_invitation(context: &CommandContext) -> Result<Option<KeyPair>, CommandError> {
     for name in Identities::of(&context.folder).names() {
         let inviter = CommandContext::new(context.folder.clone(), Some(name));
         if !may_invite(&inviter).await? {

@@ -10,7 +10,7 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
 use outvote_chat::{ChatOperation, MemberView, PersonInRoom, Role};
 use outvote_chat_client::low_level::{Device, without_role};
-use outvote_command::time_words::span;
+use outvote_command::time_format::format_duration;
 use serde_json::json;
 
 /// Lists the members of a room, and the people who are banned from it.
@@ -66,7 +66,7 @@ impl Members {
             lines.push("this room has no members yet".into());
         }
         lines.extend(banned.iter().map(|one| {
-            let left = span(one.until_us.saturating_sub(now_us));
+            let left = format_duration(one.until_us.saturating_sub(now_us));
             format!("{}, banned for another {left}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
         }));
         Ok(CommandOutput::new(json!({"members": people, "banned": banned}), lines.join("\n")))
@@ -89,7 +89,7 @@ fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
     };
     let muted = match one.muted_until_us.saturating_sub(now_us) {
         0 => String::new(),
-        left => format!(", muted for another {}", span(left)),
+        left => format!(", muted for another {}", format_duration(left)),
     };
     format!("{}{role}{muted}  {}", known.shown(&one.key, &one.name), one.key.to_hex())
 }

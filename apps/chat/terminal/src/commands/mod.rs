@@ -2,14 +2,15 @@
 
 mod access;
 mod dispatch;
+mod encryption;
 mod export;
 mod fetch;
 mod file;
-mod first_use;
 mod history;
 mod invitations;
 mod local_invitation;
 mod members;
+mod messages;
 mod notify;
 mod picture;
 mod register;
@@ -17,13 +18,12 @@ mod rename;
 mod report;
 mod roles;
 mod rooms;
-mod say;
-mod seal;
 mod send;
+mod setup;
 mod show;
 mod tail;
 mod text;
 
 pub(crate) use dispatch::Command;
-pub(crate) use first_use::{prepare_join, set_up_from_link};
 pub(crate) use rooms::JoinRoom;
+pub(crate) use setup::{prepare_join, set_up_from_link};

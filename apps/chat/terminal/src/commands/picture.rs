@@ -10,7 +10,7 @@ const EXIF: &[u8] = b"Exif\0\0";
 const ORIENTATION: u16 = 0x0112;
 const UPRIGHT: u8 = 1;
 /// Exif orientations from this value upwards swap width and height.
-const ON_ITS_SIDE: u8 = 5;
+const FIRST_ROTATED: u8 = 5;
 
 /// The ancillary PNG chunks that affect rendering. Critical chunks, whose names start with a
 /// capital, are always kept.
@@ -24,7 +24,7 @@ const WEBP_FLAGS_AT: usize = 20;
 const WEBP_HAS_EXIF: u8 = 0x08;
 const WEBP_HAS_XMP: u8 = 0x04;
 /// Byte patterns that indicate metadata or a location in other picture and video formats.
-const NOTES: [&[u8]; 5] = [b"Exif", b"eXIf", b"GPSLatitude", b"\xa9xyz", b"location.ISO6709"];
+const METADATA_MARKERS: [&[u8]; 5] = [b"Exif", b"eXIf", b"GPSLatitude", b"\xa9xyz", b"location.ISO6709"];
 
 /// A picture with its metadata removed.
 pub(super) struct Picture {
@@ -34,18 +34,19 @@ pub(super) struct Picture {
 }
 
 /// Removes a picture's metadata. Returns `None` unless it is an intact JPEG, PNG or WebP.
-pub(super) fn without_notes(bytes: &[u8]) -> Option<Picture> {
+pub(super) fn strip_metadata(bytes: &[u8]) -> Option<Picture> {
     let (bytes, orientation) = jpeg(bytes).or_else(|| png(bytes)).or_else(|| webp(bytes))?;
-    Some(Picture { bytes, is_on_its_side: orientation >= ON_ITS_SIDE })
+    Some(Picture { bytes, is_on_its_side: orientation >= FIRST_ROTATED })
 }
 
 /// Returns true if a picture or video in another format has metadata that may include a location.
-pub(super) fn may_tell_a_place(bytes: &[u8]) -> bool {
+pub(super) fn may_contain_location(bytes: &[u8]) -> bool {
     // TIFF has the same structure as Exif, and camera raw files are based on it, so assume that
     // they have metadata.
     let is_tiff = bytes.starts_with(b"II*\0") || bytes.starts_with(b"MM\0*");
     let is_taken = imagesize::image_type(bytes).is_ok() || bytes.get(4..8) == Some(b"ftyp");
-    is_tiff || is_taken && NOTES.iter().any(|mark| bytes.windows(mark.len()).any(|part| part == *mark))
+    is_tiff
+        || is_taken && METADATA_MARKERS.iter().any(|mark| bytes.windows(mark.len()).any(|part| part == *mark))
 }
 
 fn jpeg(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
@@ -67,7 +68,7 @@ fn jpeg(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
         match marker {
             0xe1 if data.starts_with(EXIF) && orientation == UPRIGHT => {
                 orientation = orientation_in(data).unwrap_or(UPRIGHT);
-                if let Some(notes) = notes_with(orientation) {
+                if let Some(notes) = exif_with_orientation(orientation) {
                     let length = u16::try_from(2 + EXIF.len() + notes.len()).ok()?;
                     kept.extend([&[0xff, marker], &length.to_be_bytes(), EXIF, &notes].concat());
                 }
@@ -100,7 +101,7 @@ fn png(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
         let kind = &chunk[4..8];
         if kind == b"eXIf" {
             orientation = orientation_in(&chunk[8..8 + length]).unwrap_or(UPRIGHT);
-            if let Some(notes) = notes_with(orientation) {
+            if let Some(notes) = exif_with_orientation(orientation) {
                 let (length, checked) = (u32::try_from(notes.len()).ok()?, [kind, &notes].concat());
                 kept.extend(
                     [&length.to_be_bytes(), &checked[..], &crc32fast::hash(&checked).to_be_bytes()].concat(),
@@ -126,7 +127,7 @@ fn webp(bytes: &[u8]) -> Option<(Vec<u8>, u8)> {
             rest.split_at_checked(length_of(rest)?.checked_next_multiple_of(2)?.checked_add(8)?)?;
         if chunk.starts_with(b"EXIF") {
             orientation = orientation_in(&chunk[8..]).unwrap_or(UPRIGHT);
-            if let Some(notes) = notes_with(orientation) {
+            if let Some(notes) = exif_with_orientation(orientation) {
                 kept.extend([b"EXIF", &u32::try_from(notes.len()).ok()?.to_le_bytes(), &notes[..]].concat());
             }
         } else if WEBP_KEPT.contains(&&chunk[..4]) {
@@ -159,7 +160,7 @@ fn orientation_in(notes: &[u8]) -> Option<u8> {
 
 /// Builds Exif data that contains only the orientation. Returns `None` for an upright picture,
 /// which needs none.
-fn notes_with(orientation: u8) -> Option<Vec<u8>> {
+fn exif_with_orientation(orientation: u8) -> Option<Vec<u8>> {
     // A big-endian TIFF with one directory at byte 8, which has a single SHORT field.
     let head: &[u8] = b"MM\0*\0\0\0\x08\0\x01";
     let field = [&ORIENTATION.to_be_bytes()[..], &[0, 3, 0, 0, 0, 1, 0, orientation, 0, 0]].concat();

@@ -16,8 +16,8 @@ use tokio::time::sleep;
 
 /// How often to poll for a name that a concurrent command may have registered. Slow replicas may
 /// not have executed the registration yet.
-const LOOKS: u32 = 20;
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLLS_MAX: u32 = 20;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Creates a key on this computer and permanently registers a name for it.
 ///
@@ -64,7 +64,7 @@ impl Register {
             Err(failure) if failure.is_pending() => return Err(failure),
             // A concurrent command for the same name may have sent this request and consumed its
             // outcome.
-            Err(failure) if !is_held(&context, &name).await => return Err(failure),
+            Err(failure) if !is_registered(&context, &name).await => return Err(failure),
             Err(_) => {}
         }
         identities.set_default(&name)?;
@@ -89,7 +89,7 @@ async fn take_name(context: &CommandContext, name: &str) -> Result<(), CommandEr
     }
     let mut tries = 0;
     loop {
-        let link = local_invitation::own_link(context).await?;
+        let link = local_invitation::local_invitation(context).await?;
         let Err(failure) = context.join_unencrypted(&link).await.map_err(CommandError::from) else {
             return Ok(());
         };
@@ -105,10 +105,10 @@ async fn take_name(context: &CommandContext, name: &str) -> Result<(), CommandEr
 
 /// Returns true if the user's key has this name. Polls briefly, in case the registration was only
 /// just committed.
-async fn is_held(context: &CommandContext, name: &str) -> bool {
-    for _ in 0..LOOKS {
+async fn is_registered(context: &CommandContext, name: &str) -> bool {
+    for _ in 0..POLLS_MAX {
         match context.registered_name().await {
-            Ok(None) => sleep(LOOK_EVERY).await,
+            Ok(None) => sleep(POLL_INTERVAL).await,
             held => return matches!(held, Ok(Some(held)) if held == name),
         }
     }

@@ -3,7 +3,7 @@
 //! The report is an ordinary direct message to each of them. Nobody else sees it, and the replicas
 //! need no special rule for it.
 
-use super::say::MessageArgs;
+use super::messages::MessageArgs;
 use super::text;
 use crate::context::CommandContext;
 use crate::display::shown_messages;
@@ -45,10 +45,10 @@ impl Report {
         let Some(message) = shown_messages(&timeline, &room, 1).pop() else {
             return Err(unexpected_response().into());
         };
-        let mut staff = staff(context, &room).await?;
+        let mut moderators = moderators(context, &room).await?;
         // A report never reaches the person whom it is about.
-        staff.retain(|person| person.key != message.key);
-        if staff.is_empty() {
+        moderators.retain(|person| person.key != message.key);
+        if moderators.is_empty() {
             return Err(CommandError::usage(format!(
                 "there is nobody to report this to: {} has no owner or moderator other than you and the message's \
                  author",
@@ -65,7 +65,7 @@ impl Report {
         }
         let about = Reported { room, index };
         let content = secret.map_or_else(|| about.content(&words), |secret| secret.report(&about, &words));
-        for person in &staff {
+        for person in &moderators {
             let room = context.open_direct(person.key).await?;
             let content = Blob::new(content.clone()).ok_or_else(|| {
                 CommandError::usage(
@@ -76,9 +76,9 @@ impl Report {
             let notify = BoundedVec::truncated(vec![person.key]);
             context.execute(&ChatOperation::PostContent { room, notify, content }).await?;
         }
-        let names: Vec<_> = staff.iter().map(|person| escape_name(&person.name)).collect();
+        let names: Vec<_> = moderators.iter().map(|person| escape_name(&person.name)).collect();
         let words = format!("your report was sent to {} as a direct message", names.join(" and "));
-        Ok(CommandOutput::new(json!({"told": staff}), words))
+        Ok(CommandOutput::new(json!({"told": moderators}), words))
     }
 }
 
@@ -105,18 +105,18 @@ pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String>
 }
 
 /// Returns the owners and moderators of a room, excluding the current user.
-async fn staff(context: &CommandContext, room: &str) -> Result<Vec<PersonName>, CommandError> {
+async fn moderators(context: &CommandContext, room: &str) -> Result<Vec<PersonName>, CommandError> {
     let (reader, me) = (context.reader().await?, context.person().await?);
     let mark = ReadMark { room: room.into(), next: u64::MAX };
     let (ChatAnswer::Summary { summary }, _) = reader.query(&ChatQuestion::Summary { mark }).await? else {
         return Err(unexpected_response().into());
     };
-    let mut staff: Vec<PersonName> = summary.moderators.into_iter().chain(summary.owners).collect();
-    staff.retain(|person| person.key != me);
+    let mut moderators: Vec<PersonName> = summary.moderators.into_iter().chain(summary.owners).collect();
+    moderators.retain(|person| person.key != me);
     // A report reveals the message, so the replicas must not be able to name an outsider.
     if context.is_encrypted(room) {
         let members = Device::for_session(context).await?.verified_members(room).await?;
-        staff.retain(|person| members.iter().any(|seat| seat.person == person.key));
+        moderators.retain(|person| members.iter().any(|seat| seat.person == person.key));
     }
-    Ok(staff)
+    Ok(moderators)
 }

@@ -8,7 +8,7 @@ use crate::output::CommandOutput;
 use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, Restriction};
-use outvote_command::time_words::span;
+use outvote_command::time_format::format_duration;
 use outvote_types::WallTime;
 use std::time::Duration;
 
@@ -23,11 +23,11 @@ pub(crate) struct Role {
     #[command(flatten)]
     somebody: PersonArgs,
     /// The person's new role.
-    role: Rank,
+    role: RoleArg,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Rank {
+enum RoleArg {
     Member,
     Moderator,
     Owner,
@@ -95,9 +95,9 @@ impl Role {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let PersonArgs { room, person: name } = self.somebody;
         let (role, word) = match self.role {
-            Rank::Member => (outvote_chat::Role::Member, "a member"),
-            Rank::Moderator => (outvote_chat::Role::Moderator, "a moderator"),
-            Rank::Owner => (outvote_chat::Role::Owner, "an owner"),
+            RoleArg::Member => (outvote_chat::Role::Member, "a member"),
+            RoleArg::Moderator => (outvote_chat::Role::Moderator, "a moderator"),
+            RoleArg::Owner => (outvote_chat::Role::Owner, "an owner"),
         };
         let words = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
         let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
@@ -114,15 +114,15 @@ impl Limit {
         let PersonArgs { room, person: name } = self.somebody;
         let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
-        let (user_options, shown) = (escape_name(&name), escape_name(&room));
-        let time = span(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
+        let (who, shown) = (escape_name(&name), escape_name(&room));
+        let time = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
         let words = match (what, self.off) {
             (Restriction::Mute, false) => {
-                format!("{user_options} is muted in {shown} for {time}")
+                format!("{who} is muted in {shown} for {time}")
             }
-            (Restriction::Mute, true) => format!("{user_options} may write in {shown} again"),
-            (Restriction::Ban, false) => format!("{user_options} is banned from {shown} for {time}"),
-            (Restriction::Ban, true) => format!("{user_options} is no longer banned from {shown}"),
+            (Restriction::Mute, true) => format!("{who} may write in {shown} again"),
+            (Restriction::Ban, false) => format!("{who} is banned from {shown} for {time}"),
+            (Restriction::Ban, true) => format!("{who} is no longer banned from {shown}"),
         };
         let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
         if what == Restriction::Ban && !self.off {

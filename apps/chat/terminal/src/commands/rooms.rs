@@ -166,7 +166,7 @@ impl Create {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let access = if self.invite_only { Access::InviteOnly } else { Access::Public };
         let room = if self.invite_only {
-            closed_room(context, &self.room).await?
+            private_room_id(context, &self.room).await?
         } else {
             context.resolve_room_name(&self.room).await?
         };
@@ -202,7 +202,7 @@ fn already(room: &str) -> CommandOutput {
 /// Returns the name under which replicas will know a private room. This is a new random ID, unless
 /// the user already has a room called `typed`. The typed name is never sent to the replicas, unless
 /// the chat does not support encryption yet.
-async fn closed_room(context: &CommandContext, typed: &str) -> Result<String, CommandError> {
+async fn private_room_id(context: &CommandContext, typed: &str) -> Result<String, CommandError> {
     check_name(typed)?;
     let (device, title) = (Device::for_session(context).await?, composed(typed));
     if !is_name(typed) || !is_name(&title) {

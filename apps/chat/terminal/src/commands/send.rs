@@ -1,7 +1,7 @@
 //! `outvote chat send`: sends one message, optionally attaching a file and saving a receipt.
 
-use super::show::opened_by;
-use super::{file, say, text};
+use super::show::secret_hint;
+use super::{file, messages, text};
 use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
@@ -96,9 +96,9 @@ impl Send {
             if context.is_encrypted(&room) {
                 secret = reader.secret(&room, &reader.stored_entry(&room, *index).await?);
             }
-            words.push_str(&format!("; the receipt is in {}{}", file.display(), opened_by(secret)));
+            words.push_str(&format!("; the receipt is in {}{}", file.display(), secret_hint(secret)));
         }
-        say::warn_if_no_key(context, &room).await;
+        messages::warn_if_no_key(context, &room).await;
         let mut told = CommandOutput::of(&answer, words)?;
         if let Some(secret) = secret {
             told.value["secret"] = hex::encode(secret.0).into();

@@ -1,9 +1,9 @@
 //! `outvote chat show`: prints the details of one message.
 
+use super::messages::MessageArgs;
 use super::report;
-use super::say::MessageArgs;
 use crate::context::CommandContext;
-use crate::display::Shown;
+use crate::display::DisplayedMessage;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use crate::pending::receipt_command;
@@ -26,7 +26,7 @@ const SEARCHED_AFTER: u64 = 1000;
 const SEARCHED_LATEST: u64 = 500;
 /// The indentation of a text's continuation lines.
 const INDENT: usize = 2;
-const FROM_BEFORE: &str = "this message is from before the chat moved to this cluster, so these replicas have no \
+const NO_RECEIPT_AFTER_MIGRATION: &str = "this message is from before the chat moved to this cluster, so these replicas have no \
     receipt for it. A receipt that was saved earlier can still be verified with the old committee file";
 
 /// Shows the details of a message: its original text, its reactions and its receipt.
@@ -61,20 +61,20 @@ impl Show {
                     .receipt_at_with_payloads(block, entry.position, stored.payloads(&room))
                     .await?;
                 files::replace(file, receipt.to_json().as_bytes())?;
-                format!("its receipt is in {}{}", file.display(), opened_by(secret))
+                format!("its receipt is in {}{}", file.display(), secret_hint(secret))
             }
             (Some(_), None) => format!("its receipt: {}", receipt_command(&typed, index)),
-            (None, Some(_)) => return Err(CommandError::failed(FROM_BEFORE)),
-            (None, None) => FROM_BEFORE.into(),
+            (None, Some(_)) => return Err(CommandError::failed(NO_RECEIPT_AFTER_MIGRATION)),
+            (None, None) => NO_RECEIPT_AFTER_MIGRATION.into(),
         };
         let proof = report::proof(&reader, &entry).await;
-        let (remarks, skipped) = remarks_after(&reader, &room, index, self.all).await?;
+        let (remarks, skipped) = edits_and_reactions(&reader, &room, index, self.all).await?;
         let (mut timeline, mut names) = (Timeline::default(), BTreeMap::new());
         for entry in remarks.into_iter().chain([entry]) {
             names.insert(entry.key, entry.author.clone());
             timeline.take(entry);
         }
-        let Some(message) = timeline.item(index).and_then(|item| Shown::of(&room, item)) else {
+        let Some(message) = timeline.item(index).and_then(|item| DisplayedMessage::of(&room, item)) else {
             return Err(unexpected_response().into());
         };
         for key in &message.notify {
@@ -107,7 +107,7 @@ impl Show {
 /// Finds the edits and reactions for the message at `index`, and the range of entries that was not
 /// searched. Replicas cannot look them up by message, because they are encrypted in private rooms.
 /// Most come soon after their message, so the middle of a long room is skipped unless `is_all`.
-async fn remarks_after(
+async fn edits_and_reactions(
     reader: &Reader,
     room: &str,
     index: u64,
@@ -132,7 +132,7 @@ async fn remarks_after(
 
 /// Formats the hint on how to decrypt a receipt's message. It is empty if the message is not
 /// encrypted.
-pub(super) fn opened_by(secret: Option<Secret>) -> String {
+pub(super) fn secret_hint(secret: Option<Secret>) -> String {
     let words = |secret: Secret| {
         format!("; `outvote receipt verify` shows its text with --secret {}", hex::encode(secret.0))
     };
@@ -140,7 +140,7 @@ pub(super) fn opened_by(secret: Option<Secret>) -> String {
 }
 
 /// Returns a quote of the message that `message` replies to, if it is available.
-async fn answered(reader: &Reader, room: &str, message: &Shown) -> Option<String> {
+async fn answered(reader: &Reader, room: &str, message: &DisplayedMessage) -> Option<String> {
     let index = message.reply?;
     let mut timeline = Timeline::default();
     timeline.take(reader.entry(room, index).await.ok()?);
@@ -151,7 +151,7 @@ async fn answered(reader: &Reader, room: &str, message: &Shown) -> Option<String
 }
 
 fn in_words(
-    message: &Shown,
+    message: &DisplayedMessage,
     (mut people, names): (People, &BTreeMap<PublicKey, String>),
     answered: Option<String>,
 ) -> String {

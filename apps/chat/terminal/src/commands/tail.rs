@@ -1,7 +1,7 @@
 //! `outvote chat tail`: prints a room's messages as they arrive.
 
 use crate::context::CommandContext;
-use crate::display::{Shown, Transcript, changed_items, latest_items};
+use crate::display::{DisplayedMessage, Transcript, changed_items, latest_items};
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::MAX_PAGE;
@@ -9,16 +9,16 @@ use outvote_chat::view::Item;
 use outvote_chat_client::low_level::maintain_keys_forever;
 use outvote_command::output;
 use outvote_command::output::Output;
-use outvote_command::stopping::Stop;
+use outvote_command::stopping::StopSignal;
 use std::io::ErrorKind;
 use std::time::Duration;
 
 /// The interval at which the room is polled.
-const LOOK_EVERY: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// How many earlier entries are remembered. Reactions to older entries are not shown.
-const KNOWN_MAX: usize = 10_000;
+const ENTRIES_MAX: usize = 10_000;
 /// The retry delay while the cluster is unreachable.
-const AWAY_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Shows new messages in a room as they arrive, until you press Ctrl-C.
 ///
@@ -46,7 +46,7 @@ impl Tail {
         let room = context.resolve_room(&self.room).await?;
         let (mut timeline, mut next, _) = reader.latest_messages(&room, None, self.limit.max(1)).await?;
         let (mut transcript, called) =
-            (Transcript::knowing(reader.known_people()), context.room_names().of(&room));
+            (Transcript::with_people(reader.known_people()), context.room_names().of(&room));
         for item in latest_items(&timeline, self.limit) {
             if !show(output, &called, item, &mut transcript)? {
                 return Ok(());
@@ -54,39 +54,39 @@ impl Tail {
         }
         // Use one signal listener for the whole loop, so that a Ctrl-C during printing is not
         // missed.
-        let mut stop = Stop::listen()?;
-        let mut is_away = false;
+        let mut stop = StopSignal::listen()?;
+        let mut is_offline = false;
         loop {
             let found = tokio::select! {
                 found = reader.entries(&room, (None, Some(next.wrapping_sub(1))), MAX_PAGE) => found,
-                () = stop.told() => return Ok(()),
+                () = stop.recv() => return Ok(()),
             };
             match found.map_err(CommandError::from) {
-                Ok((entries, ..)) if entries.is_empty() => is_away = false,
+                Ok((entries, ..)) if entries.is_empty() => is_offline = false,
                 Ok((entries, ..)) => {
-                    is_away = false;
+                    is_offline = false;
                     next = entries.last().map_or(next, |entry| entry.index + 1);
                     for item in changed_items(&mut timeline, entries) {
                         if !show(output, &called, item, &mut transcript)? {
                             return Ok(());
                         }
                     }
-                    timeline.keep_latest(KNOWN_MAX);
+                    timeline.keep_latest(ENTRIES_MAX);
                 }
                 // The user was removed from the room, or the room does not exist, so retrying would
                 // not help.
                 Err(failure) if failure.is_rejection() => return Err(failure),
                 Err(failure) => {
-                    if !is_away {
+                    if !is_offline {
                         output::note(&format!("{failure}; trying again"));
                     }
-                    is_away = true;
+                    is_offline = true;
                 }
             }
-            let pause = if is_away { AWAY_PAUSE } else { LOOK_EVERY };
+            let pause = if is_offline { RETRY_DELAY } else { POLL_INTERVAL };
             tokio::select! {
                 () = tokio::time::sleep(pause) => {}
-                () = stop.told() => return Ok(()),
+                () = stop.recv() => return Ok(()),
             }
         }
     }
@@ -97,7 +97,7 @@ impl Tail {
 fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, CommandError> {
     let text = match output {
         Output::Text => transcript.tell(&item),
-        Output::Json => match Shown::of(room, item) {
+        Output::Json => match DisplayedMessage::of(room, item) {
             Some(message) => output::json(&message)?,
             None => return Ok(true),
         },

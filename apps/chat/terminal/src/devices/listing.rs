@@ -19,7 +19,7 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
     let mut told = listed(&own.chain, Some(me), &own.report.used, WallTime(context.cluster_now_us().await));
     let mut lines: Vec<_> =
         own.chain.code_uses().iter().map(|used| notices::code_used(&own.chain, used)).collect();
-    lines.extend(own.report.ballots.iter().filter_map(|ballot| waiting(&own.chain, ballot)));
+    lines.extend(own.report.ballots.iter().filter_map(|ballot| describe_vote(&own.chain, ballot)));
     if !own.chain.listed().any(|(_, known)| known.is_code) {
         lines.push(
             "you have no recovery code, so losing all your devices would mean losing your name. Create one \
@@ -42,7 +42,7 @@ pub(super) async fn of(context: &CommandContext, person: &str) -> Result<Command
     Ok(listed(&chain, None, &[], WallTime(context.cluster_now_us().await)))
 }
 
-fn waiting(chain: &Chain, ballot: &SignedOperation) -> Option<String> {
+fn describe_vote(chain: &Chain, ballot: &SignedOperation) -> Option<String> {
     chain.key(&ballot.author)?;
     let ChatOperation::SetDevices { list } = ballot.verify()? else { return None };
     let keys: Vec<_> = list.keys().map(|(listed, _)| listed.key).collect();

@@ -9,7 +9,7 @@ use outvote_chat::devices::{Chain, CodeUse};
 use outvote_chat::import::LogTime;
 use outvote_chat_client::low_level::DeviceState;
 use outvote_command::output::note;
-use outvote_command::time_words::now_us;
+use outvote_command::time_format::now_us;
 use outvote_types::PublicKey;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -18,9 +18,9 @@ use tokio::time::{sleep, timeout};
 
 /// How long a finished command waits for these warnings. On a timeout, the next command checks
 /// again.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 /// How often a long-running command checks for warnings.
-const EVERY: Duration = Duration::from_secs(5);
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a device may be unused before the user is asked about removing it.
 const UNUSED_US: u64 = 90 * 24 * 3600 * 1_000_000;
 
@@ -30,7 +30,7 @@ pub(crate) async fn warn_after(
     outcome: Result<(), CommandError>,
 ) -> Result<(), CommandError> {
     if context.is_connected() && outcome.as_ref().err().is_none_or(CommandError::is_rejection) {
-        timeout(PATIENCE, notices(context)).await.unwrap_or_default().iter().for_each(|notice| note(notice));
+        timeout(TIMEOUT, notices(context)).await.unwrap_or_default().iter().for_each(|notice| note(notice));
     }
     outcome
 }
@@ -52,7 +52,7 @@ async fn keep_warning(context: &CommandContext) -> Infallible {
                 note(&notice);
             }
         }
-        sleep(EVERY).await;
+        sleep(CHECK_INTERVAL).await;
     }
 }
 
@@ -60,12 +60,12 @@ async fn notices(context: &CommandContext) -> Vec<String> {
     let Ok(reader) = context.reader().await else { return Vec::new() };
     let (Some(me), Ok(Some(told))) = (reader.key(), reader.own_devices().await) else { return Vec::new() };
     match DeviceState::verify(context, &reader, told).await {
-        Ok(own) => in_words(&own, &me),
+        Ok(own) => describe_warnings(&own, &me),
         Err(failure) => vec![format!("your devices could not be checked: {failure}")],
     }
 }
 
-fn in_words(own: &DeviceState, me: &PublicKey) -> Vec<String> {
+fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
     let (DeviceState { report: told, chain, .. }, (list, seen_us)) = (own, own.last_review());
     // K2: report every use of the recovery code, even if the device list ended up unchanged.
     let uses = chain.code_uses().iter().filter(|used| used.list > list);

@@ -2,7 +2,7 @@
 
 use super::input;
 use super::labels::describe_keys;
-use super::removing::still_voting;
+use super::removing::active_code_warning;
 use super::setup::{Label, check_folder};
 use crate::context::CommandContext;
 use crate::error::CommandError;
@@ -46,14 +46,14 @@ pub(crate) struct Recover {
     label: Label,
 }
 
-fn in_words(code: &RecoveryCode) -> String {
+fn format_code(code: &RecoveryCode) -> String {
     format!(
         "{code}\nKeep this recovery code on paper. Anyone who finds it could become you, so it is shown only now."
     )
 }
 
 /// G40: warns if the new code cannot override a thief yet.
-fn too_young(chain: &Chain, code: &RecoveryCode) -> Option<String> {
+fn new_code_warning(chain: &Chain, code: &RecoveryCode) -> Option<String> {
     let is_ready = chain.key(&code.keys().public_key()).is_some_and(|known| known.votes_at_once);
     (!is_ready).then(|| {
         "The code restores your name from now on, but it protects you against a thief only after seven days. Until \
@@ -64,11 +64,14 @@ fn too_young(chain: &Chain, code: &RecoveryCode) -> Option<String> {
 
 /// Shows the new code even if its device list is still pending. That list will be sent later, and
 /// the code is not stored anywhere else.
-fn shown_anyway(code: Option<&RecoveryCode>, failure: CommandError) -> Result<CommandOutput, CommandError> {
+fn show_pending_code(
+    code: Option<&RecoveryCode>,
+    failure: CommandError,
+) -> Result<CommandOutput, CommandError> {
     let Some(code) = code.filter(|_| failure.is_pending()) else { return Err(failure) };
     let words = format!(
         "{}\nThis code works once the pending request is committed. Keep your old code until then.",
-        in_words(code)
+        format_code(code)
     );
     Ok(CommandOutput {
         failure: Some(failure),
@@ -83,13 +86,13 @@ impl Code {
             own.chain.listed().filter(|(_, known)| known.is_code).map(|(key, _)| *key).collect();
         let code = RecoveryCode::generate();
         if let Err(failure) = own.replace_recovery_code(context, &code).await {
-            return shown_anyway(Some(&code), failure.into());
+            return show_pending_code(Some(&code), failure.into());
         }
         let key = code.keys().public_key();
         let now = WallTime(context.cluster_now_us().await);
-        let words = std::iter::once(in_words(&code))
-            .chain(too_young(&own.chain, &code))
-            .chain(still_voting(&own.chain, &old, now));
+        let words = std::iter::once(format_code(&code))
+            .chain(new_code_warning(&own.chain, &code))
+            .chain(active_code_warning(&own.chain, &old, now));
         let told = CommandOutput::new(
             json!({"code": code.to_string(), "key": key.to_hex()}),
             words.collect::<Vec<_>>().join("\n"),
@@ -113,7 +116,7 @@ impl Recover {
         let recovery = Recovery::new(&code, fresh.as_ref(), self.alone);
         let here = match recovery.add_this_device(context, &mut own, self.label.label.as_deref()).await {
             Ok(here) => here,
-            Err(failure) => return shown_anyway(fresh.as_ref(), failure.into()),
+            Err(failure) => return show_pending_code(fresh.as_ref(), failure.into()),
         };
         let failure = recovery.restore_room_keys(&here).await.err().map(Into::into);
         Ok(CommandOutput { failure, ..welcome(&own, here.sender()?.key(), fresh.as_ref()) })
@@ -147,8 +150,8 @@ fn welcome(
             describe_keys(chain, &others)
         ));
     }
-    lines.extend(fresh.map(in_words));
-    lines.extend(fresh.and_then(|code| too_young(chain, code)));
+    lines.extend(fresh.map(format_code));
+    lines.extend(fresh.and_then(|code| new_code_warning(chain, code)));
     let code = fresh.map(ToString::to_string);
     CommandOutput::new(
         json!({"name": told.name, "person": told.person.to_hex(), "device": me.to_hex(), "code": code}),

@@ -48,15 +48,15 @@ pub(super) struct Vote {
 }
 
 /// Resolves typed key prefixes and labels to keys, considering only the keys that pass the filter
-/// `meant`.
+/// `resolve_alias`.
 fn find(
     chain: &Chain,
     typed: &[String],
-    meant: fn(&PublicKey, &Known) -> bool,
+    resolve_alias: fn(&PublicKey, &Known) -> bool,
 ) -> Result<Vec<PublicKey>, CommandError> {
     let one = |typed: &String| {
         let digits = typed.to_ascii_lowercase();
-        let keys = || chain.keys().filter(|(key, known)| meant(key, known));
+        let keys = || chain.keys().filter(|(key, known)| resolve_alias(key, known));
         // Key prefixes take priority, because a thief could label a device with the prefix of
         // another device's key.
         let mut found: Vec<_> = keys()
@@ -89,7 +89,7 @@ fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
 
 /// Returns a warning about those recovery codes in `gone` that can still sign an override, because
 /// only one device revoked them.
-pub(super) fn still_voting(chain: &Chain, gone: &[PublicKey], now: WallTime) -> Option<String> {
+pub(super) fn active_code_warning(chain: &Chain, gone: &[PublicKey], now: WallTime) -> Option<String> {
     let votes =
         |key: &&PublicKey| chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now);
     let codes: Vec<_> = gone.iter().filter(votes).copied().collect();
@@ -164,7 +164,7 @@ impl Remove {
                 describe_keys(chain, &guests)
             ));
         }
-        lines.extend(still_voting(chain, &gone, WallTime(context.cluster_now_us().await)));
+        lines.extend(active_code_warning(chain, &gone, WallTime(context.cluster_now_us().await)));
         let hex = |keys: &[PublicKey]| keys.iter().map(PublicKey::to_hex).collect::<Vec<_>>();
         Ok(CommandOutput::new(
             json!({"removed": hex(&gone), "let_in": hex(&guests), "list": chain.number()}),

@@ -9,11 +9,11 @@ use outvote_chat::devices::MAX_DEVICE_LABEL_BYTES;
 #[derive(Debug, Args)]
 pub(super) struct Label {
     /// A name for this device, which everybody in the chat can see.
-    #[arg(long, value_name = "TEXT", value_parser = short_enough)]
+    #[arg(long, value_name = "TEXT", value_parser = parse_label)]
     pub(super) label: Option<String>,
 }
 
-fn short_enough(label: &str) -> Result<String, String> {
+fn parse_label(label: &str) -> Result<String, String> {
     if label.len() <= MAX_DEVICE_LABEL_BYTES {
         Ok(label.into())
     } else {
@@ -24,9 +24,9 @@ fn short_enough(label: &str) -> Result<String, String> {
 /// Fails with setup instructions if the directory has no committee file, which is the initial state
 /// of a new device.
 pub(super) fn check_folder(context: &CommandContext) -> Result<(), CommandError> {
-    let cure = "A new device must first be set up for the chat. Run `outvote join LINK --setup-only` with any \
+    let hint = "A new device must first be set up for the chat. Run `outvote join LINK --setup-only` with any \
         invitation link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that \
         file into a directory here, and pass the directory with --home";
     let usual = outvote_command::home_folder::NO_COMMITTEE_HINT;
-    context.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, cure))
+    context.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, hint))
 }

@@ -4,7 +4,7 @@ use outvote_chat::import::{LogTime, REMARKS_MARK, agreed_heading, log_heading, r
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
 use outvote_command::output::note;
-use outvote_command::time_words::{DAY_US, is_to_come};
+use outvote_command::time_format::{DAY_US, is_in_future};
 use outvote_types::{PublicKey, WallTime};
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, stdout};
@@ -50,7 +50,7 @@ impl Transcript {
     }
 
     /// A transcript in which look-alikes of these people are tagged.
-    pub(crate) fn knowing(people: People) -> Self {
+    pub(crate) fn with_people(people: People) -> Self {
         Self { people, ..Self::default() }
     }
 
@@ -73,16 +73,16 @@ impl Transcript {
         // Names in files are not tagged, because `chat import` reads them.
         let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
         match named.as_ref().unwrap_or(item) {
-            Item::Message(message) => self.tell_message(message),
+            Item::Message(message) => self.format_message(message),
             Item::Change(change) => {
-                format!("{} ({})", clock(change.time_us), escape(&change_in_words(change)))
+                format!("{} ({})", clock(change.time_us), escape(&describe_change(change)))
             }
         }
     }
 
     /// Formats the next message, escaping anything that could move the cursor.
-    pub(crate) fn tell_message(&mut self, message: &MessageItem) -> String {
-        if is_to_come(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
+    pub(crate) fn format_message(&mut self, message: &MessageItem) -> String {
+        if is_in_future(message.time_us) && !std::mem::replace(&mut self.is_explained, true) {
             // Warn on stderr, so that the transcript's format stays unchanged.
             note("some messages are dated in the future. Run `outvote status` to see why");
         }
@@ -139,7 +139,7 @@ impl Transcript {
 }
 
 /// Describes a membership change in a sentence.
-pub(crate) fn change_in_words(change: &ChangeItem) -> String {
+pub(crate) fn describe_change(change: &ChangeItem) -> String {
     let what = change.change.in_words(&change.name, WallTime(change.until_us));
     if change.person == change.key { what } else { format!("{what} (by {})", change.author) }
 }

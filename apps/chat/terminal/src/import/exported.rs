@@ -139,7 +139,7 @@ impl Exported {
             (None, None) => (LogTime::of_agreed(self.time_us), text),
         };
         let is_taken = is_name(&nick) && (1..=MAX_TEXT_BYTES).contains(&text.len());
-        let file = about.and_then(|about| kept(files, about)).map(Arc::new);
+        let file = about.and_then(|about| load_attachment(files, about)).map(Arc::new);
         is_taken.then_some(Message { nick, text, time, line, file })
     }
 
@@ -153,7 +153,7 @@ impl Exported {
 }
 
 /// Loads an attachment from `files`, if it exists and has the expected size and digest.
-fn kept(files: &Path, about: Attachment) -> Option<LoggedFile> {
+fn load_attachment(files: &Path, about: Attachment) -> Option<LoggedFile> {
     let mut bytes = Vec::new();
     let file = File::open(files.join(about.file.to_hex())).ok()?;
     file.take(u64::from(MAX_FILE_BYTES) + 1).read_to_end(&mut bytes).ok()?;

@@ -160,7 +160,7 @@ impl Import {
         }
         run.seconds = started.elapsed().as_secs_f64();
         if run.outcome.refused.contains_key(ROOM_EXISTS) {
-            return Err(room::is_for_others(&self.room));
+            return Err(room::private_room_error(&self.room));
         }
         summary.print(output, Some(&run))?;
         match run.outcome.refused.values().sum::<u64>() {
@@ -272,7 +272,7 @@ impl Import {
             if is_sealed {
                 encrypted::note_deleted(deleted.len());
             } else {
-                room::leave_out(&deleted, reader, &mut plan).await;
+                room::skip_deleted(&deleted, reader, &mut plan).await;
             }
             summary.importer = Some(name.clone());
             let names = NickNames { own: [(name, key)].into(), ..NickNames::default() };

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tokio::task::JoinSet;
 
 /// The maximum number of concurrent name lookups.
-const ASKED_AT_ONCE: usize = 64;
+const CONCURRENT_LOOKUPS: usize = 64;
 /// The maximum number of alternative names to try for one nick.
 const ATTEMPTS_MAX: u32 = 100;
 
@@ -42,7 +42,7 @@ impl NickNames {
         let mut open: Vec<(String, u32)> = nicks.into_iter().rev().map(|nick| (nick, 0)).collect();
         while !open.is_empty() {
             let mut asked = JoinSet::new();
-            for (nick, attempt) in open.split_off(open.len().saturating_sub(ASKED_AT_ONCE)) {
+            for (nick, attempt) in open.split_off(open.len().saturating_sub(CONCURRENT_LOOKUPS)) {
                 let name = if attempt == 0 { nick.clone() } else { log_name(&nick, attempt) };
                 let reader = reader.clone();
                 asked.spawn(async move { (holder_of(&reader, &name).await, name, nick, attempt) });

@@ -16,8 +16,8 @@ use tokio::time::timeout;
 
 /// How many receipts of deleted messages are requested at once, and the timeout for each. No
 /// receipt arrives for a message that is in none of the logs.
-const ASKED_AT_ONCE: usize = 16;
-const RECEIPT_PATIENCE: Duration = Duration::from_secs(5);
+const CONCURRENT_LOOKUPS: usize = 16;
+const RECEIPT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The contents of an existing room.
 #[derive(Default)]
@@ -32,7 +32,7 @@ pub(super) struct Found {
 }
 
 /// Returns the error for a private room in which the nicks' messages would be rejected.
-pub(super) fn is_for_others(room: &str) -> CommandError {
+pub(super) fn private_room_error(room: &str) -> CommandError {
     CommandError::usage(format!(
         "the room {} is private, so each imported user must be invited to it. Ask one of its owners or moderators \
          to run this import",
@@ -56,7 +56,7 @@ pub(super) async fn read(
         };
         // Fail now, instead of having every message rejected individually.
         if role < Some(Role::Moderator) {
-            return Err(is_for_others(room));
+            return Err(private_room_error(room));
         }
     }
     let (mut posted, mut deleted, mut forgotten) = (Posted::default(), Vec::new(), 0);
@@ -66,7 +66,7 @@ pub(super) async fn read(
             let Item::Message(message) = item else { continue };
             let is_import = imports.get(&message.key).is_some_and(|until_us| message.time_us < *until_us);
             let is_shown = message.is_deleted && importer.is_none();
-            let hidden = if is_shown { words_of_hidden(reader, &message).await } else { None };
+            let hidden = if is_shown { deleted_text(reader, &message).await } else { None };
             if message.is_deleted && importer == Some(&message.author) {
                 deleted.extend(reader.block(message.sequence).map(|block| (block, message.position)));
             }
@@ -94,8 +94,8 @@ pub(super) async fn read(
 /// Removes from the plan the messages that were posted at these positions and later deleted.
 /// Replicas do not reveal their text, but they issue a receipt to a client that supplies the
 /// matching payload.
-pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan: &mut ImportPlan) {
-    for some in deleted.chunks(ASKED_AT_ONCE) {
+pub(super) async fn skip_deleted(deleted: &[(Sequence, u32)], reader: &Reader, plan: &mut ImportPlan) {
+    for some in deleted.chunks(CONCURRENT_LOOKUPS) {
         if plan.messages() == 0 {
             return;
         }
@@ -103,7 +103,7 @@ pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan
         for &(block, position) in some {
             let (client, payloads) = (reader.client().clone(), payloads.clone());
             asked.spawn(async move {
-                timeout(RECEIPT_PATIENCE, client.receipt_at_with_payloads(block, position, payloads)).await
+                timeout(RECEIPT_TIMEOUT, client.receipt_at_with_payloads(block, position, payloads)).await
             });
         }
         for receipt in asked.join_all().await.into_iter().flatten().flatten() {
@@ -113,7 +113,7 @@ pub(super) async fn leave_out(deleted: &[(Sequence, u32)], reader: &Reader, plan
 }
 
 /// Recovers a deleted message's text from its receipt, so that the import does not post it again.
-async fn words_of_hidden(reader: &Reader, message: &MessageItem) -> Option<String> {
+async fn deleted_text(reader: &Reader, message: &MessageItem) -> Option<String> {
     let client = reader.client();
     let receipt = client.receipt_at(reader.block(message.sequence)?, message.position).await.ok()?;
     let verdict = receipt.verify(&client.committee().committee).ok()?;

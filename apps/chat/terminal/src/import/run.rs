@@ -9,7 +9,7 @@ use outvote_chat::import::Envelope;
 use outvote_client::Ticket;
 use outvote_command::output::{Output, note};
 use outvote_command::progress::bar;
-use outvote_command::stopping::Stop;
+use outvote_command::stopping::StopSignal;
 use outvote_session::SubmitError;
 use outvote_types::{Answer, Domain, ResultKind, Sequence};
 use std::collections::{BTreeMap, VecDeque};
@@ -20,7 +20,7 @@ use std::time::Duration;
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 /// How many times an envelope's outcome is requested before the import gives up. Each attempt waits
 /// for a full client deadline.
-const ASK_AGAIN_MAX: u32 = 30;
+const RETRIES_MAX: u32 = 30;
 
 /// The error code for creating a room that already exists.
 pub(super) const ROOM_EXISTS: &str = "room-exists";
@@ -52,7 +52,7 @@ pub(super) struct Outcome {
 }
 
 /// The outcome of one envelope.
-enum Fate {
+enum RequestResult {
     Done(Committed),
     /// All operations were rejected. Contains the first one's error code.
     Refused(Nonce, String),
@@ -63,7 +63,7 @@ enum Fate {
 impl ImportRun {
     pub(super) async fn run(&self, output: Output) -> Result<Outcome, CommandError> {
         // Use one signal listener for the whole loop, so that a Ctrl-C between waits is not missed.
-        let mut stop = Stop::listen()?;
+        let mut stop = StopSignal::listen()?;
         let mut outcome = Outcome::default();
         let total = self.envelopes.iter().map(|envelope| envelope.operations.len() as u64).sum();
         let bar = progress_bar(output, total);
@@ -75,28 +75,28 @@ impl ImportRun {
                 to_start -= 1;
             }
             let Some(submission) = flying.pop_front() else { break };
-            let fate = tokio::select! {
-                fate = self.settle(submission, &mut outcome) => fate?,
-                () = stop.told() => {
+            let result = tokio::select! {
+                result = self.settle(submission, &mut outcome) => result?,
+                () = stop.recv() => {
                     return Err(CommandError::failed("stopped; run the same command again to resume the import"));
                 }
             };
-            match fate {
-                Fate::NotTaken => {
+            match result {
+                RequestResult::NotTaken => {
                     to_start += 1;
                     tokio::time::sleep(RETRY_PAUSE).await;
                     continue;
                 }
-                Fate::Done(committed) => count(&mut outcome, &committed),
-                Fate::Refused(_, code) if code == "already-registered" => {}
+                RequestResult::Done(committed) => count(&mut outcome, &committed),
+                RequestResult::Refused(_, code) if code == "already-registered" => {}
                 // The name belongs to a private room that only its members can see, so stop without
                 // posting.
-                Fate::Refused(_, code) if code == ROOM_EXISTS => {
+                RequestResult::Refused(_, code) if code == ROOM_EXISTS => {
                     bar.finish_and_clear();
                     outcome.refused.insert(code, 1);
                     return Ok(outcome);
                 }
-                Fate::Refused(nonce, code) => {
+                RequestResult::Refused(nonce, code) => {
                     *outcome.refused.entry(code).or_default() += self.operations_of(nonce);
                 }
             }
@@ -155,12 +155,12 @@ impl ImportRun {
                 .unwrap_or_default()
         });
         Ok(match self.settle(submission, outcome).await? {
-            Fate::Done(committed) => {
+            RequestResult::Done(committed) => {
                 outcome.reached = outcome.reached.max(committed.sequence);
                 committed.results.into_iter().map(|result| result.answer).collect()
             }
-            Fate::Refused(_, code) => vec![Answer::refused(&code, ""); count],
-            Fate::NotTaken => {
+            RequestResult::Refused(_, code) => vec![Answer::refused(&code, ""); count],
+            RequestResult::NotTaken => {
                 tokio::time::sleep(RETRY_PAUSE).await;
                 Vec::new()
             }
@@ -169,19 +169,23 @@ impl ImportRun {
 
     /// Waits for a submission's final outcome. It asks again after each deadline, which may pass
     /// during a leader change.
-    async fn settle(&self, submission: Submission, outcome: &mut Outcome) -> Result<Fate, CommandError> {
+    async fn settle(
+        &self,
+        submission: Submission,
+        outcome: &mut Outcome,
+    ) -> Result<RequestResult, CommandError> {
         let mut finished = submission.finished().await;
-        for _ in 0..ASK_AGAIN_MAX {
+        for _ in 0..RETRIES_MAX {
             let ticket = match finished {
                 Ok(Finished { outcome: outvote::Outcome::Committed(committed), .. }) => {
-                    return Ok(Fate::Done(committed));
+                    return Ok(RequestResult::Done(committed));
                 }
                 Ok(Finished { ticket, outcome: outvote::Outcome::Rejected(rejected) }) => {
                     return refusal(ticket, rejected.code, &rejected.reason);
                 }
                 Ok(Finished { ticket, outcome: outvote::Outcome::Pending }) => ticket,
                 Err(ClientError::Submit(SubmitError::WindowFull | SubmitError::NotReady)) => {
-                    return Ok(Fate::NotTaken);
+                    return Ok(RequestResult::NotTaken);
                 }
                 Err(error) => return Err(error.into()),
             };
@@ -205,12 +209,12 @@ pub(super) fn progress_bar(output: Output, operations: u64) -> ProgressBar {
 
 /// Classifies a rejected envelope. A rejection by the application consumes the nonce, so the import
 /// continues. A rejection before execution is an error.
-fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<Fate, CommandError> {
+fn refusal(ticket: Ticket, code: String, reason: &str) -> Result<RequestResult, CommandError> {
     match code.as_str() {
         "nonce-reused" | "too-far" | "invalid" => {
             Err(CommandError::failed(format!("request {} was rejected ({code}): {reason}", ticket.nonce.0)))
         }
-        _ => Ok(Fate::Refused(ticket.nonce, code)),
+        _ => Ok(RequestResult::Refused(ticket.nonce, code)),
     }
 }
 

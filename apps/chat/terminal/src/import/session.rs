@@ -16,7 +16,7 @@ use std::sync::Arc;
 /// in the protocol).
 const HELD_MAX: usize = 64;
 /// How many times the outcome of one such request is requested.
-const ASK_MAX: u32 = 10;
+const ATTEMPTS_MAX: u32 = 10;
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -62,7 +62,7 @@ impl Unfinished {
             payload.map(|payload| Operation { author: None, query: true, payload }).into_iter().collect();
         for _ in 0..HELD_MAX {
             let mut finished = old.start(question.clone()).finished().await?;
-            for _ in 0..ASK_MAX {
+            for _ in 0..ATTEMPTS_MAX {
                 if finished.outcome != Outcome::Pending {
                     break;
                 }

@@ -5,7 +5,7 @@ use ratatui::crossterm::event::{Event, KeyCode, KeyEventKind, KeyModifiers};
 use std::time::Instant;
 
 /// An action that an event requests from the main loop.
-pub(super) enum Wish {
+pub(super) enum Action {
     /// Quit the interface.
     Leave,
     /// Start showing this room's messages.
@@ -26,7 +26,7 @@ pub(super) enum Wish {
 }
 
 /// Updates the state for a terminal event, and returns any action for the main loop.
-pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
+pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
     let key = match event {
         Event::Key(key) if key.kind == KeyEventKind::Press => key,
         Event::Paste(text) => {
@@ -35,7 +35,7 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
         }
         Event::FocusGained => {
             state.has_focus = Some(true);
-            state.note_read();
+            state.mark_read();
             return None;
         }
         Event::FocusLost => {
@@ -48,20 +48,20 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Wish> {
     state.typed_at = Some(Instant::now());
     let with_control = key.modifiers.contains(KeyModifiers::CONTROL);
     match key.code {
-        KeyCode::Esc => return Some(Wish::Leave),
-        KeyCode::Char('c' | 'd') if with_control => return Some(Wish::Leave),
+        KeyCode::Esc => return Some(Action::Leave),
+        KeyCode::Char('c' | 'd') if with_control => return Some(Action::Leave),
         // In the middle of a message, an arrow key is more likely meant to move the cursor.
         KeyCode::Up | KeyCode::Down if !state.input.text().is_empty() => {}
-        KeyCode::Tab | KeyCode::Down => return go(state, 1),
-        KeyCode::BackTab | KeyCode::Up => return go(state, -1),
+        KeyCode::Tab | KeyCode::Down => return switch_room(state, 1),
+        KeyCode::BackTab | KeyCode::Up => return switch_room(state, -1),
         // Alt-Enter and Ctrl-J insert a line break, as in most programs.
         KeyCode::Enter if key.modifiers.contains(KeyModifiers::ALT) => state.input.push('\n'),
         KeyCode::Char('j') if with_control => state.input.push('\n'),
         KeyCode::Enter if is_command(state.input.text()) => {
-            return Some(Wish::Do(state.input.take().split_off(1)));
+            return Some(Action::Do(state.input.take().split_off(1)));
         }
-        KeyCode::Enter if state.has_no_room() => return state.name_room().map(Wish::Create),
-        KeyCode::Enter => return state.submit().map(|(id, room, text)| Wish::Send { id, room, text }),
+        KeyCode::Enter if state.has_no_room() => return state.take_room_name().map(Action::Create),
+        KeyCode::Enter => return state.submit().map(|(id, room, text)| Action::Send { id, room, text }),
         KeyCode::PageUp => state.back += state.page,
         KeyCode::PageDown => state.back = state.back.saturating_sub(state.page),
         KeyCode::Backspace => state.input.backspace(),
@@ -87,8 +87,8 @@ fn is_command(input: &str) -> bool {
     !input.contains('\n') && word.is_some_and(|word| !word.contains('/')) || input == "/"
 }
 
-fn go(state: &mut State, step: isize) -> Option<Wish> {
+fn switch_room(state: &mut State, step: isize) -> Option<Action> {
     let room = state.neighbour(step)?;
     state.enter(&room);
-    Some(Wish::Look(room))
+    Some(Action::Look(room))
 }

@@ -11,18 +11,18 @@ mod rows;
 mod slash_commands;
 mod state;
 mod view;
-mod work;
+mod worker;
 
 use crate::context::CommandContext;
 use crate::devices::warn_during;
 use crate::error::{CommandError, queued_hint};
 use clap::Args;
-use keyboard::Wish;
+use keyboard::Action;
 use notices::Notices;
 use outvote_chat::view::Outgoing;
 use outvote_chat_client::low_level::{maintain_keys_once, sync_from_other_devices};
-use outvote_command::output::{line, note, take_notes};
-use outvote_command::stopping::Stop;
+use outvote_command::output::{line, note, redirect_notes};
+use outvote_command::stopping::StopSignal;
 use ratatui::crossterm::event::{DisableBracketedPaste, EnableBracketedPaste, Event};
 use ratatui::crossterm::{event, execute};
 use state::State;
@@ -31,14 +31,14 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout, timeout_at};
-use work::{Update, Worker};
+use worker::{Update, Worker};
 
 /// How long the keyboard thread blocks before it checks whether the interface has closed.
 const KEYBOARD_POLL: Duration = Duration::from_millis(200);
 /// How long to wait on exit for messages that are still being sent.
-const FAREWELL_MAX: Duration = Duration::from_secs(2);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long to wait at startup for state synchronised from the user's other devices.
-const NEWS_MAX: Duration = Duration::from_secs(3);
+const SYNC_TIMEOUT: Duration = Duration::from_secs(3);
 /// The capacity of the channels for key events and for updates.
 const QUEUE: usize = 256;
 
@@ -68,7 +68,7 @@ impl Tui {
         }
         let (updates, news) = mpsc::channel(QUEUE);
         let context = Arc::new(context);
-        context.listen(work::listener(&updates));
+        context.listen(worker::listener(&updates));
         let sender = context.sender()?;
         let reader = context.reader().await?;
         let room = match &self.room {
@@ -76,7 +76,7 @@ impl Tui {
             None => None,
         };
         // If the replicas do not respond, the interface still opens and displays the problem.
-        let _ = timeout(NEWS_MAX, sync_from_other_devices(&context)).await;
+        let _ = timeout(SYNC_TIMEOUT, sync_from_other_devices(&context)).await;
         let me = context.stored_person().unwrap_or(sender.key());
         let mut state = State::new(sender.name().into(), me, context.read_marks()?, room.clone());
         let drafts = context.drafts()?;
@@ -86,17 +86,17 @@ impl Tui {
         let worker = Worker::start(Arc::clone(&context), reader, room, updates.clone());
         // Install the signal handlers before entering raw mode, so that a signal always restores
         // the terminal.
-        let stop = Stop::listen()?;
+        let stop = StopSignal::listen()?;
         let mut terminal = ratatui::try_init().map_err(CommandError::failed)?;
         let marks = PasteMarks::begin();
         let notices = Notices::begin(self.bell);
-        take_notes(Some(Box::new(move |words| {
+        redirect_notes(Some(Box::new(move |words| {
             // Drop the note if the queue is full: the screen already has a backlog to display.
             let _ = updates.try_send(Update::note(words));
         })));
-        let ended = live(&mut terminal, &mut state, (&worker, notices), news, stop);
+        let ended = event_loop(&mut terminal, &mut state, (&worker, notices), news, stop);
         let ended = warn_during(&context, ended).await;
-        take_notes(None);
+        redirect_notes(None);
         drop(marks);
         ratatui::restore();
         if let Some(link) = &state.link {
@@ -112,7 +112,7 @@ impl Tui {
         if state.drafts(&drafts) != drafts {
             context.save_drafts(&state.drafts(&drafts))?;
         }
-        let _ = timeout(FAREWELL_MAX, maintain_keys_once(&context)).await;
+        let _ = timeout(EXIT_TIMEOUT, maintain_keys_once(&context)).await;
         ended
     }
 }
@@ -136,47 +136,47 @@ impl Drop for PasteMarks {
 }
 
 /// Runs the event loop, redrawing after every event until the user quits.
-async fn live(
+async fn event_loop(
     terminal: &mut ratatui::DefaultTerminal,
     state: &mut State,
     (worker, mut notices): (&Worker, Notices),
     mut news: mpsc::Receiver<Update>,
-    mut stop: Stop,
+    mut stop: StopSignal,
 ) -> Result<(), CommandError> {
     let mut keys = listen();
     loop {
         terminal.draw(|frame| view::draw(frame, state)).map_err(CommandError::failed)?;
         notices.tell(state, &worker.context);
-        worker.note_read(state.rooms.marks());
-        if let (Some(before), Some(room)) = (state.wanted_before(), &state.room) {
-            worker.look_back(room.clone(), before);
+        worker.mark_read(state.rooms.marks());
+        if let (Some(before), Some(room)) = (state.next_page_end(), &state.room) {
+            worker.load_earlier(room.clone(), before);
         }
         tokio::select! {
             event = keys.recv() => {
                 let Some(event) = event else { break };
                 match keyboard::on_event(state, &event) {
-                    Some(Wish::Leave) => break,
-                    Some(Wish::Look(room)) => worker.look(room),
-                    Some(Wish::Create(room)) => worker.create(room),
-                    Some(Wish::Do(line)) => worker.carry_out(line, state.room.clone(), state.title()),
-                    Some(Wish::Send { id, room, text }) => worker.send(id, room, text),
+                    Some(Action::Leave) => break,
+                    Some(Action::Look(room)) => worker.look(room),
+                    Some(Action::Create(room)) => worker.create(room),
+                    Some(Action::Do(line)) => worker.run_slash_command(line, state.room.clone(), state.title()),
+                    Some(Action::Send { id, room, text }) => worker.send(id, room, text),
                     None => {}
                 }
             }
             Some(update) = news.recv() => {
-                if let Some(room) = state.learn(update) {
+                if let Some(room) = state.apply_update(update) {
                     worker.look(room);
                 }
             }
-            () = stop.told() => break,
+            () = stop.recv() => break,
         }
     }
     // Wait briefly for messages that are still being sent, because exiting closes the connections.
-    let end = Instant::now() + FAREWELL_MAX;
+    let end = Instant::now() + EXIT_TIMEOUT;
     while state.outbox.messages().iter().any(Outgoing::is_sending)
         && let Ok(Some(update)) = timeout_at(end, news.recv()).await
     {
-        state.learn(update);
+        state.apply_update(update);
     }
     Ok(())
 }

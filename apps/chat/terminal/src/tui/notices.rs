@@ -1,7 +1,7 @@
 //! Shows the unread count in the window title, and sends desktop notifications for messages that
 //! arrive while the user is not watching.
 
-use super::state::{News, State};
+use super::state::{Notification, State};
 use crate::context::CommandContext;
 use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
@@ -51,7 +51,7 @@ impl Notices {
         for one in news.iter().filter(|one| is_wanted(one, &levels)) {
             // Untrusted text is escaped so that it cannot end the sequence early. It also never
             // comes first, because some terminals treat a leading number as a command.
-            let mut notification = format!("\u{1b}]9;Outvote: {}\u{7}", in_words(one));
+            let mut notification = format!("\u{1b}]9;Outvote: {}\u{7}", notification_text(one));
             if is_set("TMUX") {
                 // tmux forwards only wrapped escape sequences, and only with `allow-passthrough
                 // on`.
@@ -71,7 +71,7 @@ impl Drop for Notices {
     }
 }
 
-fn is_wanted(news: &News, levels: &NotifyLevels) -> bool {
+fn is_wanted(news: &Notification, levels: &NotifyLevels) -> bool {
     match levels.get(&news.room).copied().unwrap_or(news.default_level) {
         NotifyLevel::Always => true,
         NotifyLevel::Mentions => news.is_to_me,
@@ -79,7 +79,7 @@ fn is_wanted(news: &News, levels: &NotifyLevels) -> bool {
     }
 }
 
-fn in_words(News { title, is_direct, entry, .. }: &News) -> String {
+fn notification_text(Notification { title, is_direct, entry, .. }: &Notification) -> String {
     let Some(entry) = entry else { return format!("an edited message in {title} mentions you") };
     let said: String = Content::as_text(&entry.content).chars().take(SHOWN).collect();
     let room = if *is_direct { String::new() } else { format!(" in {title}") };

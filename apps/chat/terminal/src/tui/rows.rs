@@ -23,7 +23,7 @@ pub(super) fn wrap_rows(line: &Line<'_>, columns: usize, indent: usize) -> Vec<L
     }
     rows.add(word, is_blank);
     if rows.taken > rows.indent || rows.done.is_empty() {
-        rows.break_off();
+        rows.finish_row();
     }
     rows.done
 }
@@ -42,21 +42,21 @@ impl Rows {
     fn add(&mut self, word: Vec<Span<'static>>, is_blank: bool) {
         let width: usize = word.iter().map(Span::width).sum();
         if self.taken + width > self.columns && self.taken > self.indent {
-            self.break_off();
+            self.finish_row();
             if is_blank {
                 return;
             }
         }
         for character in word {
             if self.taken + character.width() > self.columns && self.taken > self.indent {
-                self.break_off();
+                self.finish_row();
             }
             self.taken += character.width();
             self.row.push(character);
         }
     }
 
-    fn break_off(&mut self) {
+    fn finish_row(&mut self) {
         self.done.push(Line::from(std::mem::take(&mut self.row)));
         self.row.push(Span::raw(" ".repeat(self.indent)));
         self.taken = self.indent;

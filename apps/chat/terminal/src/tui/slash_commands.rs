@@ -11,15 +11,15 @@ use outvote_command::text_arguments::words_before_text;
 const FILE: &str = "file";
 const FILE_USAGE: &str = "/file PATH [TEXT]";
 /// Aliases, each with the command that it stands for.
-const ALSO: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "direct")];
+const ALIASES: [(&str, &str); 3] = [(FILE, "send"), ("save", "fetch"), ("dm", "direct")];
 /// Commands that are unavailable as slash commands, because they do not fit on one line or the
 /// screen already shows their output.
-const ELSEWHERE: [&str; 8] = ["register", "devices", "recover", "history", "tail", "import", "tui", "help"];
+const SHELL_ONLY: [&str; 8] = ["register", "devices", "recover", "history", "tail", "import", "tui", "help"];
 /// Commands whose room argument is not the room on screen.
 const ABOUT_OTHER_ROOMS: [&str; 2] = ["create", "join"];
 
 /// A parsed slash command.
-pub(super) struct Typed {
+pub(super) struct SlashCommand {
     pub(super) command: Command,
     /// True if the interface should switch to the room in the command's result.
     pub(super) is_entering: bool,
@@ -29,11 +29,11 @@ pub(super) struct Typed {
 ///
 /// # Errors
 /// Returns the command's usage, or the list of commands, if the text is not a valid command.
-pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
+pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, String> {
     let (typed, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
-    let name = meant(typed);
+    let name = resolve_alias(typed);
     let grammar = Command::augment_subcommands(clap::Command::new("/").no_binary_name(true));
-    let known = grammar.find_subcommand(name).filter(|_| !ELSEWHERE.contains(&name));
+    let known = grammar.find_subcommand(name).filter(|_| !SHELL_ONLY.contains(&name));
     let Some(known) = known else { return Err(explain(&grammar, typed, rest.trim())) };
 
     let (is_here, is_file) = (takes_room(known), typed == FILE);
@@ -54,15 +54,15 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<Typed, String> {
         words.push(room.ok_or("there is no room yet: type a name for one and press Enter")?.into());
     }
     words.extend(arguments);
-    let wrong = |_| tell(known);
+    let wrong = |_| help_text(known);
     let matches = grammar.clone().try_get_matches_from(words).map_err(wrong)?;
     let command = Command::from_arg_matches(&matches).map_err(wrong)?;
-    Ok(Typed { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })
+    Ok(SlashCommand { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })
 }
 
 /// Resolves an alias to its command's name.
-fn meant(typed: &str) -> &str {
-    ALSO.iter().find(|(word, _)| *word == typed).map_or(typed, |(_, name)| *name)
+fn resolve_alias(typed: &str) -> &str {
+    ALIASES.iter().find(|(word, _)| *word == typed).map_or(typed, |(_, name)| *name)
 }
 
 fn takes_room(command: &clap::Command) -> bool {
@@ -99,9 +99,9 @@ fn usage(command: &clap::Command) -> String {
 }
 
 /// Formats a slash command's help: its usage, description and options.
-fn tell(command: &clap::Command) -> String {
+fn help_text(command: &clap::Command) -> String {
     let about = |help: Option<&clap::builder::StyledStr>| help.map(ToString::to_string).unwrap_or_default();
-    let mut told = format!("{}: {}", usage(command), about(command.get_about()));
+    let mut description = format!("{}: {}", usage(command), about(command.get_about()));
     // Commands that end with a text accept no options.
     let has_options = words_before_text(command.get_name()).is_none();
     let options = command.get_arguments().filter(|argument| argument.get_long().is_some() && has_options);
@@ -110,9 +110,9 @@ fn tell(command: &clap::Command) -> String {
         let value = option.get_value_names().and_then(|names| names.first()).filter(|_| takes_value);
         let value = value.map(|name| format!(" {name}")).unwrap_or_default();
         let name = option.get_long().unwrap_or_default();
-        told.push_str(&format!("\n  --{name}{value}: {}", about(option.get_help())));
+        description.push_str(&format!("\n  --{name}{value}: {}", about(option.get_help())));
     }
-    told
+    description
 }
 
 /// Returns the help for one command, or else the list of all commands.
@@ -120,8 +120,8 @@ fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
     let head = match typed {
         "" | "help" | "?" => match about.trim_start_matches('/') {
             FILE => return format!("{FILE_USAGE}: Sends a file or picture of up to 1 MiB"),
-            about => match grammar.find_subcommand(meant(about)) {
-                Some(command) => return tell(command),
+            about => match grammar.find_subcommand(resolve_alias(about)) {
+                Some(command) => return help_text(command),
                 None => {
                     "MESSAGE is the number shown before a message. Type /help COMMAND for details:".into()
                 }
@@ -129,7 +129,7 @@ fn explain(grammar: &clap::Command, typed: &str, about: &str) -> String {
         },
         other => format!("there is no command /{}. The commands are:", escape(other)),
     };
-    let commands = grammar.get_subcommands().filter(|command| !ELSEWHERE.contains(&command.get_name()));
+    let commands = grammar.get_subcommands().filter(|command| !SHELL_ONLY.contains(&command.get_name()));
     let usages = std::iter::once(FILE_USAGE.into()).chain(commands.map(usage));
     // Use non-breaking spaces, so that no usage is wrapped in the middle.
     let usages: Vec<String> = usages.map(|usage| usage.replace(' ', "\u{a0}")).collect();

@@ -1,7 +1,7 @@
 //! The state of the full-screen interface.
 
 use super::input::Input;
-use super::work::Update;
+use super::worker::Update;
 use crate::display::room_title;
 use outvote_chat::view::{Outbox, People, RoomList, Timeline};
 use outvote_chat::{EntryView, MAX_TEXT_BYTES, ReadMark, RoomSummary, composed};
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 /// The maximum number of entries kept in memory while the view is at the end of a room.
-const KNOWN_MAX: usize = 20_000;
+const ENTRIES_MAX: usize = 20_000;
 /// How long after a key press the user is assumed to be watching the screen.
 const WATCHED_AFTER_KEY: Duration = Duration::from_secs(5);
 
@@ -21,12 +21,12 @@ const WATCHED_AFTER_KEY: Duration = Duration::from_secs(5);
 pub(super) struct Notice {
     pub(super) words: String,
     /// True if the notice reports a failure.
-    pub(super) is_bad: bool,
+    pub(super) is_error: bool,
 }
 
 /// A new message from another user, which may trigger a notification.
 #[derive(Debug)]
-pub(super) struct News {
+pub(super) struct Notification {
     pub(super) room: String,
     pub(super) title: String,
     pub(super) is_direct: bool,
@@ -66,11 +66,11 @@ pub(super) struct State {
     /// For each room, the index after the last entry that was considered for a notification.
     heard: BTreeMap<String, u64>,
     /// The new messages that `Notices` has not processed yet.
-    pub(super) news: Vec<News>,
+    pub(super) news: Vec<Notification>,
     /// An invitation link created in this session. It is printed on exit, because it cannot be
     /// copied from a multi-column screen.
     pub(super) link: Option<String>,
-    pub(super) trouble: Option<String>,
+    pub(super) poll_error: Option<String>,
     pub(super) notice: Option<Notice>,
     /// How many rows the view is scrolled up from the end of the room.
     pub(super) back: usize,
@@ -105,7 +105,7 @@ impl State {
             heard: BTreeMap::new(),
             news: Vec::new(),
             link: None,
-            trouble: None,
+            poll_error: None,
             notice: None,
             back: 0,
             page: 1,
@@ -116,7 +116,7 @@ impl State {
     }
 
     /// Applies an update from the background worker. Returns the room to switch to, if it changes.
-    pub(super) fn learn(&mut self, update: Update) -> Option<String> {
+    pub(super) fn apply_update(&mut self, update: Update) -> Option<String> {
         match update {
             Update::Rooms { rooms, names, encrypted } => {
                 self.names = names;
@@ -128,38 +128,38 @@ impl State {
                 if self.room.is_none() {
                     // Clear the error here, because without a room no entries will arrive to clear
                     // it.
-                    self.trouble = None;
+                    self.poll_error = None;
                     return self.neighbour(0).inspect(|first| self.enter(first));
                 }
-                self.note_read();
+                self.mark_read();
             }
             Update::Entries { room, entries } if self.room.as_ref() == Some(&room) => {
-                self.trouble = None;
+                self.poll_error = None;
                 if self.back == 0 && !entries.is_empty() {
-                    self.timeline.keep_latest(KNOWN_MAX);
+                    self.timeline.keep_latest(ENTRIES_MAX);
                 }
                 for entry in entries {
                     self.people.note(entry.key, &entry.author);
                     if self.heard.get(&room).is_some_and(|heard| entry.index >= *heard)
                         && let Some(summary) = self.known(&room).cloned()
                     {
-                        self.note_news(&summary, &entry, entry.notify.contains(&self.key));
+                        self.queue_notification(&summary, &entry, entry.notify.contains(&self.key));
                     }
                     self.rooms.take(&room, &entry);
                     self.timeline.take(entry);
                 }
-                self.note_read();
+                self.mark_read();
                 self.settle();
             }
             // Ignore entries for a room that is no longer on screen.
             Update::Entries { .. } => {}
             Update::Status(status) => self.status = status,
-            Update::Fate { id, sending } => {
+            Update::Delivery { id, sending } => {
                 self.outbox.learn(id, sending);
                 self.settle();
             }
-            Update::Trouble(trouble) => self.trouble = Some(trouble),
-            Update::Note { mut words, is_bad, room, link } => {
+            Update::PollError(poll_error) => self.poll_error = Some(poll_error),
+            Update::Note { mut words, is_error, room, link } => {
                 if link.is_some() {
                     words.push_str("\nPress Esc to quit and print the link, so that you can copy it");
                 }
@@ -169,7 +169,7 @@ impl State {
                 if is_typing && room.is_some() && room != self.room {
                     words.push_str("\nYou are typing, so the room was not changed. Press Tab to change it");
                 }
-                self.notice = Some(Notice { words, is_bad });
+                self.notice = Some(Notice { words, is_error });
                 self.link = link.or(self.link.take());
                 let room = room.filter(|_| !is_typing);
                 return room.inspect(|room| self.enter(room));
@@ -188,7 +188,7 @@ impl State {
     }
 
     /// Queues a notification for an entry, unless it was seen before or is the user's own.
-    fn note_news(&mut self, room: &RoomSummary, entry: &EntryView, is_to_me: bool) {
+    fn queue_notification(&mut self, room: &RoomSummary, entry: &EntryView, is_to_me: bool) {
         let heard = self.heard.entry(room.room.clone()).or_default();
         if entry.index < *heard {
             return;
@@ -197,14 +197,21 @@ impl State {
         // An edit notifies only the users whom it mentions.
         if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
         {
-            self.push_news(room, Some(entry), is_to_me);
+            self.push_notification(room, Some(entry), is_to_me);
         }
     }
 
-    fn push_news(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
+    fn push_notification(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
         let (title, is_direct) = (room_title(room, &self.people, &self.names), room.direct.is_some());
         let (default_level, entry) = (NotifyLevel::default_for(room), entry.cloned());
-        self.news.push(News { room: room.room.clone(), title, is_direct, default_level, is_to_me, entry });
+        self.news.push(Notification {
+            room: room.room.clone(),
+            title,
+            is_direct,
+            default_level,
+            is_to_me,
+            entry,
+        });
     }
 
     /// Queues notifications for the activity that a new room list shows.
@@ -220,9 +227,9 @@ impl State {
                 let is_named = room.mentions > self.known(&room.room).map_or(0, |known| known.mentions);
                 match &room.latest {
                     Some(latest) if latest.index >= heard => {
-                        self.note_news(room, latest, is_named || latest.notify.contains(&self.key));
+                        self.queue_notification(room, latest, is_named || latest.notify.contains(&self.key));
                     }
-                    _ if is_named && room.next_index > heard => self.push_news(room, None, true),
+                    _ if is_named && room.next_index > heard => self.push_notification(room, None, true),
                     _ => {}
                 }
             }
@@ -244,7 +251,7 @@ impl State {
 
     /// Marks the current room as read, if its end is on screen and the terminal has not lost the
     /// focus.
-    pub(super) fn note_read(&mut self) {
+    pub(super) fn mark_read(&mut self) {
         if let (Some(room), 0, true) = (&self.room, self.back, self.has_focus != Some(false)) {
             self.rooms.read(room);
         }
@@ -260,7 +267,7 @@ impl State {
 
     /// Returns the index before which to load older entries, if the view is near the oldest loaded
     /// one.
-    pub(super) fn wanted_before(&mut self) -> Option<u64> {
+    pub(super) fn next_page_end(&mut self) -> Option<u64> {
         let (first, _) = self.timeline.span()?;
         let is_wanted = self.is_near_first && (1..self.asked_before).contains(&first);
         is_wanted.then(|| self.asked_before = first).map(|()| first)
@@ -272,7 +279,7 @@ impl State {
     }
 
     /// Takes the typed text as the name of the first room to create.
-    pub(super) fn name_room(&mut self) -> Option<String> {
+    pub(super) fn take_room_name(&mut self) -> Option<String> {
         let name = self.input.take();
         Some(composed(name.trim())).filter(|name| !name.is_empty())
     }
@@ -281,7 +288,7 @@ impl State {
     pub(super) fn enter(&mut self, room: &str) {
         if self.room.as_deref() != Some(room) {
             self.timeline = Timeline::default();
-            self.trouble = None;
+            self.poll_error = None;
             (self.back, self.drawn, self.asked_before) = (0, 0, u64::MAX);
             // Each room has its own draft, so that a text is not sent to the wrong room.
             let draft = self.drafts.remove(room).unwrap_or_default();
@@ -335,7 +342,7 @@ impl State {
         if !self.input.insert(text.trim_end_matches('\n')) {
             let words =
                 format!("the pasted text is too long: a message is limited to {MAX_TEXT_BYTES} bytes");
-            self.notice = Some(Notice { words, is_bad: true });
+            self.notice = Some(Notice { words, is_error: true });
         }
     }
 

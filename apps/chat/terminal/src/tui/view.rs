@@ -4,12 +4,12 @@
 use super::input::Input;
 use super::rows::wrap_rows;
 use super::state::State;
-use crate::display::{change_in_words, clock, day, day_line, room_title};
+use crate::display::{clock, day, day_line, describe_change, room_title};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::{Item, MessageItem, Outgoing, Sending};
 use outvote_command::cluster_report;
-use outvote_command::time_words::is_to_come;
+use outvote_command::time_format::is_in_future;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Modifier, Style};
@@ -21,8 +21,8 @@ use serde_json::Value;
 const ROOMS_WIDTH: u16 = 20;
 const REPLICAS_WIDTH: u16 = 34;
 /// The minimum terminal widths for showing the replica list and the room list.
-const WITH_REPLICAS: u16 = 90;
-const WITH_ROOMS: u16 = 70;
+const REPLICAS_MIN_COLUMNS: u16 = 90;
+const ROOMS_MIN_COLUMNS: u16 = 70;
 /// The maximum height of the text field in lines.
 const INPUT_LINES_MAX: usize = 6;
 const TAB_COLUMNS: usize = 8;
@@ -33,7 +33,7 @@ const INDENT: &str = "           ";
 const ENCRYPTED: &str = "end-to-end encrypted";
 const GREY: Style = Style::new().fg(Color::DarkGray);
 /// The style of text that mentions the user.
-const TO_ME: Style = Style::new().fg(Color::Yellow).add_modifier(Modifier::BOLD);
+const MENTION_STYLE: Style = Style::new().fg(Color::Yellow).add_modifier(Modifier::BOLD);
 
 /// Draws the whole screen, and updates the scroll limits in `state`.
 pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
@@ -41,8 +41,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
     let input = Constraint::Length(u16::try_from(lines + 2).unwrap_or(u16::MAX));
     let [body, input] = Layout::vertical([Constraint::Min(3), input]).areas(frame.area());
     let width_from = |least: u16, width: u16| Constraint::Length(if body.width < least { 0 } else { width });
-    let columns =
-        [width_from(WITH_ROOMS, ROOMS_WIDTH), Constraint::Min(0), width_from(WITH_REPLICAS, REPLICAS_WIDTH)];
+    let columns = [
+        width_from(ROOMS_MIN_COLUMNS, ROOMS_WIDTH),
+        Constraint::Min(0),
+        width_from(REPLICAS_MIN_COLUMNS, REPLICAS_WIDTH),
+    ];
     let [left, middle, right] = Layout::horizontal(columns).areas(body);
     rooms(frame, left, state);
     messages(frame, middle, state);
@@ -53,12 +56,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, state: &mut State) {
         format!(" writing as {} (Enter sends, Tab changes room, Esc quits, /help) ", escape_name(&state.me))
     };
     let (columns, rows) = (input.width.saturating_sub(3), input.height.saturating_sub(2).max(1));
-    let written = written(&state.input, columns.into(), rows.into());
-    frame.render_widget(Paragraph::new(written).block(Block::bordered().title(title)), input);
+    let visible_input = visible_input(&state.input, columns.into(), rows.into());
+    frame.render_widget(Paragraph::new(visible_input).block(Block::bordered().title(title)), input);
 }
 
 /// Returns the visible part of the text field, scrolled so that the cursor is in view.
-fn written(input: &Input, columns: usize, rows: usize) -> String {
+fn visible_input(input: &Input, columns: usize, rows: usize) -> String {
     let (before, behind) = input.around();
     let at = before.matches('\n').count();
     let shown = format!("{before}{CURSOR}{behind}");
@@ -86,7 +89,7 @@ fn end_of(text: &str, columns: usize) -> &str {
 }
 
 /// Truncates `text` with an ellipsis if it is wider than `columns`.
-fn beginning_of(text: &str, columns: usize) -> String {
+fn truncate(text: &str, columns: usize) -> String {
     if Span::raw(text).width() <= columns {
         return text.into();
     }
@@ -112,9 +115,9 @@ fn rooms(frame: &mut Frame<'_>, area: Rect, state: &State) {
         let (count, style) = match (room.unread, room.mentions) {
             (0, _) => (String::new(), style),
             (unread, 0) => (format!(" ({unread})"), style),
-            (unread, _) => (format!(" ({unread} @)"), style.patch(TO_ME)),
+            (unread, _) => (format!(" ({unread} @)"), style.patch(MENTION_STYLE)),
         };
-        Line::styled(format!("{}{count}", beginning_of(&title, columns.saturating_sub(count.len()))), style)
+        Line::styled(format!("{}{count}", truncate(&title, columns.saturating_sub(count.len()))), style)
     });
     let lines: Vec<Line<'_>> = lines.collect();
     let shown = if lines.is_empty() { vec![Line::raw("no rooms yet")] } else { lines };
@@ -134,8 +137,9 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     }
     state.page = height.saturating_sub(1).max(1);
     let here = state.room.iter().flat_map(|room| state.outbox.of_room(room).rev());
-    let below = std::iter::once((remarks(state), 0)).chain(here.map(|one| (outgoing(one), INDENT.len())));
-    let below = below.map(|(lines, indent)| in_rows(&lines, width, indent));
+    let below =
+        std::iter::once((status_lines(state), 0)).chain(here.map(|one| (outgoing(one), INDENT.len())));
+    let below = below.map(|(lines, indent)| wrap_lines(&lines, width, indent));
     let all = below.chain(rows_back(state, width).map(|(_, rows)| rows));
     // Lay out from the newest row backwards until the area is full, so that off-screen messages
     // cost nothing.
@@ -152,7 +156,7 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     // Truncate the title so that the encryption label always stays visible.
     let label = |title: String| {
         if is_encrypted {
-            format!("{} ─ {ENCRYPTED}", beginning_of(&title, width.saturating_sub(ENCRYPTED.len() + 5)))
+            format!("{} ─ {ENCRYPTED}", truncate(&title, width.saturating_sub(ENCRYPTED.len() + 5)))
         } else {
             title
         }
@@ -165,7 +169,7 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     frame.render_widget(Paragraph::new(shown).block(Block::bordered().title(title)), area);
 }
 
-fn in_rows(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'static>> {
+fn wrap_lines(lines: &[Line<'_>], width: usize, indent: usize) -> Vec<Line<'static>> {
     lines.iter().flat_map(|line| wrap_rows(line, width, indent)).collect()
 }
 
@@ -179,16 +183,16 @@ fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line
         let mut lines = match &item {
             Item::Message(message) => message_lines(message, state),
             Item::Change(change) => {
-                let words = format!("{INDENT}{} {}", clock(change.time_us), escape(&change_in_words(change)));
+                let words = format!("{INDENT}{} {}", clock(change.time_us), escape(&describe_change(change)));
                 vec![Line::styled(words, GREY)]
             }
         };
         if items.peek().is_none_or(|earlier| day(time_of(earlier)) != today) {
-            let is_ahead = is_to_come(time_of(&item));
+            let is_ahead = is_in_future(time_of(&item));
             let remark = if is_ahead { " is in the future: see `outvote status`" } else { "" };
             lines.insert(0, Line::styled(day_line(today) + remark, GREY));
         }
-        Some((item.index(), in_rows(&lines, width, INDENT.len())))
+        Some((item.index(), wrap_lines(&lines, width, INDENT.len())))
     })
 }
 
@@ -212,7 +216,7 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
         first.spans[0] = Span::styled(format!("{number:>5} {}", clock(message.time_us)), GREY);
         let author = format!(" {} ", escape_name(&message.speaker()));
         let is_to_me = message.notify.contains(&state.key);
-        let style = if is_to_me { TO_ME } else { Style::new().fg(Color::Cyan) };
+        let style = if is_to_me { MENTION_STYLE } else { Style::new().fg(Color::Cyan) };
         first.spans.insert(1, Span::styled(author, style));
     }
     if let Some(last) = lines.last_mut() {
@@ -265,15 +269,16 @@ fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
 }
 
 /// Returns the hints, errors and notices that are shown below the messages.
-fn remarks(state: &State) -> Vec<Line<'static>> {
+fn status_lines(state: &State) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
     if state.has_no_room() {
         lines.push(Line::raw("no rooms yet: type a name for one and press Enter"));
     }
     let red = Style::new().fg(Color::Red);
-    lines.extend(state.trouble.iter().map(|trouble| Line::styled(escape(trouble).into_owned(), red)));
+    lines
+        .extend(state.poll_error.iter().map(|poll_error| Line::styled(escape(poll_error).into_owned(), red)));
     if let Some(notice) = &state.notice {
-        let style = if notice.is_bad { red } else { Style::new().fg(Color::Green) };
+        let style = if notice.is_error { red } else { Style::new().fg(Color::Green) };
         lines.extend(notice.words.lines().map(|line| Line::styled(escape(line).into_owned(), style)));
     }
     lines
@@ -282,7 +287,7 @@ fn remarks(state: &State) -> Vec<Line<'static>> {
 fn replicas(frame: &mut Frame<'_>, area: Rect, state: &State) {
     let list = |field: &str| state.status[field].as_array().cloned().unwrap_or_default();
     let replicas = list("replicas");
-    let top = cluster_report::furthest(&state.status, "committed");
+    let top = cluster_report::confirmed_progress(&state.status, "committed");
     let mut lines: Vec<Line<'_>> = replicas.iter().map(|entry| replica(entry, top)).collect();
     for evidence in list("evidence") {
         let rule = evidence["rule"].as_str().unwrap_or_default();
@@ -296,13 +301,13 @@ fn replicas(frame: &mut Frame<'_>, area: Rect, state: &State) {
 fn replica(entry: &Value, top: u64) -> Line<'static> {
     let is_reachable = entry["reachable"] == true;
     let behaviour = entry["behaviour"].as_str().unwrap_or_default().to_string();
-    let user_options = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
-    let user_options = user_options.trim_end();
+    let label = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
+    let label = label.trim_end();
     let lag = top.saturating_sub(entry["committed"].as_u64().unwrap_or(0));
     let mut words = match (is_reachable, entry["leader"] == true) {
-        (false, _) => format!("{user_options} offline"),
-        (true, true) => format!("{user_options} leads view {}", entry["view"]),
-        (true, false) => format!("{user_options} view {}", entry["view"]),
+        (false, _) => format!("{label} offline"),
+        (true, true) => format!("{label} leads view {}", entry["view"]),
+        (true, false) => format!("{label} view {}", entry["view"]),
     };
     if is_reachable && lag > 0 {
         words.push_str(&format!(", {lag} behind"));

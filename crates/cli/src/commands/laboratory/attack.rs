@@ -2,7 +2,7 @@
 
 use super::TempDir;
 use super::bench::failure_of;
-use crate::connection::wide_runtime;
+use crate::connection::multi_thread_runtime;
 use crate::failure::Failure;
 use crate::files;
 use crate::output::{Output, note};
@@ -70,7 +70,7 @@ impl Attack {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         if let (Some(name), Some(committee)) = (&self.crowd, &self.committee) {
             let file = outvote::load_committee(committee)?;
-            return wide_runtime()?.block_on(crowd::serve(name, file)).map_err(failure_of);
+            return multi_thread_runtime()?.block_on(crowd::serve(name, file)).map_err(failure_of);
         }
         let plan = self.plan()?;
         if self.list {
@@ -141,7 +141,7 @@ impl Attack {
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let attacks = attack::run(plan, &program, &mut fresh, &note);
-        wide_runtime()?.block_on(unless_stopped(async { attacks.await.map_err(failure_of) }))
+        multi_thread_runtime()?.block_on(unless_stopped(async { attacks.await.map_err(failure_of) }))
     }
 }
 

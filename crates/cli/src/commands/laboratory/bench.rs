@@ -1,7 +1,7 @@
 //! `outvote bench`: measures a cluster of real processes in a temporary folder.
 
 use super::TempDir;
-use crate::connection::{runtime, wide_runtime};
+use crate::connection::{multi_thread_runtime, runtime};
 use crate::failure::{Failure, STOPPED};
 use crate::output::{Output, note};
 use clap::{Args, ValueEnum};
@@ -177,7 +177,7 @@ pub(super) fn failure_of(error: BenchError) -> Failure {
 }
 
 fn measure_library(rounds: usize, output: Output) -> Result<(), Failure> {
-    let runtime = wide_runtime()?;
+    let runtime = multi_thread_runtime()?;
     let clusters = library::Clusters::start().map_err(failure_of)?;
     let measuring = library::measure(&clusters, library::Plan::with_rounds(rounds), &note);
     let report = runtime.block_on(unless_stopped(async { measuring.await.map_err(failure_of) }));
@@ -196,7 +196,7 @@ impl Bench {
         // would wake each other for every message and distort the measurement.
         let is_alone =
             self.readers.map_or(options.clients == 1, |readers| readers == 1 && self.writers().is_none());
-        let runtime = if is_alone { runtime()? } else { wide_runtime()? };
+        let runtime = if is_alone { runtime()? } else { multi_thread_runtime()? };
         let folder = TempDir::of("bench");
         let done = runtime.block_on(unless_stopped(self.measure(&options, folder.path(), output)));
         // Keep the directory only if the replicas started, because otherwise it has no logs that

@@ -3,7 +3,7 @@
 
 use super::TempDir;
 use super::bench::failure_of;
-use crate::connection::wide_runtime;
+use crate::connection::multi_thread_runtime;
 use crate::failure::Failure;
 use crate::output::{Output, note};
 use clap::Args;
@@ -76,7 +76,7 @@ impl GrowthCommand {
             Ok(ClusterFiles { folder: folder.cluster(number), committee })
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
-        let runtime = wide_runtime()?;
+        let runtime = multi_thread_runtime()?;
         let series = growth::run(&plan, &program, &mut fresh, &self.record, &note);
         let measured = runtime.block_on(unless_stopped(async { series.await.map_err(failure_of) }))?;
         if let Some(docs) = &self.write {

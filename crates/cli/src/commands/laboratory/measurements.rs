@@ -3,7 +3,7 @@
 use super::TempDir;
 use super::bench::failure_of;
 use crate::commands::advise::Measurements;
-use crate::connection::wide_runtime;
+use crate::connection::multi_thread_runtime;
 use crate::failure::Failure;
 use crate::output::note;
 use outvote_bench::cluster::{Cluster, ClusterFiles, free_ports};
@@ -51,7 +51,7 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements
     note("measuring both modes on this machine. To skip this, press Ctrl-C or pass --no-measure");
     let run = || -> Result<Vec<Measurements>, Failure> {
         let folder = TempDir::of("advise");
-        wide_runtime()?.block_on(unless_stopped(async {
+        multi_thread_runtime()?.block_on(unless_stopped(async {
             match tokio::time::timeout(TOTAL_TIMEOUT, each(quorum, ops_per_s, &folder)).await {
                 Ok(done) => done,
                 Err(_) => {

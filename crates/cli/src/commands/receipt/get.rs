@@ -120,7 +120,9 @@ async fn wait_until_known_uncommitted(client: &Client, block: Sequence, origin: 
     let mut latest = 0;
     for pause in [REPORT_AGE_MAX, Duration::ZERO] {
         latest = match cluster_report::gather_with(client).await {
-            Ok(report) if has_honest_response(&report) => cluster_report::furthest(&report, "executed"),
+            Ok(report) if has_honest_response(&report) => {
+                cluster_report::confirmed_progress(&report, "executed")
+            }
             _ => return std::future::pending().await,
         };
         if latest >= block.0 {

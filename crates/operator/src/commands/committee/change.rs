@@ -9,14 +9,14 @@ use crate::membership::{list, short};
 use crate::mode_option::ModeOption;
 use clap::Args;
 use outvote::{ChangeRefusal, Home, Member, Newcomer, OpenChange, Operator, ReplicaId, Wish};
-use outvote_command::address::{Reached, page_for_others};
-use outvote_command::cluster_report::{gather, name_machines};
+use outvote_command::address::{PublicAddress, public_web_address};
+use outvote_command::cluster_report::{add_machine_names, gather};
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::following;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::{Output, confirm, note};
-use outvote_command::time_words::day;
+use outvote_command::time_format::day;
 use outvote_crypto::shell::shell_word;
 use outvote_types::Control;
 use serde_json::{Value, json};
@@ -69,7 +69,7 @@ impl OperatorSession {
             |member: &Member| self.operator.place_of(member).map(|place| place.name).unwrap_or_default();
         let names: Vec<String> = file.committee.members.iter().map(name).collect();
         let mut report = self.runtime.block_on(gather(file))?;
-        name_machines(&mut report, &names);
+        add_machine_names(&mut report, &names);
         Ok(report)
     }
 
@@ -262,7 +262,7 @@ fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
     let parts = given.iter().map(|text| PublicIdentity::read(text)).collect::<Result<Vec<_>, _>>()?;
     check_distinct(given, &parts)?;
     let newcomer = |(given, part): (&String, &PublicIdentity)| {
-        let (entry, http) = (entry(part)?, page_for_others(&part.http, &part.address).unwrap_or_default());
+        let (entry, http) = (entry(part)?, public_web_address(&part.http, &part.address).unwrap_or_default());
         Ok(Newcomer {
             member: entry.member,
             address: entry.address,
@@ -312,12 +312,12 @@ pub(super) fn digits(text: &str) -> Result<String, String> {
 #[command(after_help = "Example: outvote committee address ada.example.net:4100")]
 pub struct Announce {
     /// The address at which other replicas and clients can reach this replica.
-    #[arg(value_name = "HOST:PORT", value_parser = Reached::parse)]
-    address: Reached,
+    #[arg(value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    address: PublicAddress,
     /// The address at which others can reach this replica's HTTP server. Defaults to the current
     /// address.
-    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
-    http: Option<Reached>,
+    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    http: Option<PublicAddress>,
     #[command(flatten)]
     folder: HomeFolder,
 }
@@ -326,7 +326,7 @@ impl Announce {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
         let (runtime, operator, address) = (runtime()?, operator_of(&self.folder)?, self.address.as_str());
         runtime.block_on(following::may_follow(&self.folder))?;
-        let announcing = operator.announce(address, self.http.as_ref().map(Reached::as_str));
+        let announcing = operator.announce(address, self.http.as_ref().map(PublicAddress::as_str));
         let notified = runtime.block_on(announcing).map_err(refused)?;
         let keys = Home::new(self.folder.path()).keys()?;
         let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
@@ -349,7 +349,7 @@ impl Announce {
 
     /// This is not refused, because replicas behind one reverse proxy can share a web address.
     fn warn_of_shared_web_address(&self, operator: &Operator, own: &Member) {
-        let (Some(http), file) = (self.http.as_ref().map(Reached::as_str), operator.committee()) else {
+        let (Some(http), file) = (self.http.as_ref().map(PublicAddress::as_str), operator.committee()) else {
             return;
         };
         let mut members = file.committee.members.iter().zip(&file.http);

@@ -10,7 +10,7 @@ use crate::snapshot_source::SnapshotSource;
 use clap::Args;
 use outvote::{CommitteeFile, Member, PublicKey};
 use outvote_client::MemberEntry;
-use outvote_command::address::{Reached, is_here, page_for_others};
+use outvote_command::address::{PublicAddress, is_loopback_address, public_web_address};
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::output::{Output, note};
@@ -64,7 +64,7 @@ impl Create {
         check_distinct(&create.public_identities, &identities)?;
         let http_addresses = identities
             .iter()
-            .map(|identity| page_for_others(&identity.http, &identity.address).unwrap_or_default());
+            .map(|identity| public_web_address(&identity.http, &identity.address).unwrap_or_default());
         let names: Vec<String> = create
             .public_identities
             .iter()
@@ -205,11 +205,11 @@ pub(super) fn check_distinct(given: &[String], identities: &[PublicIdentity]) ->
 /// Warns about loopback addresses such as `localhost`, which work only if the whole cluster runs on
 /// one machine.
 fn warn_of_loopback_addresses(addresses: &[String]) {
-    if addresses.iter().all(|address| is_here(address)) {
+    if addresses.iter().all(|address| is_loopback_address(address)) {
         return;
     }
     for (id, address) in addresses.iter().enumerate() {
-        if is_here(address) {
+        if is_loopback_address(address) {
             note(&format!(
                 "warning: other machines cannot reach replica {id}, because {address} is a loopback \
                  address. Correct its `address` in the committee file before anybody installs the file"
@@ -231,7 +231,7 @@ pub(super) fn entry(identity: &PublicIdentity) -> Result<MemberEntry, Failure> {
         consensus_key: key(&identity.consensus_key, "consensus")?,
         link_key: key(&identity.link_key, "link")?,
     };
-    let address = Reached::parse(&identity.address).map_err(|error| {
+    let address = PublicAddress::parse(&identity.address).map_err(|error| {
         Failure::usage(format!("the address `{}` cannot be used: {error}", identity.address))
     })?;
     Ok(MemberEntry { member, address: address.as_str().into() })

@@ -4,7 +4,7 @@ use crate::commands::status::fault_tolerance;
 use crate::membership::{self, list, replica_label};
 use clap::Args;
 use outvote::{LatestCommittee, newcomer_code};
-use outvote_command::address::Reached;
+use outvote_command::address::PublicAddress;
 use outvote_command::cluster_report::gather;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
@@ -29,7 +29,7 @@ pub struct Show {
 
 impl Show {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (latest, report) = runtime()?.block_on(following::survey_and_keep(&self.folder))?;
+        let (latest, report) = runtime()?.block_on(following::survey_and_save(&self.folder))?;
         let file = &latest.file;
         let members = file.committee.members.iter().zip(&file.addresses).enumerate();
         let members = members.map(|(id, (member, address))| {
@@ -81,8 +81,8 @@ pub struct Fetch {
     #[arg(short = 'o', long)]
     file: Option<PathBuf>,
     /// A replica to ask besides those in your committee file. It does not have to be trusted.
-    #[arg(long, value_name = "HOST:PORT", value_parser = Reached::parse)]
-    from: Vec<Reached>,
+    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    from: Vec<PublicAddress>,
     /// Accepts only the committee with this digest. Ask an operator for the `committee` line of
     /// `outvote committee show`. Required if this directory has had no contact with the cluster for
     /// 180 days.
@@ -113,7 +113,7 @@ impl Fetch {
                      HOST:PORT",
                 ));
             }
-            None if is_later && !is_recent => return Err(Failure::usage(following::UNHEARD)),
+            None if is_later && !is_recent => return Err(Failure::usage(following::STALE_COMMITTEE)),
             _ => {}
         }
         let path = match &self.file {
@@ -121,7 +121,7 @@ impl Fetch {
             // H23: the user supplied no digest, so write nothing. Writing would make the directory
             // look recently updated.
             None if !is_recent && self.committee.is_none() => self.folder.committee_path()?,
-            None => following::keep(&self.folder, &latest).map(|()| self.folder.kept_path())?,
+            None => following::save(&self.folder, &latest).map(|()| self.folder.saved_committee_path())?,
         };
         let (epoch, n) = (committee.epoch.0, committee.members.len());
         let result = json!({"committee": name, "epoch": epoch, "members": n, "file": path.to_string_lossy()});

@@ -3,9 +3,9 @@
 use crate::hooks::Hooks;
 use crate::membership::{Obstacle, is_offline, list, replica_label, short};
 use outvote::{Change, CommitteeFile, Member, Newcomer, newcomer_code};
-use outvote_command::address::is_here;
+use outvote_command::address::is_loopback_address;
 use outvote_command::failure::Failure;
-use outvote_command::time_words::day;
+use outvote_command::time_format::day;
 use outvote_text::escape_name;
 use outvote_types::{Mode, Quorum};
 use serde::Serialize;
@@ -163,8 +163,8 @@ impl ChangeSummary {
                 _ => continue,
             });
         }
-        if !file.addresses.iter().all(|address| is_here(address)) {
-            let unreached = self.come.iter().filter(|new| is_here(&new.address));
+        if !file.addresses.iter().all(|address| is_loopback_address(address)) {
+            let unreached = self.come.iter().filter(|new| is_loopback_address(&new.address));
             self.warnings.extend(unreached.map(|new| {
                 format!(
                     "{} is a loopback address, so other machines cannot reach the new replica",

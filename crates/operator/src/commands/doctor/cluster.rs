@@ -7,10 +7,10 @@ use crate::fork::{Divergence, Fork};
 use crate::membership::{self, Obstacle, list, replacement_hint};
 use crate::votes::{QuorumStatus, Votes};
 use outvote::CommitteeFile;
-use outvote_command::address::open_demo;
+use outvote_command::address::public_demo_warning;
 use outvote_command::cluster_report;
 use outvote_command::following::FETCH_ADVICE;
-use outvote_command::time_words::{clocks_apart, wrong_clock, wrong_date};
+use outvote_command::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
 use outvote_node::demo_folder;
 use outvote_types::Mode;
 use serde_json::Value;
@@ -21,7 +21,7 @@ const LAG_MAX: u64 = 256;
 
 /// Runs all cluster checks on the replicas' status report.
 pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, findings: &mut Vec<Finding>) {
-    if let Some(message) = open_demo(file) {
+    if let Some(message) = public_demo_warning(file) {
         let fix =
             "unless this is a test cluster, stop it and create a new one with `outvote committee create`";
         findings.push(Finding::fail("committee", message, fix));
@@ -34,7 +34,7 @@ pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, finding
         findings.push(Finding::fail("members", "none of the replicas in the committee file responds", fix));
     }
     let replicas: Vec<Value> = report["replicas"].as_array().cloned().unwrap_or_default();
-    let top = cluster_report::furthest(report, "executed");
+    let top = cluster_report::confirmed_progress(report, "executed");
     for replica in &replicas {
         findings.push(one(replica, top, Votes::count(report).quorum_status() == QuorumStatus::Available));
     }
@@ -51,7 +51,7 @@ pub(super) fn examine(file: &CommitteeFile, report: &Value, home: &Path, finding
         .extend(report["evidence"].as_array().into_iter().flatten().map(|proof| report_liar(proof, report)));
     changes(report, findings);
     clocks(report, &replicas, findings);
-    findings.extend(wrong_date(report).map(|message| {
+    findings.extend(future_date_warning(report).map(|message| {
         Finding::note(
             "dates",
             message,
@@ -353,7 +353,10 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
     if report["clocks_agree"] == false {
         findings.push(Finding::fail(
             "clocks",
-            format!("the clocks differ, and no majority agrees on the time ({})", clocks_apart(report)),
+            format!(
+                "the clocks differ, and no majority agrees on the time ({})",
+                describe_clock_offsets(report)
+            ),
             "synchronize all clocks with NTP. A replica does not vote for a leader whose clock is far \
              from its own",
         ));
@@ -366,7 +369,7 @@ fn clocks(report: &Value, replicas: &[Value], findings: &mut Vec<Finding>) {
             None => unknown.push(id),
             Some(_) if replica["clock_wrong"] == true => findings.push(Finding::fail(
                 format!("replica {id}: clock"),
-                format!("the clock is {}", wrong_clock(replica)),
+                format!("the clock is {}", describe_wrong_clock(replica)),
                 "correct that machine's clock, and keep it synchronized with NTP. You do not need to \
                  restart the replica",
             )),

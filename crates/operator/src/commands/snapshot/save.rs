@@ -8,7 +8,7 @@ use crate::snapshot_marker::SnapshotMarker;
 use crate::snapshot_source::with_spinner;
 use clap::Args;
 use outvote::{Home, Saving, Snapshot};
-use outvote_command::connection::wide_runtime;
+use outvote_command::connection::multi_thread_runtime;
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
@@ -49,7 +49,7 @@ impl Save {
         };
         let saving = Arc::new(saving?);
         let (task, own, hooks) = (self.clone(), Arc::clone(&saving), Arc::clone(hooks));
-        let runtime = wide_runtime()?;
+        let runtime = multi_thread_runtime()?;
         let work = runtime.spawn_blocking(move || task.write(&*hooks, &own));
         let done = runtime.block_on(unless_stopped(async { work.await.map_err(Failure::failed)? }));
         // After an interrupt, exit without waiting for the blocking disk task.
@@ -135,7 +135,7 @@ pub(super) fn open_replica(
     expected: Option<&str>,
 ) -> Result<StoppedReplica, Failure> {
     let home = Home::new(path);
-    if !files::is_there(&home.config())? {
+    if !files::exists(&home.config())? {
         return Err(Failure::usage(format!(
             "{} is neither a cluster directory nor a replica directory. Pass the right one with --home",
             path.display()

@@ -4,7 +4,7 @@ use clap::Args;
 use outvote::Snapshot;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
-use outvote_command::time_words::day;
+use outvote_command::time_format::day;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 

@@ -13,7 +13,7 @@ use std::ops::Deref;
 /// A message with its edits and reactions applied. Its JSON keeps all fields that earlier versions
 /// of `chat history` printed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Shown {
+pub(crate) struct DisplayedMessage {
     room: String,
     edited: bool,
     deleted: bool,
@@ -21,14 +21,14 @@ pub(crate) struct Shown {
     message: MessageItem,
 }
 
-impl Deref for Shown {
+impl Deref for DisplayedMessage {
     type Target = MessageItem;
     fn deref(&self) -> &MessageItem {
         &self.message
     }
 }
 
-impl Shown {
+impl DisplayedMessage {
     pub(crate) fn of(room: &str, item: Item) -> Option<Self> {
         let Item::Message(message) = item else { return None };
         let (edited, deleted) = (message.is_edited, message.is_deleted);
@@ -44,9 +44,9 @@ impl Shown {
 }
 
 /// Formats messages as a transcript.
-pub(crate) fn format_messages(messages: &[Shown]) -> String {
+pub(crate) fn format_messages(messages: &[DisplayedMessage]) -> String {
     let mut transcript = Transcript::default();
-    messages.iter().map(|message| transcript.tell_message(message)).collect::<Vec<_>>().join("\n")
+    messages.iter().map(|message| transcript.format_message(message)).collect::<Vec<_>>().join("\n")
 }
 
 /// Adds new entries to the timeline, and returns the items that they created or changed.
@@ -72,8 +72,9 @@ pub(crate) fn latest_items(timeline: &Timeline, limit: u64) -> Vec<Item> {
 }
 
 /// Returns the latest `limit` messages of a timeline, oldest first.
-pub(crate) fn shown_messages(timeline: &Timeline, room: &str, limit: u64) -> Vec<Shown> {
-    let mut messages: Vec<Shown> = timeline.items().filter_map(|item| Shown::of(room, item)).collect();
+pub(crate) fn shown_messages(timeline: &Timeline, room: &str, limit: u64) -> Vec<DisplayedMessage> {
+    let mut messages: Vec<DisplayedMessage> =
+        timeline.items().filter_map(|item| DisplayedMessage::of(room, item)).collect();
     let surplus = messages.len().saturating_sub(usize::try_from(limit).unwrap_or(usize::MAX));
     messages.split_off(surplus)
 }

@@ -21,7 +21,7 @@ pub fn handle_signals() {
 }
 
 /// Declares that the command handles SIGTERM and SIGINT itself from now on.
-pub fn leave_to_command() {
+pub fn defer_to_command() {
     COMMAND_HANDLES_SIGNALS.store(true, Ordering::Release);
 }
 

@@ -16,9 +16,9 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 
 /// How often the current room is polled.
-const LOOK_EVERY: Duration = Duration::from_millis(300);
+const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// How often the replicas' status and the room list are polled.
-const GATHER_EVERY: Duration = Duration::from_secs(1);
+const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 /// A message that is not confirmed within this time is shown as pending.
 const PROMPT: Duration = Duration::from_secs(2);
 
@@ -43,20 +43,20 @@ pub(super) enum Update {
     /// The cluster's status report, as used by `outvote status`.
     Status(Value),
     /// The delivery status of one of the user's messages has changed.
-    Fate {
+    Delivery {
         /// The message's ID in the outbox.
         id: u64,
         /// The new delivery status.
         sending: Sending,
     },
     /// An error from polling, which is shown until polling succeeds again.
-    Trouble(String),
+    PollError(String),
     /// The result of a slash command, or another note for the user.
     Note {
         /// The text to display.
         words: String,
         /// True if the command failed.
-        is_bad: bool,
+        is_error: bool,
         /// The room to switch to, if any.
         room: Option<String>,
         /// The invitation link that the command created, if any.
@@ -67,12 +67,12 @@ pub(super) enum Update {
 impl Update {
     /// Creates an update that reports a failure.
     fn refused(why: impl ToString) -> Self {
-        Self::Note { words: why.to_string(), is_bad: true, room: None, link: None }
+        Self::Note { words: why.to_string(), is_error: true, room: None, link: None }
     }
 
     /// Creates an update with an informational note.
     pub(super) fn note(words: impl Into<String>) -> Self {
-        Self::Note { words: words.into(), is_bad: false, room: None, link: None }
+        Self::Note { words: words.into(), is_error: false, room: None, link: None }
     }
 }
 
@@ -111,7 +111,7 @@ impl Worker {
         let tending = Arc::clone(&context);
         tokio::spawn(async move {
             while tending.send_queued().await.is_err() {
-                tokio::time::sleep(GATHER_EVERY).await;
+                tokio::time::sleep(STATUS_INTERVAL).await;
             }
             maintain_keys_forever(&tending).await
         });
@@ -124,12 +124,12 @@ impl Worker {
     }
 
     /// Sets the read positions from which the next room list counts unread messages.
-    pub(super) fn note_read(&self, marks: Vec<ReadMark>) {
+    pub(super) fn mark_read(&self, marks: Vec<ReadMark>) {
         self.marks.send_if_modified(|known| (*known != marks).then(|| *known = marks).is_some());
     }
 
     /// Fetches the page of entries before the index `before`.
-    pub(super) fn look_back(&self, room: String, before: u64) {
+    pub(super) fn load_earlier(&self, room: String, before: u64) {
         let (reader, updates) = (self.reader.clone(), self.updates.clone());
         tokio::spawn(async move {
             let update = match reader.entries(&room, (Some(before), None), MAX_PAGE).await {
@@ -157,7 +157,7 @@ impl Worker {
     }
 
     /// Runs a slash command. `room` and `title` are those of the room on screen.
-    pub(super) fn carry_out(&self, line: String, room: Option<String>, title: Option<String>) {
+    pub(super) fn run_slash_command(&self, line: String, room: Option<String>, title: Option<String>) {
         let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
             // Replace a direct message room's internal name with its title in the output.
@@ -174,7 +174,7 @@ impl Worker {
                             text("room_id").or_else(|| text("room")).filter(|_| typed.is_entering),
                             text("link"),
                         );
-                        Update::Note { words: in_titles(told.words), is_bad: false, room, link }
+                        Update::Note { words: in_titles(told.words), is_error: false, room, link }
                     }
                     Err(failure) => Update::refused(in_titles(failure.to_string())),
                 },
@@ -184,7 +184,7 @@ impl Worker {
         });
     }
 
-    /// Sends a message. Its delivery status arrives as an `Update::Fate`.
+    /// Sends a message. Its delivery status arrives as an `Update::Delivery`.
     pub(super) fn send(&self, id: u64, room: String, text: String) {
         let (context, updates) = (Arc::clone(&self.context), self.updates.clone());
         tokio::spawn(async move {
@@ -193,7 +193,7 @@ impl Worker {
             let finished = match timeout(PROMPT, &mut submitted).await {
                 Ok(finished) => finished,
                 Err(_) => {
-                    let _ = updates.send(Update::Fate { id, sending: Sending::Waiting }).await;
+                    let _ = updates.send(Update::Delivery { id, sending: Sending::Waiting }).await;
                     submitted.await
                 }
             };
@@ -207,7 +207,7 @@ impl Worker {
                     Sending::Refused { reason: context.room_names().replace_in_text(&reason) }
                 }
             };
-            let _ = updates.send(Update::Fate { id, sending }).await;
+            let _ = updates.send(Update::Delivery { id, sending }).await;
         });
     }
 }
@@ -233,7 +233,7 @@ async fn follow(
                     next = entries.last().map(|entry| entry.index + 1).or(next).or(Some(next_index));
                     Update::Entries { room, entries }
                 }
-                Err(failure) => Update::Trouble(reader.room_names().replace_in_text(&failure.to_string())),
+                Err(failure) => Update::PollError(reader.room_names().replace_in_text(&failure.to_string())),
             };
             if updates.send(update).await.is_err() {
                 return;
@@ -249,7 +249,7 @@ async fn follow(
                 // left.
                 next = None;
             }
-            () = tokio::time::sleep(LOOK_EVERY) => {}
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
         }
     }
 }
@@ -264,7 +264,7 @@ async fn gather(
         let began = Instant::now();
         let mut status = cluster_report::gather_with(reader.client()).await;
         if let Ok(status) = &mut status {
-            cluster_report::name_machines(status, &machines);
+            cluster_report::add_machine_names(status, &machines);
         }
         let marks = read.borrow().clone();
         let listing = async {
@@ -279,11 +279,11 @@ async fn gather(
         };
         let news = [listing.await, status.map(Update::Status).map_err(CommandError::from)];
         for update in news {
-            let update = update.unwrap_or_else(|failure| Update::Trouble(failure.to_string()));
+            let update = update.unwrap_or_else(|failure| Update::PollError(failure.to_string()));
             if updates.send(update).await.is_err() {
                 return;
             }
         }
-        tokio::time::sleep(GATHER_EVERY.saturating_sub(began.elapsed())).await;
+        tokio::time::sleep(STATUS_INTERVAL.saturating_sub(began.elapsed())).await;
     }
 }

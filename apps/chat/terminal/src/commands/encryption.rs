@@ -51,7 +51,7 @@ fn names(seats: &[Seat]) -> String {
     seats.iter().map(|seat| escape_name(&seat.name)).collect::<Vec<_>>().join(", ")
 }
 
-fn not_sealed(typed: &str) -> CommandError {
+fn not_encrypted(typed: &str) -> CommandError {
     CommandError::rejected(format!(
         "{} is not one of your end-to-end encrypted rooms. If it exists, the replicas' operators can read it. An \
          owner can encrypt a private room with `outvote chat encrypt`",
@@ -95,7 +95,7 @@ impl Seal {
 impl Digits {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
-        let look = device.key_state(&room).await?.ok_or_else(|| not_sealed(&self.room))?;
+        let look = device.key_state(&room).await?.ok_or_else(|| not_encrypted(&self.room))?;
         let (checked, seats) = (&look.checked, &look.checked.roster().seats);
         let (digits, number) = (checked.digits(), checked.number());
         let mut words = format!(
@@ -127,7 +127,7 @@ impl GoOn {
         let (old, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
         let mut seats = device.verified_members(&old).await?;
         if seats.is_empty() || old.starts_with('@') {
-            return Err(not_sealed(&self.room));
+            return Err(not_encrypted(&self.room));
         }
         for name in &self.without {
             let (person, before) = (context.find_person(name).await?, seats.len());
@@ -151,10 +151,10 @@ impl GoOn {
         for seat in &seats {
             context.execute(&ChatOperation::Invite { room: room.clone(), member: seat.person }).await?;
         }
-        let user_options =
+        let members =
             if seats.is_empty() { "you alone".into() } else { format!("you and {}", names(&seats)) };
         let words = format!(
-            "{room} continues in a new room, with {user_options}. The old room is now called {} on this device. It stays open for all its \
+            "{room} continues in a new room, with {members}. The old room is now called {} on this device. It stays open for all its \
              members, so tell the others to switch",
             escape_name(&context.room_names().of(&old))
         );

@@ -11,7 +11,7 @@ use outvote_chat::view::MAX_SYMBOL_BYTES;
 use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE};
 use outvote_chat_client::low_level::Device;
 use outvote_command::output::note;
-use outvote_command::time_words::DAY_US;
+use outvote_command::time_format::DAY_US;
 use outvote_types::BoundedVec;
 use serde_json::json;
 use std::time::Duration;
@@ -110,7 +110,7 @@ pub(crate) struct Direct {
 
 /// The timeout for looking up a referenced message. After the timeout, the
 /// message is sent without that information.
-const NAMING_PATIENCE: Duration = Duration::from_secs(6);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Posts `content` in a room and returns the chat's response.
 pub(super) async fn post(
@@ -129,7 +129,7 @@ async fn subject(
     index: u64,
 ) -> Result<Option<EntryView>, CommandError> {
     let looking = async { Ok::<_, CommandError>(context.reader().await?.message(room, index).await?) };
-    match timeout(NAMING_PATIENCE, looking).await {
+    match timeout(LOOKUP_TIMEOUT, looking).await {
         Ok(Ok(message)) => Ok(Some(message)),
         Ok(Err(failure)) if failure.is_rejection() || failure.is_usage_error() => Err(failure),
         _ => Ok(None),

@@ -4,7 +4,7 @@ use super::invitations;
 use crate::error::CommandError;
 use outvote::Home;
 use outvote_chat_client::low_level::{install_committee, parse_link};
-use outvote_command::home_folder::{GUEST_HOME, HomeFolder};
+use outvote_command::home_folder::{HomeFolder, JOINED_HOME};
 use outvote_command::output::note;
 use std::path::PathBuf;
 
@@ -16,7 +16,7 @@ pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str)
     {
         return Ok(());
     }
-    let folder = HomeFolder { home: home.get_or_insert_with(|| GUEST_HOME.into()).clone() };
+    let folder = HomeFolder { home: home.get_or_insert_with(|| JOINED_HOME.into()).clone() };
     set_up_from_link(&folder, room_or_link, &[]).await
 }
 

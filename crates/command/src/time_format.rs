@@ -12,7 +12,7 @@ pub const DAY_US: u64 = 86_400 * SECOND_US;
 
 /// Returns true if a timestamp is more than a minute in the future, which happens after the
 /// replicas' clocks were wrong.
-pub fn is_to_come(time_us: u64) -> bool {
+pub fn is_in_future(time_us: u64) -> bool {
     time_us > now_us().saturating_add(60 * SECOND_US)
 }
 
@@ -23,7 +23,7 @@ pub fn day(time_us: u64) -> String {
 }
 
 /// Formats a duration in a suitable unit.
-pub fn span(us: u64) -> String {
+pub fn format_duration(us: u64) -> String {
     let tenths = us.saturating_add(SECOND_US / 20) / (SECOND_US / 10);
     let seconds = us.saturating_add(SECOND_US / 2) / SECOND_US;
     match seconds {
@@ -37,7 +37,7 @@ pub fn span(us: u64) -> String {
 
 /// Describes the offset of a replica's wrong clock from the others, and its effect on voting (W2).
 /// `replica` is an entry in a status report.
-pub fn wrong_clock(replica: &Value) -> String {
+pub fn describe_wrong_clock(replica: &Value) -> String {
     let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
     let (side, consequence) = match (ahead_us < 0, costs_the_vote(ahead_us)) {
         (true, _) => {
@@ -49,23 +49,26 @@ pub fn wrong_clock(replica: &Value) -> String {
         ),
         (false, false) => ("ahead of", "they do not vote for its blocks, and it cannot be the leader"),
     };
-    format!("{} {side} the other replicas' clocks, so {consequence}", span(ahead_us.unsigned_abs()))
+    format!(
+        "{} {side} the other replicas' clocks, so {consequence}",
+        format_duration(ahead_us.unsigned_abs())
+    )
 }
 
 /// Lists the offsets of all clocks when no majority agrees, such as `replica 0 +3.0 s, replica 1
 /// 0.0 s`.
-pub fn clocks_apart(report: &Value) -> String {
+pub fn describe_clock_offsets(report: &Value) -> String {
     let replicas = report["replicas"].as_array().into_iter().flatten();
     let clocks = replicas.filter_map(|replica| {
         let ahead_us = replica["clock_ahead_us"].as_i64()?;
         let sign = ["", "+", "-"][usize::from(ahead_us > 0) + 2 * usize::from(ahead_us < 0)];
-        Some(format!("replica {} {sign}{}", replica["id"], span(ahead_us.unsigned_abs())))
+        Some(format!("replica {} {sign}{}", replica["id"], format_duration(ahead_us.unsigned_abs())))
     });
     clocks.collect::<Vec<_>>().join(", ")
 }
 
 /// Returns a warning if new messages are getting timestamps in the future.
-pub fn wrong_date(report: &Value) -> Option<String> {
+pub fn future_date_warning(report: &Value) -> Option<String> {
     let day = day(report["dated_us"].as_u64()?);
     Some(format!(
         "new messages are dated {day} (UTC), because the replicas' clocks were once set to that date. The cluster's time never goes \
