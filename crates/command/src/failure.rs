@@ -69,16 +69,6 @@ impl Failure {
         self.code == REJECTED
     }
 
-    /// Returns the error code and reason of a rejection created by [`crate::connection::refused`].
-    pub fn refusal(&self) -> Option<(&str, &str)> {
-        self.message.strip_prefix("rejected (")?.split_once("): ").filter(|_| self.is_rejection())
-    }
-
-    /// Returns true if the cluster rejected the request with this error code.
-    pub fn is_refusal(&self, code: &str) -> bool {
-        self.refusal().is_some_and(|(given, _)| given == code)
-    }
-
     /// Returns true if the request may still be committed.
     pub fn is_pending(&self) -> bool {
         self.code == PENDING

@@ -2,7 +2,7 @@
 //! [`Failure`] as their error.
 
 use crate::failure::Failure;
-pub use outvote_client_dir::files::{SECRETS_BYTES_MAX, read_cache};
+pub use outvote_client_dir::files::SECRETS_BYTES_MAX;
 use outvote_client_dir::{Error, files};
 use outvote_node::text_file::{self, Unread};
 use std::fmt::Display;

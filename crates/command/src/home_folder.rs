@@ -9,7 +9,7 @@ use outvote_client_dir::ClientDir;
 pub use outvote_client_dir::committee_file::{committee_text, lineage_at, origin_in};
 use outvote_client_dir::connection::are_all_stopped;
 use outvote_crypto::shell::shell_word;
-use outvote_types::{Digest, Handovers, Origin};
+use outvote_types::{Handovers, Origin};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -81,11 +81,6 @@ impl HomeFolder {
     /// See [`ClientDir::has_committee`].
     pub fn has_committee(&self) -> Result<bool, Failure> {
         Ok(self.dir().has_committee()?)
-    }
-
-    /// See [`ClientDir::cluster_ids`].
-    pub fn cluster_ids(&self) -> Result<Vec<Digest>, Failure> {
-        Ok(self.dir().cluster_ids()?)
     }
 
     /// See [`ClientDir::committee`].

@@ -50,8 +50,3 @@ pub fn is_local(url: &str) -> bool {
     let authority = url.split('/').nth(2).unwrap_or_default();
     is_loopback_address(authority) || is_loopback_address(&format!("{authority}:80"))
 }
-
-/// Stores the URL that the user's invitation led to, for the links that they make later.
-pub fn store(folder: &HomeFolder, url: &str) -> Result<(), Failure> {
-    Ok(folder.dir().set_web_address(url)?)
-}

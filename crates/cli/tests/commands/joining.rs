@@ -8,7 +8,7 @@ use crate::own_machines::{done, public_parts, texts};
 use crate::released::with_snapshot;
 use outvote::{CommitteeFile, Digest, KeyPair, Network, PublicKey};
 use outvote_chat::{Invitation, public_url};
-use outvote_command::cluster_clock::corrected;
+use outvote_command::clock::corrected;
 use outvote_command::time_format::now_us;
 use outvote_session::handovers::{handovers_in, with_handovers};
 use serde_json::{Value, json};
