@@ -23,7 +23,7 @@ pub fn violations(table: &[Row], packages: &[Package]) -> Vec<String> {
     for package in packages.iter().filter(|package| package.is_own) {
         match table.iter().find(|row| row.name == package.name) {
             Some(row) => found.extend(violations_of(row, package, &graph)),
-            None => found.push(format!("{} has no row in xtask/src/layers.rs; give it one", package.name)),
+            None => found.push(format!("{} has no row in xtask/src/layers.rs; add one", package.name)),
         }
     }
     for row in table.iter().filter(|row| !graph.contains_key(row.name)) {
@@ -42,7 +42,8 @@ fn violations_of(row: &Row, package: &Package, graph: &BTreeMap<&str, &Package>)
             row.may_use.is_none_or(|allowed| allowed.contains(&name.as_str()))
         };
         if !is_allowed {
-            found.push(format!("{} names {name}; the table in xtask/src/layers.rs forbids it", row.name));
+            found
+                .push(format!("{} depends on {name}; the table in xtask/src/layers.rs forbids it", row.name));
         }
     }
     for forbidden in row.must_not_reach {

@@ -9,7 +9,7 @@ mod catch;
 mod programs;
 pub mod table;
 
-pub use bank::{Planted, mistakes_in};
+pub use bank::{Planted, bugs_in};
 
 use crate::report::Report;
 use crate::tree::Tree;
@@ -54,7 +54,7 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
     let checks = report.passed;
     let rows: Vec<&Row> = ROWS.iter().filter(|row| selection.has(row)).collect();
     if rows.is_empty() {
-        report.failures.push(format!("there is no such mistake: {selection:?}"));
+        report.failures.push(format!("no injected bug matches {selection:?}; see xtask/src/bugs/table.rs"));
         return Ok(report);
     }
     let programs = match Programs::build(tree) {
@@ -79,7 +79,7 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
         let count = seeds.len();
         writeln!(
             out,
-            "\n{} mistakes caught, {count} of them by campaigns: median {median} seeds, most {most}.",
+            "\n{} injected bugs detected, {count} of them by campaigns: median {median} seeds, maximum {most}.",
             report.passed - checks
         )?;
     }
@@ -98,13 +98,15 @@ fn line(out: &mut impl Write, bug: &Planted, row: &Row, caught: &Caught) -> io::
 /// What is planted and not hunted, or hunted and not planted.
 fn unpaired(planted: &[Planted]) -> Vec<String> {
     let bare = planted.iter().filter(|bug| !ROWS.iter().any(|row| row.bug == bug.name));
-    let bare =
-        bare.map(|bug| format!("{} has no row in xtask/src/bugs/table.rs; say what catches it", bug.name));
+    let bare = bare.map(|bug| {
+        format!("{} has no row in xtask/src/bugs/table.rs; name the test that detects it", bug.name)
+    });
     let lost = ROWS.iter().filter(|row| !planted.iter().any(|bug| bug.name == row.bug));
-    let lost =
-        lost.map(|row| format!("{} has a row in xtask/src/bugs/table.rs and is planted nowhere", row.bug));
+    let lost = lost
+        .map(|row| format!("{} has a row in xtask/src/bugs/table.rs but no such bug is declared", row.bug));
     let unused = planted.iter().filter(|bug| bug.places.is_empty());
-    let unused = unused.map(|bug| format!("{} is in the bank and no code asks for it", bug.name));
+    let unused =
+        unused.map(|bug| format!("{} is declared, but no code checks whether it is enabled", bug.name));
     bare.chain(lost).chain(unused).collect()
 }
 
@@ -113,7 +115,7 @@ impl Catcher {
         match self {
             Self::Campaign(_) => String::from("campaign"),
             Self::Test(package, program, test) => format!("{package}, {program}: {test}"),
-            Self::Stage(test) => format!("a stage of the simulator: {test}"),
+            Self::Stage(test) => format!("a simulator scenario: {test}"),
         }
     }
 }

@@ -51,7 +51,7 @@ impl Rules {
             list("licenses", "allow").iter().filter_map(Value::as_str).map(str::to_owned).collect();
         let bans: BTreeMap<String, String> = list("bans", "deny").iter().filter_map(ban).collect();
         if licences.is_empty() || bans.is_empty() {
-            return Err("it allows no licence, or bans no crate".to_owned());
+            return Err("the file must allow at least one licence and ban at least one crate".to_owned());
         }
         Ok(Self { licences, bans })
     }
@@ -65,7 +65,9 @@ impl Rules {
         };
         let others = all.iter().filter(|dependency| !is_allowed(&dependency.licence));
         let complain = |Dependency { name, licence }: &Dependency| {
-            format!("{name} is under {licence:?}; use another crate, or allow that in deny.toml and say why")
+            format!(
+                "{name} is under {licence:?}; use another crate, or allow the licence in deny.toml with a reason"
+            )
         };
         others.map(complain).collect()
     }

@@ -96,7 +96,7 @@ pub fn read_faults(text: &str) -> Faults {
         let place = index + 1;
         let [_, fault, expected, measure, state] = cells.as_slice() else {
             let found = cells.len();
-            book.complaints.push(format!("line {place}: row {number} has {found} cells, {CELLS} are needed"));
+            book.complaints.push(format!("line {place}: row {number} has {found} cells, but needs {CELLS}"));
             continue;
         };
         let state = read_state(state).unwrap_or_else(|| {
@@ -131,10 +131,8 @@ fn order_complaints(rows: &[Fault]) -> Vec<String> {
         let (letter, digits) = row.number.split_at(PREFIX.len() + 1);
         let expected = next.entry(letter).or_insert(1);
         if digits.parse() != Ok(*expected) {
-            found.push(format!(
-                "line {}: {} stands where {letter}{expected:02} belongs",
-                row.line, row.number
-            ));
+            found
+                .push(format!("line {}: found {}, but expected {letter}{expected:02}", row.line, row.number));
         }
         *expected = digits.parse::<u32>().unwrap_or(*expected).saturating_add(1);
     }
@@ -203,11 +201,11 @@ impl Players {
     fn read_tag(&mut self, path: &str, index: usize, list: &str, lines: &[&str]) {
         let place = format!("{path}:{}", index + 1);
         let Some(item) = item_below(lines, index) else {
-            self.complaints.push(format!("{place} names faults above no test"));
+            self.complaints.push(format!("{place} names faults, but no test follows the comment"));
             return;
         };
         if item.is_function && !item.is_test && path.contains("/tests/") {
-            self.complaints.push(format!("{place} names faults above {}, which is no test", item.name));
+            self.complaints.push(format!("{place} names faults above {}, which is not a test", item.name));
             return;
         }
         for number in list.split(',').map(str::trim) {
@@ -215,7 +213,8 @@ impl Players {
                 let player = Player { path: path.to_owned(), line: index + 1, name: item.name.clone() };
                 self.by_row.entry(number.to_owned()).or_default().push(player);
             } else {
-                self.complaints.push(format!("{place}: write `{MARK} F-N01, F-P03`; `{number}` is no row"));
+                self.complaints
+                    .push(format!("{place}: write `{MARK} F-N01, F-P03`; `{number}` is not a row"));
             }
         }
     }
@@ -312,11 +311,11 @@ pub fn fault_coverage(book: &Faults, players: &Players) -> Vec<String> {
                 complaints.push(format!("no test names, in a comment `// {MARK} ...`, {number}"));
             }
             (State::Later(_), Some(player)) => complaints.push(format!(
-                "{}:{} plays {number}, which is marked as later; say `in part: ...` in its row",
+                "{}:{} tests {number}, which is marked as later; write `in part: ...` in its row",
                 player.path, player.line
             )),
             (State::Open(_) | State::ByDesign(_), Some(player)) => complaints.push(format!(
-                "{}:{} plays {number}; empty the state of its row, or say `in part: ...` there",
+                "{}:{} tests {number}; clear the state of its row, or write `in part: ...` there",
                 player.path, player.line
             )),
             _ => {}

@@ -1,39 +1,41 @@
 //! Checks that a crate's directories depend on each other only as their table permits, by reading
 //! the paths used in the source code.
 
-use crate::layers::House;
+use crate::layers::LayeredCrate;
 use crate::rust_source::lines;
 use std::collections::BTreeSet;
 
-/// Every arrow between rooms that the table does not allow, in words. Each source comes with its
+/// Every arrow between directories that the table does not allow, in words. Each source comes with its
 /// path below the crate's sources.
 #[must_use]
-pub fn intrusions(house: &House, sources: &[(&str, &str)]) -> Vec<String> {
-    let rooms: BTreeSet<&str> = sources.iter().filter_map(|(path, _)| room_of(path)).collect();
+pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Vec<String> {
+    let directories: BTreeSet<&str> = sources.iter().filter_map(|(path, _)| directory_of(path)).collect();
     let modules: BTreeSet<Vec<String>> = sources.iter().map(|(path, _)| module_of(path)).collect();
-    let known = |name: &str| house.rooms.iter().find(|room| room.name == name);
+    let known = |name: &str| layered.directories.iter().find(|directory| directory.name == name);
     let mut found = Vec::new();
-    for name in rooms.iter().filter(|name| known(name).is_none()) {
-        found.push(format!("{}{name} has no row in xtask/src/layers.rs; give it one", house.sources));
+    for name in directories.iter().filter(|name| known(name).is_none()) {
+        found.push(format!("{}{name} has no row in xtask/src/layers.rs; add one", layered.sources));
     }
-    for room in house.rooms.iter().filter(|room| !rooms.contains(room.name)) {
-        let name = room.name;
-        found.push(format!("{}{name} has a row in xtask/src/layers.rs and is not there", house.sources));
+    for directory in layered.directories.iter().filter(|directory| !directories.contains(directory.name)) {
+        let name = directory.name;
+        found.push(format!("{}{name} has a row in xtask/src/layers.rs but does not exist", layered.sources));
     }
     for (path, text) in sources {
-        let Some(from) = room_of(path).and_then(known) else { continue };
+        let Some(from) = directory_of(path).and_then(known) else { continue };
         for (line, named) in paths_in(text, &module_of(path)) {
             let [to, rest @ ..] = &named[..] else { continue };
-            if to == from.name || !rooms.contains(to.as_str()) {
+            if to == from.name || !directories.contains(to.as_str()) {
                 continue;
             }
-            let place = format!("{}{path}:{line}", house.sources);
+            let place = format!("{}{path}:{line}", layered.sources);
             if !from.may_name.contains(&to.as_str()) {
                 let from = from.name;
                 found.push(format!("{place}: {from} names {to}; xtask/src/layers.rs forbids it"));
             } else if rest.len() > 1 && modules.contains(&named[..2]) {
                 let inner = named[..2].join("::");
-                found.push(format!("{place}: reaches into {inner}; take what {to} shows at its front door"));
+                found.push(format!(
+                    "{place}: reaches into {inner}; use only the items that {to}/mod.rs exports"
+                ));
             }
         }
     }
@@ -43,8 +45,8 @@ pub fn intrusions(house: &House, sources: &[(&str, &str)]) -> Vec<String> {
 
 /// `catch_up` for `catch_up/range.rs`, and none for a file beside the folders: these are common
 /// ground, and tie the folders together.
-fn room_of(path: &str) -> Option<&str> {
-    path.split_once('/').map(|(room, _)| room)
+fn directory_of(path: &str) -> Option<&str> {
+    path.split_once('/').map(|(directory, _)| directory)
 }
 
 /// The module that a file holds.

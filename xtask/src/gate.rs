@@ -1,6 +1,6 @@
 //! Runs the CI check steps concurrently, and prints one line per step followed by the totals.
 
-use crate::report::{Report, Sums};
+use crate::report::{Report, Totals};
 use crate::steps::{self, Step};
 use crate::tree::Tree;
 use std::io::{self, Write};
@@ -28,7 +28,7 @@ pub fn run(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<
     let steps: Vec<&Step> =
         steps::ALL.iter().filter(|step| only.is_none_or(|name| name == step.name)).collect();
     if steps.is_empty() {
-        writeln!(out, "There is no step {:?}. The steps:", only.unwrap_or_default())?;
+        writeln!(out, "There is no step {:?}. These steps exist:", only.unwrap_or_default())?;
         list(out)?;
         return Ok(false);
     }
@@ -41,8 +41,8 @@ pub(crate) fn quick(tree: &Tree, out: &mut impl Write) -> io::Result<bool> {
 }
 
 fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Result<bool> {
-    let mut sums = Sums::default();
-    side_by_side(
+    let mut sums = Totals::default();
+    run_concurrently(
         steps,
         |step| (step.run)(tree),
         |name, report, seconds| {
@@ -56,7 +56,7 @@ fn all(tree: &Tree, steps: Vec<&'static Step>, out: &mut impl Write) -> io::Resu
 
 /// Begins each step when those that it needs have ended, and hands on what came of it and how many
 /// seconds it took.
-fn side_by_side(
+fn run_concurrently(
     mut waiting: Vec<&'static Step>,
     run: impl Fn(&Step) -> Report + Sync,
     mut ended: impl FnMut(&str, Report, f64) -> io::Result<()>,

@@ -40,7 +40,7 @@ pub fn read_glossary(text: &str) -> Glossary {
         let [word, _, named] = columns[..] else {
             glossary
                 .complaints
-                .push(format!("line {line}: a word has a meaning and an identifier, three columns in all"));
+                .push(format!("line {line}: a row needs three columns: term, meaning and identifier"));
             continue;
         };
         if word == "word" || word == "---" {
@@ -137,7 +137,7 @@ impl Code {
     pub fn lacks(&self, glossary: &Glossary, has: impl Fn(&str) -> bool) -> Vec<String> {
         let missing = |identifier: &Identifier| match identifier {
             Identifier::Item(name) if self.items.contains(name) => None,
-            Identifier::Item(name) => Some(format!("nothing is called `{name}`")),
+            Identifier::Item(name) => Some(format!("no item is named `{name}`")),
             Identifier::Variant(of, name) if self.variants.contains(&(of.clone(), name.clone())) => None,
             Identifier::Variant(of, name) => Some(format!("`{of}` has no `{name}`")),
             Identifier::Crate(name)

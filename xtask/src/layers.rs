@@ -249,85 +249,85 @@ pub(crate) const TABLE: &[Row] = &[
 
 /// The folders of one crate.
 #[derive(Clone, Copy, Debug)]
-pub struct House {
+pub struct LayeredCrate {
     /// The crate's sources.
     pub sources: &'static str,
-    /// Its rooms, from the ground up.
-    pub rooms: &'static [Room],
+    /// Its directories, from the ground up.
+    pub directories: &'static [Directory],
 }
 
 /// A folder. Files beside the folders are common ground.
 #[derive(Clone, Copy, Debug)]
-pub struct Room {
+pub struct Directory {
     /// Its name.
     pub name: &'static str,
-    /// The rooms that it may name, each through its front door: what its `mod.rs` shows.
+    /// The directories that it may name, each through its front door: what its `mod.rs` shows.
     pub may_name: &'static [&'static str],
 }
 
 /// The crates whose folders have a table.
-pub(crate) const HOUSES: &[House] = &[
-    House {
+pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
+    LayeredCrate {
         sources: "crates/protocol/src/",
-        rooms: &[
+        directories: &[
             // What can break safety knows nothing of what only costs time.
-            Room { name: "agreement", may_name: &[] },
-            Room { name: "durable", may_name: &["agreement"] },
-            Room { name: "requests", may_name: &["agreement"] },
-            Room { name: "leadership", may_name: &["agreement"] },
-            Room { name: "catch_up", may_name: &["agreement", "requests"] },
+            Directory { name: "agreement", may_name: &[] },
+            Directory { name: "durable", may_name: &["agreement"] },
+            Directory { name: "requests", may_name: &["agreement"] },
+            Directory { name: "leadership", may_name: &["agreement"] },
+            Directory { name: "catch_up", may_name: &["agreement", "requests"] },
         ],
     },
-    House {
+    LayeredCrate {
         sources: "crates/ledger/src/",
-        rooms: &[
-            Room { name: "state", may_name: &[] },
-            Room { name: "archive", may_name: &["state"] },
-            Room { name: "memory", may_name: &["state", "archive"] },
+        directories: &[
+            Directory { name: "state", may_name: &[] },
+            Directory { name: "archive", may_name: &["state"] },
+            Directory { name: "memory", may_name: &["state", "archive"] },
             // Applications' own tests run in memory.
-            Room { name: "execution", may_name: &["state", "memory"] },
-            Room { name: "transfer", may_name: &["state", "execution"] },
-            Room { name: "snapshot_file", may_name: &["state", "execution", "transfer"] },
-            Room { name: "steps", may_name: &["state", "archive", "execution", "transfer"] },
+            Directory { name: "execution", may_name: &["state", "memory"] },
+            Directory { name: "transfer", may_name: &["state", "execution"] },
+            Directory { name: "snapshot_file", may_name: &["state", "execution", "transfer"] },
+            Directory { name: "steps", may_name: &["state", "archive", "execution", "transfer"] },
         ],
     },
-    House {
+    LayeredCrate {
         sources: "apps/chat/client/src/",
-        rooms: &[
-            Room { name: "store", may_name: &[] },
-            Room { name: "session", may_name: &["store"] },
-            Room { name: "e2ee", may_name: &["store", "session"] },
-            Room { name: "send_queue", may_name: &["store", "session", "e2ee"] },
-            Room { name: "rooms", may_name: &["store", "session", "e2ee", "send_queue"] },
-            Room { name: "devices", may_name: &["store", "session", "e2ee", "send_queue"] },
-            Room {
+        directories: &[
+            Directory { name: "store", may_name: &[] },
+            Directory { name: "session", may_name: &["store"] },
+            Directory { name: "e2ee", may_name: &["store", "session"] },
+            Directory { name: "send_queue", may_name: &["store", "session", "e2ee"] },
+            Directory { name: "directories", may_name: &["store", "session", "e2ee", "send_queue"] },
+            Directory { name: "devices", may_name: &["store", "session", "e2ee", "send_queue"] },
+            Directory {
                 name: "client",
-                may_name: &["store", "session", "e2ee", "send_queue", "rooms", "devices"],
+                may_name: &["store", "session", "e2ee", "send_queue", "directories", "devices"],
             },
         ],
     },
-    House {
+    LayeredCrate {
         sources: "apps/chat/terminal/src/",
-        rooms: &[
-            Room { name: "display", may_name: &[] },
-            Room { name: "devices", may_name: &["display"] },
-            Room { name: "import", may_name: &["display"] },
-            Room { name: "commands", may_name: &["display", "devices", "import"] },
-            Room { name: "tui", may_name: &["display", "devices", "commands"] },
+        directories: &[
+            Directory { name: "display", may_name: &[] },
+            Directory { name: "devices", may_name: &["display"] },
+            Directory { name: "import", may_name: &["display"] },
+            Directory { name: "commands", may_name: &["display", "devices", "import"] },
+            Directory { name: "tui", may_name: &["display", "devices", "commands"] },
         ],
     },
-    House {
+    LayeredCrate {
         sources: "crates/node/src/",
-        rooms: &[
+        directories: &[
             // What one process knows of itself.
-            Room { name: "process", may_name: &[] },
-            Room { name: "execution", may_name: &["process"] },
-            Room { name: "serving", may_name: &["process", "execution"] },
-            Room { name: "ordering", may_name: &["process", "execution", "serving"] },
+            Directory { name: "process", may_name: &[] },
+            Directory { name: "execution", may_name: &["process"] },
+            Directory { name: "serving", may_name: &["process", "execution"] },
+            Directory { name: "ordering", may_name: &["process", "execution", "serving"] },
             // It must not know how blocks come about.
-            Room { name: "http", may_name: &["process", "serving"] },
-            Room { name: "start", may_name: &["process", "execution", "serving", "ordering", "http"] },
-            Room {
+            Directory { name: "http", may_name: &["process", "serving"] },
+            Directory { name: "start", may_name: &["process", "execution", "serving", "ordering", "http"] },
+            Directory {
                 name: "probes",
                 may_name: &["process", "execution", "serving", "ordering", "http", "start"],
             },

@@ -47,16 +47,16 @@ pub use fault_book::{
     Fault, Faults, Player, Players, State, fault_coverage, players_in, read_faults, settled, tag,
 };
 pub use faults::{Shown, print_faults};
-pub use folders::{intrusions, paths_in};
+pub use folders::{forbidden_imports, paths_in};
 pub use fuzz::fuzz_record;
 pub use gate::{needs, run};
 pub use glossary::{Code, Glossary, Identifier, read_glossary};
-pub use layers::{House, Room, Row};
+pub use layers::{Directory, LayeredCrate, Row};
 pub use libtest::{Counts, Ignored, SKIPPED_VARIABLE, counts, failures, ignored, skipped};
 pub use nightly::judges_coverage;
 pub use programs::{Program, programs_in};
 pub use quick::folders_of;
-pub use report::{Report, Sums};
+pub use report::{Report, Totals};
 pub use results::{Dated, Night, Outcome, Results, TestResult, libtest_results, page_results, spec_results};
 pub use rule_book::{Book, Citations, cited_in, coverage, read_book, unknown};
 pub use rust_source::{Function, Line, functions, lines};

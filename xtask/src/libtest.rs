@@ -23,7 +23,7 @@ pub struct Ignored {
     pub reason: String,
 }
 
-/// Sums the result lines of every test program.
+/// Totals the result lines of every test program.
 #[must_use]
 pub fn counts(output: &str) -> Counts {
     let mut sums = Counts::default();

@@ -13,10 +13,10 @@ pub(crate) fn packages(tree: &Tree) -> Result<Vec<Package>, String> {
     let finished =
         run(tree.root(), &cargo(), &arguments).map_err(|error| format!("cargo metadata: {error}"))?;
     if !finished.success {
-        return Err(format!("cargo metadata fails\n{}", finished.tail()));
+        return Err(format!("cargo metadata failed\n{}", finished.tail()));
     }
     let value: Value = serde_json::from_str(&finished.stdout)
-        .map_err(|error| format!("cargo metadata is no JSON: {error}"))?;
+        .map_err(|error| format!("cannot parse the output of cargo metadata: {error}"))?;
     read(&value).ok_or_else(|| "cargo metadata has an unknown shape".to_owned())
 }
 

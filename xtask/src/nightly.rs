@@ -19,12 +19,12 @@ pub(crate) struct Nightly {
 pub(crate) const ALL: &[Nightly] = &[
     Nightly {
         name: "sim",
-        about: "simulator campaigns: --minutes M [--replicas N] [--beyond-bound | --liars-beyond]; from eight hours on each pair must meet",
+        about: "simulator campaigns: --minutes M [--replicas N] [--beyond-bound | --liars-beyond]; a run of eight hours or more must cover every pair of faults",
         arguments: &["sim"],
     },
     Nightly {
         name: "twins",
-        about: "two instances behind one key: [--minutes M] [--from I --count C] [--sample] [--replicas N]",
+        about: "Twins tests, in which two replicas share one key: [--minutes M] [--from I --count C] [--sample] [--replicas N]",
         arguments: &["twins"],
     },
     Nightly {

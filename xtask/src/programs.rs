@@ -43,7 +43,7 @@ impl Program {
 }
 
 /// What a program said, and how long it took.
-pub(crate) struct Played {
+pub(crate) struct ProgramRun {
     pub(crate) program: Program,
     pub(crate) said: io::Result<Finished>,
     pub(crate) seconds: f64,
@@ -81,7 +81,7 @@ pub fn programs_in(messages: &str) -> Vec<Program> {
 
 /// How programs are run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Pace {
+pub(crate) struct Schedule {
     /// How many at a time.
     pub(crate) at_a_time: usize,
     /// None begins that would not have ended by then.
@@ -92,9 +92,9 @@ pub(crate) struct Pace {
 pub(crate) fn play(
     tree: &Tree,
     mut programs: Vec<Program>,
-    pace: Pace,
+    pace: Schedule,
     environment: &[(&str, &str)],
-    mut ended: impl FnMut(Played),
+    mut ended: impl FnMut(ProgramRun),
 ) -> Vec<Program> {
     let times = times(tree);
     let last = |program: &Program| times.get(&program.name()).copied().unwrap_or(f64::MAX);
@@ -124,7 +124,7 @@ pub(crate) fn play(
                     let environment = [environment, &[("CARGO_MANIFEST_DIR", folder.as_str())]].concat();
                     let said = run_with(&program.folder, "sh", &["-c", WITH_ALL_FILES, &path], &environment);
                     // Whoever counts is there until all have ended.
-                    let _ = done.send(Played { program, said, seconds: start.elapsed().as_secs_f64() });
+                    let _ = done.send(ProgramRun { program, said, seconds: start.elapsed().as_secs_f64() });
                 }
             });
         }
@@ -141,7 +141,7 @@ pub(crate) fn times(tree: &Tree) -> BTreeMap<String, f64> {
 }
 
 /// Keeps them, with those of programs that did not run now.
-pub(crate) fn keep_times(tree: &Tree, taken: BTreeMap<String, f64>) -> io::Result<()> {
+pub(crate) fn save_times(tree: &Tree, taken: BTreeMap<String, f64>) -> io::Result<()> {
     // Parts of the gate run side by side, and each changes the one file.
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);

@@ -18,7 +18,7 @@ use z3::Z3;
 const MODEL: &str = "testing/proof/epoch.model";
 const QUORUMS: &str = "testing/proof/quorums.smt2";
 
-/// The step of the gate.
+/// The CI step.
 pub(crate) fn run(tree: &Tree) -> Report {
     match Z3::install(tree) {
         Ok(z3) => check(tree, &z3).unwrap_or_else(Report::one_failed),
@@ -40,11 +40,21 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
     // A proof about a model in which nothing can happen would be worthless.
     for (words, goal) in &model.examples {
         let run = story::find(z3, &model, None, (&[goal], true), false)?;
-        report.check(run.is_none().then(|| format!("no run shows this: {words}")).into_iter().collect());
+        report.check(
+            run.is_none()
+                .then(|| format!("the model cannot reach this example: {words}"))
+                .into_iter()
+                .collect(),
+        );
     }
     for (name, _) in &model.mistakes {
         let run = story::find(z3, &model, Some(name), (&safety(&model), false), false)?;
-        report.check(run.is_none().then(|| format!("the mistake {name} does no harm")).into_iter().collect());
+        report.check(
+            run.is_none()
+                .then(|| format!("the injected bug {name} does not break safety"))
+                .into_iter()
+                .collect(),
+        );
     }
     Ok(report)
 }
@@ -54,13 +64,13 @@ pub(crate) fn stories(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> 
     let (model, z3) = (read(tree).map_err(io::Error::other)?, Z3::install(tree).map_err(io::Error::other)?);
     let names: Vec<&str> = model.mistakes.iter().map(|(name, _)| name.as_str()).collect();
     if only.is_some_and(|name| !names.contains(&name)) {
-        return Err(io::Error::other(format!("{MODEL} has no such mistake; it has {}", names.join(", "))));
+        return Err(io::Error::other(format!("{MODEL} has no such bug; it has {}", names.join(", "))));
     }
-    writeln!(out, "Of four members dee lies, and has signed everything.")?;
+    writeln!(out, "There are four replicas. Replica dee lies, and has signed every possible message.")?;
     for (name, words) in model.mistakes.iter().filter(|(name, _)| only.is_none_or(|only| only == name)) {
         writeln!(out, "\n{name}: {words}")?;
         let run = story::find(&z3, &model, Some(name), (&safety(&model), false), true);
-        let run = run.and_then(|run| run.ok_or(format!("the mistake {name} does no harm")));
+        let run = run.and_then(|run| run.ok_or(format!("the injected bug {name} does not break safety")));
         run.map_err(io::Error::other)?.iter().try_for_each(|line| writeln!(out, "    {line}"))?;
     }
     Ok(())

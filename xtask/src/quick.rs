@@ -2,7 +2,7 @@
 //! clippy, and as many tests of the crates changed since `main` as fit in the time limit.
 
 use crate::process::{cargo, run};
-use crate::programs::{self, Pace, Program};
+use crate::programs::{self, Program, Schedule};
 use crate::report::Report;
 use crate::steps::clippy::clippy;
 use crate::steps::tests::play;
@@ -13,13 +13,13 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// By then all test programs have ended.
-const LASTS_MOST: Duration = Duration::from_secs(170);
+const TIME_LIMIT: Duration = Duration::from_secs(170);
 /// Where `main` is, if it is anywhere: on the server, or here.
 const MAIN: &[&str] = &["origin/main", "main"];
 
 /// Clippy on every library and binary, and the tests of what changed.
 pub(crate) fn check(tree: &Tree) -> Report {
-    let until = Some(Instant::now() + LASTS_MOST);
+    let until = Some(Instant::now() + TIME_LIMIT);
     let (crates, selection) = match changed(tree).and_then(|paths| tests_of(tree, &folders_of(&paths))) {
         Ok(found) => found,
         Err(why) => return Report::one_failed(why),
@@ -35,7 +35,7 @@ pub(crate) fn check(tree: &Tree) -> Report {
         match programs::build(tree, &selection) {
             Ok(programs) => {
                 let programs = programs.into_iter().filter(is_changed).collect();
-                report.add(play(tree, "quick", programs, Pace { at_a_time: 2, until }));
+                report.add(play(tree, "quick", programs, Schedule { at_a_time: 2, until }));
             }
             Err(why) => report.failures.push(why),
         }
@@ -51,7 +51,8 @@ fn changed(tree: &Tree) -> Result<BTreeSet<String>, String> {
         Err(error) => Err(format!("git cannot be started: {error}")),
     };
     let base = MAIN.iter().find_map(|main| git(&["merge-base", "HEAD", main]).ok());
-    let base = base.ok_or("there is no branch `main` to compare with; run the whole gate")?;
+    let base =
+        base.ok_or("there is no branch `main` to compare with; run `cargo xtask check` without --quick")?;
     let tracked = git(&["diff", "--name-only", base.trim()])?;
     let others = git(&["ls-files", "--others", "--exclude-standard"])?;
     Ok(tracked.lines().chain(others.lines()).map(str::to_owned).collect())

@@ -67,7 +67,7 @@ impl Report {
 
 /// The sums over all steps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Sums {
+pub struct Totals {
     /// Checks and tests that passed.
     pub passed: u64,
     /// Checks and tests that failed.
@@ -76,7 +76,7 @@ pub struct Sums {
     pub skipped: u64,
 }
 
-impl Sums {
+impl Totals {
     /// Counts a report in.
     pub fn count(&mut self, report: &Report) {
         self.passed += report.passed;

@@ -42,17 +42,18 @@ pub fn read_book(text: &str) -> Book {
         let Some(rest) = line.strip_prefix("- **") else { continue };
         let Some((number, statement)) = rest.split_once("** ") else { continue };
         if !is_number(number) {
-            book.complaints.push(format!("line {}: `{number}` is no rule number", index + 1));
+            book.complaints.push(format!("line {}: `{number}` is not a valid rule number", index + 1));
         } else if statement.trim().is_empty() {
-            book.complaints.push(format!("line {}: rule {number} says nothing", index + 1));
+            book.complaints.push(format!("line {}: rule {number} has no text", index + 1));
         } else if let Some(first) = book.rules.insert(number.to_owned(), index + 1) {
-            book.complaints.push(format!("line {}: rule {number} stands already on line {first}", index + 1));
+            book.complaints
+                .push(format!("line {}: rule {number} is already defined on line {first}", index + 1));
         }
     }
     for (index, line) in text.lines().enumerate() {
         for number in numbers_in(line) {
             if !book.rules.contains_key(&number) {
-                book.complaints.push(format!("line {}: {number} is mentioned but is no rule", index + 1));
+                book.complaints.push(format!("line {}: {number} is mentioned but not defined", index + 1));
             }
         }
     }

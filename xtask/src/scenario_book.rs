@@ -28,7 +28,7 @@ pub fn read_scenarios(text: &str) -> Scenarios {
         let place = index + 1;
         if let Some(number) = row_number(line) {
             if book.known.insert(number, place).is_some() {
-                book.complaints.push(format!("line {place}: scenario {number} stands there twice"));
+                book.complaints.push(format!("line {place}: scenario {number} is listed twice"));
             }
         } else if let Some((number, what)) = item(line) {
             let (kind, why) = what.split_once(':').unwrap_or((what, ""));
@@ -95,11 +95,13 @@ fn numbers_in(comment: &str) -> Vec<u32> {
 pub fn scenario_coverage(book: &Scenarios, tests: &BTreeMap<u32, String>) -> Vec<String> {
     let strangers = tests.iter().filter(|(number, _)| !book.known.contains_key(number));
     let mut complaints: Vec<String> = strangers
-        .map(|(number, place)| format!("{place} plays scenario {number}, which the book does not have"))
+        .map(|(number, place)| {
+            format!("{place} tests scenario {number}, which protocol-rules.md does not have")
+        })
         .collect();
     let early = book.later.keys().filter_map(|number| Some((number, tests.get(number)?)));
     complaints.extend(
-        early.map(|(number, place)| format!("{place} plays scenario {number}, which is marked as later")),
+        early.map(|(number, place)| format!("{place} tests scenario {number}, which is marked as later")),
     );
     let missing = book.known.keys().filter(|n| !tests.contains_key(n) && !book.later.contains_key(n));
     complaints.extend(missing.map(|number| format!("no comment in a test names scenario {number}")));

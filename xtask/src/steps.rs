@@ -23,14 +23,14 @@ use crate::quick;
 use crate::report::Report;
 use crate::tree::Tree;
 
-/// A step of the gate.
+/// One step of the CI checks.
 pub(crate) struct Step {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
     pub(crate) run: fn(&Tree) -> Report,
     /// Steps that end before this one begins.
     pub(crate) after: &'static [&'static str],
-    /// Whether it is done in seconds, and nothing is built for it.
+    /// True if the step builds nothing and takes only seconds.
     pub(crate) only_reads: bool,
 }
 
@@ -47,24 +47,20 @@ const fn working(
     Step { name, about, run, after, only_reads: false }
 }
 
-/// What `cargo xtask check --quick` does besides reading.
+/// The steps that `cargo xtask check --quick` runs in addition to the source checks.
 pub(crate) const QUICK: &[Step] =
     &[working("changed", "clippy, and the tests of the crates that changed since main", quick::check, &[])];
 
-/// All steps: those that only read the tree, the builds, and what needs them.
+/// All steps. Each is listed after its prerequisites.
 pub(crate) const ALL: &[Step] = &[
-    reading("format", "cargo fmt changes nothing", format::run),
-    reading("layers", "who may know whom, also through others", layers::run),
-    reading("purity", "no clock, no randomness, no hidden order in the pure crates", purity::run),
-    reading("rules", "each rule of the protocol and of the chat is cited by code and by a test", rules::run),
-    reading(
-        "scenarios",
-        "each scenario of docs/reference/protocol-rules.md is played by a test",
-        scenarios::run,
-    ),
-    reading("faults", "each row of testing/faults.md is played by a test, or says why not", faults::run),
-    reading("glossary", "each word of docs/reference/glossary.md is in the code", glossary::run),
-    reading("tidy", "lengths, widths, leftovers, links, names, dates, decisions", tidy::run),
+    reading("format", "the code is formatted with cargo fmt", format::run),
+    reading("layers", "dependencies between crates and directories follow xtask/src/layers.rs", layers::run),
+    reading("purity", "the deterministic crates use no clock, randomness or hash order", purity::run),
+    reading("rules", "each protocol and chat rule is cited by the code and by a test", rules::run),
+    reading("scenarios", "each scenario of docs/reference/protocol-rules.md has a test", scenarios::run),
+    reading("faults", "each fault in testing/faults.md has a test, or a reason why not", faults::run),
+    reading("glossary", "each identifier in docs/reference/glossary.md exists", glossary::run),
+    reading("tidy", "size limits, leftover notes, links, names, dates and decision records", tidy::run),
     working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
     working(
         "packages",
@@ -72,26 +68,31 @@ pub(crate) const ALL: &[Step] = &[
         packages::check,
         &["licences"],
     ),
-    working("proof", "Z3 proves agreement for every size, and each mistake breaks it", proof::run, &[]),
-    working("build", "the binary and every test program", tests::build, &[]),
-    working("page", "the page: types, lint, freshness of its build, tests of its parts", page::run, &[]),
-    working("tests", "every test but those that measure", tests::run, &["build"]),
     working(
-        "clippy",
-        "clippy on everything, also without the feature demo; warnings are errors",
-        clippy::run,
-        &["build"],
+        "proof",
+        "Z3 proves safety for every cluster size, and refutes each injected bug",
+        proof::run,
+        &[],
     ),
-    working("docs", "documentation of everything: warnings are errors, examples run", docs::run, &["clippy"]),
+    working("build", "the binary and every test program compile", tests::build, &[]),
+    working("page", "the web app: types, lints, unit tests, and an up-to-date build", page::run, &[]),
+    working("tests", "all Rust tests except the timing-sensitive ones", tests::run, &["build"]),
+    working("clippy", "clippy has no warnings, with and without the demo feature", clippy::run, &["build"]),
+    working("docs", "rustdoc has no warnings, and the examples pass", docs::run, &["clippy"]),
     working("api", "the released API is unchanged, and new public types can grow", api::run, &["docs"]),
-    working("mistakes", "planted mistakes that are caught within seconds", mistakes::run, &["clippy"]),
-    // Its replicas and pages keep real time. Beside compilers they stand still for seconds, and
-    // then rightly replace leaders and call machines away.
     working(
-        "browser",
-        "the page in a real browser, at the real program",
-        page::tests,
-        &["page", "tests", "api", "mistakes"],
+        "mistakes",
+        "the tests detect the injected bugs that take seconds to find",
+        mistakes::run,
+        &["clippy"],
     ),
-    working("measuring", "tests that measure, with nothing beside them", tests::measuring, &["browser"]),
+    // These tests run in real time. Next to a compiler, replicas stall for seconds, which causes
+    // view changes and makes the web app report replicas as offline.
+    working("browser", "the web app's tests in Chromium", page::tests, &["page", "tests", "api", "mistakes"]),
+    working(
+        "measuring",
+        "the timing-sensitive tests, with no other step running",
+        tests::measuring,
+        &["browser"],
+    ),
 ];

@@ -28,7 +28,7 @@ impl Planted {
 
 /// The mistakes that a list names, in lines `NAME: "rule", "what";`.
 #[must_use]
-pub fn mistakes_in(text: &str) -> Vec<Planted> {
+pub fn bugs_in(text: &str) -> Vec<Planted> {
     let read = |line: &str| {
         let (name, rest) = line.trim().strip_suffix("\";")?.split_once(": \"")?;
         let (rule, what) = rest.split_once("\", \"")?;
@@ -46,7 +46,7 @@ pub fn mistakes_in(text: &str) -> Vec<Planted> {
 /// All mistakes, with their places.
 pub(super) fn bank(tree: &Tree) -> Vec<Planted> {
     let mut planted: Vec<Planted> =
-        LISTS.iter().flat_map(|list| mistakes_in(&tree.read(list).unwrap_or_default())).collect();
+        LISTS.iter().flat_map(|list| bugs_in(&tree.read(list).unwrap_or_default())).collect();
     for path in tree.rust_files(CRATE_DIRECTORIES, "src") {
         let text = tree.read(&path).unwrap_or_default();
         for bug in &mut planted {

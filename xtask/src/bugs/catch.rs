@@ -9,9 +9,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// A catcher that takes longer has not caught anything.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TIMEOUT: Duration = Duration::from_secs(600);
 /// How often it is looked whether it has ended.
-const GLANCE: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Names the mistake to a program.
 const BUG_VARIABLE: &str = "OUTVOTE_PLANTED_BUG";
 /// Says how many seeds a hunt may take.
@@ -63,7 +63,7 @@ pub(super) fn catch(tree: &Tree, programs: &Programs, row: &Row) -> Result<Caugh
     verdict(row.catcher, test, &said).ok_or_else(|| {
         let lines: Vec<&str> = said.lines().collect();
         let end = lines[lines.len().saturating_sub(SHOWN_LINES)..].join("\n");
-        format!("it lives through {}\n{end}", row.catcher.in_words())
+        format!("the bug was not detected by {}\n{end}", row.catcher.in_words())
     })
 }
 
@@ -106,12 +106,12 @@ fn play(
     let mut child = command.stdout(file.try_clone()?).stderr(file).spawn()?;
     let since = Instant::now();
     while child.try_wait()?.is_none() {
-        if since.elapsed() > PATIENCE {
+        if since.elapsed() > TIMEOUT {
             child.kill()?;
             child.wait()?;
-            return Ok(format!("it did not end within {PATIENCE:?}"));
+            return Ok(format!("it did not end within {TIMEOUT:?}"));
         }
-        std::thread::sleep(GLANCE);
+        std::thread::sleep(POLL_INTERVAL);
     }
     std::fs::read(log).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }

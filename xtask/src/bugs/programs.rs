@@ -12,7 +12,7 @@ pub(crate) const PLANTED_FEATURES: &str = "outvote-sim/planted-bugs,outvote-stor
 
 /// Where mistakes are planted and what plays them is built in half the time here: what it does with
 /// a mistake shows as well, and campaigns of seconds take some more of them.
-const UNHURRIED: &[&str] = &[
+const LIGHTLY_OPTIMISED: &[&str] = &[
     "outvote-types",
     "outvote-protocol",
     "outvote-crypto",
@@ -33,7 +33,7 @@ const UNHURRIED: &[&str] = &[
 /// What Cargo is told besides the features, for every program with mistakes in it, so that they
 /// share what is built.
 pub(crate) fn settings() -> Vec<String> {
-    let levels = UNHURRIED.iter().map(|name| format!("profile.release.package.{name}.opt-level=1"));
+    let levels = LIGHTLY_OPTIMISED.iter().map(|name| format!("profile.release.package.{name}.opt-level=1"));
     levels.flat_map(|level| [String::from("--config"), level]).collect()
 }
 
@@ -62,7 +62,7 @@ impl Programs {
         arguments.extend(settings.iter().map(String::as_str));
         let finished = run(tree.root(), &cargo(), &arguments).map_err(|error| format!("cargo: {error}"))?;
         if !finished.success {
-            return Err(format!("the programs with planted mistakes cannot be built\n{}", finished.stderr));
+            return Err(format!("the test programs with injected bugs do not compile\n{}", finished.stderr));
         }
         Ok(Self(finished.stdout.lines().filter_map(built).collect()))
     }

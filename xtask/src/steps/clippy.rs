@@ -27,7 +27,7 @@ pub(crate) fn clippy(tree: &Tree, selection: &[&str]) -> Report {
     match run_behind(tree.root(), &cargo(), &arguments, &[]) {
         Ok(finished) if finished.success => Report::one_passed(),
         Ok(finished) => Report::one_failed(format!(
-            "clippy complains; see `cargo clippy {}`\n{}",
+            "clippy reported problems; see `cargo clippy {}`\n{}",
             selection.join(" "),
             finished.tail()
         )),

@@ -12,7 +12,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     let mut report = match run_behind(tree.root(), &cargo(), PAGES, &[("RUSTDOCFLAGS", "-D warnings")]) {
         Ok(finished) if finished.success => Report::one_passed(),
         Ok(finished) => Report::one_failed(format!(
-            "rustdoc complains; see `RUSTDOCFLAGS=\"-D warnings\" cargo doc --workspace --no-deps`\n{}",
+            "rustdoc reported problems; see `RUSTDOCFLAGS=\"-D warnings\" cargo doc --workspace --no-deps`\n{}",
             finished.tail()
         )),
         Err(error) => return Report::one_failed(format!("cargo doc cannot be started: {error}")),
@@ -21,7 +21,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
         Ok(finished) => {
             let examples = judge(&finished.stdout, &[]);
             if !finished.success && examples.is_good() {
-                report.failures.push(format!("examples end badly\n{}", finished.tail()));
+                report
+                    .failures
+                    .push(format!("the documentation examples exited with an error\n{}", finished.tail()));
             }
             report.add(examples);
         }

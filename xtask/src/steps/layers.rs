@@ -2,8 +2,8 @@
 //! `xtask/src/layers.rs`.
 
 use crate::arrows::violations;
-use crate::folders::intrusions;
-use crate::layers::{HOUSES, House, TABLE};
+use crate::folders::forbidden_imports;
+use crate::layers::{LAYERED_CRATES, LayeredCrate, TABLE};
 use crate::metadata::packages;
 use crate::report::Report;
 use crate::tree::Tree;
@@ -13,8 +13,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
         Ok(packages) => of(TABLE.len(), violations(TABLE, &packages)),
         Err(error) => Report::one_failed(error),
     };
-    for house in HOUSES {
-        report.add(of(house.rooms.len(), rooms(tree, house)));
+    for layered in LAYERED_CRATES {
+        report.add(of(layered.directories.len(), directories(tree, layered)));
     }
     report
 }
@@ -24,11 +24,11 @@ fn of(rows: usize, complaints: Vec<String>) -> Report {
     Report { passed, failures: complaints, ..Report::default() }
 }
 
-fn rooms(tree: &Tree, house: &House) -> Vec<String> {
+fn directories(tree: &Tree, layered: &LayeredCrate) -> Vec<String> {
     let files = tree.files();
     let paths = files.iter().filter(|path| path.ends_with(".rs"));
     let texts: Vec<(&str, String)> =
-        paths.filter_map(|path| Some((path.strip_prefix(house.sources)?, tree.read(path)?))).collect();
+        paths.filter_map(|path| Some((path.strip_prefix(layered.sources)?, tree.read(path)?))).collect();
     let sources: Vec<(&str, &str)> = texts.iter().map(|(path, text)| (*path, text.as_str())).collect();
-    intrusions(house, &sources)
+    forbidden_imports(layered, &sources)
 }

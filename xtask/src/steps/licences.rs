@@ -47,7 +47,7 @@ fn dependencies(tree: &Tree, edges: &str) -> Result<Vec<Dependency>, String> {
     let arguments = [&selection[..], &["--prefix", "none", "--format", "{p}|{l}"]].concat();
     match run_program(tree.root(), &cargo(), &arguments) {
         Ok(finished) if finished.success => Ok(read_dependencies(&finished.stdout)),
-        Ok(finished) => Err(format!("cargo tree fails\n{}", finished.tail())),
+        Ok(finished) => Err(format!("cargo tree failed\n{}", finished.tail())),
         Err(error) => Err(format!("cargo tree cannot be started: {error}")),
     }
 }

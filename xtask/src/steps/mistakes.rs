@@ -3,7 +3,7 @@
 
 use super::tests::play;
 use crate::bugs::{self, PLANTED_FEATURES, Selection};
-use crate::programs::{self, Pace};
+use crate::programs::{self, Schedule};
 use crate::report::Report;
 use crate::tree::Tree;
 
@@ -15,13 +15,13 @@ pub(crate) fn run(tree: &Tree) -> Report {
     let features = ["--features", PLANTED_FEATURES].into_iter().chain(settings.iter().map(String::as_str));
     let selection: Vec<&str> = PLANTING.iter().copied().chain(features).collect();
     let mut report = match programs::build(tree, &selection) {
-        Ok(programs) => play(tree, "planted", programs, Pace { at_a_time: 1, until: None }),
+        Ok(programs) => play(tree, "planted", programs, Schedule { at_a_time: 1, until: None }),
         Err(why) => return Report::one_failed(why),
     };
     // The table is for `cargo xtask bugs`; here what lives through counts.
     match bugs::run(tree, Selection::Quick, &mut std::io::sink()) {
         Ok(caught) => report.add(caught),
-        Err(error) => report.failures.push(format!("the planted mistakes: {error}")),
+        Err(error) => report.failures.push(format!("cannot run the injected bugs: {error}")),
     }
     report
 }

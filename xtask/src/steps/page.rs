@@ -30,7 +30,9 @@ const BROWSER_VARIABLE: &str = "PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH";
 
 pub(crate) fn run(tree: &Tree) -> Report {
     if !tree.path(SOURCE).join("package.json").is_file() {
-        return Report::one_failed(format!("{SOURCE}/package.json is missing: there is no page"));
+        return Report::one_failed(format!(
+            "{SOURCE}/package.json is missing, so the web app cannot be checked"
+        ));
     }
     let mut report = Report::default();
     for (arguments, cure) in [
@@ -56,7 +58,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
 /// Keeps what became of each test.
 fn keep(tree: &Tree, part: &str, tests: &[Outcome], report: &mut Report) {
     if let Err(error) = results::keep(tree, part, tests) {
-        report.warnings.push(format!("what became of each test cannot be kept: {error}"));
+        report.warnings.push(format!("cannot save the test results: {error}"));
     }
 }
 
@@ -101,12 +103,14 @@ fn freshness(tree: &Tree) -> Report {
     stale.sort();
     stale.dedup();
     if after.is_empty() {
-        report.failures.push("the build of the page leaves nothing".to_owned());
+        report.failures.push("the web app's build produced no files".to_owned());
     }
     report.check(
         stale
             .iter()
-            .map(|name| format!("{name} is not what {SOURCE}/ builds; run `npm run build` there and commit"))
+            .map(|name| {
+                format!("{name} is out of date; run `npm run build` in {SOURCE} and commit the result")
+            })
             .collect(),
     );
     report

@@ -49,8 +49,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
     for name in NO_STD {
         let library = format!("crates/{name}/src/lib.rs");
         let is_declared = tree.read(&library).is_some_and(|text| is_no_std(&text));
-        let complaint =
-            format!("{library} does not begin with `#![no_std]`; ring 1 knows no operating system");
+        let complaint = format!(
+            "{library} does not begin with `#![no_std]`; this crate must not use the operating system"
+        );
         report.check(if is_declared { Vec::new() } else { vec![complaint] });
         for path in tree.rust_files(&["crates"], "src") {
             if path.starts_with(&format!("crates/{name}/")) && path != SWITCH {
@@ -64,7 +65,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         let path = format!("{directory}/clippy.toml");
         let complaints = match tree.read(&path) {
             Some(text) => missing_bans(&text, &root),
-            None => vec!["is missing; copy that of crates/replica".to_owned()],
+            None => vec!["is missing; copy crates/replica/clippy.toml".to_owned()],
         };
         report.check(complaints.into_iter().map(|what| format!("{path} {what}")).collect());
     }
@@ -85,11 +86,11 @@ pub fn impurities(text: &str) -> Vec<String> {
     for (index, line) in lines(text).iter().enumerate() {
         let number = index + 1;
         if word_offsets(&line.code, "std").next().is_some() {
-            found.push(format!("{number}: names std; ring 1 uses core and alloc"));
+            found.push(format!("{number}: uses std; this crate may use only core and alloc"));
         }
         let is_float = ["f32", "f64"].iter().any(|word| word_offsets(&line.code, word).next().is_some());
         if is_float || has_float_literal(&line.code) {
-            found.push(format!("{number}: floating point; use whole numbers with their unit in the name"));
+            found.push(format!("{number}: floating point; use an integer, with its unit in the name"));
         }
     }
     found
@@ -147,8 +148,8 @@ fn bans(table: &Table, list: &str, path: &str) -> bool {
 }
 
 fn other_makers(tree: &Tree) -> Vec<String> {
-    let makes = "makes a Verified; only crypto and sim may, after checking signatures";
-    let starts = "starts a replica that shares its key; only liars of the simulator do";
+    let makes = "constructs a Verified; only the crypto and sim crates may, after checking signatures";
+    let starts = "starts a replica that shares its key; only the simulator's liars may";
     let mut found = Vec::new();
     for (word, allowed, what) in [(CONSTRUCTOR, MAY_VOUCH, makes), (TWIN, MAY_START_TWINS, starts)] {
         for path in tree.rust_files(CRATE_DIRECTORIES, "src") {

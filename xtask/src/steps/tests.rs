@@ -3,7 +3,7 @@
 
 use crate::libtest::{self, Ignored, SKIPPED_VARIABLE};
 use crate::process::{cargo, is_ci, run as run_program};
-use crate::programs::{self, Pace, Played, Program};
+use crate::programs::{self, Program, ProgramRun, Schedule};
 use crate::report::Report;
 use crate::results::{self, Outcome, TestResult, libtest_results};
 use crate::system_package::SystemPackage;
@@ -22,7 +22,7 @@ const SKIPPED: &str = "xtask-skipped.txt";
 /// Programs that run at a time. Most of them wait for much of their time.
 const AT_A_TIME: usize = 2;
 /// What measures has the machine to itself.
-const ALONE: &[&str] = &[
+const TIMING_SENSITIVE: &[&str] = &[
     "cli tests/flood.rs",
     "laboratory tests/attack.rs",
     "laboratory tests/bench.rs",
@@ -43,8 +43,9 @@ static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
 fn built(tree: &Tree) -> Result<Vec<Program>, String> {
     let is_told = BUILT.get().is_some();
     let built = BUILT.get_or_init(|| programs::build(tree, &[])).clone();
-    built
-        .map_err(|why| if is_told { "there is nothing to run; see the step `build`".to_owned() } else { why })
+    built.map_err(
+        |why| if is_told { "the tests did not compile; see the step `build`".to_owned() } else { why },
+    )
 }
 
 /// Builds the binary and all test programs.
@@ -74,18 +75,19 @@ pub(crate) fn run(tree: &Tree) -> Report {
     // Without a package, the tests that need it report themselves as skipped.
     let missing: Vec<String> =
         HOST_PACKAGES.iter().filter_map(|one| one.find_or_install(tree).err()).collect();
-    let mut report = selected(tree, "tests", AT_A_TIME, |program| !ALONE.contains(&program.name().as_str()));
+    let mut report =
+        selected(tree, "tests", AT_A_TIME, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()));
     report.warnings.extend(missing);
     report
 }
 
 /// Runs those that measure.
 pub(crate) fn measuring(tree: &Tree) -> Report {
-    selected(tree, "measuring", 1, |program| ALONE.contains(&program.name().as_str()))
+    selected(tree, "measuring", 1, |program| TIMING_SENSITIVE.contains(&program.name().as_str()))
 }
 
 fn selected(tree: &Tree, part: &str, at_a_time: usize, is_wanted: impl Fn(&Program) -> bool) -> Report {
-    let pace = Pace { at_a_time, until: None };
+    let pace = Schedule { at_a_time, until: None };
     match built(tree) {
         Ok(programs) => play(tree, part, programs.into_iter().filter(is_wanted).collect(), pace),
         Err(why) => Report::one_failed(why),
@@ -93,44 +95,47 @@ fn selected(tree: &Tree, part: &str, at_a_time: usize, is_wanted: impl Fn(&Progr
 }
 
 /// Runs these programs, and keeps what became of each test, and how long each program took.
-pub(crate) fn play(tree: &Tree, part: &str, programs: Vec<Program>, pace: Pace) -> Report {
+pub(crate) fn play(tree: &Tree, part: &str, programs: Vec<Program>, pace: Schedule) -> Report {
     let list = tree.target().join(format!("{part}-{SKIPPED}"));
     // What an earlier run left there; that there was none is fine.
     let _ = fs::remove_file(&list);
     let environment = [(SKIPPED_VARIABLE, &*list.to_string_lossy())];
-    let (mut report, mut said, mut times) = (Report::default(), Said::default(), BTreeMap::new());
+    let (mut report, mut said, mut times) = (Report::default(), Output::default(), BTreeMap::new());
     let late = programs::play(tree, programs, pace, &environment, |played| {
         times.insert(played.program.name(), played.seconds);
         report.failures.extend(said.take(played));
     });
-    report.skipped.extend(late.iter().map(|program| format!("{}: no time was left for it", program.name())));
+    report.skipped.extend(
+        late.iter()
+            .map(|program| format!("{}: the time limit was reached before it started", program.name())),
+    );
     let skipped = libtest::skipped(&fs::read_to_string(&list).unwrap_or_default());
     report.add(judge(&said.out, &skipped));
     let log = tree.target().join(format!("{part}-{LOG}"));
     let kept = fs::write(&log, said.log)
         .and_then(|()| results::keep(tree, part, &outcomes_of(said.outcomes, &skipped)))
-        .and_then(|()| programs::keep_times(tree, times));
+        .and_then(|()| programs::save_times(tree, times));
     if let Err(error) = kept {
-        report.warnings.push(format!("what became of each test cannot be kept: {error}"));
+        report.warnings.push(format!("cannot save the test results: {error}"));
     }
     if !report.is_good() {
-        report.warnings.push(format!("the whole output is in {}", log.display()));
+        report.warnings.push(format!("the full output is in {}", log.display()));
     }
     report
 }
 
 /// What all programs said.
 #[derive(Default)]
-struct Said {
+struct Output {
     out: String,
     /// That, and what went to the other stream.
     log: String,
     outcomes: Vec<Outcome>,
 }
 
-impl Said {
+impl Output {
     /// Takes in what a program said; what is wrong with its end, if no failed test explains it.
-    fn take(&mut self, played: Played) -> Option<String> {
+    fn take(&mut self, played: ProgramRun) -> Option<String> {
         let name = played.program.name();
         let finished = match played.said {
             Ok(finished) => finished,
@@ -141,7 +146,7 @@ impl Said {
         self.out.extend([&finished.stdout, "\n"]);
         self.log.extend([&heading, "\n", &finished.stdout, "\n", &finished.stderr, "\n"]);
         let is_explained = finished.success || libtest::counts(&finished.stdout).failed > 0;
-        (!is_explained).then(|| format!("{name} ended badly\n{}", finished.tail()))
+        (!is_explained).then(|| format!("{name} exited with an error\n{}", finished.tail()))
     }
 }
 
@@ -168,7 +173,7 @@ pub(crate) fn judge(out: &str, skipped: &[Ignored]) -> Report {
     // counted twice.
     report.more_failed = counts.failed.saturating_sub(report.failures.len() as u64);
     if counts.passed == 0 {
-        report.failures.push("no test ran; the gate does not take that for success".to_owned());
+        report.failures.push("no test ran, which counts as a failure".to_owned());
     }
     report.add(not_run(&libtest::ignored(out), is_ci()));
     report.add(not_run(skipped, is_ci()));
@@ -187,7 +192,7 @@ pub fn not_run(tests: &[Ignored], is_ci: bool) -> Report {
             report.skipped.push(text);
         } else {
             report.failures.push(format!(
-                "{text}; CI skips no test but for `#[ignore = \"{HOST_REASON} with ...\"]`, or a reason of that form"
+                "{text}; CI accepts a skipped test only if its reason starts with `{HOST_REASON}`"
             ));
         }
     }

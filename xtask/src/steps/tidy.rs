@@ -10,7 +10,7 @@ use crate::tree::Tree;
 /// Decision records live here.
 const DECISIONS: &str = "docs/adr/";
 /// The most lines that the map of the code may have.
-const MOST_ARCHITECTURE_LINES: usize = 250;
+const MAX_ARCHITECTURE_LINES: usize = 250;
 /// Built by a tool, or kept as it was released: nobody edits it.
 const BUILT: &[&str] =
     &["Cargo.lock", "apps/chat/web/package-lock.json", "apps/chat/dist/", "testing/released/"];
@@ -45,9 +45,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
 fn architecture(tree: &Tree) -> Vec<String> {
     match tree.read("ARCHITECTURE.md") {
         None => vec!["ARCHITECTURE.md is missing".to_owned()],
-        Some(text) if text.lines().count() > MOST_ARCHITECTURE_LINES => {
+        Some(text) if text.lines().count() > MAX_ARCHITECTURE_LINES => {
             vec![format!(
-                "ARCHITECTURE.md has {} lines, {MOST_ARCHITECTURE_LINES} at most",
+                "ARCHITECTURE.md has {} lines, {MAX_ARCHITECTURE_LINES} at most",
                 text.lines().count()
             )]
         }

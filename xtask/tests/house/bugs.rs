@@ -1,14 +1,14 @@
 //! The bug bank: its list is read as it is written, and its table names nothing twice.
 
 use std::collections::BTreeSet;
-use xtask::bugs::mistakes_in;
+use xtask::bugs::bugs_in;
 use xtask::bugs::table::ROWS;
 
 #[test]
 fn a_list_is_read_line_by_line() {
     let text = "bugs! {\n    // Bytes.\n    OneShort: \"Q1\", \"A quorum is one: short\";\n    Lost: \"row F-S05\", \"It's gone\";\n}\n";
     let read: Vec<(String, String, String)> =
-        mistakes_in(text).into_iter().map(|bug| (bug.name, bug.rule, bug.what)).collect();
+        bugs_in(text).into_iter().map(|bug| (bug.name, bug.rule, bug.what)).collect();
     let wanted = [("OneShort", "Q1", "A quorum is one: short"), ("Lost", "row F-S05", "It's gone")];
     assert_eq!(read, wanted.map(|(name, rule, what)| (name.into(), rule.into(), what.into())));
 }

@@ -110,9 +110,9 @@ fn a_row_that_lost_its_test_is_found_and_so_is_a_state_that_is_not_true() {
             "t.rs:1 names F-X99, which testing/faults.md does not have",
             "no test names, in a comment `// Faults: ...`, F-N01",
             "no test names, in a comment `// Faults: ...`, F-N02",
-            "t.rs:1 plays F-P01; empty the state of its row, or say `in part: ...` there",
-            "t.rs:1 plays F-P02, which is marked as later; say `in part: ...` in its row",
-            "t.rs:1 plays F-W01; empty the state of its row, or say `in part: ...` there",
+            "t.rs:1 tests F-P01; clear the state of its row, or write `in part: ...` there",
+            "t.rs:1 tests F-P02, which is marked as later; write `in part: ...` in its row",
+            "t.rs:1 tests F-W01; clear the state of its row, or write `in part: ...` there",
         ]
     );
     let players = players_in([("t.rs", "// Faults: F-N01, F-N02\n#[test]\nfn a_test() {}\n")]);

@@ -1,10 +1,10 @@
 //! Arrows between the folders of a crate.
 
-use xtask::{House, Room, intrusions, paths_in};
+use xtask::{Directory, LayeredCrate, forbidden_imports, paths_in};
 
-const HOUSE: House = House {
+const CRATE: LayeredCrate = LayeredCrate {
     sources: "x/src/",
-    rooms: &[Room { name: "low", may_name: &[] }, Room { name: "high", may_name: &["low"] }],
+    directories: &[Directory { name: "low", may_name: &[] }, Directory { name: "high", may_name: &["low"] }],
 };
 
 fn with(high: &str, low: &str) -> Vec<String> {
@@ -15,7 +15,7 @@ fn with(high: &str, low: &str) -> Vec<String> {
         ("low/deep.rs", low),
         ("high/mod.rs", high),
     ];
-    intrusions(&HOUSE, &sources)
+    forbidden_imports(&CRATE, &sources)
 }
 
 #[test]
@@ -36,17 +36,20 @@ fn an_arrow_upwards_is_found_however_it_is_written() {
 #[test]
 fn a_room_is_entered_by_its_front_door() {
     let found = with("use crate::low::deep::Deep;", "");
-    assert_eq!(found, ["x/src/high/mod.rs:1: reaches into low::deep; take what low shows at its front door"]);
+    assert_eq!(
+        found,
+        ["x/src/high/mod.rs:1: reaches into low::deep; use only the items that low/mod.rs exports"]
+    );
 }
 
 #[test]
 fn a_room_without_a_row_and_a_row_without_a_room_are_found() {
-    let found = intrusions(&HOUSE, &[("limits.rs", ""), ("low/mod.rs", ""), ("shed/a.rs", "")]);
+    let found = forbidden_imports(&CRATE, &[("limits.rs", ""), ("low/mod.rs", ""), ("shed/a.rs", "")]);
     assert_eq!(
         found,
         [
-            "x/src/shed has no row in xtask/src/layers.rs; give it one",
-            "x/src/high has a row in xtask/src/layers.rs and is not there",
+            "x/src/shed has no row in xtask/src/layers.rs; add one",
+            "x/src/high has a row in xtask/src/layers.rs but does not exist",
         ]
     );
 }

@@ -46,7 +46,7 @@ fn what_nobody_has_is_named_with_its_line() {
     let rows =
         "| a | b | `Viewer`, `Record::Lost` |\n| c | d | `gateway` crate |\n| e | f | `docs/none.md` |\n";
     let expected = [
-        "line 3: nothing is called `Viewer`",
+        "line 3: no item is named `Viewer`",
         "line 3: `Record` has no `Lost`",
         "line 4: there is no crate `gateway`",
         "line 5: there is no file docs/none.md",
@@ -56,7 +56,7 @@ fn what_nobody_has_is_named_with_its_line() {
 
 #[test]
 fn comments_and_fields_define_nothing() {
-    assert_eq!(lacks("| a | b | `Comment` |\n"), ["line 3: nothing is called `Comment`"]);
+    assert_eq!(lacks("| a | b | `Comment` |\n"), ["line 3: no item is named `Comment`"]);
     assert_eq!(lacks("| a | b | `Record::view` |\n"), ["line 3: `Record` has no `view`"]);
     assert_eq!(lacks("| a | b | `Record::Group`, `STATE_BUCKETS`, `Sequence` |\n"), Vec::<String>::new());
 }

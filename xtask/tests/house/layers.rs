@@ -35,12 +35,12 @@ fn allowed_arrows_pass() {
 
 #[test]
 fn an_arrow_upwards_is_found() {
-    assert_eq!(with(&["high"], &[]), ["low names high; the table in xtask/src/layers.rs forbids it"]);
+    assert_eq!(with(&["high"], &[]), ["low depends on high; the table in xtask/src/layers.rs forbids it"]);
 }
 
 #[test]
 fn a_dependency_that_is_not_on_the_list_is_found() {
-    assert_eq!(with(&["pool"], &[]), ["low names pool; the table in xtask/src/layers.rs forbids it"]);
+    assert_eq!(with(&["pool"], &[]), ["low depends on pool; the table in xtask/src/layers.rs forbids it"]);
 }
 
 #[test]
@@ -57,7 +57,7 @@ fn a_crate_without_a_row_and_a_row_without_a_crate_are_found() {
     assert_eq!(
         found,
         [
-            "new has no row in xtask/src/layers.rs; give it one",
+            "new has no row in xtask/src/layers.rs; add one",
             "high has a row in xtask/src/layers.rs, but there is no such crate",
         ]
     );

@@ -14,13 +14,13 @@ fn a_rule_is_a_list_item_that_begins_with_its_number() {
 #[test]
 fn a_number_given_twice_is_found() {
     let book = read_book("- **V1** One.\n- **V1** Another.\n");
-    assert_eq!(book.complaints, ["line 2: rule V1 stands already on line 1"]);
+    assert_eq!(book.complaints, ["line 2: rule V1 is already defined on line 1"]);
 }
 
 #[test]
 fn a_mention_of_no_rule_is_found() {
     let book = read_book("- **V1** As V3 says.\n");
-    assert_eq!(book.complaints, ["line 1: V3 is mentioned but is no rule"]);
+    assert_eq!(book.complaints, ["line 1: V3 is mentioned but not defined"]);
 }
 
 #[test]

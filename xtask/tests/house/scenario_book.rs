@@ -35,8 +35,11 @@ fn what_no_test_plays_or_what_does_not_exist_is_found() {
     let tests = scenarios_in([("t.rs", "// Scenario 1.\n// Scenario 12.\n")]);
     assert_eq!(
         scenario_coverage(&book, &tests),
-        ["t.rs:2 plays scenario 12, which the book does not have", "no comment in a test names scenario 2"]
+        [
+            "t.rs:2 tests scenario 12, which protocol-rules.md does not have",
+            "no comment in a test names scenario 2"
+        ]
     );
     let tests = scenarios_in([("t.rs", "// Scenarios 1, 2 and 3.\n")]);
-    assert_eq!(scenario_coverage(&book, &tests), ["t.rs:1 plays scenario 3, which is marked as later"]);
+    assert_eq!(scenario_coverage(&book, &tests), ["t.rs:1 tests scenario 3, which is marked as later"]);
 }

@@ -27,7 +27,7 @@ pub fn broken_links(tree: &Tree, path: &str, text: &str) -> Vec<String> {
         let (file, anchor) = target.split_once('#').unwrap_or((&target, ""));
         let resolved = if file.is_empty() { path.to_owned() } else { beside(path, file) };
         if !tree.path(&resolved).exists() {
-            found.push(format!("{line}: the link to {target} leads nowhere"));
+            found.push(format!("{line}: the link target {target} does not exist"));
         } else if !anchor.is_empty() && resolved.ends_with(".md") {
             let headings = anchors(&tree.read(&resolved).unwrap_or_default());
             if !headings.iter().any(|heading| heading == anchor) {
@@ -49,7 +49,9 @@ pub fn dates(text: &str) -> Vec<String> {
         // A figure comes with the command that made it, and when.
         let is_measured = content.starts_with('|') || content.contains("Made on ");
         if has_date && !is_measured {
-            found.push(format!("{line}: a date; say what holds today, or put it into a measured table"));
+            found.push(format!(
+                "{line}: contains a date; describe the present, or move the date to a table of measurements"
+            ));
         }
     }
     found
@@ -142,7 +144,7 @@ pub fn decisions(tree: &Tree, folder: &str) -> Vec<String> {
         let name = &path[folder.len()..];
         let number: String = name.chars().take_while(char::is_ascii_digit).collect();
         if number.len() != 4 || !name[number.len()..].starts_with('-') {
-            found.push(format!("{path}: call it NNNN-words.md"));
+            found.push(format!("{path}: name the file NNNN-words.md"));
             continue;
         }
         let text = tree.read(&path).unwrap_or_default();
@@ -150,14 +152,15 @@ pub fn decisions(tree: &Tree, folder: &str) -> Vec<String> {
             .lines()
             .any(|line| line.strip_prefix("Status: ").is_some_and(|status| !status.trim().is_empty()))
         {
-            found.push(format!("{path}: say `Status: accepted`, `Status: replaced by NNNN` or the like"));
+            found
+                .push(format!("{path}: add a line such as `Status: accepted` or `Status: replaced by NNNN`"));
         }
         if let Some(other) = numbers.insert(number, path.clone()) {
             found.push(format!("{path}: has the same number as {other}"));
         }
     }
     if numbers.is_empty() {
-        found.push(format!("{folder} holds no decision"));
+        found.push(format!("{folder} contains no decision records"));
     }
     found
 }

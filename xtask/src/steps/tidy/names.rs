@@ -27,7 +27,7 @@ pub fn retired(path: &str, text: &str) -> Vec<String> {
     let file = path.rsplit('/').next().unwrap_or(path).trim_end_matches(".rs");
     let mut found: Vec<String> = in_name(file).map(|(old, new)| format!("1: {}", advice(old, new))).collect();
     if VAGUE_FILES.contains(&file) && ENGINE.iter().any(|top| path.starts_with(top)) {
-        found.push(format!("1: `{file}` tells nothing of what is in the file; say it"));
+        found.push(format!("1: `{file}` does not describe the file's contents; rename the file"));
     }
     for (index, line) in lines(text).iter().enumerate() {
         let is_word = |character: char| character.is_alphanumeric() || character == '_';
@@ -38,7 +38,7 @@ pub fn retired(path: &str, text: &str) -> Vec<String> {
 }
 
 fn advice(old: &str, new: &str) -> String {
-    format!("the name `{old}` is retired; call it `{new}`, or what it is")
+    format!("the name `{old}` is retired; use `{new}` or another descriptive name")
 }
 
 /// What is retired of an identifier's words.

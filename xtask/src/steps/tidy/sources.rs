@@ -5,14 +5,14 @@ use crate::rust_source::{Line, functions, lines, word_offsets};
 /// Above this a file should be asked whether it is two.
 const LONG_FILE_LINES: usize = 400;
 /// Above this a file is refused.
-const MOST_FILE_LINES: usize = 600;
+const MAX_FILE_LINES: usize = 600;
 /// Above this a function is refused.
-const MOST_FUNCTION_LINES: usize = 70;
+const MAX_FUNCTION_LINES: usize = 70;
 /// A library's root has a doc, modules in reading order and re-exports.
-const MOST_LIBRARY_LINES: usize = 150;
+const MAX_LIBRARY_LINES: usize = 150;
 
 /// The most columns of a line with nothing but a comment.
-const MOST_COMMENT_COLUMNS: usize = 100;
+const MAX_COMMENT_COLUMNS: usize = 100;
 
 /// Notes to oneself. They are in an issue, or done.
 const LEFTOVER_WORDS: &[&str] = &["TODO", "FIXME", "XXX"];
@@ -35,7 +35,7 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
         found.extend(test_names(path, &split));
         warnings.extend(length(path, text, usize::MAX).1);
     } else {
-        let (too_long, long) = length(path, text, MOST_FILE_LINES);
+        let (too_long, long) = length(path, text, MAX_FILE_LINES);
         found.extend(too_long);
         warnings.extend(long);
         found.extend(long_functions(&split));
@@ -56,11 +56,11 @@ pub fn rust(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
 /// Everything that is wrong with a source of the page.
 #[must_use]
 pub fn page(path: &str, text: &str, warnings: &mut Vec<String>) -> Vec<String> {
-    let (mut found, long) = length(path, text, MOST_FILE_LINES);
+    let (mut found, long) = length(path, text, MAX_FILE_LINES);
     warnings.extend(long);
     for (index, line) in text.lines().enumerate() {
         for word in LEFTOVER_WORDS.iter().filter(|word| word_offsets(line, word).next().is_some()) {
-            found.push(format!("{}: {word}; do it or file it", index + 1));
+            found.push(format!("{}: {word}; finish the work or file an issue", index + 1));
         }
     }
     found
@@ -90,7 +90,10 @@ pub fn machine_paths(text: &str) -> Vec<String> {
                 !before.is_some_and(|before| before.is_alphanumeric() || "_-.~/})".contains(before))
             };
             if line.match_indices(&folder).any(|(offset, _)| is_leading(offset)) {
-                found.push(format!("{}: names {folder}, which only one machine has", index + 1));
+                found.push(format!(
+                    "{}: names {folder}, which is specific to one machine; use a relative path",
+                    index + 1
+                ));
             }
         }
     }
@@ -101,9 +104,9 @@ pub fn machine_paths(text: &str) -> Vec<String> {
 fn length(path: &str, text: &str, most: usize) -> (Vec<String>, Vec<String>) {
     let count = text.lines().count();
     if count > most {
-        (vec![format!("{count}: more than {most} lines; split it by what its parts are about")], Vec::new())
+        (vec![format!("{count}: more than {most} lines; split the file by topic")], Vec::new())
     } else if count > LONG_FILE_LINES {
-        (Vec::new(), vec![format!("{path} has {count} lines; is it two files?")])
+        (Vec::new(), vec![format!("{path} has {count} lines; consider splitting it")])
     } else {
         (Vec::new(), Vec::new())
     }
@@ -119,9 +122,9 @@ fn wide_comments(text: &str) -> Vec<String> {
         if comment.starts_with("```") {
             is_drawing = comment == "```text";
         }
-        let is_wide = line.chars().count() > MOST_COMMENT_COLUMNS && comment.contains(' ');
+        let is_wide = line.chars().count() > MAX_COMMENT_COLUMNS && comment.contains(' ');
         if is_wide && !is_drawing && !comment.starts_with('|') {
-            found.push(format!("{}: a comment has {MOST_COMMENT_COLUMNS} columns at most", index + 1));
+            found.push(format!("{}: wrap this comment at {MAX_COMMENT_COLUMNS} columns", index + 1));
         }
     }
     found
@@ -134,11 +137,11 @@ fn leftovers(split: &[Line]) -> Vec<String> {
             let is_there =
                 [&line.code, &line.comment].iter().any(|part| word_offsets(part, word).next().is_some());
             if is_there {
-                found.push(format!("{}: {word}; do it or file it", index + 1));
+                found.push(format!("{}: {word}; finish the work or file an issue", index + 1));
             }
         }
         for name in LEFTOVER_MACROS.iter().filter(|name| calls_macro(&line.code, name)) {
-            found.push(format!("{}: {name} is no code", index + 1));
+            found.push(format!("{}: remove {name} before committing", index + 1));
         }
     }
     found
@@ -153,10 +156,10 @@ fn calls_macro(code: &str, name: &str) -> bool {
 fn long_functions(split: &[Line]) -> Vec<String> {
     functions(split)
         .into_iter()
-        .filter(|function| function.length > MOST_FUNCTION_LINES)
+        .filter(|function| function.length > MAX_FUNCTION_LINES)
         .map(|function| {
             format!(
-                "{}: fn {} has {} lines, {MOST_FUNCTION_LINES} at most; name its parts",
+                "{}: fn {} has {} lines, but the limit is {MAX_FUNCTION_LINES}; extract some helper functions",
                 function.line, function.name, function.length
             )
         })
@@ -167,10 +170,7 @@ fn panics(split: &[Line]) -> Vec<String> {
     let mut found = Vec::new();
     for (index, line) in split.iter().enumerate() {
         for call in PANICS.iter().filter(|call| line.code.contains(**call)) {
-            found.push(format!(
-                "{}: `{call}`; return an error, or assert with a sentence that says why",
-                index + 1
-            ));
+            found.push(format!("{}: `{call}`; return an error, or use assert! with a message", index + 1));
         }
     }
     found
@@ -179,18 +179,21 @@ fn panics(split: &[Line]) -> Vec<String> {
 fn inline_tests(split: &[Line]) -> Vec<String> {
     let shows = |line: &Line| line.code.contains("#[cfg(test)]") || line.code.trim() == "#[test]";
     let first = split.iter().position(shows);
-    first.map(|index| format!("{}: tests live in the crate's tests folder", index + 1)).into_iter().collect()
+    first
+        .map(|index| format!("{}: move the tests to the crate's tests directory", index + 1))
+        .into_iter()
+        .collect()
 }
 
 fn library(split: &[Line]) -> Vec<String> {
     let mut found = Vec::new();
-    if split.len() > MOST_LIBRARY_LINES {
-        found.push(format!("{}: lib.rs has a doc, modules and re-exports only", split.len()));
+    if split.len() > MAX_LIBRARY_LINES {
+        found.push(format!("{}: lib.rs is too long; keep only docs, modules and re-exports", split.len()));
     }
     for (index, line) in split.iter().enumerate() {
         for item in ITEMS.iter().filter(|item| word_offsets(&line.code, item).next().is_some()) {
             found.push(format!(
-                "{}: `{item}` in lib.rs; it has a doc, modules and re-exports only",
+                "{}: `{item}` in lib.rs; keep only docs, modules and re-exports there",
                 index + 1
             ));
         }
@@ -204,7 +207,7 @@ fn test_names(path: &str, split: &[Line]) -> Vec<String> {
     let mut found = Vec::new();
     let file = path.rsplit('/').next().unwrap_or(path).trim_end_matches(".rs");
     if file.starts_with("test") || file.ends_with("_test") || !is_snake_case(file) {
-        found.push(format!("1: call the file after what it is about, in snake_case, not `{file}`"));
+        found.push(format!("1: rename `{file}` after the topic of its tests, in snake_case"));
     }
     for (index, line) in split.iter().enumerate() {
         let code = line.code.trim();
@@ -218,7 +221,10 @@ fn test_names(path: &str, split: &[Line]) -> Vec<String> {
         });
         let Some(name) = name else { continue };
         if name.starts_with("test_") || !name.contains('_') || !is_snake_case(&name) {
-            found.push(format!("{}: `{name}` is no fact; name the test after what holds", index + 1));
+            found.push(format!(
+                "{}: `{name}` is not a sentence; name the test after the behaviour that it checks",
+                index + 1
+            ));
         }
     }
     found
