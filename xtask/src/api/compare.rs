@@ -8,6 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Ends the subject of a line that lists all variants or fields of a type.
 pub(super) const EXHAUSTIVE: &str = " is exhaustive";
+/// Ends the report of a new exhaustive type.
+pub(super) const CANNOT_GROW: &str =
+    "this new public type could never grow. Mark it #[non_exhaustive], or make a field private";
 
 /// Maps the path of a released type to its current path.
 type Renames<'a> = BTreeMap<&'a str, &'a str>;
@@ -41,9 +44,7 @@ pub fn compare(releases: &[String], current: &str) -> Vec<String> {
     }
     let exhaustive = facts.keys().filter_map(|subject| subject.strip_suffix(EXHAUSTIVE));
     for name in exhaustive.filter(|name| name.ends_with('»') && !released_types.contains(*name)) {
-        problems.insert(format!(
-            "{name}: this new public type could never grow. Mark it #[non_exhaustive], or make a field private"
-        ));
+        problems.insert(format!("{name}: {CANNOT_GROW}"));
     }
     problems.into_iter().collect()
 }
