@@ -1,7 +1,7 @@
 //! The client side of end-to-end encrypted ("sealed") rooms, which replicas cannot decrypt.
 //!
-//! The web app has the same logic in `apps/chat/web/src/lib/encryption`, and both are tested against
-//! `vectors/sealed.json`.
+//! The web app has the same logic in `apps/chat/web/src/lib/encryption`, and both are tested
+//! against `vectors/sealed.json`.
 
 pub mod primitives;
 
