@@ -100,7 +100,7 @@
     <span class="desk">
       {capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed on your message, {first.tookMs} ms after you sent it.
     </span>
-    <span class="phone">{capital(first.by)} machine{first.by === 1 ? '' : 's'} agreed in {first.tookMs} ms.</span>
+    <span class="phone">Confirmed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>Watch the replay</button>{/if}
   {:else if !isDemo && lazy.parts !== null}
     <lazy.parts.ApprovalPrompt>{@render calm()}</lazy.parts.ApprovalPrompt>
