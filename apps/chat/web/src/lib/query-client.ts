@@ -55,8 +55,8 @@ export class QueryClient {
   }
 
   /**
-   * Returns the verified response to a query. Throws `RejectedError` if the chat rejects the query, or
-   * `UnreachableError` if no replica has a fresh, valid response.
+   * Returns the verified response to a query. Throws `RejectedError` if the chat rejects the query,
+   * or `UnreachableError` if no replica has a fresh, valid response.
    */
   async ask(question: Uint8Array, hedgeMs?: number): Promise<Uint8Array> {
     const others: SignedAnswer[] = [];

@@ -21,7 +21,9 @@ export function nextTask(): Promise<void> {
 const YIELD_AFTER_MS = 10;
 let yieldedMs = 0;
 
-/** Yields to the event loop if the last yield was over `YIELD_AFTER_MS` ago. Call it in long loops. */
+/**
+ * Yields to the event loop if the last yield was over `YIELD_AFTER_MS` ago. Call it in long loops.
+ */
 export async function yieldIfBusy(): Promise<void> {
   if (performance.now() - yieldedMs > YIELD_AFTER_MS) {
     await nextTask();

@@ -80,7 +80,10 @@ test('where machines trust each other, nobody promises that a liar is outvoted',
     describeFaultTolerance(four),
     'Three machines must agree on each message. The chat keeps working if one of the four fails or lies.',
   );
-  assert.equal(describeSignatures(four, 3, 'your message'), 'Three machines signed your line, so no single one can change it.');
+  assert.equal(
+    describeSignatures(four, 3, 'your message'),
+    'Three machines signed your message, so no single one can change it.',
+  );
   assert.doesNotMatch(describeSignatures(sizes(3), 2, 'this message'), /no single one/);
   assert.match(describeSignatures(sizes(3), 2, 'this message'), /one that lies can write in anybody’s name/);
 });

@@ -100,9 +100,9 @@ export class DeviceChain {
   }
 
   /**
-   * Returns this chain extended by the lists in a response, or throws `DeviceChainError`. Signatures
-   * count only for `clusters` (this cluster and its predecessors), because a key may also have
-   * signed lists in another chat.
+   * Returns this chain extended by the lists in a response, or throws `DeviceChainError`.
+   * Signatures count only for `clusters` (this cluster and its predecessors), because a key may
+   * also have signed lists in another chat.
    */
   async extend(told: PersonDevices, clusters: readonly string[]): Promise<DeviceChain> {
     if (told.person !== this.person) {

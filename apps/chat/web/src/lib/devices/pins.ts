@@ -38,8 +38,8 @@ export class Pins {
   }
 
   /**
-   * Pins these lists. Throws `DeviceChainError` if they are older than the earlier pin or conflict with
-   * it.
+   * Pins these lists. Throws `DeviceChainError` if they are older than the earlier pin or conflict
+   * with it.
    */
   hold(lists: DeviceChain): void {
     const { person, number, id, keys } = lists;

@@ -1,7 +1,7 @@
 /**
  * K1: verifies an encrypted room's roster, to which only existing members' signatures can add
- * people. This mirrors `sealed::Checked` and uses the same test vectors. A `VerifiedRoster` is plain data,
- * and no function here mutates it.
+ * people. This mirrors `sealed::Checked` and uses the same test vectors. A `VerifiedRoster` is
+ * plain data, and no function here mutates it.
  */
 
 import { Reader } from '../borsh.ts';
@@ -126,7 +126,8 @@ async function admit(before: VerifiedRoster, { may, open, made }: Door, { signed
 }
 
 /**
- * Verifies a roster change and returns the new roster. Throws a `VerificationError`, or any error from `lists`.
+ * Verifies a roster change and returns the new roster. Throws a `VerificationError`, or any error
+ * from `lists`.
  */
 export async function nextRoster(before: VerifiedRoster, step: Step, lists: ListOf): Promise<Roster> {
   const { room } = before;

@@ -39,7 +39,9 @@ export class CheckedLists {
     return known !== undefined && known.number >= atLeast ? known : this.fresh(person);
   }
 
-  /** Fetches a user's current lists. Throws `DeviceChainError`, or the error of the failed query. */
+  /**
+   * Fetches a user's current lists. Throws `DeviceChainError`, or the error of the failed query.
+   */
   fresh(person: string): Promise<DeviceChain> {
     return new Promise((resolve, reject) => {
       this.#wishes.push({ person, resolve, reject });

@@ -68,8 +68,8 @@ export function nameEncryptedRoom(chat: Chat, name: string, look?: Appearance): 
 }
 
 /**
- * S3: submits an invitation, which must refer to the newest key rotation. Throws `StaleDataError` if there
- * is a newer one by now.
+ * S3: submits an invitation, which must refer to the newest key rotation. Throws `StaleDataError`
+ * if there is a newer one by now.
  */
 async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Promise<OutgoingState> {
   const end = await chat.order(operation);

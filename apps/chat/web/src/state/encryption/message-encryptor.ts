@@ -89,8 +89,8 @@ export class MessageEncryptor implements Encryptor {
   }
 
   /**
-   * Runs `work`, and retries it while it throws `StaleDataError`. Lies and rejections are permanent, so
-   * they become `UnsendableError`.
+   * Runs `work`, and retries it while it throws `StaleDataError`. Lies and rejections are
+   * permanent, so they become `UnsendableError`.
    */
   async trying<T>(work: () => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries += 1) {
@@ -131,7 +131,10 @@ export class MessageEncryptor implements Encryptor {
     return isOutdated || isOld || room.checked.seats.some((seat) => this.#chat.sealed.devices.hasLostOne(seat));
   }
 
-  /** Creates and publishes the room's next key. Throws `StaleDataError` if another change got in first. */
+  /**
+   * Creates and publishes the room's next key. Throws `StaleDataError` if another change got in
+   * first.
+   */
   async rotate(room: EncryptedRoom): Promise<void> {
     const { device, key: signer, sealed, sender } = this.#chat;
     await sealed.ownKey.publish();
