@@ -5,8 +5,8 @@ use crate::layers::LayeredCrate;
 use crate::rust_source::lines;
 use std::collections::BTreeSet;
 
-/// Every arrow between directories that the table does not allow, in words. Each source comes with its
-/// path below the crate's sources.
+/// Every arrow between directories that the table does not allow, in words. Each source comes with
+/// its path below the crate's sources.
 #[must_use]
 pub fn forbidden_imports(layered: &LayeredCrate, sources: &[(&str, &str)]) -> Vec<String> {
     let directories: BTreeSet<&str> = sources.iter().filter_map(|(path, _)| directory_of(path)).collect();

@@ -298,11 +298,11 @@ pub(crate) const LAYERED_CRATES: &[LayeredCrate] = &[
             Directory { name: "session", may_name: &["store"] },
             Directory { name: "e2ee", may_name: &["store", "session"] },
             Directory { name: "send_queue", may_name: &["store", "session", "e2ee"] },
-            Directory { name: "directories", may_name: &["store", "session", "e2ee", "send_queue"] },
+            Directory { name: "rooms", may_name: &["store", "session", "e2ee", "send_queue"] },
             Directory { name: "devices", may_name: &["store", "session", "e2ee", "send_queue"] },
             Directory {
                 name: "client",
-                may_name: &["store", "session", "e2ee", "send_queue", "directories", "devices"],
+                may_name: &["store", "session", "e2ee", "send_queue", "rooms", "devices"],
             },
         ],
     },

@@ -74,8 +74,8 @@ const NOTE_TIMEOUT: Duration = Duration::from_secs(1);
 type NoteHandler = Box<dyn Fn(&str) + Send>;
 static NOTE_HANDLER: Mutex<Option<NoteHandler>> = Mutex::new(None);
 
-/// Redirects all notes to `handler`, or back to stderr if it is `None`. A full-screen interface uses
-/// this so that notes do not corrupt its display.
+/// Redirects all notes to `handler`, or back to stderr if it is `None`. A full-screen interface
+/// uses this so that notes do not corrupt its display.
 pub fn redirect_notes(handler: Option<NoteHandler>) {
     *NOTE_HANDLER.lock().unwrap_or_else(PoisonError::into_inner) = handler;
 }
