@@ -1,17 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
+import { manual } from './manual.ts';
 import { precompress } from './precompress.ts';
 import { readDocuments } from './src/lib/stage/documents.ts';
 
-// The built page lies inside the crate that embeds it. Nothing may be inlined: the page's content
-// security policy allows scripts and styles from its own origin alone.
+const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+
+// The build output is inside the crate that embeds it. Nothing may be inlined, because the content
+// security policy allows only scripts and styles from the web app's own origin.
 export default defineConfig({
   base: './',
-  plugins: [svelte(), precompress()],
-  define: {
-    STAGE_DOCUMENTS: JSON.stringify(readDocuments((path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'))),
-  },
+  plugins: [svelte(), manual(read), precompress()],
+  define: { STAGE_DOCUMENTS: JSON.stringify(readDocuments(read)) },
   build: {
     outDir: '../dist',
     emptyOutDir: true,

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { type Answers, type Picture, type Vote, wordOn } from '../lib/stage/film.ts';
+  import { type Answers, initial, machineName, type Picture, type Vote, wordOn } from '../lib/stage/film.ts';
   import Ballot from './Ballot.svelte';
   import Box from './Box.svelte';
 
@@ -92,7 +92,7 @@
         style:translate={seatIn(to, from)}
         style:animation-delay="{leavesMs}ms"
       >
-        <Ballot {card} {from} word={wordOn(card, answers)} />
+        <Ballot {card} from={initial(answers, from)} word={wordOn(card, answers)} />
       </span>
     {/each}
   {/key}
@@ -101,19 +101,21 @@
     {#if onturn}
       <button
         class="on-wire"
-        aria-label="{from === 0 ? 'You tell' : 'Your ally tells'} machine {to}: {word}. Press to change"
+        aria-label="{from === 0 ? 'You send' : 'Your ally sends'} {machineName(answers, to)} {word}. Press to change"
         style:translate="{x}px {y}px"
         onclick={() => onturn(to)}
       >
         <Ballot {card} {word} {kind} />
       </button>
     {:else}
-      <span class="on-wire" aria-hidden="true" style:translate="{x}px {y}px"><Ballot {card} {from} {word} {kind} /></span>
+      <span class="on-wire" aria-hidden="true" style:translate="{x}px {y}px">
+        <Ballot {card} from={initial(answers, from)} {word} {kind} />
+      </span>
     {/if}
   {/each}
   {#if comparison}
     <span class="on-wire" aria-hidden="true" style:translate="{comparison.x}px {comparison.y}px">
-      <Ballot card="b" word="7 ≠ 9" />
+      <Ballot card="b" word="conflict" />
     </span>
   {/if}
 </div>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { type Answers, type Picture, spokenSeats, verdict, wordOn } from '../lib/stage/film.ts';
+  import { type Answers, initial, machineName, type Picture, spokenSeats, verdict, wordOn } from '../lib/stage/film.ts';
   import Ballot from './Ballot.svelte';
   import Heading from './Heading.svelte';
 
@@ -19,33 +19,32 @@
   let { id, picture, answers, waiting }: Props = $props();
 
   /** Matches the phrases that notes use for the two conflicting proposals. */
-  const NAMED = /(at [79]|\w+ line|another one|something else)/;
+  const NAMED = /(pizza|sushi|an invented message|\w+ message|another version|something else)/;
 
   let { liars, silent, leader, cut } = $derived(picture);
   let seats = $derived(picture.seats[id] ?? '');
   let isLiar = $derived(liars.includes(id));
   let role = $derived(
-    picture.roles?.[id] ??
-      (silent.includes(id) ? 'silent' : id === cut ? 'cut off' : id === leader ? 'leads' : isLiar ? 'lies' : ''),
+    picture.roles?.[id] ?? (silent.includes(id) || id === cut ? 'offline' : id === leader ? 'leader' : isLiar ? 'liar' : ''),
   );
-  let note = $derived(picture.notes?.[id] ?? 'No word from it.');
+  let note = $derived(picture.notes?.[id] ?? 'Not responding.');
   let said = $derived(verdict(picture, id, answers));
-  /** Splits the vote count from the rest of the verdict, because phones omit the count. */
-  let [, count, rest] = $derived(/^(.*: (?=keeps|learns))?(.*)/.exec(said) ?? []);
+  let name = $derived(machineName(answers, id));
+  let decision = $derived(/^(Decide|Commits)/.test(said) ? (picture.isSplit === true ? 'split' : 'ok') : '');
 
   const word = (card: string, from: number) =>
-    card === '-' ? (liars.includes(from) ? 'lies' : 'silent') : wordOn(card, answers);
+    card === '-' ? (liars.includes(from) ? 'liar' : 'offline') : wordOn(card, answers);
 </script>
 
 <div
   class={['machine', { lies: isLiar, away: silent.includes(id) || id === cut }]}
   role="group"
-  aria-label="Machine {id}{role === '' ? '' : `, ${role}`}"
+  aria-label="{name}{role === '' ? '' : `, ${role}`}"
 >
-  <Heading {id} {role} {isLiar} />
+  <Heading {name} {role} {isLiar} />
   {#if seats === ''}
     <span class="remark">
-      {#each note.split(NAMED) as part, at (at)}{#if at % 2 === 1}<b class={{ ok: /7|line/.test(part) }}>
+      {#each note.split(NAMED) as part, at (at)}{#if at % 2 === 1}<b class={{ ok: /pizza|(your|the) message/.test(part) }}>
             {part}
           </b>{:else}{part}{/if}{/each}
     </span>
@@ -55,14 +54,17 @@
         {@const before = waiting(from)}
         {@const isStruck = picture.isStruck === true && liars.includes(from)}
         <span class={{ awaited: before }} style:--landing="{before?.untilMs ?? 0}ms">
-          <Ballot {card} {from} word={word(card, from)} kind={isStruck ? 'struck' : ''} />
-          {#if before}<Ballot card={before.card} {from} word={word(before.card, from)} kind="before" />{/if}
+          <Ballot {card} from={initial(answers, from)} word={word(card, from)} kind={isStruck ? 'struck' : ''} />
+          {#if before}<Ballot
+              card={before.card}
+              from={initial(answers, from)}
+              word={word(before.card, from)}
+              kind="before"
+            />{/if}
         </span>
       {/each}
     </span>
-    <span class={['verdict', { ok: said.includes('keeps'), open: /^(\d+ of|listens)/.test(said) }]}>
-      <span class="desk">{count}</span>{rest}
-    </span>
+    <span class={['verdict', decision, { open: /^(\d+ of|Waits)/.test(said) }]}>{said}</span>
     <span class="sr">{spokenSeats(seats, answers)}</span>
   {/if}
 </div>

@@ -10,11 +10,11 @@
   import { copy } from '../lib/copy.ts';
   import type { Bar } from '../lib/stage/documents.ts';
 
-  const { manual, program, excerpt, writes, latency } = STAGE_DOCUMENTS;
+  const { program, excerpt, writes, latency } = STAGE_DOCUMENTS;
   const NEEDS = [
-    ['One machine may lie, or be taken over', 'Yes: four machines'],
-    ['Friends run them, and you trust each one', 'Three machines, in the “federated” mode'],
-    ['All are yours, and you need a store', 'No: take etcd, or a database with a copy'],
+    ['A machine might lie or be hacked', 'Yes: run four machines'],
+    ['Friends run the machines, and you trust them all', 'Run three in crash-tolerant mode'],
+    ['You own every machine and only need storage', 'No: use etcd or a replicated database'],
   ];
   let copied = $state<boolean | null>(null);
 </script>
@@ -23,7 +23,7 @@
   <summary><span class="grow">{title}<small>{about}</small></span><Icon name="next" /></summary>
 {/snippet}
 {#snippet onward(words: string, page: string)}
-  <a class="link" href="{manual}/{page}" target="_blank" rel="noreferrer" title="docs/{page}">{words}</a>
+  <a class="link" href="manual/{page}.html" target="_blank">{words}</a>
 {/snippet}
 {#snippet bars(title: string, all: Bar[])}
   <b>{title}</b>
@@ -35,30 +35,37 @@
 {/snippet}
 
 <div>
-  <h3>Where now?</h3>
-  <p class="dim">You know how it works. Three doors lead on.</p>
+  <h3>Next steps</h3>
+  <p class="dim">You have seen how four machines outvote a liar.</p>
 </div>
 <details class="door" name="door">
-  {@render sign('Build on it', 'Your own application, on four machines')}
+  {@render sign('Build on it', 'Outvote is a library for Rust')}
   <div>
-    <p>You write two functions: what changes, and what is answered. The votes come along.</p>
+    <p>
+      You write one function that applies a command and one that answers a query, and Outvote handles the voting. To try this
+      example, run <code>cargo run -p outvote --example notes</code> in Outvote’s source directory.
+    </p>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <pre tabindex="0" role="group" aria-label="Code">{copied === false ? program : excerpt}</pre>
     <p>
       <button class="btn small main" onclick={async () => (copied = await copy(program))}>
-        <Icon name="copy" small />{copied === null ? 'Copy the whole program' : copied ? 'Copied' : 'Mark it above, and copy it'}
+        <Icon name="copy" small />{copied === null
+          ? 'Copy the whole program'
+          : copied
+            ? 'Copied'
+            : 'Select the code above and copy it'}
       </button>
-      {@render onward('Read on', 'your-application.md')}
+      {@render onward('Read the guide', 'your-application')}
     </p>
   </div>
 </details>
 <details class="door" name="door">
-  {@render sign('See what it costs', 'Next to etcd, a well-known store')}
+  {@render sign('See what it costs', 'Compared with etcd, a popular key-value store')}
   <div>
-    {@render bars('Writes a second, when all are busy', writes)}
-    {@render bars('How long one write takes, all on one computer', latency)}
-    <p>Whether four beat etcd depends on the load.</p>
-    <p>{@render onward('How this was measured', 'performance.md')}</p>
+    {@render bars('Writes per second under full load', writes)}
+    {@render bars('Time for one write, with all replicas on one computer', latency)}
+    <p>Which system is faster depends on the load.</p>
+    <p>{@render onward('How this was measured', 'performance')}</p>
   </div>
 </details>
 <details class="door" name="door">
@@ -67,10 +74,11 @@
     <ul class="needs">
       {#each NEEDS as [when, take] (when)}<li><span>{when}</span><b>{take}</b></li>{/each}
     </ul>
-    <p>{@render onward('What each of them survives', 'trust.md')}</p>
+    <p>{@render onward('Compare the guarantees', 'trust')}</p>
   </div>
 </details>
 <p class="other-names">
-  Others call this <b>consensus</b>, and with liars <b>Byzantine fault tolerance</b>. The rules here are those of <b>PBFT</b>.
-  Among machines that trust each other, the best known are <b>Raft</b> and <b>Paxos</b>.
+  Agreement between machines is called <b>consensus</b>, and surviving liars is <b>Byzantine fault tolerance</b>. Outvote is based
+  on Practical Byzantine Fault Tolerance (<b>PBFT</b>), which calls the two rounds <b>prepare</b> and <b>commit</b>. <b>Raft</b>
+  and <b>Paxos</b> survive only crashes.
 </p>

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { DINNER } from '../lib/stage/film.ts';
-  import { ENOUGH_TRIES, type Game, outcomeOf, QUORUM, turnCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
+  import { ENOUGH_TRIES, type Game, LIARS, outcomeOf, QUORUM, turnCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
   import Arena from './Arena.svelte';
   import Ballot from './Ballot.svelte';
   import Frame from './Frame.svelte';
@@ -13,7 +13,7 @@
   let isAlone = $derived(outcome.liars.length === 1);
   let [label, isMain, press] = $derived<[string, boolean, () => void]>(
     isAlone
-      ? ['Take a second liar', tries >= ENOUGH_TRIES, () => (game = TWO_LIARS)]
+      ? ['Add a second liar', tries >= ENOUGH_TRIES, () => (game = TWO_LIARS)]
       : outcome.isSplit && !game.hasMet
         ? ['Let them compare', true, () => (game = { ...game, hasMet: true })]
         : ['Next scene', outcome.isSplit, onnext],
@@ -22,15 +22,15 @@
 
 <Frame {title} how="a game, not your chat">
   <Arena picture={outcome} answers={DINNER} onturn={(to) => (game = turnCard(game, to))} isCompared={game.hasMet} />
-  <ul class="tally" aria-label="Votes for each answer">
+  <ul class="tally" aria-label="Votes for each dinner">
     {#each outcome.tally as { answer, voters, result } (answer)}
       <li>
         <Ballot card={answer} word={DINNER[answer]} />
         {#each { length: Math.max(QUORUM, voters.length) }, at (at)}
           {@const voter = voters[at] ?? ''}
-          <i class={{ lie: /\D/.test(voter), none: voter === '' }}>{voter}</i>
+          <i class={{ lie: Object.values(LIARS).includes(voter), none: voter === '' }}>{voter}</i>
         {/each}
-        <b class={{ ok: voters.length >= QUORUM }}>{result}</b>
+        <b class={voters.length < QUORUM ? '' : outcome.isSplit ? 'split' : 'ok'}>{result}</b>
       </li>
     {/each}
   </ul>
@@ -41,7 +41,7 @@
         {#each { length: WAYS }, way (way)}<i class={{ on: way < tries }}></i>{/each}
         <span>{tries} of {WAYS} <span class="desk">ways tried</span></span>
       {:else if game.hasMet}
-        Four machines bear one liar. Seven bear two.
+        Four machines tolerate one liar. Two liars require seven.
       {/if}
     </span>
     <button class={['btn', { main: isMain }]} onclick={press}>{label}</button>

@@ -19,7 +19,7 @@
 </script>
 
 <p class="now-line bare">
-  <b class="live">Now</b><span class="dim">{capital(facts.machines.length)} machines keep this chat, all on one computer.</span>
+  <b class="live">Live</b><span class="dim">{capital(facts.machines.length)} machines run this chat, all on one computer.</span>
 </p>
 <div class="present">
   {#each facts.machines as machine (machine.id)}
@@ -30,7 +30,11 @@
       aria-expanded={menu === id}
       onclick={() => (menu = menu === id ? null : id)}
     >
-      <Heading {id} role={isLiar(machine) ? 'lies' : state === 'away' ? 'away' : leads ? 'leads' : ''} isLiar={isLiar(machine)} />
+      <Heading
+        name="Machine {id}"
+        role={isLiar(machine) ? 'liar' : state === 'away' ? 'offline' : leads ? 'leader' : ''}
+        isLiar={isLiar(machine)}
+      />
       <span class="remark">{aboutMachine(machine, facts)}</span>
       <Icon name="more" small />
     </button>

@@ -1,7 +1,17 @@
 <script lang="ts">
   import Dialog from '../components/Dialog.svelte';
   import Icon from '../components/Icon.svelte';
-  import { DINNER, duration, readingMs, type Step, whoWasTold, wordOn } from '../lib/stage/film.ts';
+  import {
+    DINNER,
+    duration,
+    initial,
+    machineName,
+    readingMs,
+    shortName,
+    type Step,
+    whoWasTold,
+    wordOn,
+  } from '../lib/stage/film.ts';
   import type { Player, Screening } from '../lib/stage/player.ts';
   import { list } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
@@ -53,14 +63,18 @@
 <Frame title={film.title} how={film.how}>
   <div class="subject">
     {#if answers === DINNER}
-      <span class="grow">Which was first?</span>
-      <Ballot card="a" word={answers.a} />Mira <Ballot card="b" word={answers.b} />Sam
+      <span class="grow">Which suggestion came first?</span>
+      <Ballot card="a" word={answers.a} /><Ballot card="b" word={answers.b} />
     {:else}
       {#if steps.some(({ seats }) => /a/i.test(seats.join()))}<Ballot card="a" word={answers.a} />{/if}
       <bdi class="cut">{film.subject}</bdi>
     {/if}
   </div>
   <Arena picture={step} {answers} before={isFlying ? (steps[at - 1]?.seats ?? []) : undefined} />
+  <p class="legend">
+    <Ballot card="a" word="vote" />round one <Ballot card="A" word="vote" />round two
+    <span class="grow">{initial(answers, 1)} = from {machineName(answers, 1).replace('Machine', 'machine')}</span>
+  </p>
   <!-- The captions of all steps are stacked, so that the "Next" button does not move. -->
   <div class="narrator">
     {#each steps as one (one)}
@@ -68,9 +82,18 @@
         <Words what={one.what} why={one.why} />
         {#if one.more === 'order'}
           {@const order = orderOf(one)}
-          <div class="order" role="img" aria-label="Order of leaders: {order.filter((id) => !one.liars.includes(id)).join(', ')}">
+          <div
+            class="order"
+            role="img"
+            aria-label="Order of leaders: {order
+              .filter((id) => !one.liars.includes(id))
+              .map((id) => shortName(answers, id))
+              .join(', ')}"
+          >
             {#each order as id, turn (turn)}
-              {turn > 0 ? '→' : ''}<i class={{ on: turn === 1, off: turn === 0 || one.liars.includes(id) }}>{id}</i>
+              {turn > 0 ? '→' : ''}<i class={{ on: turn === 1, off: turn === 0 || one.liars.includes(id) }}>
+                {initial(answers, id)}
+              </i>
             {/each}
           </div>
         {:else if one.more === 'signatures'}
@@ -104,19 +127,20 @@
   </div>
 </Frame>
 {#if signed !== null}
-  {@const [liar] = signed.liars}
-  <Dialog title="Machine {liar} signed both" onclose={() => (signed = null)}>
+  {@const liar = machineName(answers, signed.liars[0] ?? 0)}
+  <Dialog title="{liar} signed both" onclose={() => (signed = null)}>
     <ul class="signatures">
       {#each ['aAD', 'bBD'] as cards (cards)}
         <li>
           <Ballot card={cards.charAt(0)} word={wordOn(cards.charAt(0), answers)} />
-          <b>To {list(whoWasTold(signed, cards))}</b>
-          <span><Icon name="pen" small />by machine {liar}</span>
+          <b>To {list(whoWasTold(signed, cards).map((id) => shortName(answers, id)))}</b>
+          <span><Icon name="pen" small />{liar}</span>
         </li>
       {/each}
     </ul>
     <p>
-      Only machine {liar} can write its signature. It signed two answers to one question. So the two together prove the lie, to anybody.
+      {liar} signed two different votes on the same question, which is called equivocation. Signatures cannot be forged, so anybody
+      can use these two votes to prove the lie.
     </p>
   </Dialog>
 {/if}

@@ -59,7 +59,10 @@
   let facts = $derived({ ...factsOf(chat), back, told });
   let isHeard = $derived(chat.cluster.isLive && facts.machines.length > 0);
   let notice = $derived(
-    aside ?? (isHeard ? noticeOf(facts) : { what: 'No machine answers.', why: 'The scenes below need none.', actions: [] }),
+    aside ??
+      (isHeard
+        ? noticeOf(facts)
+        : { what: 'No machine is responding.', why: 'You can still watch the scenes below.', actions: [] }),
   );
   let footer = $derived(footerOf(facts));
   let scene = $derived('scene' in showing ? showing.scene : null);
@@ -110,8 +113,8 @@
         const isOfLine = ({ kind, place }: Story) => kind !== 'dies' && place === placeOf(chat, line);
         sought = () => [...recorder.news, ...recorder.plain].find(isOfLine);
         aside = {
-          what: 'The votes on this line have not been heard here.',
-          why: 'The page hears them only while it is open. “Begin” shows how such a vote goes.',
+          what: 'The votes on this message were not recorded.',
+          why: 'The web app records votes only while it is open. Press “Begin” to see an example.',
           actions: [],
         };
       } else if (wanted !== null) {
@@ -131,15 +134,15 @@
     const line = lineAt(chat, story.place);
     const { agreed } = chat;
     const known = { line, waitedMs: agreed?.room === line?.room && agreed?.index === line?.index ? agreed?.tookMs : undefined };
-    const whose = story.kind === 'agree' ? `${line?.isMine === true ? 'your' : 'a'} line of ` : '';
-    const how = story.kind === 'made' ? 'what the machines answered' : 'slowed down';
+    const whose = story.kind === 'agree' ? `${line?.isMine === true ? 'your' : 'a'} message at ` : '';
+    const how = story.kind === 'made' ? 'the machines’ answers' : 'slowed down';
     return replay(story, isNow ? 'Just now' : 'Replay', `${whose}${clock(story.atUs)}, ${how}`, known);
   }
 
   async function tell(id: number, behaviour: string) {
     [menu, aside, sought, told] = [null, null, null, id];
     const why = await setReplicaBehaviour(chat, id, behaviour);
-    aside = why === '' ? null : { what: 'That was refused.', why: `${escapeName(why)}.`, actions: [] };
+    aside = why === '' ? null : { what: 'The machine refused.', why: `${escapeName(why)}.`, actions: [] };
   }
 
   function act(action: Action) {
@@ -238,19 +241,19 @@
     />
   {:else}
     <div class="now-line">
-      <b class="live">Now</b>
+      <b class="live">Your chat</b>
       <StatusIcon
         marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isHeard ? 'agrees' : 'away'))}
       />
-      <span class="grow">{isHeard ? inShort(facts.machines) : 'No machine answers'}</span>
+      <span class="grow">{isHeard ? inShort(facts.machines) : 'No machine responds'}</span>
       {#if offered !== null}<button class="link" onclick={() => offered && player.replay(offered)}>New replay</button>{/if}
-      <button class="link" onclick={() => player.backToNow()}>Back to now</button>
+      <button class="link" onclick={() => player.backToNow()}>Back to live</button>
     </div>
     {#if showing.kind === 'film'}
       <Screening
         screening={showing}
         {player}
-        onward={scene === null ? 'Back to now' : scene === SCENES.length - 1 ? 'Where now?' : 'Next scene'}
+        onward={scene === null ? 'Back to live' : scene === SCENES.length - 1 ? 'Next steps' : 'Next scene'}
       />
     {:else if showing.kind === 'game'}
       <Game title={titleOf(SCENES, showing.scene)} bind:game onnext={() => player.next()} />

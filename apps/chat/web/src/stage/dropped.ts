@@ -25,10 +25,10 @@ export async function noticeOfTrace(file: File): Promise<Notice> {
     film: replay(story, 'Replay', name),
   }));
   return actions.length > 0
-    ? { what: name, why: 'This was recorded elsewhere.', actions }
+    ? { what: name, why: 'These events come from the trace file, not from your chat.', actions }
     : {
-        what: `${name} holds nothing to show.`,
-        why: 'The Stage reads what “outvote sim --seed 36 --trace FILE” writes.',
+        what: `${name} contains no events that the Stage can replay.`,
+        why: 'Drop a trace file, such as the one that “outvote sim --seed 36 --trace FILE” writes.',
         actions,
       };
 }

@@ -34,11 +34,11 @@ export function storiesOf(chat: Chat, liar: number, ids: readonly string[]): Tol
     const votes = ids.map((id) => story.record.filter((vote) => vote.from === liar && vote.id === id.slice(0, 8)));
     if ((story.kind === 'lies' || story.kind === 'leader') && votes.every(({ length }) => length > 0)) {
       const line = lineAt(chat, story.place);
-      const other = story.kind === 'leader' ? 'another version of it' : 'a line that nobody wrote';
+      const other = story.kind === 'leader' ? 'another version of it' : 'an invented message';
       return votes.map((told) => {
         const isLine = told[0]?.id === story.id;
         const to = list([...new Set(told.map((vote) => vote.to))].sort());
-        return { to, what: !isLine ? other : line === null ? 'a line of the chat' : `“${line.text}”`, isLine };
+        return { to, what: !isLine ? other : line === null ? 'a chat message' : `“${line.text}”`, isLine };
       });
     }
   }

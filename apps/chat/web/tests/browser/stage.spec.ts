@@ -20,7 +20,7 @@ const head = (page: Page) => page.locator('.frame-head');
 const notice = (page: Page) => page.locator('.notice').first();
 const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true });
 const scene = (page: Page, name: string) => page.getByRole('navigation', { name: 'Scenes' }).getByRole('button', { name });
-const backToNow = (page: Page) => button(page, 'Back to now').first().click();
+const backToNow = (page: Page) => button(page, 'Back to live').first().click();
 
 async function openStage(page: Page): Promise<void> {
   await page.locator('.chip').click();
@@ -31,7 +31,7 @@ async function openStage(page: Page): Promise<void> {
 /** On a busy computer a leader may be replaced at any time, and the Stage then plays that. */
 async function atNow(page: Page, act: () => Promise<unknown>): Promise<void> {
   await expect(async () => {
-    if (await button(page, 'Back to now').first().isVisible()) {
+    if (await button(page, 'Back to live').first().isVisible()) {
       await backToNow(page);
     }
     await act();
@@ -55,7 +55,7 @@ const inNews = (page: Page, act: () => Promise<unknown>) =>
     await act();
   }).toPass({ timeout: 60_000 });
 /** Asks the Stage's own question, which the machines vote on. */
-const ask = (page: Page) => press(page, 'Write “Does this still arrive?”');
+const ask = (page: Page) => press(page, 'Send “Does this still arrive?”');
 
 async function expectAccessible(page: Page): Promise<void> {
   // Colours are judged once nothing fades in.
@@ -74,29 +74,29 @@ test('a line is replayed in a frame, and a leader’s death plays although nobod
     await button(page, 'See it in slow motion').last().click();
   };
   await seeVotes();
-  await expect(head(page)).toContainText(/^Replay\s*your line of/);
+  await expect(head(page)).toContainText(/^Replay\s*your message at/);
   await expect(page.locator('.subject')).toContainText('Who has the rope?');
   await button(page, /^Step 3/).click();
-  await expect(says(page)).toContainText('Each keeps your line.');
+  await expect(says(page)).toContainText('your message is committed.');
   await expectAccessible(page);
   await page.reload();
   await seeVotes();
-  await expect(notice(page)).toContainText('The votes on this line have not been heard here.');
+  await expect(notice(page)).toContainText('The votes on this message were not recorded.');
 
   await press(page, 'Stop the leader');
   await expect(head(page)).toContainText('Just now');
   // It goes on by itself.
-  await expect(says(page)).toContainText(/Three said “next”: machine\s\d leads\./);
-  await expect(page.locator('.now-line')).toContainText(/Machine \d is away/);
+  await expect(says(page)).toContainText(/Machine\s\d becomes the leader\./);
+  await expect(page.locator('.now-line')).toContainText(/Machine \d is offline/);
   await expect(other.locator('.slot')).toContainText(/Machine \d (stopped answering|was too slow)\./);
   await button(other, 'Watch the replay').click();
   await expect(head(other)).toContainText('Replay');
-  await expectNow(page, /Machine\s\d leads now\./);
+  await expectNow(page, /Machine\s\d is the new leader\./);
   await atNow(page, async () => {
     await expect(page.locator('.frame')).toHaveCount(0, SOON);
-    await expect(page.locator('.machine.away')).toContainText('away', SOON);
+    await expect(page.locator('.machine.away')).toContainText('offline', SOON);
   });
-  await expect(button(page, 'Let one lie')).toHaveCount(0);
+  await expect(button(page, 'Make one lie')).toHaveCount(0);
   await expectAccessible(page);
 
   // A second one is refused.
@@ -105,7 +105,7 @@ test('a line is replayed in a frame, and a leader’s death plays although nobod
     await expect(notice(page)).toContainText('the most that four can bear', { timeout: 15_000 });
   });
   await press(page, /^Start machine \d again/);
-  await expectNow(page, 'is back, and has learned what it missed.');
+  await expectNow(page, 'is back, and has caught up.');
 });
 
 test('liars are shown once they have lied, and everybody can keep the chat from starting over', async ({ person, demo }) => {
@@ -115,16 +115,16 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   await post(page, 'Hello.');
   await button(page, 'Watch the replay').click();
   await expect(head(page)).toContainText('Replay');
-  await expectNow(page, 'All four keep the same line.');
+  await expectNow(page, 'All four machines have the same message.');
 
   await atNow(page, () => choose(page, button(page, /^Machine 3/), 'make up answers'));
   await ask(page);
   await inNews(page, () => expect(says(page)).toContainText(/Machine\s3 made up an answer\./, SOON));
   await expectNow(page, 'made up an answer, and was outvoted.');
   await atNow(page, () => expect(page.locator('.machine.lies')).toContainText('Machine 3', SOON));
-  await press(page, 'Let it be honest');
+  await press(page, 'Make it honest again');
 
-  await press(page, 'Let one lie');
+  await press(page, 'Make one lie');
   await expectNow(page, 'will lie from now on.');
   await expect(page.locator('.machine.lies')).toHaveCount(0);
   await ask(page);
@@ -135,11 +135,11 @@ test('liars are shown once they have lied, and everybody can keep the chat from 
   });
   await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([
     /To \d.*“Does this still arrive\?”/,
-    /To \d.*(a line that nobody wrote|another version of it)/,
+    /To \d.*(an invented message|another version of it)/,
   ]);
   await page.keyboard.press('Escape');
   await expect(head(page)).toBeVisible();
-  await expectNow(page, 'told two stories, and was outvoted.');
+  await expectNow(page, 'signed two conflicting votes, and was outvoted.');
 
   const other = await person(1, 'Nora');
   // Only who owns the Lobby may delete what all have written.
@@ -190,14 +190,15 @@ test('on a phone the tour fits its sheet, and leads through the game to the door
       await onward.click();
     }
     if (film === null) {
-      await button(page, 'You tell machine 3: at 7. Press to change').click();
+      await button(page, 'You send Dan pizza. Press to change').click();
       await expect(says(page)).toContainText('is one vote short.');
-      await expect(button(page, 'You tell machine 3: at 9. Press to change')).toBeFocused();
+      await expect(button(page, 'You send Dan sushi. Press to change')).toBeFocused();
       await expectFit();
-      await button(page, 'Take a second liar').click();
-      await button(page, 'You tell machine 2: at 7. Press to change').click();
+      await button(page, 'Add a second liar').click();
+      await button(page, 'You send Cleo pizza. Press to change').click();
       await button(page, 'Let them compare').click();
-      await expect(says(page)).toContainText('When the two compare, it is too late.');
+      await expect(says(page)).toContainText('When Ben and Cleo compare votes, it is too late.');
+      await expect(page.locator('.verdict.split')).toHaveCount(2);
       await expectFit();
       await expectAccessible(page);
       await button(page, 'Next scene').click();
@@ -208,8 +209,13 @@ test('on a phone the tour fits its sheet, and leads through the game to the door
   await button(page, 'Copy the whole program').click();
   await expect(button(page, 'Copied')).toBeVisible();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toContain('Cluster::start(4, || Notes.into_application())');
+  const opened = page.waitForEvent('popup');
+  await page.getByRole('link', { name: 'Read the guide' }).click();
+  const manual = await opened;
+  await expect(manual.getByRole('heading', { level: 1 })).toHaveText('Build your own application');
+  await manual.close();
   await page.getByText('See what it costs').click();
-  await expect(page.locator('.door[open]')).toHaveText(/^See what it costs.*etcd, three that trust each other\s*\d/);
+  await expect(page.locator('.door[open]')).toHaveText(/^See what it costs.*etcd, 3 replicas, crashes only\s*\d/);
   await expectAccessible(page);
 });
 
@@ -217,7 +223,7 @@ test('keys lead through a scene, votes fly unless motion is reduced, and a dropp
   const page = await person(2, 'Noor');
   await page.setViewportSize(DESK);
   await openStage(page);
-  await atNow(page, () => scene(page, 'One lies').click(SOON));
+  await atNow(page, () => scene(page, 'A machine lies').click(SOON));
   await expect(button(page, 'Play')).toBeVisible();
   // What lies above goes first, and what is typed is no command.
   await page.locator('.chip').click();
@@ -225,14 +231,14 @@ test('keys lead through a scene, votes fly unless motion is reduced, and a dropp
   await page.keyboard.press('Escape');
   await expect(page.locator('.machines')).toHaveCount(0);
   await composer(page).press('ArrowRight');
-  await expect(says(page)).toContainText('tells two stories.');
+  await expect(says(page)).toContainText('casts two different votes');
   await stage(page).focus();
   await page.keyboard.press('Space');
   await expect(button(page, 'Pause')).toBeVisible();
   await page.keyboard.press('Space');
   await button(page, /^Step 1/).press('Enter');
   await page.keyboard.press('ArrowRight');
-  await expect(page.locator('.panel > [role="status"]')).toContainText('The lie is its own proof.');
+  await expect(page.locator('.panel > [role="status"]')).toContainText('Her signatures prove the lie.');
   const flight = () =>
     page
       .locator('.flight')
@@ -241,9 +247,9 @@ test('keys lead through a scene, votes fly unless motion is reduced, and a dropp
   expect(await flight()).toBe('fly');
   await expectAccessible(page);
   expect(await flight()).toBe('none');
-  await expect(page.getByRole('group', { name: 'Machine 0, leads' })).toContainText('2: both answers');
+  await expect(page.getByRole('group', { name: 'Ada, leader' })).toContainText('Cleo: two conflicting votes');
   await button(page, 'See both signatures').click();
-  await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([/at 7\s*To 0, 1 and 3/, /at 9\s*To 0\s/]);
+  await expect(page.getByRole('dialog').getByRole('listitem')).toHaveText([/pizza\s*To Ada, Ben and Dan/, /sushi\s*To Ada\s/]);
   await page.keyboard.press('Escape');
   await expect(button(page, 'See both signatures')).toBeFocused();
 
@@ -257,7 +263,7 @@ test('keys lead through a scene, votes fly unless motion is reduced, and a dropp
   await page.keyboard.press('Escape');
   await expect(stage(page)).toBeFocused();
   await expect(page.locator('main')).not.toContainText('sim-133');
-  await expect(button(page, '1. Machine 0 told two stories.')).toBeVisible();
+  await expect(button(page, '1. Machine 0 signed two conflicting votes.')).toBeVisible();
   await page.keyboard.press('Escape');
   await expect(stage(page)).toHaveCount(0);
 });

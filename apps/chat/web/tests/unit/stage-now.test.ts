@@ -19,36 +19,44 @@ function facts(changes: Record<number, Partial<Machine>>, more: Partial<Facts> =
 const shown = (now: Facts) => [inShort(now.machines), noticeOf(now).what, ...footerOf(now).actions.map(({ label }) => label)];
 
 test('the footer offers only what is still possible', () => {
-  assert.deepEqual(shown(facts({})), ['All four agree', 'All four keep the same 12 lines.', 'Stop the leader', 'Let one lie']);
+  assert.deepEqual(shown(facts({})), [
+    'All four agree',
+    'All four machines have the same 12 messages.',
+    'Stop the leader',
+    'Make one lie',
+  ]);
   assert.deepEqual(shown(facts({ 0: MUTE }, { news: DIED })), [
-    'Machine 0 is away',
-    'Machine 1 leads now.',
+    'Machine 0 is offline',
+    'Machine 1 is the new leader.',
     'Start machine 0 again',
   ]);
   assert.deepEqual(shown(facts({ 2: { state: 'proven', behaviour: 'equivocate' } })), [
     'Machine 2 lies',
-    'Machine 2 told two stories, and was outvoted.',
+    'Machine 2 signed two conflicting votes, and was outvoted.',
     'Start over',
   ]);
   // A process that was killed is started again by the demonstration.
   assert.deepEqual(shown(facts({ 0: { state: 'away' }, 3: MUTE })), [
-    'New lines wait',
-    'Two are away. New lines wait for a third.',
+    'New messages wait',
+    'Two machines are offline. New messages wait for a third vote.',
     'Start machine 3 again',
   ]);
-  assert.deepEqual(shown(facts({ 0: MUTE }, {}, 7)).slice(2), ['Stop the leader', 'Let one lie', 'Start machine 0 again']);
+  assert.deepEqual(shown(facts({ 0: MUTE }, {}, 7)).slice(2), ['Stop the leader', 'Make one lie', 'Start machine 0 again']);
 });
 
 test('who has written since the leader died is not asked to write again', () => {
   const [died] = DIED;
   assert.ok(died);
   const after = (us: number) => noticeOf(facts({ 0: MUTE }, { news: DIED, own: { ...died, atUs: died.atUs + us } })).why;
-  assert.deepEqual([-1, 1].map(after), ['Write something: three are enough.', 'Your line arrived: three are enough.']);
+  assert.deepEqual([-1, 1].map(after), [
+    'Send a message: three machines are enough.',
+    'Your message arrived: three machines are enough.',
+  ]);
 });
 
 test('a machine that was told to lie looks honest until it has lied', () => {
   const told = facts({ 2: { behaviour: 'equivocate' } });
-  assert.deepEqual(shown(told), ['All four agree', 'Machine 2 will lie from now on.', 'Let it be honest']);
+  assert.deepEqual(shown(told), ['All four agree', 'Machine 2 will lie from now on.', 'Make it honest again']);
   assert.deepEqual(
     [null, 2].map((by) => footerOf({ ...told, told: by }).text),
     ['Machine 2 was told to lie.', 'You told machine 2 to lie.'],
@@ -57,12 +65,12 @@ test('a machine that was told to lie looks honest until it has lied', () => {
 
 test('a machine that is back has learned what it missed only once it has', () => {
   const behind = facts({ 0: { behind: 2 } }, { back: 0 });
-  assert.equal(noticeOf(behind).what, 'Machine 0 is back, and learns what it missed.');
-  assert.equal(aboutMachine(behind.machines[0] as Machine, behind), 'keeps 10 lines');
-  assert.equal(noticeOf(facts({}, { back: 0 })).what, 'Machine 0 is back, and has learned what it missed.');
+  assert.equal(noticeOf(behind).what, 'Machine 0 is back, and is catching up.');
+  assert.equal(aboutMachine(behind.machines[0] as Machine, behind), 'has 10 messages');
+  assert.equal(noticeOf(facts({}, { back: 0 })).what, 'Machine 0 is back, and has caught up.');
 });
 
 test('who took over is still told after another leader was late', () => {
   const late = DIED.map((story) => ({ ...story, machine: 2 })).filter(({ kind }) => kind === 'dies');
-  assert.equal(noticeOf(facts({ 0: MUTE }, { news: [...late, ...DIED] })).what, 'Machine 1 leads now.');
+  assert.equal(noticeOf(facts({ 0: MUTE }, { news: [...late, ...DIED] })).what, 'Machine 1 is the new leader.');
 });

@@ -39,11 +39,11 @@ test('a vote that is forged in the name of another machine makes no liar of that
 test('the replay of a line has both rounds, and the times that were measured', () => {
   const film = filmOf(recording('agree'));
   assert.deepEqual(says(film), [
-    'Machine 0 leads, and gives your line its place.',
-    'Round one: all four heard the same.',
-    'Round two: three have counted three. Each keeps your line.',
+    'The leader, machine 0, proposes your message.',
+    'Round one: all four vote for it.',
+    'Round two: three confirm the quorum, and your message is committed.',
   ]);
-  assert.equal(film.steps.at(-1)?.why, 'The vote took 5 of the 72 ms that you waited.');
+  assert.equal(film.steps.at(-1)?.why, 'Voting took 5 of the 72 ms that you waited.');
 });
 
 test('a machine that is late changes nothing in the order of the steps', () => {
@@ -66,36 +66,40 @@ test('a machine that is late changes nothing in the order of the steps', () => {
 test('without the votes of one that tells two stories the others still count three', () => {
   const film = filmOf(recording('lies'));
   const [told, kept] = film.steps;
-  assert.equal(told?.why, 'To machine 1 it says your line, and to machine 0 something that nobody wrote.');
+  assert.equal(told?.why, 'It sends a vote for your message to machine 1, and a vote for an invented message to machine 0.');
   assert.ok(kept !== undefined);
   assert.deepEqual(
     [0, 1, 3].map((id) => verdict(kept, id, film.answers)),
-    Array(3).fill('3 equal: keeps it'),
+    Array(3).fill('Commits it'),
   );
 });
 
 test('a machine that gets the true story before the false one is shown with the false one', () => {
   const [told] = filmOf(recording('lies').replace('45 10002616 2 0', '45 10002360 2 0')).steps;
-  assert.deepEqual(told?.notes, { 2: 'To 1: your line\nTo 0: another one' });
+  assert.deepEqual(told?.notes, { 2: 'To 1: your message\nTo 0: an invented message' });
 });
 
 test('a leader that lies is replaced, also where one machine never voted', () => {
   const film = filmOf(trace('leader-lies'));
-  assert.deepEqual(says(film).slice(0, 3), ['Machine 1 leads, and lies.', 'Round one gives it away.', 'So machine 2 leads now.']);
-  assert.deepEqual(film.steps[0]?.notes, { 1: 'To 0 and 3: your line\nTo 2: another one' });
+  assert.deepEqual(says(film).slice(0, 3), [
+    'The leader, machine 1, lies.',
+    'Round one exposes it.',
+    'Machine 2 becomes the leader.',
+  ]);
+  assert.deepEqual(film.steps[0]?.notes, { 1: 'To 0 and 3: your message\nTo 2: another version' });
   assert.deepEqual(film.steps.at(-1)?.seats, ['A-AA', '', 'A-AA', 'A-AA']);
 });
 
 test('the death of a leader is a story although nobody writes', () => {
   const film = filmOf(trace('leader-dies'));
-  assert.deepEqual(says(film), ['Machine 0 led, and fell silent.', 'Three said “next”: machine 1 leads.']);
+  assert.deepEqual(says(film), ['The leader, machine 0, stopped responding.', 'Machine 1 becomes the leader.']);
   assert.deepEqual(film.steps[1]?.seats, ['', '-kkk', '-kkk', '-kkk']);
 });
 
 test('a leader that is replaced while it speaks is not called silent', () => {
   const missedUs = readTrace(trace('leader-dies')).find(({ word }) => word === 'SUSPECT')?.atUs ?? 0;
   const alive = [-50_000, 50_000].map((us) => `1 ${missedUs + us} 0 1 HEARTBEAT v0\n`).join('');
-  assert.equal(says(filmOf(alive + trace('leader-dies')))[0], 'Machine 0 led, and was too slow.');
+  assert.equal(says(filmOf(alive + trace('leader-dies')))[0], 'The leader, machine 0, was too slow.');
 });
 
 test('two liars make each honest machine keep another line', () => {
@@ -104,9 +108,9 @@ test('two liars make each honest machine keep another line', () => {
   assert.ok(first !== undefined && last !== undefined);
   assert.equal(
     `${first.what} ${first.why} ${last.what}`,
-    'They tell each honest machine another line. Its own vote and theirs make three. When the two compare, it is too late.',
+    'The liars send each honest machine a different message. Together with the false votes, each sees a quorum of three. The chat is split.',
   );
-  assert.deepEqual([1, 2].map((id) => verdict(last, id, film.answers)).sort(), ['3 equal: keeps it', '3 equal: keeps other']);
+  assert.deepEqual([1, 2].map((id) => verdict(last, id, film.answers)).sort(), ['Commits it', 'Commits the other']);
 });
 
 test('an answer is made up only if two others contradict it', () => {

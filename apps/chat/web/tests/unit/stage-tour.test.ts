@@ -14,21 +14,25 @@ const read = (path: string) => readFileSync(`../../../${path}`, 'utf8');
 
 // The words name machines and votes, so another recording needs other words.
 test('the recordings show what the words of their scenes say', () => {
-  assert.deepEqual(drawn('They agree'), [
+  assert.deepEqual(drawn('Four machines agree'), [
     '0.3 ms: a... a... a... a...',
     '1.3 ms: aaaa aaaa aaaa aaaa',
     '4.5 ms: Aaaa aaAa AaAa AaAa',
     '4.8 ms: AAAa AAAa AaAA AAAA',
   ]);
-  assert.deepEqual(drawn('One lies'), ['1.5 ms: aaBa aaAa x aaaa', '2.4 ms: AADA AAAA x AAAA', '3.4 ms: AADA AAAA x AAAA']);
+  assert.deepEqual(drawn('A machine lies'), ['1.5 ms: aaBa aaAa x aaaa', '2.4 ms: AADA AAAA x AAAA', '3.4 ms: AADA AAAA x AAAA']);
   assert.deepEqual(drawn('The leader lies'), [
     '0.3 ms: x a... b... a...',
     '1.2 ms: x aaba baba aaba',
     '1.5 ms: x -kkk -kkk -kkk',
     '53 ms: x -AAA -AAA -AAA',
   ]);
-  assert.deepEqual(drawn('The leader dies'), ['0 ms: x -... -... -...', '492 ms: x -kkk -kkk -kkk', '495 ms: x -AAA -AAA -AAA']);
-  assert.deepEqual(stepsOf('One lies')[1]?.notes, { 2: 'To 1 and 3: at 7\nTo 0: both' });
+  assert.deepEqual(drawn('The leader crashes'), [
+    '0 ms: x -... -... -...',
+    '492 ms: x -kkk -kkk -kkk',
+    '495 ms: x -AAA -AAA -AAA',
+  ]);
+  assert.deepEqual(stepsOf('A machine lies')[1]?.notes, { 2: 'To Ben and Dan: pizza\nTo Ada: both' });
 });
 
 test('no scene takes more than 40 seconds, and no sentence has more than 20 words', () => {
@@ -53,15 +57,15 @@ test('one liar splits nobody in any of the eight ways', () => {
   for (const to of [1, 2, 1, 3, 1, 2, 1, 3]) {
     game = turnCard(game, to);
     const { tally, verdicts = {} } = outcomeOf(game);
-    assert.equal(tally.filter(({ result }) => result === 'kept').length, 1);
-    assert.equal(new Set(Object.values(verdicts).map((said) => said.slice(-4))).size, 1);
+    assert.equal(tally.filter(({ result }) => result === 'quorum').length, 1);
+    assert.equal(new Set(Object.values(verdicts).map((said) => said.slice(-5))).size, 1);
   }
-  assert.equal(outcomeOf(game).what, 'All 8 ways tried: you cannot split them.');
-  assert.match(outcomeOf([1, 2, 1].reduce(turnCard, ONE_LIAR)).why, /^Two answers need six votes/);
+  assert.equal(outcomeOf(game).what, 'You tried all 8 ways. One liar cannot split them.');
+  assert.match(outcomeOf([1, 2, 1].reduce(turnCard, ONE_LIAR)).why, /^Two quorums need six votes/);
   const { what, why, tally } = outcomeOf(turnCard(ONE_LIAR, 3));
-  assert.equal(what, '“At 9” is one vote short. They all keep “at 7”.');
-  assert.match(why, /^Machine 3 learns it from the others/);
-  assert.deepEqual(tally[1], { answer: 'b', voters: ['3', 'you'], result: 'one short' });
+  assert.equal(what, 'Sushi is one vote short. All decide on pizza.');
+  assert.match(why, /^Dan learns the decision from the others/);
+  assert.deepEqual(tally[1], { answer: 'b', voters: ['Dan', 'you'], result: 'one short' });
 });
 
 test('two liars split the machines before these compare', () => {
@@ -75,8 +79,8 @@ test('two liars split the machines before these compare', () => {
       ['', 'aaba', 'babb', ''],
     ],
   );
-  assert.deepEqual(after.verdicts, { 1: '3 equal: keeps at 7', 2: '3 equal: keeps at 9' });
-  assert.equal(after.what, 'When the two compare, it is too late.');
+  assert.deepEqual(after.verdicts, { 1: 'Decides pizza', 2: 'Decides sushi' });
+  assert.equal(after.what, 'When Ben and Cleo compare votes, it is too late.');
 });
 
 test('the doors show the measured table and the example as they are', () => {

@@ -10,8 +10,6 @@
 export type Bar = { name: string; isOurs: boolean; figure: string; percent: number };
 
 export type Documents = {
-  /** The base URL of the manual. */
-  manual: string;
   /** The complete sample program, followed by the excerpt that is displayed. */
   program: string;
   excerpt: string;
@@ -24,15 +22,15 @@ export type Documents = {
  * replicas.
  */
 const SYSTEMS = [
-  ['Outvote, four: one may lie', 'Outvote, byzantine, each', '4'],
-  ['Outvote, three that trust each other', 'Outvote, federated, each', '3'],
-  ['etcd, three that trust each other', 'etcd', '3'],
+  ['Outvote, 4 replicas, 1 may lie', 'Outvote, byzantine, each', '4'],
+  ['Outvote, 3 replicas, crashes only', 'Outvote, federated, each', '3'],
+  ['etcd, 3 replicas, crashes only', 'etcd', '3'],
 ] as const;
 
 function found<T>(value: T | undefined, what: string): T {
   if (value === undefined) {
     throw new Error(
-      `the Stage shows ${what}, which is not there: bring it back, or change apps/chat/web/src/lib/stage/documents.ts`,
+      `the Stage shows ${what}, which was not found. Restore it, or change apps/chat/web/src/lib/stage/documents.ts`,
     );
   }
   return value;
@@ -57,10 +55,8 @@ function barsOf(performance: string, heading: string): Bar[] {
 /** Extracts the figures and code. `read` returns the contents of a file in the repository. */
 export function readDocuments(read: (path: string) => string): Documents {
   const [example, performance] = [read('crates/outvote/examples/notes.rs'), read('docs/reference/benchmarks.md')];
-  const repository = found(/^repository = "(.+)"/m.exec(read('Cargo.toml'))?.[1], 'the repository of Cargo.toml');
   const program = found(/^\/\/ Cargo\.toml[^]*?(?=\n#\[test\])/m.exec(example)?.[0], 'the program of notes.rs');
   return {
-    manual: `${repository}/blob/main/docs`,
     program: program.replace(/^#\[rustfmt.*\n/m, ''),
     excerpt: found(/^impl StateMachine[^]*?^\}/m.exec(program)?.[0], 'the application of notes.rs'),
     writes: barsOf(performance, 'writes a second'),

@@ -8,7 +8,7 @@ import { list } from '../english.ts';
 /**
  * The vote that one replica has received from another. `a` is a vote for the committed value and
  * `b` for a different one, in lower case for round one and upper case for round two. `D` means
- * both, `k` "next leader", `n` "I have not counted three", `.` no vote yet, and `-` that no vote
+ * both, `k` "next leader", `n` "I saw no quorum", `.` no vote yet, and `-` that no vote
  * will come.
  */
 export type Card = 'a' | 'A' | 'b' | 'B' | 'D' | 'k' | 'n' | '.' | '-';
@@ -33,12 +33,14 @@ export type Picture = {
   fly?: readonly Vote[];
   /** Whether the liars' votes are crossed out, to show that the other votes are enough. */
   isStruck?: boolean;
+  /** Whether honest replicas have decided differently, so that their verdicts are failures. */
+  isSplit?: boolean;
   /** The replica that is drawn with a broken connection. */
   cut?: number;
   notes?: ByMachine;
   /** Overrides the verdict that would be computed from a replica's votes. */
   verdicts?: ByMachine;
-  /** Overrides the role labels "leads" and "lies". */
+  /** Overrides the role labels "leader" and "liar". */
   roles?: ByMachine;
 };
 
@@ -56,11 +58,22 @@ export type Step = Picture & {
 
 /**
  * The labels of the two competing values: `a` and `b` on cards, and `spokenA` and `spokenB` in
- * sentences.
+ * sentences. The tour also gives the machines `names`, while a real cluster uses its own numbers.
  */
-export type Answers = { a: string; b: string; spokenA: string; spokenB: string };
-export const DINNER: Answers = { a: 'at 7', b: 'at 9', spokenA: 'at 7', spokenB: 'at 9' };
-export const LINE: Answers = { a: 'line', b: 'other', spokenA: 'the line', spokenB: 'something else' };
+export type Answers = { a: string; b: string; spokenA: string; spokenB: string; names?: readonly string[] };
+const FRIENDS = ['Ada', 'Ben', 'Cleo', 'Dan'];
+export const DINNER: Answers = { a: 'pizza', b: 'sushi', spokenA: 'pizza', spokenB: 'sushi', names: FRIENDS };
+export const LINE: Answers = { a: 'this', b: 'other', spokenA: 'the message', spokenB: 'something else' };
+export const FRIENDS_MESSAGE: Answers = { ...LINE, names: FRIENDS };
+
+/** Returns a machine's name for a heading or the start of a sentence. */
+export const machineName = ({ names }: Answers, id: number) => names?.[id] ?? `Machine ${id}`;
+
+/** Returns a machine's name for a list, such as "Ada" or "0". */
+export const shortName = ({ names }: Answers, id: number) => names?.[id] ?? String(id);
+
+/** Returns the label that identifies a voter on a card: an initial or a number. */
+export const initial = ({ names }: Answers, id: number) => names?.[id]?.charAt(0) ?? String(id);
 
 /** A chat message. */
 export type Line = { text: string; isMine: boolean; room: string; index: number };
@@ -89,23 +102,24 @@ export function duration(ms: number): string {
 }
 
 export function wordOn(card: string, { a, b }: Answers): string {
-  return { a, A: a, b, B: b, D: 'both', k: 'next', n: 'no' }[card] ?? '';
+  return { a, A: a, b, B: b, D: 'both', k: 'next', n: 'none' }[card] ?? '';
 }
 
 /** Describes the votes that a replica has received, for screen readers. */
-export function spokenSeats(seats: string, { spokenA, spokenB }: Answers): string {
+export function spokenSeats(seats: string, answers: Answers): string {
+  const { spokenA, spokenB } = answers;
   const spoken: Record<string, string> = {
-    a: `heard ${spokenA}`,
-    A: `${spokenA}, counted three`,
-    b: `heard ${spokenB}`,
-    B: `${spokenB}, counted three`,
-    D: 'both answers',
-    k: 'next leader, please',
-    n: 'has not counted three',
+    a: `${spokenA} in round one`,
+    A: `${spokenA} in round two`,
+    b: `${spokenB} in round one`,
+    B: `${spokenB} in round two`,
+    D: 'two conflicting votes',
+    k: 'asks for the next leader',
+    n: 'saw no quorum',
     '.': 'nothing yet',
     '-': 'no vote',
   };
-  return `Has from ${[...seats].map((card, from) => `${from}: ${spoken[card]}`).join(', ')}`;
+  return `Votes received. ${[...seats].map((card, from) => `${machineName(answers, from)}: ${spoken[card]}`).join('. ')}`;
 }
 
 /**
@@ -118,15 +132,15 @@ export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, i
   const [a = 0, A = 0, b = 0, B = 0, k = 0] = [...'aAbBk'].map((card) => counted.filter((one) => one === card).length);
   const heard = Math.max(a + A, b + B);
   const found: [boolean, string][] = [
-    [k >= quorum, `${k} equal: ${leader} leads`],
-    [k > 0, `${k} of ${quorum}`],
-    [A >= quorum, `${A} equal: keeps ${answers === LINE ? 'it' : answers.a}`],
-    [B >= quorum, `${B} equal: keeps ${answers.b}`],
+    [k >= quorum, `${machineName(answers, leader)} now leads`],
+    [k > 0, `${k} of ${quorum} requests`],
+    [A >= quorum, answers === DINNER ? `Decides ${answers.a}` : 'Commits it'],
+    [B >= quorum, answers === DINNER ? `Decides ${answers.b}` : 'Commits the other'],
     [A > 0, `${A} of ${quorum} in round two`],
-    [heard >= quorum, `${heard} equal`],
-    [heard > 0, `${heard} of ${quorum}`],
+    [heard >= quorum, 'Sees a quorum'],
+    [heard > 0, `${heard} of ${quorum} votes`],
   ];
-  return verdicts?.[id] ?? found.find(([isSo]) => isSo)?.[1] ?? 'listens';
+  return verdicts?.[id] ?? found.find(([isSo]) => isSo)?.[1] ?? 'Waits for votes';
 }
 
 /**
@@ -142,14 +156,14 @@ export function whoWasTold({ liars: [liar = 0], rest, seats }: Picture, cards: s
 }
 
 /** Returns the note for a liar's box, which lists the value that it sent to each replica. */
-export function twoStories(picture: Picture, a: string, b: string): ByMachine {
+export function twoStories(picture: Picture, answers: Answers, a = answers.a, b = answers.b): ByMachine {
   const lines = Object.entries({ aA: a, bB: b, D: 'both' }).flatMap(([cards, what]) => {
     const whom = whoWasTold(picture, cards);
-    return whom.length === 0 ? [] : [`To ${list(whom)}: ${what}`];
+    return whom.length === 0 ? [] : [`To ${list(whom.map((id) => shortName(answers, id)))}: ${what}`];
   });
   return { [picture.liars[0] ?? 0]: lines.join('\n') };
 }
 
 /** Returns the notes for the boxes of liars against which there is evidence. */
 export const proven = ({ liars }: Picture): ByMachine =>
-  Object.fromEntries(liars.map((id) => [id, 'Signed both.\nNever leads again.']));
+  Object.fromEntries(liars.map((id) => [id, 'Signed both.\nCannot lead again.']));

@@ -1,10 +1,10 @@
 /**
- * The game in which the user plays lying replica 0. It merges the two voting rounds and computes
- * the outcome: each honest replica votes once, for the value it received, while a liar can send
+ * The game in which the user plays lying replica 0. It has only one voting round, because its
+ * leader never changes. Each honest replica votes for the value it received, while a liar can send
  * each replica a different vote.
  */
 
-import { DINNER, type Picture, quorumOf } from './film.ts';
+import { DINNER, machineName, type Picture, quorumOf } from './film.ts';
 
 export type Answer = 'a' | 'b';
 
@@ -32,7 +32,7 @@ export const WAYS = 8;
  * After this many attempts, the game explains why one liar cannot win and suggests adding a second.
  */
 export const ENOUGH_TRIES = 3;
-const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
+export const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
 
 export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasMet: false, tried: [] };
 export const TWO_LIARS: Game = { told: { 1: 'a', 2: 'a' }, hasMet: false, tried: [] };
@@ -45,44 +45,41 @@ export function turnCard(game: Game, to: number): Game {
 
 function wordsForTwo(isSplit: boolean, hasMet: boolean): [string, string] {
   if (!isSplit) {
-    return ['Now machine 3 lies with you.', 'You two tell the same. Can you make machines 1 and 2 keep different answers?'];
+    return ['Now Dan lies with you.', 'He copies your votes. Can you make Ben and Cleo decide on different dinners?'];
   }
   return hasMet
-    ? [
-        'When the two compare, it is too late.',
-        'Each had three, and kept its answer without waiting. Two liars have split the chat.',
-      ]
-    : [
-        'You told each honest machine another answer.',
-        'Its own vote and yours make three. So it keeps that answer, and does not wait.',
-      ];
+    ? ['When Ben and Cleo compare votes, it is too late.', 'Both decisions are final. Two liars have split the chat.']
+    : ['Ben and Cleo decide on different dinners.', 'Each sees a quorum: their own vote and the votes of two liars.'];
 }
 
-function wordsForOne(tries: number, kept: Answer, misled: number | undefined): [string, string] {
-  const [all, order] = [`They all keep “${DINNER[kept]}”.`, 'You chose the order, but split nobody.'];
+function wordsForOne(tries: number, winner: Answer, misled: number | undefined): [string, string] {
   if (tries === 0) {
     return [
-      'You lead, and you lie. Each honest machine passes on what you told it.',
-      'Can you make two of them keep different answers?',
+      'You are a lying leader. Can you make two machines decide differently?',
+      'This game skips round two, which matters only when the leader changes.',
     ];
   }
-  const count = 'Two answers need six votes. You have two, and three honest machines have one each: five.';
+  const count = 'Two quorums need six votes. There are only five: two from you, and one from each honest machine.';
   if (tries === WAYS) {
-    return ['All 8 ways tried: you cannot split them.', count];
+    return ['You tried all 8 ways. One liar cannot split them.', count];
   }
+  const all = `All decide on ${DINNER[winner]}.`;
   const [what, why] =
     misled === undefined
-      ? [all, order]
-      : [`“At ${kept === 'a' ? 9 : 7}” is one vote short. ${all}`, `Machine ${misled} learns it from the others. ${order}`];
+      ? [all, 'You chose the dinner, but the honest machines still agree.']
+      : [
+          `${winner === 'a' ? 'Sushi' : 'Pizza'} is one vote short. ${all}`,
+          `${machineName(DINNER, misled)} learns the decision from the others, so the honest machines still agree.`,
+        ];
   return [what, tries < ENOUGH_TRIES ? why : count];
 }
 
 export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
   const [honest, liars] = [MACHINES.filter((id) => id in told), MACHINES.filter((id) => !(id in told))];
   const tally = (['a', 'b'] as const).map((answer) => {
-    const backers = honest.filter((id) => told[id] === answer).map(String);
+    const backers = honest.filter((id) => told[id] === answer).map((id) => machineName(DINNER, id));
     const voters = backers.length === 0 ? [] : [...backers, ...liars.map((id) => LIARS[id] ?? '')];
-    return { answer, voters, result: ['no votes', 'too few', 'one short'][voters.length] ?? 'kept' };
+    return { answer, voters, result: ['no votes', 'too few', 'one short'][voters.length] ?? 'quorum' };
   });
   const kept = tally.filter(({ voters }) => voters.length >= QUORUM).map(({ answer }) => answer);
   const [winner = 'a'] = kept;
@@ -94,17 +91,17 @@ export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
   const verdictOf = (id: number) => {
     const answer = told[id] ?? 'a';
     const equal = [...(seats[id] ?? '')].filter((card) => card === answer).length;
-    return equal >= QUORUM ? `${equal} equal: keeps ${DINNER[answer]}` : `only ${equal}: learns ${DINNER[winner]}`;
+    return equal >= QUORUM ? `Decides ${DINNER[answer]}` : `Accepts ${DINNER[winner]}`;
   };
   const isAlone = liars.length === 1;
   const misled = honest.find((id) => told[id] !== winner);
   const [what, why] = isAlone ? wordsForOne(tried.length, winner, misled) : wordsForTwo(isSplit, hasMet);
-  const own = isAlone ? 'They pass on what you tell. Press a card to change it.' : 'Press a card: you both change what you tell.';
+  const own = isAlone ? 'Press a card to change what you propose.' : 'Press a card to change both of your votes.';
   return {
     ...{ leader: -1, liars, silent: [], seats, what, why, isSplit, tally },
     rest: liars.flatMap((from) => honest.map((to) => ({ from, to, card: told[to] ?? 'a' }))),
     roles: Object.fromEntries(liars.map((id) => [id, LIARS[id] ?? ''])),
-    notes: { 0: own, 3: 'Says what you say.' },
+    notes: { 0: own, 3: 'Votes the same way as you.' },
     verdicts: Object.fromEntries(honest.map((id) => [id, verdictOf(id)])),
   };
 }

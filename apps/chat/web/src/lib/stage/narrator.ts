@@ -19,52 +19,56 @@ function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedM
   const voters = heard.seats.filter((seats, id) => seats[id] === 'a').length;
   const took =
     waitedMs > kept.ms
-      ? `The vote took ${Math.ceil(kept.ms)} of the ${waitedMs} ms that you waited.`
-      : `The vote took ${duration(kept.ms)}.`;
+      ? `Voting took ${Math.ceil(kept.ms)} of the ${waitedMs} ms that you waited.`
+      : `Voting took ${duration(kept.ms)}.`;
   return [
     step(
       proposed,
-      `Machine ${proposed.leader} leads, and gives ${it} its place.`,
-      `It passes ${it} on. ${line?.isMine === true ? 'Your' : 'The writer’s'} signature is on it, so nobody can change a word.`,
+      `The leader, machine ${proposed.leader}, proposes ${it}.`,
+      `The message carries ${line?.isMine === true ? 'your' : 'its author’s'} signature, so no machine can change it.`,
     ),
-    step(heard, `Round one: ${voters === members ? 'all ' : ''}${number(voters)} heard the same.`, 'Each one told the others.'),
-    step(kept, `Round two: ${three} have counted ${three}. Each keeps ${it}.`, took, { more: line ? 'proof' : undefined }),
+    step(
+      heard,
+      `Round one: ${voters === members ? 'all ' : ''}${number(voters)} vote for it.`,
+      `${begin(three)} matching votes are a quorum.`,
+    ),
+    step(kept, `Round two: ${three} confirm the quorum, and ${it} is committed.`, took, { more: line ? 'proof' : undefined }),
   ];
 }
 
 function lie({ told, kept, machine }: Story & { kind: 'lies' }, it: string): Step[] {
   const [one, other, both] = [whoWasTold(told, 'A'), whoWasTold(told, 'B'), whoWasTold(kept, 'D')];
-  const says = one.length === 0 ? 'It says to' : `To ${machinesOf(one)} it says ${it}, and to`;
-  const witness = both.length === 0 ? 'Together they have' : `Machine ${both[0]} has`;
+  const truth = one.length === 0 ? '' : `a vote for ${it} to ${machinesOf(one)}, and `;
+  const witness = both.length === 0 ? 'Together they hold' : `Machine ${both[0]} holds`;
   return [
     step(
       told,
-      `In round two, machine ${machine} tells two stories.`,
-      `${says} ${machinesOf(other)} something that nobody wrote.`,
-      { notes: twoStories(told, it, 'another one') },
+      `In round two, machine ${machine} casts two conflicting votes.`,
+      `It sends ${truth}a vote for an invented message to ${machinesOf(other)}.`,
+      { notes: twoStories(told, LINE, it, 'an invented message') },
     ),
     step(
       kept,
-      `Even without its votes, the others count ${number(quorumOf(kept.seats.length))}.`,
-      `So each keeps ${it}. ${witness} both stories, signed by machine ${machine}${both.length === 0 ? '' : ', and shows them'}.`,
+      'The other machines are a quorum without it.',
+      `They commit ${it}. ${witness} both signed votes, which prove the lie.`,
       { notes: { [machine]: 'Signed both.' }, isStruck: true, more: 'signatures' },
     ),
   ];
 }
 
 function leadersLie({ proposed, heard, replaced, kept, machine }: Story & { kind: 'leader' }, it: string): Step[] {
-  const notes = twoStories(proposed, it, 'another one');
-  const asked = `${capital(quorumOf(heard.seats.length))} asked for it. One voice would not be enough: it could be a liar’s.`;
-  const last = kept && step(kept, 'A new leader means a new vote.', 'Each keeps the same version.', { notes: proven(kept) });
+  const notes = twoStories(proposed, LINE, it, 'another version');
+  const asked = `This view change needed ${number(quorumOf(heard.seats.length))} requests, so a liar cannot force one alone.`;
+  const last = kept && step(kept, 'The machines vote again.', 'They all commit the same version.', { notes: proven(kept) });
   return [
-    step(proposed, `Machine ${machine} leads, and lies.`, `It gives out two versions of ${it}.`, { notes }),
+    step(proposed, `The leader, machine ${machine}, lies.`, `It proposes two versions of ${it}.`, { notes }),
     step(
       heard,
-      'Round one gives it away.',
-      `They tell each other what they heard. Two versions, and machine ${machine} signed both.`,
+      'Round one exposes it.',
+      `Each vote includes the signed proposal, so the others see that machine ${machine} signed both.`,
       { notes, more: 'signatures' },
     ),
-    step(replaced, `So machine ${replaced.leader} leads now.`, asked, { notes: proven(replaced), more: 'order' }),
+    step(replaced, `Machine ${replaced.leader} becomes the leader.`, asked, { notes: proven(replaced), more: 'order' }),
     ...(last ? [last] : []),
   ];
 }
@@ -74,15 +78,17 @@ function change({ missed, replaced, kept, machine }: Story & { kind: 'dies' }, i
   const isSilent = missed.silent.includes(machine);
   const notes = isSilent ? {} : { [machine]: 'It kept the others waiting.' };
   const [what, why] = isSilent
-    ? ['fell silent', 'Leaders give a sign of life ten times a second. The others miss it.']
-    : ['was too slow', 'The others wait only so long for a leader.'];
-  const last = kept && step(kept, `${begin(it)} is late, not lost.`, `${three} are enough.`, { notes });
+    ? ['stopped responding', 'A leader sends ten heartbeats a second, and the others notice when they stop.']
+    : ['was too slow', 'The others replace a leader that misses their timeout.'];
+  const last = kept && step(kept, `${begin(it)} is delayed, but not lost.`, `${three} machines are a quorum.`, { notes });
   return [
-    step(missed, `Machine ${machine} led, and ${what}.`, why, { notes }),
-    step(replaced, `${three} said “next”: machine ${replaced.leader} leads.`, 'They take turns in a fixed order.', {
-      notes,
-      more: 'order',
-    }),
+    step(missed, `The leader, machine ${machine}, ${what}.`, why, { notes }),
+    step(
+      replaced,
+      `Machine ${replaced.leader} becomes the leader.`,
+      `${three} machines asked for this view change. Leaders take turns in a fixed order.`,
+      { notes, more: 'order' },
+    ),
     ...(last ? [last] : []),
   ];
 }
@@ -90,14 +96,18 @@ function change({ missed, replaced, kept, machine }: Story & { kind: 'dies' }, i
 function madeUp({ answered, machine }: Story & { kind: 'made' }, it: string): Step[] {
   const { leader, liars, silent, seats } = answered;
   const noteOf = (id: number) =>
-    id === machine ? 'It answered:\nsomething else' : seats[id] === '' ? 'It gave no answer.' : `It answered:\n${it} is kept`;
+    id === machine
+      ? 'It answered:\nsomething else'
+      : seats[id] === ''
+        ? 'It gave no answer.'
+        : `It answered:\n${it} is committed`;
   const enough = number(seats.length - quorumOf(seats.length) + 1);
   return [
     {
       ...{ leader, liars, silent, seats: seats.map(() => '') },
       notes: Object.fromEntries(seats.map((_, id) => [id, noteOf(id)])),
       what: `Machine ${machine} made up an answer.`,
-      why: `Your page believes only what ${enough} machines say alike.`,
+      why: `The web app accepts an answer only when ${enough} machines give the same one.`,
     },
   ];
 }
@@ -105,20 +115,23 @@ function madeUp({ answered, machine }: Story & { kind: 'made' }, it: string): St
 function split({ proposed, kept }: Story & { kind: 'split' }): Step[] {
   const { liars, seats } = kept;
   const notes = Object.fromEntries(liars.map((id) => [id, 'Signed both.']));
-  const [who, whose] = liars.length > 1 ? ['They tell', 'theirs'] : [`Machine ${liars[0]} tells`, 'the liar’s'];
+  const senders = liars.length > 1 ? 'The liars send' : `Machine ${liars[0]} sends`;
   return [
     step(
       proposed,
-      `${who} each honest machine another line.`,
-      `Its own vote and ${whose} make ${number(quorumOf(seats.length))}.`,
+      `${senders} each honest machine a different message.`,
+      `Together with the false votes, each sees a quorum of ${number(quorumOf(seats.length))}.`,
       { notes },
     ),
-    step(kept, 'When the two compare, it is too late.', 'Each had enough votes, and kept its line without waiting.', { notes }),
+    step(kept, 'The chat is split.', 'The honest machines committed different messages before they could compare votes.', {
+      notes,
+      isSplit: true,
+    }),
   ];
 }
 
 function stepsOf(story: Story, known: Known): Step[] {
-  const it = known.line?.isMine === true ? 'your line' : 'the line';
+  const it = known.line?.isMine === true ? 'your message' : 'the message';
   switch (story.kind) {
     case 'agree':
       return agreement(story, it, known);
@@ -141,7 +154,7 @@ function stepsOf(story: Story, known: Known): Step[] {
  */
 export function replay(story: Story, title: string, how: string, known?: Known): Film {
   const text = known?.line?.text ?? '';
-  const subject = text !== '' ? `“${text}”` : story.kind === 'dies' ? summary(story) : 'a line of the chat';
+  const subject = text !== '' ? `“${text}”` : story.kind === 'dies' ? summary(story) : 'a chat message';
   const film = { title, how, answers: LINE, subject, steps: stepsOf(story, known ?? { line: null }) };
   return known === undefined ? film : { ...film, here: known };
 }

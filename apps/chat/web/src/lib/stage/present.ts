@@ -49,7 +49,7 @@ export type Action = { label: string } & (
 export type Notice = { what: string; why: string; actions: Action[] };
 
 export const QUESTION = 'Does this still arrive?';
-const WRITE: Action = { kind: 'write', label: `Write “${QUESTION}”` };
+const WRITE: Action = { kind: 'write', label: `Send “${QUESTION}”` };
 
 export const isLiar = ({ state }: Machine) => state === 'lies' || state === 'proven';
 const isGone = ({ state }: Machine) => state === 'away' || state === 'voteless';
@@ -62,9 +62,9 @@ const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !isGo
 export function inShort(machines: readonly Machine[]): string {
   const [liar, gone] = [machines.find(isLiar), machines.find(isGone)];
   if (isStuck(machines)) {
-    return 'New lines wait';
+    return 'New messages wait';
   }
-  return liar ? `Machine ${liar.id} lies` : gone ? `Machine ${gone.id} is away` : `All ${number(machines.length)} agree`;
+  return liar ? `Machine ${liar.id} lies` : gone ? `Machine ${gone.id} is offline` : `All ${number(machines.length)} agree`;
 }
 
 /** Returns the status text for a replica's box. */
@@ -72,15 +72,15 @@ export function aboutMachine({ state, behind, since }: Machine, { lines, machine
   const keeps =
     lines === null
       ? behind === 0
-        ? 'keeps every line'
-        : `lacks ${plural(behind, 'line')}`
-      : `keeps ${plural(lines - behind, 'line')}`;
+        ? 'has every message'
+        : `is ${plural(behind, 'message')} behind`
+      : `has ${plural(lines - behind, 'message')}`;
   return {
-    here: isStuck(machines) ? `${keeps}, waits` : keeps,
-    away: since === '' ? 'no word from it' : `since ${since}`,
-    voteless: 'votes no more',
+    here: isStuck(machines) ? `${keeps}, waiting` : keeps,
+    away: since === '' ? 'not responding' : `since ${since}`,
+    voteless: 'no longer votes',
     lies: 'outvoted',
-    proven: 'outvoted, never leads',
+    proven: 'outvoted, cannot lead',
   }[state];
 }
 
@@ -90,38 +90,43 @@ function ofTrouble({ machines, news, own }: Facts): Notice | null {
   const told = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
   if (isStuck(machines)) {
     return {
-      what: `${capital(gone.length)} are away. New lines wait for a ${ordinal(quorum)}.`,
-      why: 'Nothing is lost. What you write is agreed on once enough are back.',
+      what: `${capital(gone.length)} machines are offline. New messages wait for a ${ordinal(quorum)} vote.`,
+      why: 'Nothing is lost. Your messages are delivered when enough machines are back.',
       actions: [{ kind: 'why-three', label: `Why ${number(quorum)}?` }],
     };
   }
   if (liar) {
     const isProven = liar.state === 'proven';
     const story = news.find(({ kind, machine }) => machine === liar.id && kind !== 'dies' && (kind === 'made') !== isProven);
-    const what = `Machine ${liar.id} ${isProven ? 'told two stories' : 'made up an answer'}, and was outvoted.`;
-    return { what, why: 'Your chat has only what people wrote.', actions: replay(story, 'See it in slow motion') };
+    const what = `Machine ${liar.id} ${isProven ? 'signed two conflicting votes' : 'made up an answer'}, and was outvoted.`;
+    return { what, why: 'The lie did not change your chat.', actions: replay(story, 'See it in slow motion') };
   }
   if (told) {
     const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === told.behaviour) ?? {};
     const what = `Machine ${told.id} will ${does === undefined || told.behaviour === 'equivocate' ? 'lie' : does} from now on.`;
-    return { what, why: shows ?? 'Write a line, and see that it arrives all the same.', actions: [WRITE] };
+    return { what, why: shows ?? 'Send a message, and see that it still arrives.', actions: [WRITE] };
   }
   if (gone.length === 0) {
     return null;
   }
   if (leader && isGone(leader)) {
-    return { what: `Machine ${leader.id} leads, and is silent.`, why: 'The others are about to miss it.', actions: [] };
+    return {
+      what: `The leader, machine ${leader.id}, is not responding.`,
+      why: 'The others will replace it in a moment.',
+      actions: [],
+    };
   }
   // Skip later view changes of leaders that were only slow, because they do not explain an offline
   // replica.
   const latest = news.find(({ kind, machine }) => kind !== 'dies' || gone.some(({ id }) => id === machine));
   const change = latest?.kind === 'dies' ? latest : undefined;
-  const away = gone.length === 1 ? `Machine ${gone[0]?.id} is away.` : `Machines ${list(gone.map(({ id }) => id))} are away.`;
+  const away =
+    gone.length === 1 ? `Machine ${gone[0]?.id} is offline.` : `Machines ${list(gone.map(({ id }) => id))} are offline.`;
   const hasWritten = change !== undefined && own !== undefined && own.atUs > change.atUs;
   return {
-    what: change && leader ? `Machine ${leader.id} leads now.` : away,
-    why: `${hasWritten ? 'Your line arrived' : 'Write something'}: ${number(quorum)} are enough.`,
-    actions: [...replay(change, 'See again how it took over'), ...(hasWritten ? [] : [WRITE])],
+    what: change && leader ? `Machine ${leader.id} is the new leader.` : away,
+    why: `${hasWritten ? 'Your message arrived' : 'Send a message'}: ${number(quorum)} machines are enough.`,
+    actions: [...replay(change, 'Replay the change of leader'), ...(hasWritten ? [] : [WRITE])],
   };
 }
 
@@ -137,16 +142,16 @@ export function noticeOf(facts: Facts): Notice {
   if (back !== null) {
     const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && machine === back);
     return {
-      what: `Machine ${back} is back, and ${isLevel ? 'has learned' : 'learns'} what it missed.`,
-      why: `Machine ${machines.find(({ leads }) => leads)?.id ?? 0} goes on leading.`,
-      actions: replay(change, 'See again how it took over'),
+      what: `Machine ${back} is back, and ${isLevel ? 'has caught up' : 'is catching up'}.`,
+      why: `Machine ${machines.find(({ leads }) => leads)?.id ?? 0} remains the leader.`,
+      actions: replay(change, 'Replay the change of leader'),
     };
   }
-  const same = lines === null ? 'lines' : lines === 1 ? 'line' : `${lines} lines`;
-  const what = lines === 0 || !isLevel ? `All ${all} are here.` : `All ${all} keep the same ${same}.`;
+  const same = lines === null ? 'messages' : lines === 1 ? 'message' : `${lines} messages`;
+  const what = lines === 0 || !isLevel ? `All ${all} machines are online.` : `All ${all} machines have the same ${same}.`;
   return own === undefined
-    ? { what, why: `Write something, and see ${all} machines agree on it.`, actions: [WRITE] }
-    : { what, why: `Your last line took ${three} equal votes.`, actions: replay(own, 'See it in slow motion') };
+    ? { what, why: `Send a message, and watch ${all} machines agree on it.`, actions: [WRITE] }
+    : { what, why: `Your last message needed ${three} matching votes.`, actions: replay(own, 'See it in slow motion') };
 }
 
 /** Returns the footer's text, and the actions that are currently possible. */
@@ -158,25 +163,25 @@ export function footerOf({ machines, told }: Facts): { text: string; actions: Ac
     machine === undefined ? [] : [{ kind: 'tell', label, id: machine.id, behaviour }];
   const mendable = broken.find(({ state, behaviour }) => behaviour !== '' && state !== 'proven' && state !== 'voteless');
   const mend = tell(
-    mendable?.behaviour === 'mute' ? `Start machine ${mendable.id} again` : 'Let it be honest',
+    mendable?.behaviour === 'mute' ? `Start machine ${mendable.id} again` : 'Make it honest again',
     mendable,
     'honest',
   );
   if (well.length > quorum) {
     const [leader, other] = [well.find(({ leads }) => leads), well.findLast(({ leads }) => !leads)];
-    const actions = [...tell('Stop the leader', leader, 'mute'), ...tell('Let one lie', other, 'equivocate'), ...mend];
+    const actions = [...tell('Stop the leader', leader, 'mute'), ...tell('Make one lie', other, 'equivocate'), ...mend];
     return { text: 'Break it yourself:', actions };
   }
   if (isStuck(machines)) {
-    return { text: `It takes ${number(quorum)}.`, actions: mend };
+    return { text: `A quorum needs ${number(quorum)} machines.`, actions: mend };
   }
   if (broken.some(({ state }) => state === 'proven' || state === 'voteless')) {
-    const text = `${capital(most)} ${most === 1 ? 'liar is' : 'liars are'} the most that ${all} can bear.`;
+    const text = `${capital(machines.length)} machines tolerate only ${number(most)} ${most === 1 ? 'liar' : 'liars'}.`;
     return { text, actions: [{ kind: 'start-over', label: 'Start over' }] };
   }
   if (mendable !== undefined && mendable.behaviour !== 'mute') {
     const { id } = mendable;
     return { text: told === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`, actions: mend };
   }
-  return { text: `${capital(most)} ${most === 1 ? 'is' : 'are'} the most that ${all} can do without.`, actions: mend };
+  return { text: `Only ${number(most)} of ${all} machines may be offline.`, actions: mend };
 }

@@ -1,11 +1,11 @@
 /**
- * The guided tour. In its examples two people answer Jonas at the same time, so both answers are
+ * The guided tour. In its examples two people suggest a dinner at the same time, so both values are
  * genuine. The captions are fixed. In scenes marked "recorded", the pictures and times come from a
  * recording.
  */
 
 import { findStories } from './chronicle.ts';
-import { type Answers, type Card, DINNER, LINE, proven, type Step, twoStories, type Vote } from './film.ts';
+import { type Answers, type Card, DINNER, FRIENDS_MESSAGE, proven, type Step, twoStories, type Vote } from './film.ts';
 import type { Scene } from './player.ts';
 import { readTrace } from './record.ts';
 import type { Story } from './story.ts';
@@ -30,24 +30,24 @@ function theyAgree(recordings: Recordings): Step[] {
   return [
     {
       ...proposed,
-      what: 'Jonas asks: dinner at 7 or at 9? The first answer counts.',
-      why: 'Two answers arrive at once. Machine 0 leads, so it says which was first: “at 7”.',
+      what: 'The leader, Ada, proposes “pizza”.',
+      why: 'Four friends each run a machine. Two dinner suggestions arrive together, and the machines must agree which came first.',
     },
     {
       ...heard,
-      what: 'Round one: what did you hear?',
-      why: 'Each tells all: “2\u00a0at\u00a07” is machine 2’s vote. Three equal ones mean: under this leader, no other answer can get three.',
+      what: 'Round one: each machine votes for the proposal that it received.',
+      why: 'Each box shows the votes that reached that machine. Three matching votes out of four are called a quorum.',
     },
     {
       ...counting,
-      what: 'Round two: “I have counted three.”',
-      why: 'Each writes that to its disk before it says so. A power cut cannot undo it.',
+      what: 'Round two: each machine announces “I saw a quorum.”',
+      why: 'It saves that quorum to its disk first, so that a power cut cannot erase it.',
     },
     {
       ...kept,
       fly: kept.fly?.filter(isNew) ?? [],
-      what: 'Three have said so: now each keeps “at 7”.',
-      why: 'From here on, no later leader can change it either. Scene 5 shows why.',
+      what: 'A quorum in round two decides: pizza.',
+      why: 'The decision is now final, or committed. Scenes 5 and 6 show why this takes two rounds.',
     },
   ];
 }
@@ -57,110 +57,123 @@ function oneLies(recordings: Recordings): Step[] {
   return [
     {
       ...told,
-      notes: twoStories(told, DINNER.a, DINNER.b),
-      what: 'In round two, machine 2 tells two stories.',
-      why: 'To machine 1 it says “at 7”, and to machine 0 “at 9”.',
+      notes: twoStories(told, DINNER),
+      what: 'Cleo lies: she casts two different votes in round two.',
+      why: 'She sends “pizza” to Ben and “sushi” to Ada. A machine that can lie is called Byzantine.',
     },
     {
       ...kept,
-      notes: twoStories(kept, DINNER.a, DINNER.b),
-      what: 'The lie is its own proof.',
-      why: 'Machine 0 now has both answers, signed by machine 2. It shows them to the others.',
+      notes: twoStories(kept, DINNER),
+      what: 'Her signatures prove the lie.',
+      why: 'Ada now has both votes, each signed by Cleo, and forwards this evidence to the others.',
       more: 'signatures',
     },
     {
       ...shown,
       notes: proven(shown),
       isStruck: true,
-      what: 'Even without its votes, the others count three.',
-      why: 'So each keeps “at 7”. “At 9” has one vote, and it takes three.',
+      what: 'The other three are a quorum without Cleo.',
+      why: 'They all decide on pizza. Sushi has one vote and would need three, so the liar is outvoted.',
     },
   ];
 }
 
 function leaderLies(recordings: Recordings): Step[] {
   const { proposed, heard, replaced, kept } = recorded(recordings, 'leader');
-  const notes = twoStories(proposed, DINNER.a, DINNER.b);
+  const notes = twoStories(proposed, DINNER);
   return [
     {
       ...proposed,
       notes,
-      what: 'Machine 0 leads, and lies.',
-      why: 'Machines 1 and 3 hear that “at 7” was first. Machine 2 hears “at 9”.',
+      what: 'Ada is the leader, and she lies.',
+      why: 'She proposes “pizza” to Ben and Dan, but “sushi” to Cleo.',
     },
     {
       ...heard,
       notes,
-      what: 'Round one gives it away.',
-      why: 'They tell each other what they heard. Two answers, and machine 0 signed both.',
+      what: 'Round one exposes her.',
+      why: 'Each vote includes the leader’s signed proposal, so the others see that Ada signed both.',
       more: 'signatures',
     },
     {
       ...replaced,
       notes: proven(replaced),
-      what: 'So machine 1 leads now.',
-      why: 'Three asked for it. One voice would not be enough: it could be a liar’s.',
+      what: 'Ben replaces Ada as the leader.',
+      why: 'This is called a view change. It needs three requests, so a liar cannot force one alone.',
       more: 'order',
     },
     {
       ...kept,
       notes: proven(kept),
-      what: 'A new leader means a new vote. Each keeps “at 7”.',
-      why: 'Machine 1 had counted three for it, and has the proof. So it had to propose the same.',
+      what: 'The machines vote again, and decide on pizza.',
+      why: 'Ben saw a quorum for pizza before the view change, so he must propose pizza again.',
     },
   ];
 }
 
-/**
- * Explains why two rounds are needed. Steps 1 to 3 show the model's injected bug
- * `CommitAfterPrepare`, with which one liar can fork the log.
- */
-function twoRounds(): Step[] {
-  const lying = { leader: 0, liars: [0], silent: [], notes: { 0: 'To 1: at 9\nTo 2 and 3: at 7' } };
-  const broken = { ...lying, cut: 3, verdicts: { 3: '3 equal: keeps at 7' } };
+const LYING_LEADER = { leader: 0, liars: [0], silent: [], notes: { 0: 'To Ben: sushi\nTo Cleo and Dan: pizza' } };
+const DAN_OFFLINE = { ...LYING_LEADER, cut: 3, verdicts: { 3: 'Decides pizza' } };
+
+/** Shows the model's injected bug `CommitAfterPrepare`, with which one liar can fork the log. */
+function oneRound(): Step[] {
   return [
     {
-      ...lying,
+      ...LYING_LEADER,
       seats: ['', 'bb..', 'a.a.', 'a..a'],
       rest: votes('0>1b 0>2a 0>3a'),
-      what: 'Suppose there were only round one.',
-      why: 'Machine 0 leads, and lies. Machine 1 hears “at 9”, the others “at 7”.',
+      what: 'Suppose that machines decided after round one.',
+      why: 'That worked in the game, where the leader never changed. Here Ada proposes “sushi” to Ben and “pizza” to the others.',
     },
     {
-      ...broken,
+      ...DAN_OFFLINE,
       seats: ['', 'bba.', 'aba.', 'abaa'],
       fly: votes('2>3a 1>3b 2>1a 1>2b'),
-      what: 'Machine 3 counts three, and keeps “at 7”.',
-      why: 'Then its cable breaks. Nobody else has counted three.',
+      what: 'Dan sees a quorum, decides on pizza, and goes offline.',
+      why: 'Dan’s vote reaches nobody. Ben and Cleo see no quorum, so they cannot know about his decision.',
     },
     {
-      ...broken,
+      ...DAN_OFFLINE,
       leader: 1,
       seats: ['', 'bbb-', 'bbb-', 'abaa'],
       fly: votes('1>2b 2>1b'),
-      notes: { 0: 'Now to all: at 9\nIts vote counts.' },
-      verdicts: { 1: '3 equal: keeps at 9', 2: '3 equal: keeps at 9', 3: 'keeps at 7' },
-      what: 'A new leader means a new vote.',
-      why: 'Machine 1 asks who has counted three, and hears only “no”. They vote “at 9”: the chat is split.',
-      more: 'order',
+      notes: { 0: 'Now votes for sushi.' },
+      verdicts: { 1: 'Decides sushi', 2: 'Decides sushi', 3: 'Decided pizza' },
+      isSplit: true,
+      what: 'Ben becomes the leader, and sushi wins.',
+      why: 'Dan has decided on pizza, but Ben and Cleo on sushi. One liar has split the chat.',
     },
+  ];
+}
+
+/** Replays the attack of `oneRound` against the real protocol. */
+function twoRounds(): Step[] {
+  const reports = {
+    ...DAN_OFFLINE,
+    leader: 1,
+    seats: ['', 'nnA-', 'nnA-', 'AbAA'],
+    notes: { 0: 'Saw a quorum, but now denies it.' },
+    verdicts: { 1: 'Collects reports', 2: 'Sends her report', 3: 'Decided pizza' },
+  };
+  return [
     {
-      ...broken,
+      ...DAN_OFFLINE,
       seats: ['', 'bbaa', 'abAa', 'AbAA'],
       fly: votes('2>3A'),
-      notes: { 0: 'To 3: at 7,\n“I counted three.”' },
-      what: 'Now with round two: three must know first.',
-      why: 'Machines 0, 2 and 3 have counted three. So machine 3 keeps “at 7”, and its cable breaks.',
+      notes: { 0: 'To Dan: “I saw a quorum for pizza.”' },
+      what: 'With round two, Dan cannot decide unnoticed.',
+      why: 'He waits until three machines announce that they saw a quorum for pizza: Ada, Cleo and Dan himself.',
     },
     {
-      ...broken,
-      leader: 1,
-      seats: ['', 'nnA-', 'nnA-', 'AbAA'],
+      ...reports,
       rest: votes('0>1n 2>1A'),
-      notes: { 0: 'It had counted three.\nNow it says: “no”.' },
-      verdicts: { 1: 'proposes at 7', 2: 'tells, with proof', 3: 'missed' },
-      what: 'The next leader cannot miss it.',
-      why: 'It asks three of the four. Of three that know, one may lie, and one be missed. One still tells.',
+      what: 'Dan goes offline, and Ben becomes the leader.',
+      why: 'A new leader collects three reports of earlier quorums. Ada lies and reports none, but Cleo shows her quorum for pizza.',
+    },
+    {
+      ...reports,
+      verdicts: { ...reports.verdicts, 1: 'Proposes pizza' },
+      what: 'So Ben must propose pizza again.',
+      why: 'Any two groups of three share two machines. At most one of those lies, so the other always informs the new leader.',
     },
   ];
 }
@@ -168,17 +181,17 @@ function twoRounds(): Step[] {
 function leaderDies(recordings: Recordings): Step[] {
   const { missed, replaced, kept } = recorded(recordings, 'dies');
   return [
-    { ...missed, what: 'Machine 0 leads, and falls silent.', why: 'You write. But nobody gives your line its place.' },
+    { ...missed, what: 'The leader, Ada, crashes.', why: 'You send a message, but no leader proposes it, so it has to wait.' },
     {
       ...replaced,
-      what: 'After half a second three say “next”: machine 1 leads.',
-      why: 'They take turns in a fixed order. After machine 3 comes machine 0 again.',
+      what: 'After half a second, Ben takes over.',
+      why: 'The other three request a view change. Leaders take turns in a fixed order.',
       more: 'order',
     },
     {
       ...kept,
-      what: 'Your line is late, not lost.',
-      why: 'Three are enough. When machine 0 comes back, it learns what it missed.',
+      what: 'Your message is delayed, but not lost.',
+      why: 'Three machines are a quorum. When Ada returns, she downloads the messages that she missed.',
     },
   ];
 }
@@ -187,13 +200,13 @@ function twoAreSilent(): Step[] {
   return [
     {
       ...{ leader: 1, liars: [], silent: [0, 3], seats: ['', '-aa-', '-aa-', ''], fly: votes('2>1a 1>2a') },
-      what: 'Now two are silent, and new lines wait.',
-      why: 'Two are left, and it takes three equal votes.',
+      what: 'Two machines are offline, so new messages wait.',
+      why: 'Only two votes are left, and a quorum needs three.',
     },
     {
       ...{ leader: 1, liars: [], silent: [0], seats: ['', '-AAA', '-AAA', '-AAA'], fly: votes('3>1A 3>2A 1>3A 2>3A') },
-      what: 'One comes back, and all three keep your line.',
-      why: 'Nothing was lost, and nobody was misled. Silence costs time, and nothing else.',
+      what: 'Dan returns, and your message is committed.',
+      why: 'Offline machines can delay a decision, but they cannot cause a wrong one.',
     },
   ];
 }
@@ -203,16 +216,17 @@ export const titleOf = (scenes: readonly { name: string }[], at: number) => `${a
 
 export function scenesOf(recordings: Recordings): Scene[] {
   const tour: { name: string; film?: [how: string, Answers, Step[]] }[] = [
-    { name: 'They agree', film: [RECORDED, DINNER, theyAgree(recordings)] },
-    { name: 'One lies', film: [RECORDED, DINNER, oneLies(recordings)] },
+    { name: 'Four machines agree', film: [RECORDED, DINNER, theyAgree(recordings)] },
+    { name: 'A machine lies', film: [RECORDED, DINNER, oneLies(recordings)] },
     { name: 'Now you lie' },
     { name: 'The leader lies', film: [RECORDED, DINNER, leaderLies(recordings)] },
+    { name: 'One round can fail', film: [EXAMPLE, DINNER, oneRound()] },
     { name: 'Why two rounds?', film: [EXAMPLE, DINNER, twoRounds()] },
-    { name: 'The leader dies', film: [RECORDED, LINE, leaderDies(recordings)] },
-    { name: 'Two are silent', film: [EXAMPLE, LINE, twoAreSilent()] },
+    { name: 'The leader crashes', film: [RECORDED, FRIENDS_MESSAGE, leaderDies(recordings)] },
+    { name: 'Two are offline', film: [EXAMPLE, FRIENDS_MESSAGE, twoAreSilent()] },
   ];
   return tour.map(({ name, film }, at) => ({
     name,
-    film: film ? { title: titleOf(tour, at), how: film[0], answers: film[1], steps: film[2], subject: 'what you wrote' } : null,
+    film: film ? { title: titleOf(tour, at), how: film[0], answers: film[1], steps: film[2], subject: 'your message' } : null,
   }));
 }

@@ -39,7 +39,7 @@ export function summary(story: Story): string {
   if (story.kind === 'dies') {
     return `${machine} ${story.missed.silent.includes(story.machine) ? 'stopped answering' : 'was too slow'}.`;
   }
-  const lied = `${machine} told two stories.`;
-  const said = { agree: 'A line was kept.', made: `${machine} made up an answer.`, split: 'The chat was split.' };
+  const lied = `${machine} signed two conflicting votes.`;
+  const said = { agree: 'A message was committed.', made: `${machine} made up an answer.`, split: 'The chat was split.' };
   return { ...said, lies: lied, leader: lied }[story.kind];
 }

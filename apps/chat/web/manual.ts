@@ -1,0 +1,71 @@
+/**
+ * Renders the pages of the manual that the Stage links to, so that a replica can serve them without
+ * internet access.
+ */
+
+import { Marked } from 'marked';
+import type { Plugin } from 'vite';
+
+/** The pages of `docs/` that are served, as `manual/NAME.html`. */
+export const PAGES = ['your-application', 'deploy', 'performance', 'trust'];
+
+const STYLE = `:root { color-scheme: light dark; font: 16px/1.55 system-ui, sans-serif; }
+body { max-width: 46rem; margin: 0 auto; padding: 1rem; overflow-wrap: break-word; }
+pre, table { display: block; overflow-x: auto; }
+pre { padding: .75rem; border-radius: 8px; background: #8882; }
+code { font-size: .875em; }
+table { border-collapse: collapse; }
+td, th { padding: .3rem .6rem; border: 1px solid #8886; text-align: start; }
+`;
+
+/** Returns a heading's anchor in the form that GitHub uses, which the manual's links assume. */
+const anchorOf = (heading: string) =>
+  heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
+
+/** Renders a page. A link to a file that is not served becomes text that names the file. */
+export function renderPage(markdown: string): string {
+  const marked = new Marked({
+    renderer: {
+      heading({ tokens, depth, text }) {
+        return `<h${depth} id="${anchorOf(text)}">${this.parser.parseInline(tokens)}</h${depth}>\n`;
+      },
+      link({ tokens, href }) {
+        const text = this.parser.parseInline(tokens);
+        const [path = ''] = href.split('#');
+        if (path === '' || /^https?:/.test(path)) {
+          return `<a href="${href}" rel="noreferrer">${text}</a>`;
+        }
+        if (PAGES.some((page) => path === `${page}.md`)) {
+          return `<a href="${href.replace('.md', '.html')}">${text}</a>`;
+        }
+        return `${text} (<code>${path.startsWith('../') ? path.slice(3) : `docs/${path}`}</code> in the source)`;
+      },
+      html: () => '',
+    },
+  });
+  return `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${/^# (.*)/.exec(markdown)?.[1] ?? 'Manual'} · Outvote</title>
+<link rel="stylesheet" href="style.css">
+<main>${marked.parse(markdown, { async: false })}</main>
+</html>
+`;
+}
+
+/** Adds the pages to the build. `read` returns the contents of a file in the repository. */
+export function manual(read: (path: string) => string): Plugin {
+  return {
+    name: 'manual',
+    generateBundle() {
+      this.emitFile({ type: 'asset', fileName: 'manual/style.css', source: STYLE });
+      for (const page of PAGES) {
+        this.emitFile({ type: 'asset', fileName: `manual/${page}.html`, source: renderPage(read(`docs/${page}.md`)) });
+      }
+    },
+  };
+}
