@@ -1,7 +1,7 @@
 //! The responses that clients receive for operations and queries.
 
 use crate::devices::{OfferView, OwnDevices, PersonDevices, as_hexes};
-use crate::invitation_state::{InvitationStatus, InvitationView, SeatView};
+use crate::invitation_state::{InvitationStatus, InvitationView, OwnerView};
 use crate::operation::{Access, Restriction, Role};
 use crate::title::RoomTitle;
 use crate::views::{BannedPerson, EntryView, MessageView, PersonInRoom, RoomSummary, hex_bytes, hex_key};
@@ -368,7 +368,7 @@ pub enum ChatAnswer {
     /// The users who own the replicas.
     Seats {
         /// One item for each replica, in order of replica ID.
-        seats: Vec<SeatView>,
+        seats: Vec<OwnerView>,
     } = 144,
     /// The device lists of users.
     Devices {
@@ -396,7 +396,7 @@ pub enum ChatAnswer {
     Seals {
         /// One item for each requested room that is encrypted and that the caller may see.
         #[serde(serialize_with = "crate::views::hex_encoded")]
-        seals: Vec<crate::sealed::Seal>,
+        seals: Vec<crate::sealed::EncryptionStatus>,
     } = 153,
     /// The values that the room's next key rotation must refer to.
     Roster {
@@ -416,7 +416,7 @@ pub enum ChatAnswer {
     SharedKeys {
         /// The shares on this page. An empty list means that there are no more.
         #[serde(serialize_with = "crate::views::hex_encoded")]
-        shares: Vec<crate::sealed::Share>,
+        shares: Vec<crate::sealed::KeyShare>,
     } = 156,
     /// The devices that are waiting for room keys.
     KeyRequests {

@@ -1,25 +1,25 @@
 //! The chat's implementation of the `Application` trait, which replicas run.
 
-use crate::keys::Named;
+use crate::keys::NameKind;
 use crate::names::is_name;
 use crate::operation::{Access, ChatOperation};
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
-use crate::{discretion, questions, rules};
+use crate::{questions, redaction, rules};
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::Operation;
 
 /// Returns whether the named room is public or private, or `None` if it does not exist.
 fn access(room: &str, records: Records<'_>) -> Option<Access> {
-    let room = records.stored_name(Named::Room, room).ok()??;
+    let room = records.stored_name(NameKind::Room, room).ok()??;
     records.find_room(&room).ok()?.map(|room| room.access)
 }
 
 /// Returns true if an operation must be concealed from clients that download blocks, because it
 /// reveals a private room's activity or existence. It does not matter whether the operation will be
 /// accepted.
-fn is_for_few(operation: &ChatOperation, records: Records<'_>) -> bool {
+fn is_private(operation: &ChatOperation, records: Records<'_>) -> bool {
     // Invitation links (rules version 3) are concealed because they were introduced for private
     // rooms. Under earlier rules they stay visible, to match older programs that do not know them.
     if operation.rules() == 3 {
@@ -53,8 +53,8 @@ impl Application for Chat {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
         let (operation, records) = (ChatOperation::decode(operation), Records(state.reader()));
         let is_concealed =
-            conceals_all(records) || operation.as_ref().is_ok_and(|operation| is_for_few(operation, records));
-        let is_nameless = is_concealed && records.rules().is_ok_and(rules::Rules::has_door);
+            conceals_all(records) || operation.as_ref().is_ok_and(|operation| is_private(operation, records));
+        let is_nameless = is_concealed && records.rules().is_ok_and(rules::Rules::has_access_control);
         if is_concealed {
             state.conceal();
         }
@@ -63,7 +63,7 @@ impl Application for Chat {
             .and_then(|operation| rules::apply(context, operation, &mut Writer(state)));
         let answer =
             outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()));
-        if is_nameless { discretion::nameless(answer) } else { answer }
+        if is_nameless { redaction::redact(answer) } else { answer }
     }
 
     fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
@@ -84,7 +84,7 @@ impl Application for Chat {
             return matches!(question, Ok(ChatQuestion::Signed { .. } | ChatQuestion::Vouched { .. }));
         }
         ChatOperation::decode(&operation.payload)
-            .is_ok_and(|operation| is_for_few(&operation, Records(*state)))
+            .is_ok_and(|operation| is_private(&operation, Records(*state)))
     }
 
     fn application_name(&self) -> Option<&str> {

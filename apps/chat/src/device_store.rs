@@ -3,8 +3,8 @@
 //! A user who has not been active under rules version 5 has no records here. Such a user implicitly
 //! has device list 0, in which their identity key is the only device.
 
-use crate::devices::{Head, Known, Proposal, Standing};
-use crate::keys::{self, OfDevices};
+use crate::devices::{DeviceRecord, Head, KeyStanding, Proposal};
+use crate::keys::{self, DeviceRecordKind};
 use crate::records::StoredInvitation;
 use crate::refusal::Refusal;
 use crate::signed_operation::SignedOperation;
@@ -20,19 +20,19 @@ pub(crate) struct Device {
     pub(crate) person: PublicKey,
     /// The time of the key's last operation, accurate to a minute.
     pub(crate) used: WallTime,
-    pub(crate) known: Known,
+    pub(crate) known: DeviceRecord,
 }
 
 impl Device {
     fn first(person: PublicKey) -> Self {
-        Self { person, used: WallTime(0), known: Known::first(person) }
+        Self { person, used: WallTime(0), known: DeviceRecord::first(person) }
     }
 
-    pub(crate) const fn standing(&self) -> Standing {
+    pub(crate) const fn standing(&self) -> KeyStanding {
         match self.known {
-            Known { struck: Some(_), .. } => Standing::StruckOff,
-            Known { is_code: true, .. } => Standing::Code,
-            _ => Standing::Device,
+            DeviceRecord { struck: Some(_), .. } => KeyStanding::StruckOff,
+            DeviceRecord { is_code: true, .. } => KeyStanding::Code,
+            _ => KeyStanding::Device,
         }
     }
 }
@@ -86,7 +86,9 @@ impl Records<'_> {
     }
 
     pub(crate) fn list_head(&self, person: &PublicKey) -> Outcome<Head> {
-        Ok(self.load(&keys::of_devices(OfDevices::Head, person))?.unwrap_or_else(|| Head::first(*person)))
+        Ok(self
+            .load(&keys::of_devices(DeviceRecordKind::Head, person))?
+            .unwrap_or_else(|| Head::first(*person)))
     }
 
     /// Returns the current device list of a registered user.
@@ -104,24 +106,26 @@ impl Records<'_> {
     }
 
     pub(crate) fn ballots(&self, person: &PublicKey) -> Outcome<Vec<SignedOperation>> {
-        Ok(self.load(&keys::of_devices(OfDevices::Ballots, person))?.unwrap_or_default())
+        Ok(self.load(&keys::of_devices(DeviceRecordKind::Ballots, person))?.unwrap_or_default())
     }
 
     pub(crate) fn offer(&self, key: &PublicKey) -> Outcome<Option<Offer>> {
-        self.load(&keys::of_devices(OfDevices::Offer, key))
+        self.load(&keys::of_devices(DeviceRecordKind::Offer, key))
     }
 
     /// Returns a user's pairing offer and its key. A user has at most one offer.
     pub(crate) fn offer_of(&self, person: &PublicKey) -> Outcome<Option<(PublicKey, Offer)>> {
-        let Some(key) = self.load(&keys::of_devices(OfDevices::OfferOf, person))? else { return Ok(None) };
+        let Some(key) = self.load(&keys::of_devices(DeviceRecordKind::OfferOf, person))? else {
+            return Ok(None);
+        };
         Ok(Some((key, self.offer(&key)?.ok_or(Refusal::StateDamaged)?)))
     }
 
     /// G41: returns true if the device that created a link has been revoked, even if it was
     /// restored later. Such a link is invalid. This is checked on read, because revoking a device
     /// cannot afford to scan all of the user's rooms.
-    pub(crate) fn has_lost_its_maker(&self, key: &PublicKey, link: &StoredInvitation) -> Outcome<bool> {
-        let maker = self.load(&keys::of_devices(OfDevices::LinkMaker, key))?.unwrap_or(link.by);
+    pub(crate) fn is_creator_revoked(&self, key: &PublicKey, link: &StoredInvitation) -> Outcome<bool> {
+        let maker = self.load(&keys::of_devices(DeviceRecordKind::LinkMaker, key))?.unwrap_or(link.by);
         let maker: Option<Device> = self.load(&keys::device(&maker))?;
         Ok(maker
             .is_some_and(|Device { known, .. }| known.struck.is_some() || known.listed_since > link.created))

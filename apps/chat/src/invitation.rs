@@ -52,7 +52,7 @@ fn to_base32(bytes: &[u8]) -> String {
 
 /// Decodes up to the first character that is not in the alphabet, and ignores leftover bits.
 fn decode_prefix(letters: &str) -> Vec<u8> {
-    let value = |letter: u8| u8::try_from(LETTERS.iter().position(|one| *one == letter)?).ok();
+    let value = |letter: u8| u8::try_from(LETTERS.iter().position(|item| *item == letter)?).ok();
     let values: Vec<u8> = letters.bytes().map_while(value).collect();
     let bit = |at: usize| values[at / 5] >> (4 - at % 5) & 1;
     let byte = |at: usize| (8 * at..8 * at + 8).fold(0, |value, at| value << 1 | bit(at));
@@ -125,7 +125,8 @@ impl Invitation {
         // Only a list of replicas shows where a wrapped title ends.
         let list = rest.strip_prefix('.').map(|list| split_letters(list).0.replace(' ', ""));
         let is_delimited = list.is_some_and(|list| list.len() >= REPLICAS_LENGTH_MIN);
-        let decode = |letters: &str| String::from_utf8(from_base32(letters)?).ok().filter(|one| is_name(one));
+        let decode =
+            |letters: &str| String::from_utf8(from_base32(letters)?).ok().filter(|item| is_name(item));
         let whole = is_delimited.then(|| decode(&title.replace(' ', ""))).flatten();
         whole.or_else(|| decode(title.split_whitespace().next()?))
     }

@@ -119,7 +119,7 @@ pub struct InvitationView {
 
 /// A replica and the user who joined through that replica's owner link.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
-pub struct SeatView {
+pub struct OwnerView {
     /// The replica's ID.
     pub replica: u16,
     /// The replica's owner, or `None` until the owner link is used.

@@ -45,7 +45,7 @@
 //! | --- | --- |
 //! | `d` key(32) | [`crate::device_store::Device`] |
 //! | `c` person(32) number(4) | [`crate::devices::SignedList`] |
-//! | `b` kind(1) key(32) | see [`OfDevices`] |
+//! | `b` kind(1) key(32) | see [`DeviceRecordKind`] |
 //!
 //! Added in rules version 5, for the invitation links of replicas' owners:
 //!
@@ -77,7 +77,7 @@ const ROOM_OF: u8 = b'u';
 const FILE: u8 = b'f';
 const PIECE: u8 = b'g';
 const QUOTA: u8 = b'q';
-const SEAT: u8 = b'o';
+const OWNER_LINK: u8 = b'o';
 const INVITATION: u8 = b'k';
 const INVITATION_OF: u8 = b'l';
 const EDIT: u8 = b'e';
@@ -88,12 +88,12 @@ const OF_DEVICES: u8 = b'b';
 
 /// The namespace of a name. Users and rooms have separate namespaces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Named {
+pub(crate) enum NameKind {
     Person,
     Room,
 }
 
-impl Named {
+impl NameKind {
     const fn tag(self) -> u8 {
         match self {
             Self::Person => NAME,
@@ -261,7 +261,7 @@ pub(crate) fn piece(room: &str, author: &PublicKey, file: &Digest, number: u16) 
 /// The kinds of usage that have a daily quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum Counted {
+pub(crate) enum QuotaKind {
     BytesOfPerson = 0,
     BytesInRoom = 1,
     NewDirects = 2,
@@ -273,7 +273,7 @@ pub(crate) enum Counted {
     SharedBytes = 18,
 }
 
-pub(crate) fn quota(what: Counted, whose: &[u8]) -> Vec<u8> {
+pub(crate) fn quota(what: QuotaKind, whose: &[u8]) -> Vec<u8> {
     key(QUOTA, &[&[what as u8], whose])
 }
 
@@ -288,7 +288,7 @@ pub(crate) fn device_list(person: &PublicKey, number: u32) -> Vec<u8> {
 /// The kinds of auxiliary device records. Each record is indexed by one public key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
-pub(crate) enum OfDevices {
+pub(crate) enum DeviceRecordKind {
     /// A user's current device list.
     Head = 0,
     /// A user's proposed device lists that are waiting for a second device's signature.
@@ -304,16 +304,16 @@ pub(crate) enum OfDevices {
     LinkMaker = 5,
 }
 
-pub(crate) fn of_devices(what: OfDevices, whose: &PublicKey) -> Vec<u8> {
+pub(crate) fn of_devices(what: DeviceRecordKind, whose: &PublicKey) -> Vec<u8> {
     key(OF_DEVICES, &[&[what as u8], &whose.0])
 }
 
 pub(crate) fn seat_of(member: &PublicKey) -> Vec<u8> {
-    key(SEAT, &[&[0], &member.0])
+    key(OWNER_LINK, &[&[0], &member.0])
 }
 
 pub(crate) fn seat(link: &PublicKey) -> Vec<u8> {
-    key(SEAT, &[&[1], &link.0])
+    key(OWNER_LINK, &[&[1], &link.0])
 }
 
 pub(crate) fn invitation(of: &PublicKey) -> Vec<u8> {

@@ -19,11 +19,11 @@
 
 mod answer;
 mod content;
-mod discretion;
 mod invitation_state;
 mod names;
 mod operation;
 mod question;
+mod redaction;
 mod refusal;
 mod rejection_text;
 mod signed_operation;
@@ -68,7 +68,7 @@ pub use http::{let_in, owner_link, routes};
 pub use invitation::Invitation;
 pub use invitation_state::{
     InvitationState, InvitationStatus, InvitationView, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens,
-    SeatView,
+    OwnerView,
 };
 #[doc(hidden)]
 pub use invitation_state::{
@@ -85,7 +85,8 @@ pub use question::{ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomName};
 pub use refusal::Refusal;
 pub use rejection_text::explain_rejection;
 pub use rules::{
-    GivenApproval, LOBBY, NEWEST_RULES, Registration, rules_statement, seat_opening, seat_statement,
+    GivenApproval, LOBBY, NEWEST_RULES, Registration, owner_link_operation, owner_link_statement,
+    rules_statement,
 };
 pub use signed_operation::SignedOperation;
 pub use title::{MAX_SIGN_BYTES, RoomTitle, Title};

@@ -6,8 +6,8 @@ use outvote_types::{Digest, PublicKey};
 /// Returns the name of the direct message room of two users. It is longer than any valid name, so
 /// no user can create a room with that name.
 #[must_use]
-pub fn direct_name(one: &PublicKey, other: &PublicKey) -> String {
-    let (first, second) = if one <= other { (one, other) } else { (other, one) };
+pub fn direct_name(item: &PublicKey, other: &PublicKey) -> String {
+    let (first, second) = if item <= other { (item, other) } else { (other, item) };
     format!("@{}", Digest::of_parts(&[b"outvote direct", &first.0, &second.0]).to_hex())
 }
 

@@ -249,7 +249,7 @@ pub enum ChatOperation {
     ProposeDevice {
         /// The new device's first encryption key.
         encryption_key: [u8; 32],
-        /// The new device's label; see [`crate::devices::Listed::label`].
+        /// The new device's label; see [`crate::devices::DeviceEntry::label`].
         #[borsh(deserialize_with = "outvote_types::bounded::text")]
         label: String,
     } = 18,

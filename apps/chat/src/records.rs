@@ -32,7 +32,7 @@ pub(crate) struct Member {
     pub(crate) since: WallTime,
 }
 
-/// A message in the format of rules version 1, which later versions extend with `Said`.
+/// A message in the format of rules version 1, which later versions extend with `EntryContent`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Message {
     pub(crate) author: PublicKey,
@@ -47,7 +47,7 @@ pub(crate) struct Message {
 /// The mentions and content of an entry, stored directly after its [`Message`] since rules
 /// version 2. The `text` field of that `Message` is then empty.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Said {
+pub(crate) struct EntryContent {
     pub(crate) notify: Vec<PublicKey>,
     /// The encoded content. For a deleted entry, only the kind byte remains.
     pub(crate) content: Vec<u8>,
@@ -57,7 +57,7 @@ pub(crate) struct Said {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RoomEntry {
     pub(crate) message: Message,
-    pub(crate) said: Said,
+    pub(crate) body: EntryContent,
 }
 
 impl RoomEntry {
@@ -65,22 +65,22 @@ impl RoomEntry {
     pub(crate) fn of_text(mut message: Message) -> Self {
         let text = std::mem::take(&mut message.text);
         let content = if message.deleted { vec![0] } else { Content::text(text).encode() };
-        Self { message, said: Said { notify: Vec::new(), content } }
+        Self { message, body: EntryContent { notify: Vec::new(), content } }
     }
 
     /// Returns the tombstone of a deleted entry. The kind byte is kept, so that clients can tell a
     /// deleted message from a deleted reaction.
     pub(crate) fn erased(self) -> Self {
-        let kind = self.said.content.first().copied().into_iter().collect();
+        let kind = self.body.content.first().copied().into_iter().collect();
         Self {
             message: Message { deleted: true, ..self.message },
-            said: Said { notify: Vec::new(), content: kind },
+            body: EntryContent { notify: Vec::new(), content: kind },
         }
     }
 
-    /// Returns the stored form of the entry: the `Message` followed by the `Said`.
+    /// Returns the stored form of the entry: the `Message` followed by the `EntryContent`.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        [encode(&self.message), encode(&self.said)].concat()
+        [encode(&self.message), encode(&self.body)].concat()
     }
 }
 
@@ -107,8 +107,8 @@ impl Staff {
 
     /// Assigns a role to a user, replacing their previous role.
     pub(crate) fn set(&mut self, person: &PublicKey, role: Role) {
-        self.owners.retain(|one| one != person);
-        self.moderators.retain(|one| one != person);
+        self.owners.retain(|item| item != person);
+        self.moderators.retain(|item| item != person);
         match role {
             Role::Owner => self.owners.push(*person),
             Role::Moderator => self.moderators.push(*person),
@@ -118,7 +118,7 @@ impl Staff {
 
     /// Returns the other user of a direct message room. In a notebook, that is the user themselves.
     pub(crate) fn partner(&self, of: &PublicKey) -> Option<PublicKey> {
-        self.direct.map(|(one, other)| if one == *of { other } else { one })
+        self.direct.map(|(item, other)| if item == *of { other } else { item })
     }
 }
 
@@ -157,7 +157,7 @@ pub(crate) struct Quota {
 
 /// The single-use invitation link through which a replica's owner joins the chat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Seat {
+pub(crate) struct OwnerInvitation {
     /// The user who joined through the link.
     pub(crate) owner: Option<PublicKey>,
 }

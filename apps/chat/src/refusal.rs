@@ -130,7 +130,7 @@ impl Refusal {
 
 impl Refusal {
     /// Formats the error messages that were added after rules version 1.
-    fn tell_newer(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn fmt_newer(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotAllowed(room, Role::Owner) => {
                 write!(f, "only an owner of the room {} may do that", quoted(room))
@@ -247,7 +247,7 @@ impl fmt::Display for Refusal {
             Self::StateDamaged => {
                 f.write_str("this replica's state is damaged: ask another one while it repairs itself")
             }
-            newer => newer.tell_newer(f),
+            newer => newer.fmt_newer(f),
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::invitation_state::MAX_INVITATIONS;
 use crate::keys;
 use crate::names::{is_direct, is_name};
 use crate::operation::Access;
-use crate::records::{Identity, Member, Message, Room, RoomEntry, Said, StoredInvitation};
+use crate::records::{EntryContent, Identity, Member, Message, Room, RoomEntry, StoredInvitation};
 use crate::refusal::Refusal;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::{StateReader, StateWriter};
@@ -23,16 +23,17 @@ pub(crate) fn record<T: BorshDeserialize>(bytes: &[u8]) -> Result<T, Refusal> {
 /// Decodes a stored entry, whichever rules version wrote it.
 pub(crate) fn entry(row: &[u8]) -> Result<RoomEntry, Refusal> {
     Ok(match parts(row)? {
-        (message, Some(said)) => RoomEntry { message, said },
+        (message, Some(body)) => RoomEntry { message, body },
         (message, None) => RoomEntry::of_text(message),
     })
 }
 
-/// Splits a stored entry into its two parts. Entries from rules version 1 have no `Said` part.
-fn parts(mut row: &[u8]) -> Result<(Message, Option<Said>), Refusal> {
+/// Splits a stored entry into its two parts. Entries from rules version 1 have no `EntryContent`
+/// part.
+fn parts(mut row: &[u8]) -> Result<(Message, Option<EntryContent>), Refusal> {
     let message = Message::deserialize(&mut row).map_err(|_| Refusal::StateDamaged)?;
-    let said = if row.is_empty() { None } else { Some(record(row)?) };
-    Ok((message, said))
+    let body = if row.is_empty() { None } else { Some(record(row)?) };
+    Ok((message, body))
 }
 
 impl Records<'_> {
@@ -74,9 +75,9 @@ impl Records<'_> {
     }
 
     pub(crate) fn message(&self, room: &str, index: u64) -> Result<Message, Refusal> {
-        let (message, said) = parts(&self.entry_row(room, index)?)?;
+        let (message, body) = parts(&self.entry_row(room, index)?)?;
         let is_shown = !message.deleted;
-        let text = said.map(|said| if is_shown { Content::as_text(&said.content) } else { String::new() });
+        let text = body.map(|body| if is_shown { Content::as_text(&body.content) } else { String::new() });
         Ok(Message { text: text.unwrap_or(message.text), ..message })
     }
 
@@ -91,7 +92,7 @@ impl Records<'_> {
     pub(crate) fn invitation(&self, key: &PublicKey) -> Result<Option<StoredInvitation>, Refusal> {
         let mut invitation: Option<StoredInvitation> = self.load(&keys::invitation(key))?;
         if let Some(link) = invitation.as_mut().filter(|link| !link.is_revoked) {
-            link.is_revoked = self.rules()?.has_devices() && self.has_lost_its_maker(key, link)?;
+            link.is_revoked = self.rules()?.has_devices() && self.is_creator_revoked(key, link)?;
         }
         Ok(invitation)
     }

@@ -5,8 +5,8 @@
 mod messengers;
 
 use outvote_chat::import::{
-    Envelope, ImportError, ImportPlan, LogDay, LogLines, LogTime, MAX_LINE_BYTES, Message, Posted, Why,
-    decoded, log_name, parse_line, read_stamp,
+    Envelope, ImportError, ImportErrorKind, ImportPlan, LogDay, LogLines, LogTime, MAX_LINE_BYTES, Message,
+    Posted, decoded, log_name, parse_line, read_stamp,
 };
 use outvote_chat::{Access, ChatOperation, MAX_NAME_BYTES, MAX_TEXT_BYTES};
 use outvote_crypto::{Check, KeyPair, Verifier};
@@ -31,7 +31,7 @@ fn told(log: &str) -> Vec<String> {
     messages(log.as_bytes()).iter().map(tell).collect()
 }
 
-fn problems(bytes: &[u8]) -> Vec<(u64, Why)> {
+fn problems(bytes: &[u8]) -> Vec<(u64, ImportErrorKind)> {
     let problem = |line| match line {
         Ok(_) => None,
         Err(ImportError::Line { line, why, .. }) => Some((line, why)),
@@ -62,13 +62,13 @@ fn a_line_has_a_nick_and_a_text() {
         "[24:00] <x> y",
         "[09:14] <x y",
     ] {
-        assert_eq!(parse_line(line), Err(Why::Form), "{line}");
+        assert_eq!(parse_line(line), Err(ImportErrorKind::Form), "{line}");
     }
     for line in ["[09:14] <x>", "[09:14] <x> "] {
-        assert_eq!(parse_line(line), Err(Why::Empty), "{line}");
+        assert_eq!(parse_line(line), Err(ImportErrorKind::Empty), "{line}");
     }
-    assert_eq!(parse_line("[09:14] <> y"), Err(Why::Nick));
-    assert_eq!(parse_line(&format!("[09:14] <x> {}", "y".repeat(16_385))), Err(Why::TooLong));
+    assert_eq!(parse_line("[09:14] <> y"), Err(ImportErrorKind::Nick));
+    assert_eq!(parse_line(&format!("[09:14] <x> {}", "y".repeat(16_385))), Err(ImportErrorKind::TooLong));
 }
 
 #[test]
@@ -226,10 +226,22 @@ fn a_malformed_line_is_named_and_the_next_ones_are_read() {
         b"\n[09:15] <c> two\r\n[09:15] <d> three",
     ]
     .concat();
-    assert_eq!(problems(&log), [(2, Why::Form), (4, Why::Form), (5, Why::Form), (6, Why::TooLong)]);
+    assert_eq!(
+        problems(&log),
+        [
+            (2, ImportErrorKind::Form),
+            (4, ImportErrorKind::Form),
+            (5, ImportErrorKind::Form),
+            (6, ImportErrorKind::TooLong)
+        ]
+    );
     let again = "[10:01] Last message repeated 1000 times\n".repeat(9);
     let flood = format!("[10:00] <x> {}\n{again}", "y".repeat(16_000));
-    assert_eq!(problems(flood.as_bytes())[0], (6, Why::Repeated), "a short log must not take all memory");
+    assert_eq!(
+        problems(flood.as_bytes())[0],
+        (6, ImportErrorKind::Repeated),
+        "a short log must not take all memory"
+    );
     let read: Vec<(u64, String)> =
         LogLines::new(&log[..], "log", None).flatten().map(|message| (message.line, message.text)).collect();
     assert_eq!(read, [(1, "one".into()), (7, "two".into()), (8, "three".into())]);

@@ -12,7 +12,7 @@ pub struct Budget {
 
 /// A reservation from a `Budget`, which is released on drop.
 #[derive(Debug)]
-pub struct Share {
+pub struct Reservation {
     budget: Budget,
     amount: usize,
 }
@@ -26,8 +26,8 @@ impl Budget {
 
     /// Reserves `amount` units, or returns `None` if not enough are available.
     #[must_use]
-    pub fn take(&self, amount: usize) -> Option<Share> {
-        let mut share = Share { budget: self.clone(), amount: 0 };
+    pub fn take(&self, amount: usize) -> Option<Reservation> {
+        let mut share = Reservation { budget: self.clone(), amount: 0 };
         share.grow(amount).then_some(share)
     }
 
@@ -38,7 +38,7 @@ impl Budget {
     }
 }
 
-impl Share {
+impl Reservation {
     /// Reserves `more` additional units. Returns false and leaves the reservation unchanged if not
     /// enough are available.
     #[must_use]
@@ -54,7 +54,7 @@ impl Share {
     }
 }
 
-impl Drop for Share {
+impl Drop for Reservation {
     fn drop(&mut self) {
         self.budget.used.fetch_sub(self.amount, Ordering::Relaxed);
     }

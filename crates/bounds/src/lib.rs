@@ -10,19 +10,19 @@
 //! | [`FairQueue`] | Round-robin scheduling between owners |
 //! | [`TokenBucket`] | Rate limiting |
 //! | [`DutyCycle`] | Throttling of background work |
-//! | [`Recent`] | A bounded cache of recent entries |
+//! | [`RecentMap`] | A bounded cache of recent entries |
 //! | [`largest_above`] | Choosing whom to evict for a new arrival |
 
 mod budget;
-mod crowd;
 mod duty_cycle;
+mod eviction;
 mod fair_queue;
 mod recent;
 mod token_bucket;
 
-pub use budget::{Budget, Share};
-pub use crowd::largest_above;
+pub use budget::{Budget, Reservation};
 pub use duty_cycle::DutyCycle;
+pub use eviction::largest_above;
 pub use fair_queue::FairQueue;
-pub use recent::Recent;
+pub use recent::RecentMap;
 pub use token_bucket::TokenBucket;

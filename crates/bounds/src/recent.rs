@@ -6,13 +6,13 @@ use std::hash::Hash;
 /// A bounded map of recent entries. When the young generation is full, it replaces the old
 /// generation, whose entries are dropped. This avoids tracking the age of each entry.
 #[derive(Debug)]
-pub struct Recent<K, V = ()> {
+pub struct RecentMap<K, V = ()> {
     young: HashMap<K, V>,
     old: HashMap<K, V>,
     per_generation: usize,
 }
 
-impl<K: Eq + Hash, V> Recent<K, V> {
+impl<K: Eq + Hash, V> RecentMap<K, V> {
     /// Creates a cache that keeps at least the last `per_generation` entries, and at most twice as
     /// many.
     #[must_use]

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_bounds::{Budget, DutyCycle, FairQueue, Recent, TokenBucket, largest_above};
+use outvote_bounds::{Budget, DutyCycle, FairQueue, RecentMap, TokenBucket, largest_above};
 use std::time::{Duration, Instant};
 
 const GREEDY: u8 = 1;
@@ -75,7 +75,7 @@ fn no_more_is_taken_than_there_is_and_all_of_it_comes_back() {
 // B1
 #[test]
 fn what_is_asked_for_stays_known_and_the_rest_is_forgotten() {
-    let mut recent = Recent::new(100);
+    let mut recent = RecentMap::new(100);
     (0..100).for_each(|key| recent.insert(key, key));
     for generation in 1..=3 {
         let first = generation * 100;

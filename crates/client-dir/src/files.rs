@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use outvote_fsync::atomic_file;
-use outvote_fsync::text_file::{self, Unread};
+use outvote_fsync::text_file::{self, TextFileError};
 use rustix::process::geteuid;
 use std::fs::{self, DirBuilder, File};
 use std::io;
@@ -66,7 +66,7 @@ fn invalid(path: &Path, reason: impl Into<String>) -> Error {
 /// Reads a text file of at most `bytes_max` bytes.
 pub fn read(path: &Path, bytes_max: u64) -> Result<String, Error> {
     text_file::read(path, bytes_max).map_err(|error| match error {
-        Unread::System(error) => read_error(path, error),
+        TextFileError::System(error) => read_error(path, error),
         defect => invalid(path, format!("{defect}. Check that it is the right file")),
     })
 }
@@ -104,7 +104,7 @@ pub fn read_secret(path: &Path) -> Result<Option<String>, Error> {
         return Err(Error::SecretExposed { path: path.into(), mode: mode & 0o7777 });
     }
     text_file::read_open(file, SECRETS_BYTES_MAX).map(Some).map_err(|error| match error {
-        Unread::System(error) => read_error(path, error),
+        TextFileError::System(error) => read_error(path, error),
         defect => {
             invalid(path, format!("it is damaged ({defect}). Restore it from a copy, or its keys are lost"))
         }

@@ -1,6 +1,6 @@
 //! Asks a replica about its cluster before any committee is known.
 
-use outvote_transport::{Limits, connect_anybody};
+use outvote_transport::{Limits, connect_unpinned};
 use outvote_types::{Blob, PublicKey, ToClient, ToReplica, decode, encode};
 
 /// Requests the `directory` report (JSON, at most 1 MiB) from the replica at `address`, and returns
@@ -13,7 +13,7 @@ use outvote_types::{Blob, PublicKey, ToClient, ToReplica, decode, encode};
 #[doc(hidden)]
 pub async fn request_directory(address: &str) -> Result<(PublicKey, Vec<u8>), String> {
     let (mut reader, mut writer, key) =
-        connect_anybody(address, &Limits::default()).await.map_err(|error| error.to_string())?;
+        connect_unpinned(address, &Limits::default()).await.map_err(|error| error.to_string())?;
     let what = Blob::new(b"directory".to_vec()).unwrap_or_default();
     writer.send(&[encode(&ToReplica::Inspect { id: 0, what })]).await.map_err(|error| error.to_string())?;
     loop {

@@ -109,7 +109,7 @@ pub enum ClientError {
     Closed,
     /// The replicas sent conflicting proofs of membership changes.
     #[error(transparent)]
-    Border(#[from] outvote_types::BorderError),
+    Border(#[from] outvote_types::EpochChangeError),
     /// No replica proved that the known committee descends from the cluster's genesis.
     #[error(
         "no replica could prove the membership changes that led to this committee. Run `outvote committee \

@@ -1,6 +1,6 @@
 //! The bounded queue of frames to be written to one replica.
 
-use outvote_bounds::{Budget, Share};
+use outvote_bounds::{Budget, Reservation};
 use std::sync::Arc;
 use tokio::sync::mpsc;
 
@@ -18,7 +18,7 @@ pub(crate) type Frame = Arc<[u8]>;
 /// A queued frame. Its bytes count against the queue's limit until it is dropped.
 pub(crate) struct Queued {
     frame: Frame,
-    _permit: Share,
+    _permit: Reservation,
 }
 
 impl AsRef<[u8]> for Queued {

@@ -6,7 +6,7 @@ use crate::failure::Failure;
 use crate::time_format::now_us;
 use crate::{evidence_report, members_report};
 use outvote::{Client, CommitteeFile, ReplicaId};
-use outvote_node::clocks::{ClockFound, ClockReading, Compared, compare};
+use outvote_node::clocks::{ClockComparison, ClockOffset, ClockReading, compare};
 use outvote_text::escape;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -60,10 +60,10 @@ async fn merge(file: &CommitteeFile, responses: Vec<Option<StatusResponse>>) -> 
         responses.iter().map(|response| response.as_ref().and_then(|(_, clock)| *clock)).collect();
     let reports: Vec<_> = responses.into_iter().map(|response| response.map(|(report, _)| report)).collect();
     let reports = reports.as_slice();
-    let Compared { clocks, has_majority } = compare(&clocks, quorum.f());
+    let ClockComparison { clocks, has_majority } = compare(&clocks, quorum.f());
     let mut replicas: Vec<Value> = quorum.members().map(|id| replica_entry(file, reports, id)).collect();
     for (id, replica) in replicas.iter_mut().enumerate() {
-        let found: Option<ClockFound> = clocks.get(id).copied().flatten();
+        let found: Option<ClockOffset> = clocks.get(id).copied().flatten();
         replica["clock_ahead_us"] = found.map(|clock| clock.ahead_us).into();
         replica["clock_wrong"] = (has_majority && found.is_some_and(|clock| clock.is_off)).into();
     }

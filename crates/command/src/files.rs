@@ -4,7 +4,7 @@
 use crate::failure::Failure;
 pub use outvote_client_dir::files::SECRETS_BYTES_MAX;
 use outvote_client_dir::{Error, files};
-use outvote_node::text_file::{self, Unread};
+use outvote_node::text_file::{self, TextFileError};
 use std::fmt::Display;
 use std::io;
 use std::path::Path;
@@ -66,7 +66,7 @@ pub fn read_proof(path: &Path, bytes_max: usize) -> Result<String, Failure> {
     };
     // If an editor saved it as UTF-16, each character takes two bytes.
     let text = text_file::read(path, 2 * bytes_max as u64 + 2).map_err(|error| match error {
-        Unread::System(error) => Error::Read { path: path.into(), source: error }.into(),
+        TextFileError::System(error) => Error::Read { path: path.into(), source: error }.into(),
         defect => invalid(&defect),
     })?;
     if text.bytes().filter(|byte| matches!(byte, b',' | b'[' | b'{')).count() > PROOF_VALUES_MAX {

@@ -1,7 +1,7 @@
 //! Formats dates, durations and clock problems for users.
 
 pub use outvote_client_dir::clock::now_us;
-use outvote_node::clocks::costs_the_vote;
+use outvote_node::clocks::prevents_voting;
 use serde_json::Value;
 use time::OffsetDateTime;
 
@@ -39,7 +39,7 @@ pub fn format_duration(us: u64) -> String {
 /// `replica` is an entry in a status report.
 pub fn describe_wrong_clock(replica: &Value) -> String {
     let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
-    let (side, consequence) = match (ahead_us < 0, costs_the_vote(ahead_us)) {
+    let (side, consequence) = match (ahead_us < 0, prevents_voting(ahead_us)) {
         (true, _) => {
             ("behind", "this replica does not vote for their blocks, and the cluster has one vote fewer")
         }

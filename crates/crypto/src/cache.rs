@@ -66,22 +66,22 @@ pub fn name(check: &Check) -> Digest {
 pub fn name_of_request(request: &Request) -> Digest {
     // M7: the body contains the public key, and the body's digest, which is already computed,
     // determines the signed bytes.
-    name_under(Kind::Request as u8, &request.digest().0, &request.signature)
+    cache_key(Kind::Request as u8, &request.digest().0, &request.signature)
 }
 
 /// Returns the cache key for a replica's signature on `bytes`. It is only unique within one
 /// committee's signing domain.
 #[must_use]
-pub fn name_of_word(bytes: &[u8; 65], signature: &Signature) -> Digest {
+pub fn cache_key_of_signature(bytes: &[u8; 65], signature: &Signature) -> Digest {
     // M7: the body names the replica and hence the public key. The first 32 signed bytes are the
     // domain, which is always the same, so only the kind and the digest are hashed.
     let mut body = [0; 32];
     body.copy_from_slice(&bytes[33..]);
-    name_under(bytes[32], &body, signature)
+    cache_key(bytes[32], &body, signature)
 }
 
 /// Returns the cache key for a signature on a body with the given kind and digest.
-fn name_under(kind: u8, body: &[u8; 32], signature: &Signature) -> Digest {
+fn cache_key(kind: u8, body: &[u8; 32], signature: &Signature) -> Digest {
     Digest::of_parts(&[&[kind], body, &signature.0])
 }
 

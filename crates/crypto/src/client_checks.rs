@@ -2,13 +2,13 @@
 //! [`crate::Checker`].
 
 use crate::keyring::Keyring;
-use crate::requests::fault;
+use crate::requests::form_error;
 use crate::scheme::{Check, Verify};
 use outvote_types::{
-    Certificate, CheckpointCertificate, Outcome, Reply, Request, Signable, Signed, SignedHeader,
+    Certificate, CheckpointCertificate, QueryResponse, Reply, Request, Signable, Signed, SignedHeader,
 };
 
-fn all_hold<V: Verify + ?Sized>(verifier: &V, checks: &[Check]) -> bool {
+fn all_valid<V: Verify + ?Sized>(verifier: &V, checks: &[Check]) -> bool {
     verifier.verify(checks).into_iter().all(|verdict| verdict)
 }
 
@@ -23,7 +23,7 @@ pub fn check_certificate<V: Verify + ?Sized>(
     keyring: &Keyring,
     certificate: &Certificate,
 ) -> bool {
-    keyring.checks_of_certificate(certificate).is_some_and(|checks| all_hold(verifier, &checks))
+    keyring.checks_of_certificate(certificate).is_some_and(|checks| all_valid(verifier, &checks))
 }
 
 /// Returns true if the checkpoint certificate consists of valid votes from a quorum of this
@@ -34,7 +34,7 @@ pub fn check_checkpoint<V: Verify + ?Sized>(
     keyring: &Keyring,
     certificate: &CheckpointCertificate,
 ) -> bool {
-    keyring.checks_of_checkpoint(certificate).is_some_and(|checks| all_hold(verifier, &checks))
+    keyring.checks_of_checkpoint(certificate).is_some_and(|checks| all_valid(verifier, &checks))
 }
 
 /// Returns true if the REPLY is signed by the replica that it names.
@@ -45,7 +45,11 @@ pub fn check_reply<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, reply: &
 
 /// Returns true if the query response (OUTCOME) is signed by the replica that it names.
 #[must_use]
-pub fn check_outcome<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, outcome: &Signed<Outcome>) -> bool {
+pub fn check_outcome<V: Verify + ?Sized>(
+    verifier: &V,
+    keyring: &Keyring,
+    outcome: &Signed<QueryResponse>,
+) -> bool {
     is_signed(verifier, keyring, outcome)
 }
 
@@ -54,7 +58,7 @@ pub fn check_outcome<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, outcom
 #[must_use]
 pub fn check_request<V: Verify + ?Sized>(verifier: &V, keyring: &Keyring, request: &Request) -> bool {
     let checks = || keyring.checks_of_request(request).map(|(_, check)| check).collect::<Vec<_>>();
-    fault(verifier, request).is_none() && all_hold(verifier, &checks())
+    form_error(verifier, request).is_none() && all_valid(verifier, &checks())
 }
 
 /// Returns true if the header is signed by the leader that it names.

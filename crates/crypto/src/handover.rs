@@ -10,7 +10,10 @@ use outvote_types::{Committee, Epoch, Handover, HandoverRecord, Signable as _, S
 /// Verifies a handover record. Returns a description of the problem, or `None` if the record is
 /// valid.
 #[must_use]
-pub fn fault_of_record<V: Verify + ?Sized>(verifier: &V, record: &HandoverRecord) -> Option<&'static str> {
+pub fn handover_record_error<V: Verify + ?Sized>(
+    verifier: &V,
+    record: &HandoverRecord,
+) -> Option<&'static str> {
     if check_committee(&record.committee).is_err() {
         return Some("its committee is invalid");
     }
@@ -30,20 +33,24 @@ pub fn fault_of_record<V: Verify + ?Sized>(verifier: &V, record: &HandoverRecord
 /// Returns true if a quorum of the old committee authorised `successor`, through the successor key.
 /// Clients that trusted the old committee may then switch without asking their user.
 #[must_use]
-pub fn names_successor<V: Verify + ?Sized>(verifier: &V, handover: &Handover, successor: &Committee) -> bool {
+pub fn authorises_successor<V: Verify + ?Sized>(
+    verifier: &V,
+    handover: &Handover,
+    successor: &Committee,
+) -> bool {
     let record = &handover.record;
     let Some(signature) = handover.signature else { return false };
     let naming = Handover::naming(successor);
     let bytes = record.committee.domain().signing_bytes(naming.kind(), &naming.digest());
     record.digest().0 == successor.genesis_salt
         && verifier.verify_one(&Check { key: record.successor_key, bytes, signature })
-        && fault_of_record(verifier, record).is_none()
+        && handover_record_error(verifier, record).is_none()
 }
 
 /// Verifies the signed header of a snapshot. Returns a description of the problem, or `None` if it
 /// is valid. Does not check the state's key-value pairs.
 #[must_use]
-pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> Option<&'static str> {
+pub fn snapshot_head_error<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> Option<&'static str> {
     let (record, header) = (&head.record, &head.header.body);
     if (header.sequence, header.id()) != (record.checkpoint.sequence, record.checkpoint.id) {
         return Some("its last block is not the one that was signed");
@@ -51,7 +58,7 @@ pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> O
     if head.origin().after(header) != record.origin {
         return Some("its block numbers do not match");
     }
-    fault_of_record(verifier, record).or_else(|| fault_of_line(&head.earlier, &record.committee))
+    handover_record_error(verifier, record).or_else(|| handover_chain_error(&head.earlier, &record.committee))
 }
 
 /// Checks the chain of handovers that leads to `committee`: each cluster's genesis salt must be the
@@ -60,7 +67,7 @@ pub fn fault_of_head<V: Verify + ?Sized>(verifier: &V, head: &SnapshotHead) -> O
 /// A committee has a different salt after a membership change (H11), so that link cannot be
 /// checked. For the history before it, only the block numbering is proven, because the members
 /// signed it.
-fn fault_of_line(handovers: &[Handover], committee: &Committee) -> Option<&'static str> {
+fn handover_chain_error(handovers: &[Handover], committee: &Committee) -> Option<&'static str> {
     let mut successor = committee;
     for Handover { record, .. } in handovers {
         if successor.epoch == Epoch(0) && record.digest().0 != successor.genesis_salt {

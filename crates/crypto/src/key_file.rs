@@ -122,8 +122,9 @@ impl KeyFile {
             let _ = fs::remove_file(path);
             io("write")(error)
         })?;
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        outvote_fsync::sync_directory(folder).map_err(io("sync the directory of"))
+        let directory =
+            path.parent().filter(|directory| !directory.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        outvote_fsync::sync_directory(directory).map_err(io("sync the directory of"))
     }
 
     /// Parses the contents of a key file. `path` is only used in error messages.

@@ -21,7 +21,7 @@ const fn without_sign(mut point: [u8; 32]) -> [u8; 32] {
 /// This does no curve arithmetic, so it is cheap enough to call from any thread on any number of
 /// untrusted keys. Bytes that are not a curve point at all pass this check. No signature verifies
 /// under them, so signature verification rejects them later.
-pub(crate) fn is_misfit(key: &PublicKey) -> bool {
+pub(crate) fn is_weak_encoding(key: &PublicKey) -> bool {
     let y = without_sign(key.0);
     // A `y` of 2^255 - 19 or more is non-canonical, because it can be reduced. The other
     // non-canonical case, `x` = 0 with the sign bit set, is a point of small order.

@@ -17,23 +17,25 @@ pub mod verify;
 
 pub mod scheme;
 
-pub mod border;
 pub mod cache;
 pub mod checker;
 pub mod client_checks;
+pub mod epoch_change;
 pub mod handover;
 pub mod keyring;
 pub mod lineage;
 pub mod requests;
 pub mod sign;
 
-pub use border::{check_approval, check_border, check_change, check_consent, check_control};
-pub use checker::{Checker, Pending, Rejected, Vouched};
+pub use checker::{CheckedMessage, Checker, PendingMessage, Rejected};
 pub use client_checks::{
     check_certificate, check_checkpoint, check_header, check_outcome, check_reply, check_request,
 };
+pub use epoch_change::{
+    check_approval, check_change, check_consent, check_epoch_change, check_signed_change,
+};
 pub use error::{CommitteeError, KeyFileError};
-pub use handover::{fault_of_head, fault_of_record, names_successor};
+pub use handover::{authorises_successor, handover_record_error, snapshot_head_error};
 pub use key::KeyPair;
 pub use key_file::{KeyFile, KeyRole};
 pub use key_rules::{check_committee, is_usable_key};

@@ -1,9 +1,11 @@
 //! The chain of a cluster's committees since genesis, each proven by its predecessor.
 
-use crate::border::check_border_after;
+use crate::epoch_change::check_epoch_change_after;
 use crate::scheme::Verify;
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Base, BorderError, BorderProof, ChangeError, Committee, Epoch, Header, Sequence};
+use outvote_types::{
+    ChangeError, Committee, Epoch, EpochBase, EpochChangeError, EpochChangeProof, Header, Sequence,
+};
 
 /// A verified chain of committees: the genesis committee, and each later committee with the epoch
 /// change proof that introduced it. The chain only ever grows.
@@ -12,7 +14,7 @@ pub struct Lineage {
     /// One committee per epoch. Never empty.
     committees: Vec<Committee>,
     /// One proof per ended epoch.
-    proofs: Vec<BorderProof>,
+    proofs: Vec<EpochChangeProof>,
 }
 
 impl Lineage {
@@ -21,11 +23,11 @@ impl Lineage {
     ///
     /// # Errors
     /// Fails if `first` is not a genesis committee or has an invalid size.
-    pub fn new(first: Committee) -> Result<Self, BorderError> {
+    pub fn new(first: Committee) -> Result<Self, EpochChangeError> {
         // H12: a later committee cannot be trusted on its own, because anyone can create one that
         // claims any cluster ID.
         if first.epoch() != Epoch(0) {
-            return Err(BorderError::NotFirst(first.epoch()));
+            return Err(EpochChangeError::NotFirst(first.epoch()));
         }
         first.quorum().map_err(ChangeError::from)?;
         Ok(Self { committees: vec![first], proofs: Vec::new() })
@@ -39,8 +41,8 @@ impl Lineage {
     pub fn of<V: Verify + ?Sized>(
         verifier: &V,
         first: Committee,
-        proofs: impl IntoIterator<Item = BorderProof>,
-    ) -> Result<Self, BorderError> {
+        proofs: impl IntoIterator<Item = EpochChangeProof>,
+    ) -> Result<Self, EpochChangeError> {
         let mut lineage = Self::new(first)?;
         for proof in proofs {
             let next = lineage.judge(verifier, lineage.epoch(), &proof)?;
@@ -75,7 +77,7 @@ impl Lineage {
 
     /// Returns the epoch change proofs, indexed by the epoch that each one ends.
     #[must_use]
-    pub fn proofs(&self) -> &[BorderProof] {
+    pub fn proofs(&self) -> &[EpochChangeProof] {
         &self.proofs
     }
 
@@ -90,21 +92,21 @@ impl Lineage {
 
     /// Returns the block on which the current epoch builds.
     #[must_use]
-    pub fn base(&self) -> Base {
+    pub fn base(&self) -> EpochBase {
         self.base_after(self.proofs.len())
     }
 
     /// Returns the block on which `epoch` builds, if the chain reaches that far.
     #[must_use]
-    pub fn base_of(&self, epoch: Epoch) -> Option<Base> {
+    pub fn base_of(&self, epoch: Epoch) -> Option<EpochBase> {
         let ended = usize::try_from(epoch.0).ok().filter(|ended| *ended <= self.proofs.len())?;
         Some(self.base_after(ended))
     }
 
-    fn base_after(&self, ended: usize) -> Base {
-        let Some(border) = self.borders().take(ended).last() else { return Base::genesis(self.first()) };
+    fn base_after(&self, ended: usize) -> EpochBase {
+        let Some(border) = self.borders().take(ended).last() else { return EpochBase::genesis(self.first()) };
         let former_keys = self.committees.iter().take(ended).flat_map(Committee::keys).collect();
-        Base { sequence: border.sequence, id: border.id(), time: border.time, former_keys }
+        EpochBase { sequence: border.sequence, id: border.id(), time: border.time, former_keys }
     }
 
     /// Returns the committee that orders `sequence`, according to the proofs known so far. An
@@ -130,16 +132,16 @@ impl Lineage {
     pub fn take<V: Verify + ?Sized>(
         &mut self,
         verifier: &V,
-        proof: BorderProof,
-    ) -> Result<bool, BorderError> {
-        let epoch = proof.epoch().ok_or(BorderError::NoChain)?.min(self.epoch());
+        proof: EpochChangeProof,
+    ) -> Result<bool, EpochChangeError> {
+        let epoch = proof.epoch().ok_or(EpochChangeError::NoChain)?.min(self.epoch());
         let known = usize::try_from(epoch.0).ok().and_then(|at| self.proofs.get(at));
         if known.is_some_and(|known| known.border() == proof.border()) {
             return Ok(false);
         }
         let next = self.judge(verifier, epoch, &proof)?;
         if let Some(known) = known {
-            return Err(two_borders(epoch, known, &proof));
+            return Err(conflicting_proofs(epoch, known, &proof));
         }
         self.push(proof, next);
         Ok(true)
@@ -154,17 +156,18 @@ impl Lineage {
     pub fn follow<V: Verify + ?Sized>(
         &mut self,
         verifier: &V,
-        proofs: impl IntoIterator<Item = BorderProof>,
-    ) -> Result<usize, BorderError> {
-        let mut proofs: Vec<BorderProof> = proofs.into_iter().collect();
-        proofs.sort_by_key(BorderProof::epoch);
+        proofs: impl IntoIterator<Item = EpochChangeProof>,
+    ) -> Result<usize, EpochChangeError> {
+        let mut proofs: Vec<EpochChangeProof> = proofs.into_iter().collect();
+        proofs.sort_by_key(EpochChangeProof::epoch);
         let before = self.proofs.len();
         for of_epoch in proofs.chunk_by(|a, b| a.epoch() == b.epoch()) {
             // H20: check all proofs for an epoch before accepting any, so that a conflict is
             // detected.
             let mut further = self.clone();
             for proof in of_epoch {
-                if let Err(fork @ BorderError::TwoBorders { .. }) = further.take(verifier, proof.clone()) {
+                if let Err(fork @ EpochChangeError::TwoBorders { .. }) = further.take(verifier, proof.clone())
+                {
                     return Err(fork);
                 }
             }
@@ -178,22 +181,23 @@ impl Lineage {
         &self,
         verifier: &V,
         epoch: Epoch,
-        proof: &BorderProof,
-    ) -> Result<Committee, BorderError> {
-        let (committee, base) = self.committee(epoch).zip(self.base_of(epoch)).ok_or(BorderError::NoChain)?;
-        let next = check_border_after(verifier, committee, &base.former_keys, proof)?;
+        proof: &EpochChangeProof,
+    ) -> Result<Committee, EpochChangeError> {
+        let (committee, base) =
+            self.committee(epoch).zip(self.base_of(epoch)).ok_or(EpochChangeError::NoChain)?;
+        let next = check_epoch_change_after(verifier, committee, &base.former_keys, proof)?;
         let is_above = proof.border().is_some_and(|border| border.sequence > base.sequence);
-        if is_above { Ok(next) } else { Err(BorderError::NoChain) }
+        if is_above { Ok(next) } else { Err(EpochChangeError::NoChain) }
     }
 
-    fn push(&mut self, proof: BorderProof, next: Committee) {
+    fn push(&mut self, proof: EpochChangeProof, next: Committee) {
         self.proofs.push(proof);
         self.committees.push(next);
     }
 }
 
-fn two_borders(epoch: Epoch, one: &BorderProof, other: &BorderProof) -> BorderError {
-    let signers = one.certificate.votes.iter().map(|(id, _)| *id);
+fn conflicting_proofs(epoch: Epoch, item: &EpochChangeProof, other: &EpochChangeProof) -> EpochChangeError {
+    let signers = item.certificate.votes.iter().map(|(id, _)| *id);
     let signers = signers.filter(|id| other.certificate.votes.iter().any(|(other, _)| other == id));
-    BorderError::TwoBorders { epoch, signers: signers.collect() }
+    EpochChangeError::TwoBorders { epoch, signers: signers.collect() }
 }

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 /// well-formed.
 ///
 /// The result depends only on the request's bytes, so it is the same on every replica (N8).
-pub(crate) fn fault<V: Verify + ?Sized>(verifier: &V, request: &Request) -> Option<&'static str> {
+pub(crate) fn form_error<V: Verify + ?Sized>(verifier: &V, request: &Request) -> Option<&'static str> {
     let body = &request.body;
     if body.operations.is_empty() {
         return Some("M10: the request has no operations");
@@ -57,8 +57,8 @@ impl PendingRequests {
         let mut checks = Vec::with_capacity(requests.len());
         let mut names = Vec::with_capacity(requests.len());
         let requests = requests.into_iter().map(|request| {
-            let fate = match fault(scheme, &request) {
-                Some(why) => Err(Rejected::because(why)),
+            let fate = match form_error(scheme, &request) {
+                Some(reason) => Err(Rejected::because(reason)),
                 None => {
                     let before = checks.len();
                     for (name, check) in keyring.checks_of_request(&request) {

@@ -39,7 +39,7 @@ pub trait Scheme: Send + Sync {
     /// Returns true if the key is acceptable for a session or an author. Only inspects the key's
     /// bytes and does no curve arithmetic.
     fn is_usable_key(&self, key: &PublicKey) -> bool {
-        !key_rules::is_misfit(key)
+        !key_rules::is_weak_encoding(key)
     }
 
     /// Returns true if the key is acceptable for a committee member.
@@ -100,7 +100,7 @@ impl Verify for Verifier {
         Verifier::verify_one(self, check)
     }
     fn is_usable_key(&self, key: &PublicKey) -> bool {
-        !key_rules::is_misfit(key)
+        !key_rules::is_weak_encoding(key)
     }
 }
 

@@ -15,7 +15,7 @@ use curve25519_dalek::constants::ED25519_BASEPOINT_POINT;
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::Scalar;
 use curve25519_dalek::traits::{IsIdentity as _, VartimeMultiscalarMul as _};
-use outvote_bounds::Recent;
+use outvote_bounds::RecentMap;
 use outvote_types::PublicKey;
 use sha2::{Digest as _, Sha256, Sha512};
 use std::fmt;
@@ -37,12 +37,12 @@ pub const COMBS_MAX: usize = 0;
 /// Verifies signatures and caches decompressed public keys. It is thread-safe, and a process should
 /// share one instance.
 pub struct Verifier {
-    keys: Mutex<Recent<PublicKey, EdwardsPoint>>,
+    keys: Mutex<RecentMap<PublicKey, EdwardsPoint>>,
 }
 
 impl Default for Verifier {
     fn default() -> Self {
-        Self { keys: Mutex::new(Recent::new(KEY_CACHE_MAX)) }
+        Self { keys: Mutex::new(RecentMap::new(KEY_CACHE_MAX)) }
     }
 }
 
@@ -65,7 +65,7 @@ impl Verifier {
             // Preallocate, because a `Term` is large and costly to copy when the vector grows.
             let mut terms = Vec::with_capacity(batch.len());
             terms.extend((first..).zip(batch).filter_map(|(at, check)| self.term(at, check)));
-            judge(&terms, &mut verdicts);
+            verify_batch(&terms, &mut verdicts);
         }
         verdicts
     }
@@ -79,7 +79,7 @@ impl Verifier {
     /// Decodes a signature. Returns `None` if it is malformed: the key or `R` is not a curve point,
     /// or `s` is not below the group order.
     fn term(&self, at: usize, check: &Check) -> Option<Term> {
-        let a = self.point_of(&check.key)?;
+        let a = self.decompress(&check.key)?;
         let (r, s) = (check.signature.0.first_chunk()?, check.signature.0.last_chunk()?);
         let s = Scalar::from_canonical_bytes(*s).into_option()?;
         // ZIP-215 hashes the bytes as received, without converting the points to canonical form.
@@ -89,7 +89,7 @@ impl Verifier {
         Some(Term { at, key: check.key, a, r: CompressedEdwardsY(*r).decompress()?, s, k })
     }
 
-    fn keys(&self) -> MutexGuard<'_, Recent<PublicKey, EdwardsPoint>> {
+    fn keys(&self) -> MutexGuard<'_, RecentMap<PublicKey, EdwardsPoint>> {
         // Ignore poisoning, because the cache has no invariant that a panic could break.
         self.keys.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -97,7 +97,7 @@ impl Verifier {
     /// Decompresses a public key, using the cache. Returns `None` if the key is not a curve point.
     /// Such keys are not cached, because they are cheap to reject and an attacker has plenty of
     /// them.
-    fn point_of(&self, key: &PublicKey) -> Option<EdwardsPoint> {
+    fn decompress(&self, key: &PublicKey) -> Option<EdwardsPoint> {
         if let Some(known) = self.keys().renew(key) {
             return Some(*known);
         }
@@ -128,15 +128,15 @@ impl Term {
 }
 
 /// Verifies the terms as one batch, and searches for the invalid ones if the batch fails.
-fn judge(terms: &[Term], verdicts: &mut [bool]) {
-    if !all_hold(terms, verdicts) {
+fn verify_batch(terms: &[Term], verdicts: &mut [bool]) {
+    if !all_valid(terms, verdicts) {
         find_bad(terms, verdicts);
     }
 }
 
 /// Verifies the terms as one batch. On success, marks them all valid and returns true. Returns
 /// false without checking if there are too few terms for a batch.
-fn all_hold(terms: &[Term], verdicts: &mut [bool]) -> bool {
+fn all_valid(terms: &[Term], verdicts: &mut [bool]) -> bool {
     let holds = terms.len() >= BATCH_MIN && is_valid_batch(terms);
     if holds {
         terms.iter().for_each(|term| verdicts[term.at] = true);
@@ -149,9 +149,9 @@ fn find_bad(terms: &[Term], verdicts: &mut [bool]) {
     // M7: bisect a failing batch to find the invalid signatures, so that the valid ones are still
     // accepted.
     let (left, right) = terms.split_at(terms.len() / 2);
-    if all_hold(left, verdicts) {
+    if all_valid(left, verdicts) {
         find_bad(right, verdicts);
-    } else if all_hold(right, verdicts) {
+    } else if all_valid(right, verdicts) {
         find_bad(left, verdicts);
     } else {
         // B3: if both halves fail, as in a flood of bad signatures, further bisection would cost
@@ -167,9 +167,9 @@ fn is_valid_batch(terms: &[Term]) -> bool {
     let base = terms.iter().zip(&coefficients).fold(Scalar::ZERO, |base, (term, z)| base - z * term.s);
     // Sort references, because the curve points are large and costly to move.
     let mut terms_by_key: Vec<(&Term, &Scalar)> = terms.iter().zip(&coefficients).collect();
-    terms_by_key.sort_unstable_by_key(|(one, _)| one.key);
+    terms_by_key.sort_unstable_by_key(|(item, _)| item.key);
     let mut keys: Vec<(Scalar, &EdwardsPoint)> = Vec::with_capacity(terms.len());
-    for same in terms_by_key.chunk_by(|(one, _), (next, _)| one.key == next.key) {
+    for same in terms_by_key.chunk_by(|(item, _), (next, _)| item.key == next.key) {
         keys.push((same.iter().map(|(term, z)| *z * term.k).sum(), &same[0].0.a));
     }
     let scalars = std::iter::once(&base).chain(keys.iter().map(|(k, _)| k)).chain(&coefficients);

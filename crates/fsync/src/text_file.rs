@@ -14,7 +14,7 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// An error in reading a text file.
 #[derive(Debug, thiserror::Error)]
-pub enum Unread {
+pub enum TextFileError {
     /// An I/O error.
     #[error("{0}")]
     System(#[from] io::Error),
@@ -36,7 +36,7 @@ pub enum Unread {
 ///
 /// # Errors
 /// Fails if the file cannot be read, is too long, or is not valid text.
-pub fn read(path: &Path, bytes_max: u64) -> Result<String, Unread> {
+pub fn read(path: &Path, bytes_max: u64) -> Result<String, TextFileError> {
     read_open(File::open(path)?, bytes_max)
 }
 
@@ -44,7 +44,7 @@ pub fn read(path: &Path, bytes_max: u64) -> Result<String, Unread> {
 ///
 /// # Errors
 /// See [`read`].
-pub fn read_open(file: File, bytes_max: u64) -> Result<String, Unread> {
+pub fn read_open(file: File, bytes_max: u64) -> Result<String, TextFileError> {
     decode(bounded(file, bytes_max)?)
 }
 
@@ -52,7 +52,7 @@ pub fn read_open(file: File, bytes_max: u64) -> Result<String, Unread> {
 ///
 /// # Errors
 /// As [`read`].
-pub fn read_small(path: &Path) -> Result<String, Unread> {
+pub fn read_small(path: &Path) -> Result<String, TextFileError> {
     read(path, TEXT_BYTES_MAX)
 }
 
@@ -60,15 +60,15 @@ pub fn read_small(path: &Path) -> Result<String, Unread> {
 ///
 /// # Errors
 /// Fails if the file cannot be read or is longer.
-pub fn read_bytes(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Unread> {
+pub fn read_bytes(path: &Path, bytes_max: u64) -> Result<Vec<u8>, TextFileError> {
     bounded(File::open(path)?, bytes_max)
 }
 
-fn bounded(file: File, bytes_max: u64) -> Result<Vec<u8>, Unread> {
+fn bounded(file: File, bytes_max: u64) -> Result<Vec<u8>, TextFileError> {
     let mut bytes = Vec::new();
     // Read one byte beyond the limit to detect an oversized file without loading all of it.
     file.take(bytes_max + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > bytes_max { Err(Unread::TooLong { bytes_max }) } else { Ok(bytes) }
+    if bytes.len() as u64 > bytes_max { Err(TextFileError::TooLong { bytes_max }) } else { Ok(bytes) }
 }
 
 /// Decodes UTF-8 or UTF-16 text. Removes any byte order mark and converts all line endings to line
@@ -76,7 +76,7 @@ fn bounded(file: File, bytes_max: u64) -> Result<Vec<u8>, Unread> {
 ///
 /// # Errors
 /// Fails if the bytes are not valid text.
-pub fn decode(bytes: Vec<u8>) -> Result<String, Unread> {
+pub fn decode(bytes: Vec<u8>) -> Result<String, TextFileError> {
     let text = match bytes[..] {
         // Detect UTF-16 by its byte order mark or by a zero in the first two bytes. The UTF-8 files
         // that we read never start with NUL characters.
@@ -91,7 +91,7 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, Unread> {
     Ok(if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text })
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Unread> {
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, TextFileError> {
     let (pairs, rest) = bytes.as_chunks();
     let mut text = String::with_capacity(pairs.len());
     for character in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
@@ -100,6 +100,6 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Unread> {
     if rest.is_empty() { Ok(text) } else { Err(not_text_after(&text)) }
 }
 
-fn not_text_after(good: &str) -> Unread {
-    Unread::NotText { line: good.matches('\n').count() + 1 }
+fn not_text_after(good: &str) -> TextFileError {
+    TextFileError::NotText { line: good.matches('\n').count() + 1 }
 }

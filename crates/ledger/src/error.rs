@@ -35,7 +35,7 @@ pub enum ExecutionError {
     /// The state database has a different format version, usually a newer one.
     #[error(
         "the state database has format {found}, but this program reads format {known}: {}",
-        format_cure(*found, *known)
+        format_advice(*found, *known)
     )]
     NewerFormat {
         /// The database's format version.
@@ -96,7 +96,7 @@ pub enum ExecutionError {
 /// Returns advice for a format mismatch. A newer format just needs the newer program. A state in an
 /// older format can only be fetched again from replicas that still have it, so removing it on all
 /// replicas at once, for example during an upgrade, loses it.
-fn format_cure(found: u32, known: u32) -> &'static str {
+fn format_advice(found: u32, known: u32) -> &'static str {
     if found > known {
         "use the newer program that wrote it"
     } else {

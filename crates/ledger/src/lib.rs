@@ -30,16 +30,16 @@ pub mod transfer;
 
 pub use archive::{Archive, ArchivedBlock, ArchivedResult, PendingBlocks};
 pub use error::ExecutionError;
-pub use execution::{Application, Context, Executor, ExecutorConfig, Sandbox, SessionStanding};
+pub use execution::{Application, Context, Executor, ExecutorConfig, Sandbox, SessionState};
 pub use memory::MemoryBackend;
 pub use outvote_types::Answer;
 pub use result::{Alarm, BlockResult, ExecutedOperation};
-pub use snapshot_file::{SnapshotError, SnapshotReader, found_state, write_snapshot};
+pub use snapshot_file::{SnapshotError, SnapshotReader, import_state, write_snapshot};
 pub use state::{
-    Authorship, Backend, BackendError, BackendSnapshot, CheckpointState, HashMemo, MAX_APPLICATION_KEY_BYTES,
-    Members, SUMS_PER_DISK_ROW, StateReader, StateWriter, Value, Writes,
+    Authorship, Backend, BackendError, BackendSnapshot, CheckpointState, HASHES_PER_DISK_ROW, HashMemo,
+    MAX_APPLICATION_KEY_BYTES, Members, StateReader, StateWriter, Value, Writes,
 };
-pub use steps::{Found, Input, Ledger, LedgerConfig, Output};
+pub use steps::{Input, Ledger, LedgerConfig, LookupResult, Output};
 pub use transfer::{Transfer, TransferOutput};
 
 // Former module paths, kept for backward compatibility.

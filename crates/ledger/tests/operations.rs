@@ -182,7 +182,7 @@ fn a_state_of_another_cluster_is_refused_once_it_has_executed_something() {
     let backend = MemoryBackend::new();
     let open = |seed: u8| {
         let genesis = Digest([seed; 32]);
-        let config = ExecutorConfig { genesis, is_home_blank: true, ..config(10) };
+        let config = ExecutorConfig { genesis, is_directory_blank: true, ..config(10) };
         Executor::open(Box::new(backend.clone()), Box::new(Words), config)
     };
     drop(open(8).unwrap());

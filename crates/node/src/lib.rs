@@ -44,7 +44,7 @@ pub use serving::{
     Proposal, Wish, clocks, newcomer_code,
 };
 pub use start::{
-    BatchConfig, FoundingError, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig, LogFormat,
-    Network, Node, NodeConfig, Operator, RunningNode, START_OVER_FILE, StartOver, StoppedReplica, Timeouts,
-    demo_folder, found_homes, liar_refusal, liar_turn, load_committee,
+    BatchConfig, DEMO_RESET_FILE, DemoReset, Home, HomeKeys, LiarRefusal, Limits, Listeners, LogConfig,
+    LogFormat, Network, Node, NodeConfig, Operator, RunningNode, SeedError, StoppedReplica, Timeouts,
+    demo_directory, liar_refusal, load_committee, lock_liar_changes, seed_directories,
 };

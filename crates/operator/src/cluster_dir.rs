@@ -7,9 +7,9 @@ use outvote_client::MemberEntry;
 use outvote_command::failure::Failure;
 use outvote_command::files::{self, CONFIG_BYTES_MAX};
 use outvote_command::home_folder::{committee_text, lineage_at};
-use outvote_node::StartOver;
+use outvote_node::DemoReset;
 use outvote_node::atomic_file::DRAFT_ENDING;
-use outvote_node::new_folder::{self, NewFolder};
+use outvote_node::new_folder::{self, NewDirectory};
 use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::machine_names;
 use outvote_session::handovers::{handovers_in, with_handovers};
@@ -121,12 +121,12 @@ impl ClusterDir {
     }
 
     /// Like `create`, but the directories are removed again unless the caller keeps the returned
-    /// `NewFolder`. If a snapshot is given, the replicas start from its state.
+    /// `NewDirectory`. If a snapshot is given, the replicas start from its state.
     pub fn make(
         &self,
         cluster_settings: ClusterSettings,
         from: Option<&SnapshotSource>,
-    ) -> Result<(CommitteeFile, NewFolder), Failure> {
+    ) -> Result<(CommitteeFile, NewDirectory), Failure> {
         let count = cluster_settings.replicas;
         // Reject too many replicas for any cluster, or too few for this mode.
         Quorum::of(cluster_settings.mode, count).map_err(Failure::usage)?;
@@ -143,7 +143,7 @@ impl ClusterDir {
             return Err(refused("already contains a cluster"));
         }
         let mut folder =
-            NewFolder::begin(&self.root, belongs_in_cluster_dir).map_err(|error| match error {
+            NewDirectory::begin(&self.root, belongs_in_cluster_dir).map_err(|error| match error {
                 NodeError::HomeExists { .. } => refused("is not empty and does not contain a cluster"),
                 other => other.into(),
             })?;
@@ -200,14 +200,14 @@ impl ClusterDir {
     /// Returns true if a request to restart the demo from scratch is due, and consumes that
     /// request.
     pub fn take_reset_request(&self) -> bool {
-        StartOver::read(&self.root).is_some_and(|request| request.wait.is_zero())
+        DemoReset::read(&self.root).is_some_and(|request| request.wait.is_zero())
             && self.clear_reset_request()
     }
 
     /// Removes any request to start over, even one that is not due yet. Returns true if there was
     /// one.
     pub fn clear_reset_request(&self) -> bool {
-        StartOver::remove(&self.root).unwrap_or(false)
+        DemoReset::remove(&self.root).unwrap_or(false)
     }
 
     /// Records the path of the snapshot in which this cluster was saved.
@@ -233,7 +233,7 @@ impl ClusterDir {
     pub fn abandon(&self) -> Result<(), Failure> {
         // Take the lock, because another demo may have started here.
         let _held = self.lock()?;
-        if let Some(unrelated_file) = new_folder::stranger_in(&self.root, belongs_in_cluster_dir)? {
+        if let Some(unrelated_file) = new_folder::unexpected_entry(&self.root, belongs_in_cluster_dir)? {
             let unrelated_file = unrelated_file.display();
             return Err(Failure::failed(format!(
                 "cannot reset the demo, because {unrelated_file} does not belong to it. Move that file \

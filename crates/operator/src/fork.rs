@@ -1,7 +1,7 @@
 //! Detects a fork in a crash-tolerant (federated) cluster, where a single lie can give replicas
 //! conflicting histories that each considers final.
 
-use outvote_node::demo_folder;
+use outvote_node::demo_directory;
 use outvote_types::Mode;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -90,7 +90,7 @@ impl Fork {
             return format!(
                 "to start over with four replicas, which tolerate one liar, stop the demo, delete its \
                  directory {}, and run `outvote demo`. This deletes all of its messages, names and keys",
-                demo_folder(home).display()
+                demo_directory(home).display()
             );
         }
         "export the data from both histories, and find out who controls the liar. Then create a new \

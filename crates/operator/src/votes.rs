@@ -1,7 +1,7 @@
 //! Determines from a status report whether enough replicas can vote.
 
 use outvote_command::address::is_loopback_address;
-use outvote_node::clocks::costs_the_vote;
+use outvote_node::clocks::prevents_voting;
 use serde_json::Value;
 
 /// The number of replicas in each voting condition.
@@ -52,7 +52,7 @@ impl Votes {
         let text = |name: &str| replica[name].as_str().unwrap_or_default();
         if replica["reachable"] == true {
             let has_wrong_clock = replica["clock_wrong"] == true
-                && replica["clock_ahead_us"].as_i64().is_some_and(costs_the_vote);
+                && replica["clock_ahead_us"].as_i64().is_some_and(prevents_voting);
             return match (replica["observer"] == true, has_wrong_clock) {
                 (true, _) => &mut self.lost,
                 (_, true) => &mut self.wrong_clocks,

@@ -1,6 +1,6 @@
 //! A replica's configuration, which is fixed at startup.
 
-use outvote_types::{Base, Committee, ReplicaId};
+use outvote_types::{Committee, EpochBase, ReplicaId};
 
 /// A replica's identity, committee and tuning.
 #[derive(Clone, Debug)]
@@ -8,7 +8,7 @@ pub struct Config {
     /// The committee, which must be identical on all replicas.
     pub committee: Committee,
     /// The block from which the committee's epoch starts.
-    pub base: Base,
+    pub base: EpochBase,
     /// This replica's index in the committee.
     pub me: ReplicaId,
     /// Local tuning, which cannot affect safety.

@@ -3,14 +3,14 @@
 //! The code that owns the disks calls this at every startup, after each new proof of a membership
 //! change, and whenever the state has become durable.
 
-use crate::record::{Promise, Record, Recovered, Voting};
+use crate::record::{Record, Recovered, Voting, VotingState};
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Base, Committee, Epoch, PublicKey, ReplicaId, Sequence};
+use outvote_types::{Committee, Epoch, EpochBase, PublicKey, ReplicaId, Sequence};
 
 /// The contents of a replica directory that determine its next step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct StartupFacts {
     /// The last block included in the durable state.
     pub state: Sequence,
     /// The epoch of the newest log, which is 0 in a new replica directory.
@@ -21,7 +21,7 @@ pub struct Found {
 
 /// The next step for a replica directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Entry {
+pub enum StartupStep {
     /// The newest log belongs to the current epoch. Durably append the [`closing`] records to each
     /// older log, and then start the replica.
     Run {
@@ -33,7 +33,7 @@ pub enum Entry {
         /// The replica's index in the committee.
         me: ReplicaId,
         /// The new log's only record. If it is `None`, the replica becomes an observer.
-        promise: Option<Promise>,
+        promise: Option<VotingState>,
     },
     /// Make the state after the previous epoch's final block durable, copying it from a peer if
     /// necessary, and then call `entry` again. First execute any remaining blocks of the newest
@@ -49,28 +49,28 @@ pub enum Entry {
 /// Returns the next step for the replica with consensus key `key`. `present` is the latest proven
 /// committee, and `base` is the block from which its epoch starts.
 #[must_use]
-pub fn entry(present: &Committee, base: &Base, key: &PublicKey, found: Found) -> Entry {
+pub fn entry(present: &Committee, base: &EpochBase, key: &PublicKey, found: StartupFacts) -> StartupStep {
     let epoch = present.epoch();
     if found.log > Some(epoch) {
         // H13: never send messages in an old epoch once a later epoch has a log.
-        return Entry::LacksProofs;
+        return StartupStep::LacksProofs;
     }
     let mut places = (0..).map(ReplicaId).zip(&present.members);
     let Some((me, _)) = places.find(|(_, member)| member.consensus_key == *key) else {
-        return Entry::Outside;
+        return StartupStep::Outside;
     };
     // H13: this epoch's replica can neither replay nor verify earlier blocks, so it needs the state
     // at the epoch's start. This also applies if the state was lost later.
     if found.state < base.sequence && !planted::is_on(Bug::EntersBeforeState) {
-        return Entry::Copy;
+        return StartupStep::Copy;
     }
     if found.log == Some(epoch) || epoch == Epoch(0) {
-        return Entry::Run { me };
+        return StartupStep::Run { me };
     }
     // H14: otherwise every membership change would restore the vote of a wiped replica whose
     // earlier votes are unknown.
     let is_whole = (found.log.is_some() && found.may_vote) || planted::is_on(Bug::BorderHealsLostDisk);
-    Entry::Enter { me, promise: is_whole.then(|| Promise::first(epoch, base)) }
+    StartupStep::Enter { me, promise: is_whole.then(|| VotingState::first(epoch, base)) }
 }
 
 /// H14: returns true if the log has intact voting state that allows voting in `epoch`.
@@ -92,7 +92,7 @@ pub fn closing(log: &Recovered) -> Vec<Record> {
     open.map_or_else(Vec::new, |promise| alloc::vec![Record::Retired, Record::Promise(promise.retired())])
 }
 
-fn last_promise(log: &Recovered) -> Option<&Promise> {
+fn last_promise(log: &Recovered) -> Option<&VotingState> {
     let promises = log.records.iter().filter_map(|record| match record {
         Record::Promise(promise) => Some(promise),
         _ => None,

@@ -1,8 +1,8 @@
 //! The state machine's inputs. Nothing else can affect a replica.
 
-use crate::output::Ticket;
+use crate::output::WriteId;
 use alloc::vec::Vec;
-use outvote_types::{Control, Digest, FromLedger, Message, ReplicaId, Request, Verified};
+use outvote_types::{Digest, FromLedger, Message, ReplicaId, Request, SignedChange, Verified};
 
 /// An event for the replica. The caller supplies the monotonic and wall-clock time with each one.
 #[derive(Clone, Debug)]
@@ -27,14 +27,14 @@ pub enum Input {
     },
     /// The fully signed membership change that may now be proposed, or `None` if none is pending
     /// any more. The leader has already been sent the change.
-    Change(Option<Verified<Control>>),
+    Change(Option<Verified<SignedChange>>),
     /// A peer sent a header with an invalid membership change (H5).
     InvalidChange {
         /// The peer that sent the header.
         from: ReplicaId,
     },
     /// The writes with this ticket and all earlier tickets are durable.
-    Durable(Ticket),
+    Durable(WriteId),
     /// The ledger made progress. For an executed block, clients have already been sent their
     /// replies, if [`may_reply`](crate::Replica::may_reply) allows it (R1). The caller sends
     /// [`FromLedger::FetchState`] and [`FromLedger::Served`] to the peer, so they are ignored here.

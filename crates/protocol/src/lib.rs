@@ -45,10 +45,10 @@ mod status;
 mod worth_verifying;
 
 pub use config::{Config, Tunables};
-pub use entry::{Entry, Found, closing, entry, may_vote};
+pub use entry::{StartupFacts, StartupStep, closing, entry, may_vote};
 pub use input::Input;
-pub use output::{Draft, Note, Output, Recipients, Ticket};
-pub use record::{Justification, Promise, Record, Recovered, Voting};
+pub use output::{Draft, Note, Output, Recipients, WriteId};
+pub use record::{Justification, Record, Recovered, Voting, VotingState};
 pub use replica::Replica;
 pub use sizes::Sizes;
 pub use status::Status;

@@ -88,7 +88,7 @@ pub(crate) const STATUS_INTERVAL_US: u64 = 1_000_000;
 /// A new leader that has been silent for this many microseconds gets a short first timeout.
 pub(crate) const SILENT_LEADER_US: u64 = 2_000_000;
 /// The first view timeout for a leader that has long been silent, in microseconds.
-pub(crate) const SILENT_LEADER_WINDOW_US: u64 = 100_000;
+pub(crate) const SILENT_LEADER_TIMEOUT_US: u64 = 100_000;
 /// The tolerated error of the leader's clock in crash-tolerant mode (W7), in microseconds.
 pub(crate) const TRUSTED_TIME_US: u64 = 10_000_000;
 /// How many times failed views may double that tolerance for a clock that is ahead. The result is
@@ -113,6 +113,6 @@ pub(crate) const RESENT_SLOTS: usize = 64;
 /// D22: how many times the reminder sent on a new connection is repeated.
 pub(crate) const REMINDER_REPEATS: u32 = 3;
 /// H7: how long a leader may delay a fully signed membership change, in microseconds.
-pub(crate) const CHANGE_PATIENCE_US: u64 = 10_000_000;
+pub(crate) const CHANGE_TIMEOUT_US: u64 = 10_000_000;
 /// H16: the maximum number of messages buffered per peer while entering an epoch.
 pub(crate) const EARLY_MESSAGES_PER_PEER: usize = 32;

@@ -8,14 +8,14 @@ use alloc::vec::Vec;
 use outvote_types::fetch::Fetch;
 use outvote_types::vote::Certificate;
 use outvote_types::{
-    Batch, BorderProof, CheckpointCertificate, CheckpointVote, Digest, Evidence, Header, Heartbeat, Message,
-    NewViewBody, Nonce, Ordered, PublicKey, Rank, ReplicaId, Sealed, Sequence, SignedHeader, Suspect,
-    TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
+    Batch, CheckpointCertificate, CheckpointVote, Digest, EpochChangeProof, Evidence, Hashed, Header,
+    Heartbeat, Message, NewViewBody, Nonce, OrderedBlock, PublicKey, Rank, ReplicaId, Sequence, SignedHeader,
+    Suspect, TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
 };
 
 /// The ID of one write to the log. Tickets increase, and writes become durable in ticket order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Ticket(pub u64);
+pub struct WriteId(pub u64);
 
 /// The peers to which a message is sent. The sender's own copy is looped back separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub enum Draft {
         /// The proposed block's header.
         header: Box<Header>,
         /// The block's batches, in the header's order.
-        batches: Vec<Sealed<Batch>>,
+        batches: Vec<Hashed<Batch>>,
     },
     /// A first-round vote. Sign it and send it with the leader's header.
     Prepare {
@@ -88,7 +88,7 @@ pub enum Output {
         /// The records, in order.
         records: Vec<Record>,
         /// The ticket to report when the write is durable.
-        ticket: Ticket,
+        ticket: WriteId,
     },
     /// Sign a message, loop it back to this replica as an input, and send it.
     Send {
@@ -97,16 +97,16 @@ pub enum Output {
         /// The message to sign.
         draft: Draft,
         /// The write that must be durable before the message is signed and sent.
-        after: Option<Ticket>,
+        after: Option<WriteId>,
     },
     /// Execute and archive this committed block.
-    Commit(Arc<Ordered>),
+    Commit(Arc<OrderedBlock>),
     /// Archive this commit certificate, which arrived after its block was output. Receipts use it.
     Certified(Certificate),
     /// The epoch has ended with the last committed block. In crash-tolerant mode, the proof's
     /// COMMIT signatures may be unverified (M8), so each further certificate produces another
     /// proof.
-    Ended(Box<BorderProof>),
+    Ended(Box<EpochChangeProof>),
     /// Serve a peer's fetch from the archive or the executor, because this crate lacks the data.
     Serve {
         /// The requesting peer.

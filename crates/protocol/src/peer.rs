@@ -1,6 +1,6 @@
 //! Per-peer state: connection status, last contact and fetch rate limits.
 
-use crate::durable::{HighestStatements, Shown};
+use crate::durable::{HighestStatements, SentReminder};
 use crate::limits::{PERFORMANCE_PERIOD_US, SILENT_LEADER_US};
 use crate::output::Recipients;
 use crate::replica::Replica;
@@ -26,7 +26,7 @@ pub(crate) struct Peer {
     /// When the peer's last message arrived, or the startup time if none has.
     pub(crate) heard: Instant,
     /// Whether any message has arrived from the peer.
-    pub(crate) has_spoken: bool,
+    pub(crate) has_sent_message: bool,
     /// The peer's latest STATUS. It is only a hint, and is not trusted without certificates (C8).
     pub(crate) status: Option<Status>,
     /// When this replica last responded to the peer's STATUS.
@@ -34,7 +34,7 @@ pub(crate) struct Peer {
     /// The peer's highest signed statements, for reminders (D22).
     pub(crate) statements: HighestStatements,
     /// The reminder that was sent when the peer connected.
-    pub(crate) shown: Shown,
+    pub(crate) shown: SentReminder,
     fetch_period: Instant,
     fetches: [u32; 2],
 }
@@ -45,11 +45,11 @@ impl Peer {
             up: false,
             down_since: None,
             heard: now,
-            has_spoken: false,
+            has_sent_message: false,
             status: None,
             answered: None,
             statements,
-            shown: Shown::default(),
+            shown: SentReminder::default(),
             fetch_period: now,
             fetches: [0; 2],
         }
@@ -57,13 +57,13 @@ impl Peer {
 
     /// Returns true if the peer is connected or has recently sent a message.
     pub(crate) const fn is_reachable(&self, now: Instant) -> bool {
-        self.up || (self.has_spoken && now.since(self.heard) < SILENT_LEADER_US)
+        self.up || (self.has_sent_message && now.since(self.heard) < SILENT_LEADER_US)
     }
 
     /// T2: returns true if the peer has long been silent, or is disconnected and has sent nothing
     /// since startup.
     pub(crate) const fn is_silent(&self, now: Instant) -> bool {
-        now.since(self.heard) >= SILENT_LEADER_US || !(self.up || self.has_spoken)
+        now.since(self.heard) >= SILENT_LEADER_US || !(self.up || self.has_sent_message)
     }
 
     /// Counts a fetch, and returns true if it is within this second's rate limit for its kind.
@@ -80,7 +80,7 @@ impl Peer {
 
 impl Replica {
     /// Updates the time since which a quorum has been reachable.
-    pub(crate) fn note_reach(&mut self) {
+    pub(crate) fn update_reachability(&mut self) {
         let needed = self.quorum.quorum().saturating_sub(1);
         // Stop counting as soon as a quorum is reached.
         let has_reach = self.linked >= needed

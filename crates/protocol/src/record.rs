@@ -5,7 +5,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{
-    Base, Block, Certificate, CheckpointCertificate, Digest, Epoch, Evidence, NewView, Rank, Sequence,
+    Block, Certificate, CheckpointCertificate, Digest, Epoch, EpochBase, Evidence, NewView, Rank, Sequence,
     SignedHeader, TimeoutCertificate, View,
 };
 
@@ -38,7 +38,7 @@ impl Justification {
 /// The persisted voting state, comparable to Raft's `currentTerm` and `votedFor`. Each record is
 /// stored twice within one write, because no peer can restore it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Promise {
+pub struct VotingState {
     /// Increases with each record. A counter lower than one seen before indicates a rolled-back
     /// disk.
     pub counter: u64,
@@ -57,10 +57,10 @@ pub struct Promise {
 /// The epoch that marks a key as retired from voting (D24). No committee has this epoch.
 const NEVER: Epoch = Epoch(u64::MAX);
 
-impl Promise {
+impl VotingState {
     /// Returns the voting state of a log without any votes. H15: nothing carries over from an
     /// earlier epoch.
-    pub(crate) fn first(epoch: Epoch, base: &Base) -> Self {
+    pub(crate) fn first(epoch: Epoch, base: &EpochBase) -> Self {
         Self {
             counter: 0,
             epoch,
@@ -85,7 +85,7 @@ impl Promise {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Record {
     /// The voting state. The storage layer writes it twice, to different sectors within one write.
-    Promise(Promise),
+    Promise(VotingState),
     /// The proof for entering a view. It precedes that view's voting state in the same group.
     Justification(Justification),
     /// A block with its batches. The `Arc` avoids copying a block that is in memory anyway.
@@ -131,7 +131,7 @@ pub enum Voting {
     /// ignored.
     AllowedAfterGap {
         /// The last voting state before the gap, which names the previous lock.
-        before: Promise,
+        before: VotingState,
     },
     /// The voting state is intact, but another process deliberately uses the same key, so rollback
     /// detection (D18) is disabled. Only the simulator uses this, to model a liar.

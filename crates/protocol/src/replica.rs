@@ -1,15 +1,15 @@
 //! The replica's state, and the `step` function that dispatches every input.
 
-use crate::agreement::{Chain, Charges, CurrentView, Ending, Mode, Slots};
+use crate::agreement::{Chain, CurrentView, EpochEnd, EvidenceStore, Mode, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
-use crate::durable::{Disk, Entering, Lock, OwnStatements};
+use crate::durable::{Disk, EpochEntry, Lock, OwnStatements};
 use crate::input::Input;
 use crate::leadership::{Performance, Tenure, Timers, ViewChangeState};
-use crate::output::{Draft, Note, Output, Recipients, Ticket};
+use crate::output::{Draft, Note, Output, Recipients, WriteId};
 use crate::peer::Peer;
 use crate::record::Voting;
-use crate::requests::{BatchSize, ExecutionBacklog, Pool, Refusals, Relays, Returning};
+use crate::requests::{BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, Relays};
 use crate::status::Status;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -38,18 +38,18 @@ pub struct Replica {
     pub(crate) view_change: ViewChangeState,
     pub(crate) catch_up: CatchUp,
     pub(crate) pool: Pool,
-    pub(crate) refusals: Refusals,
+    pub(crate) refusals: BusyRejections,
     pub(crate) relays: Relays,
     pub(crate) backlog: ExecutionBacklog,
     pub(crate) batch_size: BatchSize,
-    pub(crate) returning: Returning,
+    pub(crate) returning: ExpectedSessions,
     pub(crate) performance: Performance,
     pub(crate) tenure: Tenure,
     pub(crate) checkpoints: Checkpoints,
-    pub(crate) charges: Charges,
+    pub(crate) charges: EvidenceStore,
     /// `Some` while the replica waits for its peers before its first vote in an epoch (H16).
-    pub(crate) entering: Option<Entering>,
-    pub(crate) ending: Ending,
+    pub(crate) entering: Option<EpochEntry>,
+    pub(crate) ending: EpochEnd,
     /// Per-peer state, indexed by replica. This replica's own entry is unused.
     pub(crate) peers: Vec<Peer>,
     /// The number of connected peers, cached because every step reads it.
@@ -131,7 +131,7 @@ impl Replica {
             }
         }
         self.try_prepare(None);
-        self.note_reach();
+        self.update_reachability();
         self.try_propose();
         self.on_time();
     }
@@ -205,7 +205,7 @@ impl Replica {
             committed_time: self.chain.committed_time,
             executed: self.chain.executed,
             stable: self.checkpoints.stable_sequence(),
-            timeout_us: self.window_us(),
+            timeout_us: self.view_timeout_us(),
             pending: self.pending(),
             crowded: self.is_crowded(),
             view_changes: self.view_change.views_entered,
@@ -297,7 +297,7 @@ impl Replica {
         Slots::is_kept(rank, &self.current, self.chain.committed)
     }
 
-    pub(crate) fn send(&mut self, to: Recipients, draft: Draft, after: Option<Ticket>) {
+    pub(crate) fn send(&mut self, to: Recipients, draft: Draft, after: Option<WriteId>) {
         self.out.push_back(Output::Send { to, draft, after });
     }
 

@@ -1,16 +1,16 @@
 //! Constructs a replica from the data on its disk. Only this module and `replica` depend on all
 //! others.
 
-use crate::agreement::{Chain, Charges, CurrentView, Ending, Slots};
+use crate::agreement::{Chain, CurrentView, EpochEnd, EvidenceStore, Slots};
 use crate::catch_up::{CatchUp, Checkpoints};
 use crate::config::Config;
 use crate::durable::{Disk, Lock, LogContents, OwnStatements};
 use crate::leadership::{Performance, Tenure, Timers, ViewChangeState};
 use crate::output::Output;
 use crate::peer::Peer;
-use crate::record::{Justification, Promise, Recovered, Voting};
+use crate::record::{Justification, Recovered, Voting, VotingState};
 use crate::replica::Replica;
-use crate::requests::{BatchSize, ExecutionBacklog, Pool, Refusals, Relays, Returning};
+use crate::requests::{BatchSize, BusyRejections, ExecutionBacklog, ExpectedSessions, Pool, Relays};
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use outvote_types::{Instant, Quorum, Sequence, WallTime};
@@ -48,7 +48,7 @@ impl Replica {
         // H9: the epoch's final block may have been executed before its proof was saved.
         let epoch = replica.config.committee.epoch();
         replica.chain.border = header.filter(|last| last.is_change() && last.epoch == epoch).map(Into::into);
-        replica.go_on_from_log(found, recovered.voting, recovered.first_start);
+        replica.restore_from_log(found, recovered.voting, recovered.first_start);
         replica.settle();
         let outputs = core::mem::take(&mut replica.out);
         (replica, outputs.into())
@@ -64,7 +64,8 @@ impl Replica {
         wall: WallTime,
     ) -> Self {
         let genesis = config.committee.genesis_id();
-        let promise = found.promise.unwrap_or_else(|| Promise::first(config.committee.epoch(), &config.base));
+        let promise =
+            found.promise.unwrap_or_else(|| VotingState::first(config.committee.epoch(), &config.base));
         Self {
             quorum,
             now,
@@ -86,17 +87,17 @@ impl Replica {
             view_change: ViewChangeState::default(),
             catch_up: CatchUp::default(),
             pool: Pool::default(),
-            refusals: Refusals::default(),
+            refusals: BusyRejections::default(),
             relays: Relays::default(),
             backlog: ExecutionBacklog::default(),
             batch_size: BatchSize::new(),
-            returning: Returning::default(),
+            returning: ExpectedSessions::default(),
             performance: Performance::new(now, quorum.n()),
             tenure: Tenure::default(),
             checkpoints: Checkpoints::default(),
-            charges: Charges::default(),
+            charges: EvidenceStore::default(),
             entering: None,
-            ending: Ending::default(),
+            ending: EpochEnd::default(),
             peers: quorum
                 .members()
                 .map(|id| Peer::new(now, found.statements.remove(&id).unwrap_or_default()))

@@ -35,14 +35,14 @@ pub enum Suspicion {
 
 impl Suspicion {
     /// V10: returns true if any sign of life from the leader resolves this suspicion.
-    pub(crate) const fn ends_with_a_sign_of_life(self) -> bool {
+    pub(crate) const fn is_resolved_by_heartbeat(self) -> bool {
         matches!(self, Self::LeaderSilent | Self::LinkDown)
     }
 
     /// V10: returns true if a commit resolves this suspicion.
     pub(crate) const fn ends_with_a_commit(self) -> bool {
         let is_about_commits = matches!(self, Self::BlockStuck | Self::ViewStuck | Self::OthersSuspect);
-        is_about_commits || self.ends_with_a_sign_of_life()
+        is_about_commits || self.is_resolved_by_heartbeat()
     }
 
     /// V10: returns true if this suspicion lasts until the view ends.

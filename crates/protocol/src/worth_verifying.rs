@@ -2,7 +2,7 @@
 
 use crate::replica::Replica;
 use outvote_types::{
-    Batch, Certificate, Data, Digest, Message, Phase, ReplicaId, Sealed, Signable, SignedHeader, Vote,
+    Batch, Certificate, Data, Digest, Hashed, Message, Phase, ReplicaId, Signable, SignedHeader, Vote,
 };
 
 impl Replica {
@@ -13,21 +13,21 @@ impl Replica {
     /// whose votes still arrive individually (N12).
     #[must_use]
     pub fn is_worth_verifying(&self, from: ReplicaId, message: &Message) -> bool {
-        if from != self.config.me && self.may_vote() && self.shows_old_copy(message) {
+        if from != self.config.me && self.may_vote() && self.reveals_rollback(message) {
             // D18: a peer claims a signature by this key that this replica has forgotten.
             return true;
         }
         let view = self.current.view;
         match message {
             Message::Propose(propose) => self.is_near(propose.header.body.view),
-            Message::Prepare(prepare) => self.is_vote_news(&prepare.vote.body),
-            Message::Commit(vote) => self.is_vote_news(&vote.body),
-            Message::Certificate(certificate) => self.is_certificate_news(certificate),
+            Message::Prepare(prepare) => self.is_vote_useful(&prepare.vote.body),
+            Message::Commit(vote) => self.is_vote_useful(&vote.body),
+            Message::Certificate(certificate) => self.is_certificate_useful(certificate),
             // P11: a repeated SUSPECT is new information, because it shows that the suspicion
             // persists.
             Message::Suspect(suspect) => {
                 let is_again = suspect.body.view == view && suspect.body.replica == from;
-                is_again || self.view_change.is_news(&suspect.body, view)
+                is_again || self.view_change.is_new(&suspect.body, view)
             }
             Message::Timeout(timeout) => timeout.view >= view || self.current.lacks_timeout(timeout),
             Message::ViewChange(change) => {
@@ -60,7 +60,7 @@ impl Replica {
 
     /// N16: returns true if a vote is worth verifying. Once a slot has q votes, only a conflicting
     /// vote is, because it may be evidence.
-    fn is_vote_news(&self, vote: &Vote) -> bool {
+    fn is_vote_useful(&self, vote: &Vote) -> bool {
         if !self.is_near(vote.view) || !self.keeps(vote.rank()) {
             return false;
         }
@@ -79,7 +79,7 @@ impl Replica {
 
     /// Q7: returns true if a certificate is worth verifying. One that ranks no higher than the
     /// stored certificates usually is not.
-    fn is_certificate_news(&self, certificate: &Certificate) -> bool {
+    fn is_certificate_useful(&self, certificate: &Certificate) -> bool {
         let raises = certificate.rank() > self.lock.rank || self.lock.lacks(certificate);
         if certificate.view > self.current.view || raises {
             return true;
@@ -114,7 +114,7 @@ impl Replica {
 
     /// B3: returns true if at least one batch is missing and known headers list all of them. The
     /// check is strict because a batch can contain thousands of signatures.
-    fn are_batches_awaited(&self, batches: &[Sealed<Batch>]) -> bool {
+    fn are_batches_awaited(&self, batches: &[Hashed<Batch>]) -> bool {
         let entries = || self.chain.entries.values();
         let is_missing = |digest: Digest| entries().any(|entry| entry.missing().contains(&digest));
         let names = |header: &SignedHeader, digest: Digest| {

@@ -2,9 +2,9 @@
 
 use crate::event::JobId;
 use outvote_crypto::Check;
-use outvote_protocol::{Note, Recipients, Record, Ticket};
+use outvote_protocol::{Note, Recipients, Record, WriteId};
 use outvote_types::evidence::Charge;
-use outvote_types::{BorderProof, Evidence, Nonce, PublicKey, ReplicaId, ToLedger};
+use outvote_types::{EpochChangeProof, Evidence, Nonce, PublicKey, ReplicaId, ToLedger};
 use std::sync::Arc;
 
 /// An action for the node or the simulator to perform. A step's actions should be started in order,
@@ -15,7 +15,7 @@ pub enum Action {
     /// [`crate::Event::Durable`]. A failed write must stop the node (D20).
     Write {
         /// The ID of this write. Tickets increase.
-        ticket: Ticket,
+        ticket: WriteId,
         /// The records, in order.
         records: Vec<Record>,
     },
@@ -42,7 +42,7 @@ pub enum Action {
     ToLedger(ToLedger),
     /// The epoch has ended, and its final block has been passed to the ledger. This is reported
     /// once, and every signature in the proof is verified.
-    Ended(Box<BorderProof>),
+    Ended(Box<EpochChangeProof>),
     /// Tell a client that its request was rejected.
     Refuse {
         /// The client's session key.

@@ -4,7 +4,7 @@ use outvote_types::{Data, Message, Phase, Signable};
 
 /// Returns a one-line summary of a message.
 #[must_use]
-pub fn in_words(message: &Message) -> String {
+pub fn describe_message(message: &Message) -> String {
     match message {
         Message::Propose(m) => {
             let h = &m.header.body;

@@ -1,8 +1,8 @@
 //! The replica's inputs: the events that its caller reports.
 
 use crate::frame::SharedFrame;
-use outvote_protocol::Ticket;
-use outvote_types::{Control, FromLedger, Message, ReplicaId, Request, Verified, decode};
+use outvote_protocol::WriteId;
+use outvote_types::{FromLedger, Message, ReplicaId, Request, SignedChange, Verified, decode};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub enum Event {
     Requests(Vec<Verified<Request>>),
     /// The fully signed membership change that may now be proposed, or `None` if none is pending
     /// any more. The leader has been sent the change, and is suspected if it delays it (H7).
-    Change(Option<Verified<Control>>),
+    Change(Option<Verified<SignedChange>>),
     /// The results of an [`crate::Action::Verify`] job, one per signature, in order.
     Checked {
         /// The ID of the finished job.
@@ -40,7 +40,7 @@ pub enum Event {
         verdicts: Vec<bool>,
     },
     /// The writes with this ticket and all earlier tickets are durable.
-    Durable(Ticket),
+    Durable(WriteId),
     /// An output of the ledger. When it reports an executed block, clients have already been sent
     /// the replies from the [`ReplySigner`](crate::ReplySigner), if
     /// [`may_reply`](crate::Replica::may_reply) allows it.

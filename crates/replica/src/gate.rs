@@ -1,6 +1,6 @@
 //! Holds back outgoing messages until the log records that they depend on are durable (D1 to D5).
 
-use outvote_protocol::{Draft, Recipients, Ticket};
+use outvote_protocol::{Draft, Recipients, WriteId};
 use outvote_types::Vote;
 use outvote_types::planted::{self, Bug};
 use std::collections::BTreeMap;
@@ -20,17 +20,17 @@ pub(crate) struct Outgoing {
 #[derive(Debug, Default)]
 pub(crate) struct Gate {
     /// The highest durable ticket, or `None` before this process's first flush.
-    durable: Option<Ticket>,
+    durable: Option<WriteId>,
     /// The held messages in their original order, keyed by the ticket that they wait for. None of
     /// these tickets is durable yet.
-    waiting: BTreeMap<Ticket, Vec<Outgoing>>,
+    waiting: BTreeMap<WriteId, Vec<Outgoing>>,
     /// The number of held messages, at most [`MAX_WITHHELD`].
     count: usize,
 }
 
 /// The gate's decision about an outgoing message.
 #[derive(Debug)]
-pub(crate) enum Passage {
+pub(crate) enum GateDecision {
     /// The message may be sent now.
     Free(Outgoing),
     /// The message is held until its write is durable.
@@ -41,14 +41,14 @@ pub(crate) enum Passage {
 
 impl Gate {
     /// Passes a message through, or holds it until the write `after` is durable.
-    pub(crate) fn admit(&mut self, outgoing: Outgoing, after: Option<Ticket>) -> Passage {
+    pub(crate) fn admit(&mut self, outgoing: Outgoing, after: Option<WriteId>) -> GateDecision {
         // D1, D2, D3, D5: a message with a ticket waits for that write. D6: all others are sent
         // immediately, so that a replica with a slow disk is not mistaken for a liar.
         let Some(ticket) = after.filter(|ticket| Some(*ticket) > self.durable) else {
-            return Passage::Free(outgoing);
+            return GateDecision::Free(outgoing);
         };
         if self.count >= MAX_WITHHELD {
-            return Passage::Full;
+            return GateDecision::Full;
         }
         let line = self.waiting.entry(ticket).or_default();
         // A repeated message, such as SUSPECT or HEARTBEAT, replaces the waiting one, so that
@@ -59,13 +59,13 @@ impl Gate {
             line.push(outgoing);
             self.count += 1;
         }
-        Passage::Withheld
+        GateDecision::Withheld
     }
 
     /// Marks all writes up to `ticket` as durable, and returns the released messages in order.
-    pub(crate) fn open(&mut self, ticket: Ticket) -> Vec<Outgoing> {
+    pub(crate) fn open(&mut self, ticket: WriteId) -> Vec<Outgoing> {
         self.durable = self.durable.max(Some(ticket));
-        let last = Ticket(ticket.0.saturating_add(u64::from(planted::is_on(Bug::GateOffByOne))));
+        let last = WriteId(ticket.0.saturating_add(u64::from(planted::is_on(Bug::GateOffByOne))));
         let mut free = Vec::new();
         while let Some(first) = self.waiting.first_entry().filter(|first| *first.key() <= last) {
             let mut line = first.remove();

@@ -8,7 +8,7 @@ use crate::counters::Counters;
 use crate::event::JobId;
 use crate::frame::Frame;
 use crate::sizes::Sizes;
-use outvote_crypto::{Checker, Pending, Rejected, Scheme, Vouched};
+use outvote_crypto::{CheckedMessage, Checker, PendingMessage, Rejected, Scheme};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{Message, Propose, ReplicaId, Request, Verified};
 use std::collections::{BTreeMap, VecDeque};
@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 /// A message with at most this many unverified signatures is verified inline. Larger ones become a
 /// job for another thread.
-pub const IN_PLACE_CHECKS: usize = 8;
+pub const INLINE_CHECKS: usize = 8;
 /// The maximum number of running jobs per peer, enough to verify a full pipeline of proposals in
 /// parallel.
 pub const MAX_JOBS_PER_PEER: usize = 8;
@@ -49,16 +49,16 @@ pub(crate) trait Filter {
 }
 
 /// The verification result for one frame.
-pub(crate) type Arrival = Result<Vouched, Rejected>;
+pub(crate) type Arrival = Result<CheckedMessage, Rejected>;
 
 /// A queued frame and its progress through the pipeline.
 enum Waiting {
     /// Not decoded yet.
     Raw(Frame),
     /// Decoded, with few enough signatures to verify inline when it reaches the front.
-    Opened { pending: Pending, bytes: usize },
+    Opened { pending: PendingMessage, bytes: usize },
     /// Decoded, with its signatures handed to a verification job.
-    Checking { job: JobId, pending: Pending, verdicts: Option<Vec<bool>>, bytes: usize },
+    Checking { job: JobId, pending: PendingMessage, verdicts: Option<Vec<bool>>, bytes: usize },
     /// Rejected as malformed. The error is reported when it reaches the front.
     Refused { rejected: Rejected, bytes: usize },
 }
@@ -177,11 +177,11 @@ impl Intake {
             match first {
                 Waiting::Raw(frame) => match self.open(from, frame, filter) {
                     Ok(None) => {}
-                    Ok(Some(pending)) if pending.checks().len() <= IN_PLACE_CHECKS => {
-                        return Some(self.verify_in_place(from, pending, counters));
+                    Ok(Some(pending)) if pending.checks().len() <= INLINE_CHECKS => {
+                        return Some(self.verify_inline(from, pending, counters));
                     }
                     Ok(Some(pending)) => {
-                        let waiting = self.hand_out(from, pending, bytes, actions);
+                        let waiting = self.start_job(from, pending, bytes, actions);
                         self.put_back(from, waiting);
                     }
                     Err(rejected) => return Some(Err(rejected)),
@@ -189,7 +189,7 @@ impl Intake {
                 // Filter again, because the message may have become useless while it was queued.
                 Waiting::Opened { pending, .. } if !filter.is_worth_verifying(from, pending.message()) => {}
                 Waiting::Opened { pending, .. } => {
-                    return Some(self.verify_in_place(from, pending, counters));
+                    return Some(self.verify_inline(from, pending, counters));
                 }
                 Waiting::Refused { rejected, .. } => return Some(Err(rejected)),
                 Waiting::Checking { pending, verdicts: Some(verdicts), .. } => {
@@ -229,10 +229,10 @@ impl Intake {
             let frame = std::mem::take(frame);
             let opened = match self.open(from, frame, filter) {
                 Ok(None) => None,
-                Ok(Some(pending)) if pending.checks().len() <= IN_PLACE_CHECKS => {
+                Ok(Some(pending)) if pending.checks().len() <= INLINE_CHECKS => {
                     Some(Waiting::Opened { pending, bytes })
                 }
-                Ok(Some(pending)) => Some(self.hand_out(from, pending, bytes, actions)),
+                Ok(Some(pending)) => Some(self.start_job(from, pending, bytes, actions)),
                 Err(rejected) => Some(Waiting::Refused { rejected, bytes }),
             };
             let peer = &mut self.peers[from.index()];
@@ -253,7 +253,7 @@ impl Intake {
         from: ReplicaId,
         frame: Frame,
         filter: &impl Filter,
-    ) -> Result<Option<Pending>, Rejected> {
+    ) -> Result<Option<PendingMessage>, Rejected> {
         // P8, Q7: run the cheap checks before verifying any signature.
         let message =
             frame.read(|message| filter.is_worth_verifying(from, message)).map_err(Rejected::because)?;
@@ -261,10 +261,10 @@ impl Intake {
         self.checker.prepare_from(from, message).map(Some)
     }
 
-    fn hand_out(
+    fn start_job(
         &mut self,
         from: ReplicaId,
-        mut pending: Pending,
+        mut pending: PendingMessage,
         bytes: usize,
         actions: &mut Vec<Action>,
     ) -> Waiting {
@@ -276,7 +276,12 @@ impl Intake {
         Waiting::Checking { job, pending, verdicts: None, bytes }
     }
 
-    fn verify_in_place(&mut self, from: ReplicaId, pending: Pending, counters: &mut Counters) -> Arrival {
+    fn verify_inline(
+        &mut self,
+        from: ReplicaId,
+        pending: PendingMessage,
+        counters: &mut Counters,
+    ) -> Arrival {
         let checks = pending.checks();
         counters.signatures_in_place = counters.signatures_in_place.saturating_add(checks.len() as u64);
         // The common case is a vote with a single unverified signature.
@@ -291,7 +296,7 @@ impl Intake {
     fn finish(
         &mut self,
         from: ReplicaId,
-        pending: Pending,
+        pending: PendingMessage,
         verdicts: &[bool],
         counters: &mut Counters,
     ) -> Arrival {
@@ -311,7 +316,7 @@ impl Intake {
 
     /// Returns true if another frame from this peer would be processed right away instead of only
     /// being queued. The queue then has room for a frame of any size.
-    pub(crate) fn looks_at_more(&self, peer: ReplicaId) -> bool {
+    pub(crate) fn accepts_more(&self, peer: ReplicaId) -> bool {
         self.peers.get(peer.index()).is_none_or(|peer| {
             peer.line.len() < MAX_OPENED_PER_PEER && peer.bytes <= MAX_OPENED_BYTES_PER_PEER
         })

@@ -29,17 +29,17 @@ mod state_fetches;
 
 pub use action::Action;
 pub use counters::{Counters, MessageType};
-pub use describe::in_words;
+pub use describe::describe_message;
 pub use event::{Event, JobId};
 pub use frame::SharedFrame;
 pub use intake::{
-    IN_PLACE_CHECKS, MAX_JOBS_PER_PEER, MAX_OPENED_BYTES_PER_PEER, MAX_OPENED_PER_PEER,
+    INLINE_CHECKS, MAX_JOBS_PER_PEER, MAX_OPENED_BYTES_PER_PEER, MAX_OPENED_PER_PEER,
     MAX_WAITING_BYTES_PER_PEER, MAX_WAITING_FRAMES_PER_PEER,
 };
 pub use outgoing::URGENT_RELAY_BYTES;
 pub use outvote_protocol::{
-    Config, Entry, Found, Justification, Note, Promise, Recipients, Record, Recovered, Status, Suspicion,
-    Ticket, Tunables, Voting, closing, entry, may_vote,
+    Config, Justification, Note, Recipients, Record, Recovered, StartupFacts, StartupStep, Status, Suspicion,
+    Tunables, Voting, VotingState, WriteId, closing, entry, may_vote,
 };
 pub use replica::Replica;
 pub use reply_signer::ReplySigner;

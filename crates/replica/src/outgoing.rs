@@ -2,8 +2,8 @@
 //! them, sends them and loops them back.
 
 use crate::action::Action;
-use crate::gate::{Outgoing, Passage};
-use crate::replica::{Moment, Replica, ignore};
+use crate::gate::{GateDecision, Outgoing};
+use crate::replica::{Replica, StepTime, ignore};
 use outvote_crypto::Checker;
 use outvote_protocol::{Draft, Input, Output, Recipients};
 use outvote_types::codec::encode_into;
@@ -28,34 +28,34 @@ const MAX_OUTPUTS_PER_STEP: usize = 1 << 20;
 
 const GATE_IS_FULL: &str = "B1: the disk is stalled, and too many messages are waiting for it";
 const TOO_LONG_TO_SEND: &str = "B1: not sent, because the message exceeds the size limit";
-const LOST_ITS_VOTE: &str = "D18: not signed, because this key may no longer vote";
-const NO_BORDER_PROOF: &str = "H10: the epoch change proof is invalid; waiting for another one";
-const PROVES_NOTHING: &str = "X1: the evidence does not prove misbehaviour";
+const KEY_RETIRED: &str = "D18: not signed, because this key may no longer vote";
+const INVALID_EPOCH_PROOF: &str = "H10: the epoch change proof is invalid; waiting for another one";
+const INVALID_EVIDENCE: &str = "X1: the evidence does not prove misbehaviour";
 
 impl Replica {
     /// Processes the protocol's outputs until none remain, including those caused by looping back
     /// this replica's own messages.
-    pub(crate) fn carry_out(&mut self, at: Moment, actions: &mut Vec<Action>) {
+    pub(crate) fn process_outputs(&mut self, at: StepTime, actions: &mut Vec<Action>) {
         let mut done = 0usize;
         while let Some(output) = self.work.pop_front() {
             done += 1;
             assert!(done <= MAX_OUTPUTS_PER_STEP, "a step did not terminate");
             match output {
                 Output::Send { to, draft, after } => match self.gate.admit(Outgoing { to, draft }, after) {
-                    Passage::Free(outgoing) => self.send(at, outgoing, actions),
-                    Passage::Withheld => {
+                    GateDecision::Free(outgoing) => self.send(at, outgoing, actions),
+                    GateDecision::Withheld => {
                         self.counters.withheld = self.counters.withheld.saturating_add(1);
                     }
-                    Passage::Full => ignore(self.me, GATE_IS_FULL, actions),
+                    GateDecision::Full => ignore(self.me, GATE_IS_FULL, actions),
                 },
-                other => self.hand_over(other, actions),
+                other => self.emit_action(other, actions),
             }
         }
         self.work.shrink_to(SPARE_WORK);
     }
 
     /// Converts an output other than a message into an action.
-    fn hand_over(&mut self, output: Output, actions: &mut Vec<Action>) {
+    fn emit_action(&mut self, output: Output, actions: &mut Vec<Action>) {
         let action = match output {
             Output::Send { .. } => unreachable!("send actions are handled earlier"),
             Output::Persist { records, ticket } => Action::Write { ticket, records },
@@ -64,8 +64,8 @@ impl Replica {
             Output::Ended(_) if self.has_ended => return,
             // H10: wait for a valid proof, because replicas that reject it would stay in the old
             // epoch.
-            Output::Ended(proof) if !self.intake.checker().is_border(&proof) => {
-                return ignore(self.me, NO_BORDER_PROOF, actions);
+            Output::Ended(proof) if !self.intake.checker().is_epoch_change_valid(&proof) => {
+                return ignore(self.me, INVALID_EPOCH_PROOF, actions);
             }
             Output::Ended(proof) => {
                 self.has_ended = true;
@@ -83,7 +83,7 @@ impl Replica {
             Output::Accuse(evidence) => match self.charge(&evidence) {
                 Some(charge) => Action::Accuse { evidence, charge },
                 // B4: invalid evidence is ignored and must not cause a panic.
-                None => return ignore(self.me, PROVES_NOTHING, actions),
+                None => return ignore(self.me, INVALID_EVIDENCE, actions),
             },
             Output::Note(note) => Action::Note(note),
         };
@@ -96,10 +96,10 @@ impl Replica {
 
     /// Signs and sends a message, and loops it back to the protocol. The resulting outputs are
     /// queued after the existing ones.
-    fn send(&mut self, at: Moment, outgoing: Outgoing, actions: &mut Vec<Action>) {
+    fn send(&mut self, at: StepTime, outgoing: Outgoing, actions: &mut Vec<Action>) {
         let Outgoing { to, draft } = outgoing;
         if !self.rules.may_sign(&draft) {
-            return ignore(self.me, LOST_ITS_VOTE, actions);
+            return ignore(self.me, KEY_RETIRED, actions);
         }
         // N16: a replica counts its own message once it is signed. Complete messages are already
         // known to it, and looping back a fetch would make it ask itself.

@@ -17,11 +17,11 @@ use outvote_types::{
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-const NOT_ASKED: &str = "C10: the data was not requested";
+const NOT_REQUESTED: &str = "C10: the data was not requested";
 
 /// The monotonic and wall-clock time of a step.
 #[derive(Clone, Copy)]
-pub(crate) struct Moment {
+pub(crate) struct StepTime {
     pub(crate) now: Instant,
     pub(crate) wall: WallTime,
 }
@@ -57,7 +57,7 @@ impl Filter for (&outvote_protocol::Replica, &StateFetches, ReplicaId) {
             }
             // "Gone" does not say which data is gone, so it may answer a state fetch or a block
             // fetch.
-            Message::Data(Data::Gone { .. }) if self.1.owes(from) => true,
+            Message::Data(Data::Gone { .. }) if self.1.has_outstanding(from) => true,
             message => self.0.is_worth_verifying(from, message),
         }
     }
@@ -106,7 +106,7 @@ impl Replica {
             was_idle: false,
         };
         let mut actions = Vec::new();
-        replica.carry_out(Moment { now, wall }, &mut actions);
+        replica.process_outputs(StepTime { now, wall }, &mut actions);
         (replica, actions)
     }
 
@@ -126,7 +126,7 @@ impl Replica {
         mut actions: Vec<Action>,
     ) -> Vec<Action> {
         debug_assert!(actions.is_empty(), "these actions belong to another step");
-        let at = Moment { now, wall };
+        let at = StepTime { now, wall };
         self.was_idle = false;
         match event {
             Event::Frame { from, bytes } => self.on_frame(at, from, Frame::Own(bytes), &mut actions),
@@ -148,7 +148,7 @@ impl Replica {
                 // to it.
                 self.feed(at, Input::Durable(ticket), &mut actions);
             }
-            Event::FromLedger(told) => self.on_ledger(at, told, &mut actions),
+            Event::FromLedger(message) => self.on_ledger(at, message, &mut actions),
             Event::Link { peer, up } => self.feed(at, Input::Link { peer, up }, &mut actions),
             Event::Disk { is_stuck } => self.feed(at, Input::Disk { is_stuck }, &mut actions),
             Event::Stopping => self.feed(at, Input::Stopping, &mut actions),
@@ -233,8 +233,8 @@ impl Replica {
     /// being queued. Otherwise the caller should keep the frame, because all queued frames are
     /// handled in a single step, which would delay other peers (B3).
     #[must_use]
-    pub fn looks_at_more(&self, peer: ReplicaId) -> bool {
-        self.intake.looks_at_more(peer)
+    pub fn accepts_more(&self, peer: ReplicaId) -> bool {
+        self.intake.accepts_more(peer)
     }
 
     /// Returns how many invalid signatures this peer has sent since startup. An honest replica
@@ -257,8 +257,8 @@ impl Replica {
         self.gate.assert_invariants();
     }
 
-    fn on_ledger(&mut self, at: Moment, told: FromLedger, actions: &mut Vec<Action>) {
-        match told {
+    fn on_ledger(&mut self, at: StepTime, message: FromLedger, actions: &mut Vec<Action>) {
+        match message {
             FromLedger::Executed { .. } | FromLedger::PutOff { .. } | FromLedger::CheckpointTaken { .. } => {}
             FromLedger::StateInstalled { .. } | FromLedger::StateKept { .. } => self.fetches.clear(),
             FromLedger::FetchState { to, fetch } => {
@@ -274,16 +274,16 @@ impl Replica {
                 return self.send_to(at, to, Draft::Ready(Message::Data(data).into()), actions);
             }
         }
-        self.feed(at, Input::Ledger(told), actions);
+        self.feed(at, Input::Ledger(message), actions);
     }
 
-    fn on_frame(&mut self, at: Moment, from: ReplicaId, frame: Frame, actions: &mut Vec<Action>) {
+    fn on_frame(&mut self, at: StepTime, from: ReplicaId, frame: Frame, actions: &mut Vec<Action>) {
         self.counters.frames_in = self.counters.frames_in.saturating_add(1);
         // The first step never counts as idle, because there is no earlier state to compare with.
         self.was_idle = self.has_stepped;
         match self.intake.push(from, frame) {
             Ok(()) => self.drain(at, from, actions),
-            Err(why) => ignore(from, why, actions),
+            Err(reason) => ignore(from, reason, actions),
         }
         if !actions.is_empty() || self.intake.waiting_bytes(from) > 0 {
             self.was_idle = false;
@@ -291,7 +291,7 @@ impl Replica {
     }
 
     /// Passes all of this peer's verified messages to the protocol.
-    fn drain(&mut self, at: Moment, from: ReplicaId, actions: &mut Vec<Action>) {
+    fn drain(&mut self, at: StepTime, from: ReplicaId, actions: &mut Vec<Action>) {
         loop {
             let filter = (&self.rules, &self.fetches, self.me);
             let Some(arrival) = self.intake.next(from, &filter, &mut self.counters, actions) else {
@@ -301,7 +301,7 @@ impl Replica {
         }
     }
 
-    fn on_arrival(&mut self, at: Moment, from: ReplicaId, arrival: Arrival, actions: &mut Vec<Action>) {
+    fn on_arrival(&mut self, at: StepTime, from: ReplicaId, arrival: Arrival, actions: &mut Vec<Action>) {
         self.was_idle = false;
         match arrival {
             Ok(vouched) => {
@@ -332,7 +332,7 @@ impl Replica {
 
     fn on_verified(
         &mut self,
-        at: Moment,
+        at: StepTime,
         from: ReplicaId,
         message: Verified<Message>,
         actions: &mut Vec<Action>,
@@ -344,7 +344,7 @@ impl Replica {
                         actions.push(Action::ToLedger(ToLedger::StateData { from, data }));
                     }
                 } else {
-                    ignore(from, NOT_ASKED, actions);
+                    ignore(from, NOT_REQUESTED, actions);
                 }
             }
             Message::Data(Data::Range { .. } | Data::Block(_)) => {
@@ -361,14 +361,14 @@ impl Replica {
         }
     }
 
-    fn feed(&mut self, at: Moment, input: Input, actions: &mut Vec<Action>) {
+    fn feed(&mut self, at: StepTime, input: Input, actions: &mut Vec<Action>) {
         self.rules.step_into(at.now, at.wall, input, &mut self.work);
-        self.carry_out(at, actions);
+        self.process_outputs(at, actions);
     }
 
-    fn send_to(&mut self, at: Moment, to: ReplicaId, draft: Draft, actions: &mut Vec<Action>) {
+    fn send_to(&mut self, at: StepTime, to: ReplicaId, draft: Draft, actions: &mut Vec<Action>) {
         self.work.push_back(Output::Send { to: Recipients::One(to), draft, after: None });
-        self.carry_out(at, actions);
+        self.process_outputs(at, actions);
     }
 }
 

@@ -4,9 +4,9 @@
 //! the consensus thread would only add latency.
 
 use outvote_crypto::{Scheme, sign_body};
-use outvote_types::reply::Outcomes;
+use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, BoundedVec, Committee, Digest, Domain, Outcome, ReplicaId, Reply, Sequence, Signed,
+    Answer, BoundedVec, Committee, Digest, Domain, QueryResponse, ReplicaId, Reply, Sequence, Signed,
     StatusStatement, ToClient,
 };
 use std::sync::Arc;
@@ -37,8 +37,13 @@ impl ReplySigner {
     /// R7: signs the response to an unordered query, together with the sequence number at which the
     /// state was read.
     #[must_use]
-    pub fn on_question(&self, question: Digest, sequence: Sequence, answer: &Answer) -> Signed<Outcome> {
-        let outcome = Outcome { question, sequence, answer: answer.digest(), replica: self.me };
+    pub fn sign_query_response(
+        &self,
+        question: Digest,
+        sequence: Sequence,
+        answer: &Answer,
+    ) -> Signed<QueryResponse> {
+        let outcome = QueryResponse { question, sequence, answer: answer.digest(), replica: self.me };
         sign_body(&*self.scheme, &self.domain, outcome)
     }
 
@@ -46,19 +51,19 @@ impl ReplySigner {
     /// ID, its digest, the sequence number read, and the response. Entries that exceed the message
     /// limit are omitted.
     #[must_use]
-    pub fn on_questions(&self, answered: Vec<(u64, Digest, Sequence, Answer)>) -> ToClient {
+    pub fn sign_query_responses(&self, answered: Vec<(u64, Digest, Sequence, Answer)>) -> ToClient {
         let word = |(id, question, sequence, answer): (_, _, _, Answer)| {
-            ((id, Outcome { question, sequence, answer: answer.digest(), replica: self.me }), answer)
+            ((id, QueryResponse { question, sequence, answer: answer.digest(), replica: self.me }), answer)
         };
         let (each, answers): (Vec<_>, Vec<_>) = answered.into_iter().map(word).unzip();
-        let outcomes = Outcomes { each: BoundedVec::truncated(each), replica: self.me };
+        let outcomes = QueryResponses { each: BoundedVec::truncated(each), replica: self.me };
         let outcomes = sign_body(&*self.scheme, &self.domain, outcomes);
         ToClient::Answers { outcomes, answers: BoundedVec::truncated(answers) }
     }
 
     /// R9: signs a status statement, always in this replica's own name.
     #[must_use]
-    pub fn on_itself(&self, statement: StatusStatement) -> Signed<StatusStatement> {
+    pub fn sign_status(&self, statement: StatusStatement) -> Signed<StatusStatement> {
         sign_body(&*self.scheme, &self.domain, StatusStatement { replica: self.me, ..statement })
     }
 }

@@ -3,7 +3,7 @@
 use outvote_crypto::Scheme;
 use outvote_protocol::Draft;
 use outvote_types::{
-    Batch, BoundedVec, Digest, Domain, Header, Message, NewView, Phase, Prepare, Propose, ReplicaId, Sealed,
+    Batch, BoundedVec, Digest, Domain, Hashed, Header, Message, NewView, Phase, Prepare, Propose, ReplicaId,
     Signable, Signed, ViewChange, Vote,
 };
 use std::sync::Arc;
@@ -81,7 +81,7 @@ impl Signer {
 
     /// Builds a proposal from the signed header, the leader's PREPARE and the batches. Including
     /// the PREPARE saves the leader from sending a separate vote.
-    fn propose(&mut self, header: Header, batches: Vec<Sealed<Batch>>) -> Propose {
+    fn propose(&mut self, header: Header, batches: Vec<Hashed<Batch>>) -> Propose {
         let vote = Vote {
             phase: Phase::Prepare,
             view: header.view,

@@ -42,7 +42,7 @@ impl StateFetches {
     }
 
     /// Returns true if any state transfer request to `from` is outstanding.
-    pub(crate) fn owes(&self, from: ReplicaId) -> bool {
+    pub(crate) fn has_outstanding(&self, from: ReplicaId) -> bool {
         self.open.iter().any(|(peer, _)| *peer == from)
     }
 
@@ -65,7 +65,7 @@ impl StateFetches {
         if self.blocks.remove(&from) {
             return false;
         }
-        let owed = self.owes(from);
+        let owed = self.has_outstanding(from);
         self.open.retain(|(peer, _)| *peer != from);
         owed
     }

@@ -42,7 +42,7 @@ struct BlockCopy {
     /// The Merkle root of the result leaves so far. It is computed incrementally, because a liar
     /// could send one page per operation, and rehashing everything for each page would take
     /// quadratic time.
-    leaves: merkle::Growing,
+    leaves: merkle::IncrementalRoot,
     /// Set once all operations have arrived: a digest of everything except the signature, for
     /// comparing the replicas' copies.
     complete: Option<Digest>,
@@ -245,7 +245,7 @@ impl BlockSubscriber {
             if copies.len() >= MAX_BLOCKS_AHEAD {
                 return;
             }
-            let (operations, leaves) = (Vec::new(), merkle::Growing::default());
+            let (operations, leaves) = (Vec::new(), merkle::IncrementalRoot::default());
             copies.push_back(BlockCopy { header, reply, operations, bytes: 0, leaves, complete: None });
         }
         let bytes: usize = operations.iter().map(size).sum();

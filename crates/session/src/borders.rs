@@ -4,7 +4,7 @@
 use crate::committee_fields::Fields;
 use crate::committee_file::{CommitteeFile, CommitteeFileError};
 use outvote_crypto::{Lineage, Verifier, check_committee};
-use outvote_types::{BorderProof, Committee, decode, encode};
+use outvote_types::{Committee, EpochChangeProof, decode, encode};
 use toml::de::DeValue;
 
 pub(crate) const KEY: &str = "borders";
@@ -75,7 +75,7 @@ pub fn with_lineage(text: &str, lineage: &Lineage) -> String {
 }
 
 /// Decodes the genesis committee and the proofs without verifying them.
-fn read(value: &DeValue<'_>) -> Option<(Committee, Vec<BorderProof>)> {
+fn read(value: &DeValue<'_>) -> Option<(Committee, Vec<EpochChangeProof>)> {
     let DeValue::Array(lines) = value else { return None };
     let mut entries = lines.iter().map(|line| match line.get_ref() {
         DeValue::String(text) => hex::decode(text.as_bytes()).ok(),

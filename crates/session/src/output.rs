@@ -1,7 +1,7 @@
 //! The outputs of a `Pool`: messages to send, outcomes, and errors.
 
 use outvote_types::client::ToReplica;
-use outvote_types::reply::Outcome as SignedOutcome;
+use outvote_types::reply::QueryResponse as SignedOutcome;
 use outvote_types::{
     Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, Request, ResultKind, Sequence, Signed,
 };

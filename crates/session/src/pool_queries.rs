@@ -9,7 +9,7 @@ use crate::timers::{Timer, after_ms};
 use crate::verifier::ReplyVerifier;
 use outvote_types::client::{SHARES_SIGNATURE, ToReplica, id_and_lead};
 use outvote_types::limits::{MAX_OPERATION_BYTES, MAX_QUESTION_BYTES};
-use outvote_types::reply::Outcome as SignedOutcome;
+use outvote_types::reply::QueryResponse as SignedOutcome;
 use outvote_types::{
     Answer, Blob, Challenge, Instant, Operation, PublicKey, ReplicaId, Sequence, Signed, StatusStatement,
     decode,

@@ -6,7 +6,7 @@ use crate::pending::ReplicaSet;
 use crate::pool::Pool;
 use crate::timers::after_ms;
 use outvote_types::client::{SHARES_SIGNATURE, id_and_lead};
-use outvote_types::reply::Outcomes;
+use outvote_types::reply::QueryResponses;
 use outvote_types::{Answer, Instant, PublicKey, ReplicaId, Signature, Signed};
 
 /// The number of queries in flight at which reads start going to only `f + 1` replicas first. With
@@ -125,7 +125,7 @@ impl Pool {
         &mut self,
         now: Instant,
         from: ReplicaId,
-        outcomes: Signed<Outcomes>,
+        outcomes: Signed<QueryResponses>,
         answers: Vec<Answer>,
     ) {
         // Accept these only for reads, because a query that yields a transferable proof needs its

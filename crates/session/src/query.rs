@@ -4,7 +4,7 @@ use crate::output::{Answered, RequestId};
 use crate::pending::ReplicaSet;
 use outvote_types::client::{MAX_LEAD, SHARES_SIGNATURE, ToReplica, id_with_lead};
 use outvote_types::planted::{self, Bug};
-use outvote_types::reply::Outcome as SignedOutcome;
+use outvote_types::reply::QueryResponse as SignedOutcome;
 use outvote_types::{Answer, Blob, Digest, Instant, PublicKey, Quorum, ReplicaId, Sequence, Signed};
 use std::collections::BTreeMap;
 

@@ -5,8 +5,8 @@ use crate::output::Answered;
 use crate::receipt::{Hex, HexBytes};
 use outvote_crypto::{Keyring, Verifier, Verify, check_committee, check_outcome};
 use outvote_types::{
-    Answer, Committee, Digest, Outcome, ReplicaId, Sequence, Signature, Signed, StatusStatement, decode,
-    encode,
+    Answer, Committee, Digest, QueryResponse, ReplicaId, Sequence, Signature, Signed, StatusStatement,
+    decode, encode,
 };
 use serde::{Deserialize, Serialize};
 
@@ -36,7 +36,7 @@ pub struct AnswerSignature {
     pub replica: u16,
     /// The last block that the signer had executed when it responded.
     pub sequence: u64,
-    /// The signature on the replica's [`Outcome`].
+    /// The signature on the replica's [`QueryResponse`].
     pub signature: Hex<64>,
 }
 
@@ -100,8 +100,8 @@ impl Answered {
     }
 }
 
-impl From<&Signed<Outcome>> for AnswerSignature {
-    fn from(Signed { body, signature }: &Signed<Outcome>) -> Self {
+impl From<&Signed<QueryResponse>> for AnswerSignature {
+    fn from(Signed { body, signature }: &Signed<QueryResponse>) -> Self {
         Self { replica: body.replica.0, sequence: body.sequence.0, signature: Hex(signature.0) }
     }
 }
@@ -145,10 +145,10 @@ impl SignedAnswer {
         let (digest, verifier) = (answer.digest(), Verifier::default());
         let outcome_of = |signed: &AnswerSignature| {
             let (sequence, replica) = (Sequence(signed.sequence), ReplicaId(signed.replica));
-            let body = Outcome { question, sequence, answer: digest, replica };
+            let body = QueryResponse { question, sequence, answer: digest, replica };
             Signed { body, signature: Signature(signed.signature.0) }
         };
-        let proof: Vec<Signed<Outcome>> = self.signatures.iter().map(outcome_of).collect();
+        let proof: Vec<Signed<QueryResponse>> = self.signatures.iter().map(outcome_of).collect();
         if !proof.iter().all(|outcome| check_outcome(&verifier, &keyring, outcome)) {
             return Err(AnswerError::NotSigned { needed });
         }

@@ -1,9 +1,9 @@
 //! Verifies the replicas' signed replies, with a cache so that each is verified only once.
 
-use outvote_bounds::Recent;
+use outvote_bounds::RecentMap;
 use outvote_crypto::{Keyring, Verify, check_outcome, check_reply, check_request};
 use outvote_types::client::Bundle;
-use outvote_types::reply::{Outcome, Outcomes};
+use outvote_types::reply::{QueryResponse, QueryResponses};
 use outvote_types::{Digest, ReplicaId, Reply, Request, Signed};
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ const VERIFIED_REPLIES: usize = 4096;
 pub struct ReplyVerifier {
     verify: SharedVerify,
     keyring: Arc<Keyring>,
-    checked: Recent<Signed<Reply>>,
+    checked: RecentMap<Signed<Reply>>,
     /// The last result bundle whose Merkle proof was valid, and the root that it led to.
     proven: Option<(Digest, Bundle)>,
 }
@@ -33,7 +33,7 @@ impl ReplyVerifier {
     /// Creates a verifier for the signatures of this committee's members.
     #[must_use]
     pub fn new(keyring: Arc<Keyring>, verify: SharedVerify) -> Self {
-        Self { verify, keyring, checked: Recent::new(VERIFIED_REPLIES), proven: None }
+        Self { verify, keyring, checked: RecentMap::new(VERIFIED_REPLIES), proven: None }
     }
 
     /// Returns true if `reply` names `from` as its signer and has a valid signature.
@@ -67,13 +67,13 @@ impl ReplyVerifier {
 
     /// Returns true if the query response names `from` as its signer and has a valid signature.
     #[must_use]
-    pub fn is_response_signed_by(&self, from: ReplicaId, outcome: &Signed<Outcome>) -> bool {
+    pub fn is_response_signed_by(&self, from: ReplicaId, outcome: &Signed<QueryResponse>) -> bool {
         outcome.body.replica == from && check_outcome(&*self.verify, &self.keyring, outcome)
     }
 
     /// Returns true if the batch of query responses names `from` as its signer and has a valid
     /// signature.
-    pub(crate) fn are_responses_signed_by(&self, from: ReplicaId, outcomes: &Signed<Outcomes>) -> bool {
+    pub(crate) fn are_responses_signed_by(&self, from: ReplicaId, outcomes: &Signed<QueryResponses>) -> bool {
         let check = self.keyring.check_signed(outcomes).filter(|_| outcomes.body.replica == from);
         check.is_some_and(|check| self.verify.verify_one(&check))
     }

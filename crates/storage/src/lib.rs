@@ -7,12 +7,12 @@
 //! 1. [`StorageError`] describes a failure and its fix. A failed write or sync is never retried.
 //! 2. [`Disk`] is a directory of files. [`RealDisk`] uses the file system, and [`SimDisk`] is an
 //!    in-memory disk that can simulate crashes.
-//! 3. [`DataFolder`] manages a replica's `data/` directory: its lock, version and layout.
+//! 3. [`DataDir`] manages a replica's `data/` directory: its lock, version and layout.
 //! 4. [`Log`] buffers records, makes them durable with one [`Log::sync`], and replays them with
 //!    [`Log::records`]. An unfinished last write (a *torn tail*) is dropped. Damage in the middle
 //!    is reported, and the records after it are kept.
-//! 5. [`Promises`] holds the replica's voting state, called a *promise* here. No peer can restore
-//!    that small record, so each write of it contains two copies.
+//! 5. [`VotingStatus`] holds the replica's voting state, called a *promise* here. No peer can
+//!    restore that small record, so each write of it contains two copies.
 //! 6. [`StateStore`] is the embedded database that holds the application's state.
 //!
 //! One writer thread owns the [`Log`] and uses it like this:
@@ -48,23 +48,23 @@ mod planted;
 
 mod disk;
 
-mod folder;
-mod log_folders;
+mod data_dir;
+mod log_dirs;
 
 mod log;
 
 mod state;
 
+pub use data_dir::{DATA_VERSION, DataDir, check_owner, check_version};
 pub use disk::crash::{Crash, Piece, PieceKind};
 pub use disk::real::RealDisk;
 pub use disk::sim::{Fault, SimDisk};
 pub use disk::{Disk, SECTOR_BYTES};
 pub use error::{Cause, StorageError};
-pub use folder::{DATA_VERSION, DataFolder, check_owner, check_version};
-pub use log::promise::{LostDisk, PROMISE_MAX_BYTES, Promise, Promises};
 pub use log::records::{Damage, LogEntry, Records};
 pub use log::recover::{Recovery, TornTail};
 pub use log::sector::{IDENTITY_BYTES, LOG_VERSION};
+pub use log::voting_state::{LossReason, VOTING_STATE_MAX_BYTES, VotingRecord, VotingStatus};
 pub use log::{
     FIRST_RESERVED_KIND, Log, LogOptions, LogReader, Position, RECORD_MAX_BYTES, Record, SEGMENTS_MAX,
 };

@@ -8,7 +8,7 @@
     reason = "a test that cannot go on fails; the counts are told"
 )]
 
-use outvote_storage::{Disk, Log, LogOptions, Position, Promises, SECTOR_BYTES, SimDisk};
+use outvote_storage::{Disk, Log, LogOptions, Position, SECTOR_BYTES, SimDisk, VotingStatus};
 use std::collections::BTreeMap;
 
 const IDENTITY: [u8; 32] = [1; 32];
@@ -67,7 +67,7 @@ fn lengths(log: &Log<SimDisk>) -> BTreeMap<String, usize> {
 impl Story {
     fn begin(number: u64, fate: Fate) -> Self {
         let mut log = open(SimDisk::new());
-        assert_eq!(log.init_promise(b"the first").unwrap(), 1);
+        assert_eq!(log.init_voting_state(b"the first").unwrap(), 1);
         Self {
             log,
             dice: Dice(number),
@@ -137,7 +137,7 @@ impl Story {
     }
 
     fn act(&mut self) {
-        if let Promises::Held(held) = self.log.promises() {
+        if let VotingStatus::Held(held) = self.log.promises() {
             // A new segment repeats the latest promise.
             self.acted = self.acted.max(held.counter);
         }
@@ -246,7 +246,7 @@ impl Story {
             self.acted = acted;
         }
         let promises = self.log.promises().clone();
-        let Promises::Held(held) = promises else {
+        let VotingStatus::Held(held) = promises else {
             self.is_lost = true;
             assert!(!self.is_mild, "{promises:?} by power failures and one rotten sector at most");
             return;

@@ -1,15 +1,15 @@
 //! The listener. Replicas and clients share one port: the TLS ALPN value selects the role, and a
 //! replica proves it with its key.
 
-use crate::admission::{Admission, ClientPlace, Displaced};
+use crate::admission::{Admission, ClientPermit, Evicted};
 use crate::client::ClientConnection;
 use crate::dial::{CLIENT_READ_BYTES, LINK_READ_BYTES, Stream};
 use crate::error::key_text;
+use crate::failure_log::{FailureLog, FailureReason};
 use crate::hello::{self, Class};
 use crate::key::key_of;
 use crate::link;
 use crate::links::Shared;
-use crate::refusals::{Reason, Refusals};
 use crate::socket::Socket;
 use crate::tls::{REPLICA_ALPN, ServerSide};
 use crate::unfinished_frames::AllUnfinished;
@@ -38,14 +38,14 @@ enum Admitted {
     /// A peer only announced that it is running, and needs no lasting connection.
     Knocked,
     Member(ReplicaId, Class, Stream),
-    Client((ClientPlace, Displaced), Stream),
+    Client((ClientPermit, Evicted), Stream),
 }
 
 impl Listener {
     pub(crate) async fn run(self: Arc<Self>, listener: impl Deref<Target = TcpListener>) {
         // The total sizes of clients' partly received and partly sent frames.
         let unfinished = <[AllUnfinished; 2]>::default();
-        let failures = Refusals::default();
+        let failures = FailureLog::default();
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
         // Skip missed ticks, so that clients do not count as idle after this process was paused.
         seconds.set_missed_tick_behavior(MissedTickBehavior::Skip);
@@ -96,21 +96,22 @@ impl Listener {
             () = self.shared.stopped() => return None,
         };
         let admitted = admitted.unwrap_or_else(|_| Err("the handshake timed out".into()));
-        admitted.map_err(|why| self.shared.refused(why, remote)).ok()
+        admitted.map_err(|reason| self.shared.refused(reason, remote)).ok()
     }
 
-    async fn admit(&self, socket: TcpStream, remote: SocketAddr) -> Result<Admitted, Reason> {
+    async fn admit(&self, socket: TcpStream, remote: SocketAddr) -> Result<Admitted, FailureReason> {
         let in_words = |error: std::io::Error| error.to_string();
         let socket = Socket::new(socket, &self.shared.limits).map_err(in_words)?;
         let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.map_err(in_words)?;
-        let is_member = start.client_hello().alpn().is_some_and(|mut all| all.any(|one| one == REPLICA_ALPN));
+        let is_member =
+            start.client_hello().alpn().is_some_and(|mut all| all.any(|item| item == REPLICA_ALPN));
         if is_member {
             let stream = start.into_stream(self.side.replicas.clone()).await.map_err(|error| {
                 match self.side.pinned.take_refused() {
                     Some(key) => {
                         format!("{} is not the link key of any member: {error}", key_text(Some(key)))
                     }
-                    None => in_words_of_ours(&error),
+                    None => describe_handshake_error(&error),
                 }
             })?;
             return self.admit_member(stream).await;
@@ -128,7 +129,7 @@ impl Listener {
     async fn admit_member(
         &self,
         mut stream: tokio_rustls::server::TlsStream<Socket>,
-    ) -> Result<Admitted, Reason> {
+    ) -> Result<Admitted, FailureReason> {
         let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
         let peer = shown
             .and_then(|key| self.shared.member(&key))
@@ -137,12 +138,12 @@ impl Listener {
         // Only the replica with the lower index dials, which avoids duplicate connections.
         let answered = hello::answer(&mut stream, &self.shared.cluster, peer < self.shared.me).await;
         match answered.map_err(|error| {
-            Reason::Member(peer, format!("member {peer} did not complete the handshake: {error}"))
+            FailureReason::Member(peer, format!("member {peer} did not complete the handshake: {error}"))
         })? {
             Ok(class) => {
                 let mut stream = TlsStream::Server(stream);
                 let introduced = self.shared.introduce(peer, &mut stream).await;
-                let is_new = introduced.map_err(|error| Reason::Member(peer, error.to_string()))?;
+                let is_new = introduced.map_err(|error| FailureReason::Member(peer, error.to_string()))?;
                 if class != Class::Knock {
                     return Ok(Admitted::Member(peer, class, stream));
                 }
@@ -152,9 +153,10 @@ impl Listener {
                 }
                 Ok(Admitted::Knocked)
             }
-            Err(said) => {
-                Err(Reason::Member(peer, format!("member {peer} was rejected: {}", said.in_words())))
-            }
+            Err(verdict) => Err(FailureReason::Member(
+                peer,
+                format!("member {peer} was rejected: {}", verdict.describe()),
+            )),
         }
     }
 
@@ -180,7 +182,7 @@ impl Listener {
 
 /// Explains a handshake error. The dialling side checks this node's key first, and aborts without
 /// showing its own if it expected a different one.
-fn in_words_of_ours(error: &std::io::Error) -> String {
+fn describe_handshake_error(error: &std::io::Error) -> String {
     use rustls::{AlertDescription, Error};
     let cause = error.get_ref().and_then(|inner| inner.downcast_ref::<Error>());
     if matches!(cause, Some(Error::AlertReceived(AlertDescription::AccessDenied))) {

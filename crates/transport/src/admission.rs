@@ -82,21 +82,21 @@ impl Rate {
 
 /// The handshakes from addresses that belong to no replica.
 #[derive(Debug)]
-struct Strangers {
+struct UnknownAddresses {
     under_way: Counts,
     rate: Rate,
 }
 
 /// A handshake slot, which is released on drop.
 #[derive(Debug)]
-pub(crate) struct HandshakePlace {
+pub(crate) struct HandshakePermit {
     /// Set if the slot is one of those reserved for a replica's address.
     _of_members: Option<OwnedSemaphorePermit>,
     /// Set if the slot is from the shared pool, with the address that it is counted against.
-    of_strangers: Option<(Arc<Mutex<Strangers>>, IpAddr)>,
+    of_strangers: Option<(Arc<Mutex<UnknownAddresses>>, IpAddr)>,
 }
 
-impl Drop for HandshakePlace {
+impl Drop for HandshakePermit {
     fn drop(&mut self) {
         if let Some((strangers, from)) = &self.of_strangers {
             lock(strangers).under_way.remove(*from);
@@ -120,23 +120,23 @@ struct Members {
 }
 
 /// Resolves when a client is evicted to make room for another.
-pub(crate) type Displaced = oneshot::Receiver<Infallible>;
+pub(crate) type Evicted = oneshot::Receiver<Infallible>;
 
 /// The listener's record of one client connection.
 #[derive(Debug)]
-struct Seat {
+struct ClientSlot {
     /// The second in which data was last sent or received.
     used_at_s: Arc<AtomicU64>,
-    /// Dropping this sender resolves [`Displaced`].
+    /// Dropping this sender resolves [`Evicted`].
     _taken: oneshot::Sender<Infallible>,
 }
 
 /// The client connections of each address, oldest first.
-type Seats = BTreeMap<IpAddr, Vec<Seat>>;
+type ClientSlots = BTreeMap<IpAddr, Vec<ClientSlot>>;
 
 #[derive(Debug, Default)]
 struct Clients {
-    seats: Mutex<Seats>,
+    seats: Mutex<ClientSlots>,
     /// A coarse clock in seconds, advanced by the listener, which avoids a clock call per frame.
     now_s: AtomicU64,
 }
@@ -146,7 +146,7 @@ struct Clients {
 pub(crate) struct Admission {
     members: Mutex<Members>,
     member_handshakes_max: usize,
-    strangers: Arc<Mutex<Strangers>>,
+    strangers: Arc<Mutex<UnknownAddresses>>,
     handshakes_max: usize,
     rate_max: u32,
     clients: Arc<Clients>,
@@ -159,7 +159,10 @@ impl Admission {
         Self {
             members: Mutex::default(),
             member_handshakes_max: limits.member_handshakes_max,
-            strangers: Arc::new(Mutex::new(Strangers { under_way: Counts::default(), rate: Rate::new() })),
+            strangers: Arc::new(Mutex::new(UnknownAddresses {
+                under_way: Counts::default(),
+                rate: Rate::new(),
+            })),
             handshakes_max: limits.handshakes_max,
             rate_max: limits.handshakes_per_second_max,
             clients: Arc::default(),
@@ -202,7 +205,7 @@ impl Admission {
 
     /// Acquires a handshake slot. If it returns `None`, the caller closes the connection unread.
     /// `is_here` means that the connection comes from this machine.
-    pub(crate) fn handshake(&self, ip: IpAddr, is_here: bool) -> Option<HandshakePlace> {
+    pub(crate) fn handshake(&self, ip: IpAddr, is_here: bool) -> Option<HandshakePermit> {
         let (mut members, from) = (lock(&self.members), network(ip));
         let own = members.reserved.get_mut(&ip.to_canonical());
         let is_member = own.is_some();
@@ -214,7 +217,7 @@ impl Admission {
             }
             // F-X01: each replica's address has its own slots, which no other host can take.
             if let Ok(place) = own.places.clone().try_acquire_owned() {
-                return Some(HandshakePlace { _of_members: Some(place), of_strangers: None });
+                return Some(HandshakePermit { _of_members: Some(place), of_strangers: None });
             }
         }
         drop(members);
@@ -228,7 +231,7 @@ impl Admission {
             return None;
         }
         let of_strangers = Some((Arc::clone(&self.strangers), from));
-        Some(HandshakePlace { _of_members: None, of_strangers })
+        Some(HandshakePermit { _of_members: None, of_strangers })
     }
 
     /// Advances the idle clock. Call this once per second.
@@ -238,7 +241,7 @@ impl Admission {
 
     /// Acquires a client connection slot, evicting another client if necessary. Returns `None` if
     /// this address is at its limit, or if all slots are taken and nobody can be evicted.
-    pub(crate) fn client(&self, ip: IpAddr) -> Option<(ClientPlace, Displaced)> {
+    pub(crate) fn client(&self, ip: IpAddr) -> Option<(ClientPermit, Evicted)> {
         let (from, now_s) = (network(ip), self.clients.now_s.load(Ordering::Relaxed));
         let mut seats = lock(&self.clients.seats);
         let own = seats.get(&from).map_or(0, Vec::len);
@@ -246,20 +249,20 @@ impl Admission {
             return None;
         }
         let all: usize = seats.values().map(Vec::len).sum();
-        if all >= self.clients_max && !make_room(&mut seats, own, now_s) {
+        if all >= self.clients_max && !evict_idle(&mut seats, own, now_s) {
             return None;
         }
         let (taken, displaced) = oneshot::channel();
         let used_at_s = Arc::new(AtomicU64::new(now_s));
-        seats.entry(from).or_default().push(Seat { used_at_s: Arc::clone(&used_at_s), _taken: taken });
-        Some((ClientPlace { clients: Arc::clone(&self.clients), from, used_at_s }, displaced))
+        seats.entry(from).or_default().push(ClientSlot { used_at_s: Arc::clone(&used_at_s), _taken: taken });
+        Some((ClientPermit { clients: Arc::clone(&self.clients), from, used_at_s }, displaced))
     }
 }
 
 /// B1: evicts the longest-idle client of the address with the most connections, for a newcomer
 /// whose address has `own`. The newcomer's address never ends up with more than the other, so a
 /// flood cannot evict anybody and two addresses cannot keep evicting each other.
-fn make_room(seats: &mut Seats, own: usize, now_s: u64) -> bool {
+fn evict_idle(seats: &mut ClientSlots, own: usize, now_s: u64) -> bool {
     let crowds = seats.values_mut().map(|crowd| (crowd.len(), crowd));
     let Some(crowd) = largest_above(crowds, own + 1) else { return false };
     let idlest =
@@ -274,20 +277,20 @@ fn make_room(seats: &mut Seats, own: usize, now_s: u64) -> bool {
 
 /// A client connection slot, which is released when both halves of the connection are dropped.
 #[derive(Debug)]
-pub(crate) struct ClientPlace {
+pub(crate) struct ClientPermit {
     clients: Arc<Clients>,
     from: IpAddr,
     used_at_s: Arc<AtomicU64>,
 }
 
-impl ClientPlace {
+impl ClientPermit {
     /// Records that the connection has sent or received data.
-    pub(crate) fn note_use(&self) {
+    pub(crate) fn record_activity(&self) {
         self.used_at_s.store(self.clients.now_s.load(Ordering::Relaxed), Ordering::Relaxed);
     }
 }
 
-impl Drop for ClientPlace {
+impl Drop for ClientPermit {
     fn drop(&mut self) {
         let mut seats = lock(&self.clients.seats);
         if let Some(crowd) = seats.get_mut(&self.from) {

@@ -1,6 +1,6 @@
 //! Framed connections between a client and a replica, for use on either side.
 
-use crate::admission::{ClientPlace, Displaced};
+use crate::admission::{ClientPermit, Evicted};
 use crate::dial::{Stream, dial, secure};
 use crate::error::TransportError;
 use crate::frame::{FrameBuffer, HEADER_BYTES, write_frames};
@@ -28,21 +28,21 @@ pub struct ClientConnection {
     /// The frames sent to the client.
     pub writer: FrameWriter,
     /// Resolves when the client is evicted (B1). The connection must then be closed.
-    pub displaced: Displaced,
+    pub displaced: Evicted,
 }
 
 impl ClientConnection {
     pub(crate) fn new(
         remote: SocketAddr,
         stream: Stream,
-        (place, displaced): (ClientPlace, Displaced),
-        [said, told]: &[AllUnfinished; 2],
+        (place, displaced): (ClientPermit, Evicted),
+        [incoming, outgoing]: &[AllUnfinished; 2],
         limits: &Limits,
     ) -> Self {
         let (mut reader, mut writer) = halves(stream, limits);
         let place = Arc::new(place);
-        reader.client = Some((Unfinished::new(said, limits), Arc::clone(&place)));
-        writer.client = Some((Unfinished::told(told, limits), place));
+        reader.client = Some((Unfinished::new(incoming, limits), Arc::clone(&place)));
+        writer.client = Some((Unfinished::outgoing(outgoing, limits), place));
         Self { remote, reader, writer, displaced }
     }
 }
@@ -65,7 +65,7 @@ pub struct FrameReader {
     ready: VecDeque<Vec<u8>>,
     /// On a replica: the accounting for the client's partly received frame, and its connection
     /// slot.
-    client: Option<(Unfinished, Arc<ClientPlace>)>,
+    client: Option<(Unfinished, Arc<ClientPermit>)>,
 }
 
 impl fmt::Debug for FrameReader {
@@ -95,7 +95,7 @@ impl FrameReader {
             let open = match &mut self.client {
                 Some((unfinished, place)) => {
                     let open = unfinished.read(reading).await;
-                    place.note_use();
+                    place.record_activity();
                     open
                 }
                 None => reading.await,
@@ -117,7 +117,7 @@ pub struct FrameWriter {
     writer: WriteHalf<Stream>,
     stall: Duration,
     /// On a replica: the accounting for data being sent to the client, and its connection slot.
-    client: Option<(Unfinished, Arc<ClientPlace>)>,
+    client: Option<(Unfinished, Arc<ClientPermit>)>,
 }
 
 impl fmt::Debug for FrameWriter {
@@ -140,7 +140,7 @@ impl FrameWriter {
         let writing = write_frames(&mut self.writer, frames, &mut scratch, self.stall);
         let writing = async { writing.await.map_err(TransportError::from) };
         match &mut self.client {
-            Some((unfinished, place)) => unfinished.write(bytes, writing, || place.note_use()).await,
+            Some((unfinished, place)) => unfinished.write(bytes, writing, || place.record_activity()).await,
             None => writing.await,
         }
     }
@@ -174,7 +174,7 @@ pub async fn connect_client(
 ///
 /// # Errors
 /// See [`connect_client`].
-pub async fn connect_anybody(
+pub async fn connect_unpinned(
     address: &str,
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter, PublicKey), TransportError> {

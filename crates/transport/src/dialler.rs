@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// A connection that lasted this long resets the reconnection backoff.
-const GOOD_LINK: Duration = Duration::from_secs(1);
+const STABLE_CONNECTION: Duration = Duration::from_secs(1);
 /// The interval between knocks while a peer is not connected.
-const KNOCK_EVERY: Duration = Duration::from_secs(1);
+const DIAL_REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Maintains one connection to one peer until the transport stops.
 pub(crate) struct Dialler {
@@ -39,7 +39,7 @@ impl Dialler {
                 Ok(stream) => {
                     let since = Instant::now();
                     link::serve(&self.shared, self.peer, self.class, stream).await;
-                    if since.elapsed() >= GOOD_LINK {
+                    if since.elapsed() >= STABLE_CONNECTION {
                         pause = limits.backoff_min;
                     }
                 }
@@ -77,14 +77,14 @@ impl Dialler {
 /// Announces this process to a peer that should dial it, for as long as the two are not connected.
 /// The peer can then skip its backoff. It also learns of this process if it is dialling another one
 /// with the same key (D27).
-pub(crate) struct Knocker {
+pub(crate) struct DialRequester {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: ReplicaId,
     pub(crate) side: ClientSide,
     pub(crate) ours: PublicKey,
 }
 
-impl Knocker {
+impl DialRequester {
     pub(crate) async fn run(self) {
         let limits = &self.shared.limits;
         loop {
@@ -102,7 +102,7 @@ impl Knocker {
                         Err(_) => tracing::debug!(peer = %self.peer, "timed out asking the peer to connect"),
                     }
                 }
-                tokio::time::sleep(jittered(KNOCK_EVERY)).await;
+                tokio::time::sleep(jittered(DIAL_REQUEST_INTERVAL)).await;
             };
             tokio::select! {
                 () = knock => {}
@@ -123,11 +123,11 @@ async fn call(
     let mut stream = dial(address, side, Some(ours), &shared.limits).await?;
     // In TLS 1.3 the client finishes its handshake first, so a rejection of its key arrives only
     // here.
-    let said = hello::greet(&mut stream, class, &shared.cluster)
+    let verdict = hello::greet(&mut stream, class, &shared.cluster)
         .await
         .map_err(|error| explain(address, side, Some(ours), error))?;
-    if let Err(refusal) = said {
-        return Err(TransportError::TurnedAway { address: address.into(), why: refusal.in_words() });
+    if let Err(refusal) = verdict {
+        return Err(TransportError::TurnedAway { address: address.into(), why: refusal.describe() });
     }
     shared.introduce(peer, &mut stream).await?;
     Ok(stream)

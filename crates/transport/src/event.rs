@@ -31,14 +31,14 @@ pub enum LinkEvent {
         frames: Vec<Vec<u8>>,
         /// Keep this until the frames are processed. It counts them against the connection's buffer
         /// limit.
-        hold: FrameHold,
+        hold: FramePermit,
     },
 }
 
 /// A backpressure permit for received but unprocessed bytes. The connection stops reading while too
 /// many bytes are held.
 #[derive(Debug)]
-pub struct FrameHold {
+pub struct FramePermit {
     _permit: Option<OwnedSemaphorePermit>,
 }
 
@@ -56,12 +56,12 @@ impl<F: Fn(LinkEvent) + Send + Sync + 'static> LinkSink for F {
 
 /// One connection's budget of received but unprocessed bytes.
 #[derive(Clone, Debug)]
-pub(crate) struct Allowance {
+pub(crate) struct ReceiveBudget {
     permits: Arc<Semaphore>,
     total: u32,
 }
 
-impl Allowance {
+impl ReceiveBudget {
     pub(crate) fn new(bytes: usize) -> Self {
         let total = u32::try_from(bytes).unwrap_or(u32::MAX).max(1);
         Self { permits: Arc::new(Semaphore::new(total as usize)), total }
@@ -69,8 +69,8 @@ impl Allowance {
 
     /// Waits until `bytes` fit into the budget. A larger request takes the whole budget, so that it
     /// succeeds once all earlier frames are processed.
-    pub(crate) async fn take(&self, bytes: usize) -> FrameHold {
+    pub(crate) async fn take(&self, bytes: usize) -> FramePermit {
         let wanted = u32::try_from(bytes).unwrap_or(u32::MAX).clamp(1, self.total);
-        FrameHold { _permit: self.permits.clone().acquire_many_owned(wanted).await.ok() }
+        FramePermit { _permit: self.permits.clone().acquire_many_owned(wanted).await.ok() }
     }
 }

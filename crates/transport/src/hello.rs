@@ -34,7 +34,7 @@ impl Class {
 
 /// The reason why a greeting was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum HelloRejection {
     /// The greeting has a different version or an unknown connection class.
     OtherVersion,
     /// The committees differ, in the parts with these names.
@@ -50,9 +50,9 @@ const OTHER_VERSION: u8 = 2;
 const OTHER_CLUSTER: u8 = 3;
 const NOT_YOURS: u8 = 4;
 
-impl Refusal {
+impl HelloRejection {
     /// Describes the rejection in a way that either side can log.
-    pub(crate) fn in_words(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             Self::OtherVersion => "it speaks another version of the protocol".into(),
             Self::OtherCluster(parts) if parts.contains(&"epoch") && parts.contains(&"genesis_salt") => {
@@ -82,21 +82,21 @@ pub async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
     stream: &mut S,
     class: Class,
     ours: &ClusterIdentity,
-) -> io::Result<Result<(), Refusal>> {
+) -> io::Result<Result<(), HelloRejection>> {
     let mut hello = vec![VERSION, class as u8];
     hello.extend(ours.cluster.0);
-    hello.extend(ours.told());
+    hello.extend(ours.to_bytes());
     stream.write_all(&hello).await?;
     stream.flush().await?;
     match stream.read_u8().await? {
         WELCOME => Ok(Ok(())),
-        OTHER_VERSION => Ok(Err(Refusal::OtherVersion)),
+        OTHER_VERSION => Ok(Err(HelloRejection::OtherVersion)),
         OTHER_CLUSTER => {
             let mut theirs = [0; PARTS_BYTES];
             stream.read_exact(&mut theirs).await?;
-            Ok(Err(Refusal::OtherCluster(ours.differing(&theirs))))
+            Ok(Err(HelloRejection::OtherCluster(ours.differing(&theirs))))
         }
-        NOT_YOURS => Ok(Err(Refusal::NotYours)),
+        NOT_YOURS => Ok(Err(HelloRejection::NotYours)),
         _ => Err(io::Error::new(io::ErrorKind::InvalidData, "the handshake response is not recognised")),
     }
 }
@@ -109,18 +109,18 @@ pub async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     stream: &mut S,
     ours: &ClusterIdentity,
     is_theirs_to_dial: bool,
-) -> io::Result<Result<Class, Refusal>> {
+) -> io::Result<Result<Class, HelloRejection>> {
     let verdict = judge(stream, ours, is_theirs_to_dial).await?;
-    let mut said = match &verdict {
+    let mut bytes = match &verdict {
         Ok(_) => vec![WELCOME],
-        Err(Refusal::OtherVersion) => vec![OTHER_VERSION],
-        Err(Refusal::OtherCluster(_)) => vec![OTHER_CLUSTER],
-        Err(Refusal::NotYours) => vec![NOT_YOURS],
+        Err(HelloRejection::OtherVersion) => vec![OTHER_VERSION],
+        Err(HelloRejection::OtherCluster(_)) => vec![OTHER_CLUSTER],
+        Err(HelloRejection::NotYours) => vec![NOT_YOURS],
     };
-    if said == [OTHER_CLUSTER] {
-        said.extend(ours.told());
+    if bytes == [OTHER_CLUSTER] {
+        bytes.extend(ours.to_bytes());
     }
-    stream.write_all(&said).await?;
+    stream.write_all(&bytes).await?;
     stream.flush().await?;
     Ok(verdict)
 }
@@ -129,10 +129,10 @@ async fn judge<S: AsyncRead + Unpin>(
     stream: &mut S,
     ours: &ClusterIdentity,
     is_theirs_to_dial: bool,
-) -> io::Result<Result<Class, Refusal>> {
+) -> io::Result<Result<Class, HelloRejection>> {
     // Check the version before reading more, because another version's greeting may be shorter.
     if stream.read_u8().await? != VERSION {
-        return Ok(Err(Refusal::OtherVersion));
+        return Ok(Err(HelloRejection::OtherVersion));
     }
     let mut hello = [0; HELLO_BYTES];
     stream.read_exact(&mut hello).await?;
@@ -140,10 +140,12 @@ async fn judge<S: AsyncRead + Unpin>(
     theirs.copy_from_slice(&hello[33..]);
     let class = Class::ALL.into_iter().find(|class| *class as u8 == hello[0]);
     Ok(match class {
-        None => Err(Refusal::OtherVersion),
-        Some(_) if hello[1..33] != ours.cluster.0 => Err(Refusal::OtherCluster(ours.differing(&theirs))),
+        None => Err(HelloRejection::OtherVersion),
+        Some(_) if hello[1..33] != ours.cluster.0 => {
+            Err(HelloRejection::OtherCluster(ours.differing(&theirs)))
+        }
         // In each pair, one replica may only dial and the other may only knock.
-        Some(class) if (class == Class::Knock) == is_theirs_to_dial => Err(Refusal::NotYours),
+        Some(class) if (class == Class::Knock) == is_theirs_to_dial => Err(HelloRejection::NotYours),
         Some(class) => Ok(class),
     })
 }

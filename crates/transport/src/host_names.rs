@@ -11,14 +11,14 @@ use std::thread;
 use tokio::sync::watch;
 
 /// The result of a lookup, or `None` while it is running.
-type Found = Option<Result<Vec<SocketAddr>, Arc<io::Error>>>;
+type LookupResult = Option<Result<Vec<SocketAddr>, Arc<io::Error>>>;
 
 /// The running lookups of this process. Concurrent callers share one lookup per name.
-static UNDER_WAY: Mutex<BTreeMap<String, watch::Receiver<Found>>> = Mutex::new(BTreeMap::new());
+static RUNNING_LOOKUPS: Mutex<BTreeMap<String, watch::Receiver<LookupResult>>> = Mutex::new(BTreeMap::new());
 
-fn under_way() -> MutexGuard<'static, BTreeMap<String, watch::Receiver<Found>>> {
+fn running_lookups() -> MutexGuard<'static, BTreeMap<String, watch::Receiver<LookupResult>>> {
     // Ignoring poisoning is safe, because no panic can leave an entry half updated.
-    UNDER_WAY.lock().unwrap_or_else(PoisonError::into_inner)
+    RUNNING_LOOKUPS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Resolves `host:port` to socket addresses. This is cancel-safe, and the caller must apply a
@@ -39,25 +39,25 @@ pub(crate) async fn look_up(address: &str) -> io::Result<Vec<SocketAddr>> {
 
 /// Joins the running lookup for this name, or starts one. The lookup has its own thread, because a
 /// runtime waits for its blocking tasks at shutdown, which would delay an exit or a restart.
-fn begin(address: &str) -> io::Result<watch::Receiver<Found>> {
-    let mut names = under_way();
+fn begin(address: &str) -> io::Result<watch::Receiver<LookupResult>> {
+    let mut names = running_lookups();
     if let Some(found) = names.get(address) {
         return Ok(found.clone());
     }
-    let (told, found) = watch::channel(None);
+    let (sender, found) = watch::channel(None);
     let name = address.to_owned();
     thread::Builder::new().name("names".into()).spawn(move || {
         let addresses = name.to_socket_addrs().map(Iterator::collect).map_err(Arc::new);
-        under_way().remove(&name);
+        running_lookups().remove(&name);
         // Ignore a send error, because the caller may have given up.
-        let _ = told.send(Some(addresses));
+        let _ = sender.send(Some(addresses));
     })?;
     names.insert(address.to_owned(), found.clone());
     Ok(found)
 }
 
 /// Resolves the replicas' addresses in the background, and reserves handshake capacity for them.
-pub(crate) fn reserve_places(members: Vec<PeerAddress>, admission: &Arc<Admission>) {
+pub(crate) fn reserve_handshakes(members: Vec<PeerAddress>, admission: &Arc<Admission>) {
     for PeerAddress { address, .. } in members {
         let admission = Arc::clone(admission);
         tokio::spawn(async move {

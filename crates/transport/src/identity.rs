@@ -29,18 +29,22 @@ impl From<&Committee> for ClusterIdentity {
 
 impl ClusterIdentity {
     /// Encodes the shortened part digests for a greeting.
-    pub(crate) fn told(&self) -> [u8; PARTS_BYTES] {
-        let mut told = [0; PARTS_BYTES];
-        for (place, (_, digest)) in told.chunks_exact_mut(PART_BYTES).zip(&self.parts) {
+    pub(crate) fn to_bytes(&self) -> [u8; PARTS_BYTES] {
+        let mut encoded = [0; PARTS_BYTES];
+        for (place, (_, digest)) in encoded.chunks_exact_mut(PART_BYTES).zip(&self.parts) {
             place.copy_from_slice(&digest.0[..PART_BYTES]);
         }
-        told
+        encoded
     }
 
     /// Returns the names of the parts that differ from the peer's digests.
-    pub(crate) fn differing(&self, told: &[u8; PARTS_BYTES]) -> Vec<&'static str> {
-        let ours = self.told();
-        let pairs = ours.chunks_exact(PART_BYTES).zip(told.chunks_exact(PART_BYTES));
-        pairs.zip(&self.parts).filter(|((ours, told), _)| ours != told).map(|(_, (name, _))| *name).collect()
+    pub(crate) fn differing(&self, encoded: &[u8; PARTS_BYTES]) -> Vec<&'static str> {
+        let ours = self.to_bytes();
+        let pairs = ours.chunks_exact(PART_BYTES).zip(encoded.chunks_exact(PART_BYTES));
+        pairs
+            .zip(&self.parts)
+            .filter(|((ours, encoded), _)| ours != encoded)
+            .map(|(_, (name, _))| *name)
+            .collect()
     }
 }

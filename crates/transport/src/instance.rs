@@ -52,28 +52,28 @@ impl Instance {
     }
 
     /// Encodes an instance. `None` is encoded as zeros.
-    pub(crate) fn told(this: Option<Self>) -> [u8; INSTANCE_BYTES] {
-        let mut told = [0; INSTANCE_BYTES];
+    pub(crate) fn to_bytes(this: Option<Self>) -> [u8; INSTANCE_BYTES] {
+        let mut encoded = [0; INSTANCE_BYTES];
         if let Some(Self { started_us, number }) = this {
-            told[..8].copy_from_slice(&started_us.to_be_bytes());
-            told[8..].copy_from_slice(&number);
+            encoded[..8].copy_from_slice(&started_us.to_be_bytes());
+            encoded[8..].copy_from_slice(&number);
         }
-        told
+        encoded
     }
 
     /// Decodes an instance. All zeros decode as `None`.
-    pub(crate) fn from_told(told: &[u8; INSTANCE_BYTES]) -> Option<Self> {
+    pub(crate) fn from_bytes(encoded: &[u8; INSTANCE_BYTES]) -> Option<Self> {
         let (mut started_us, mut number) = ([0; 8], [0; 16]);
-        started_us.copy_from_slice(&told[..8]);
-        number.copy_from_slice(&told[8..]);
-        (*told != [0; INSTANCE_BYTES]).then(|| Self::new(u64::from_be_bytes(started_us), number))
+        started_us.copy_from_slice(&encoded[..8]);
+        number.copy_from_slice(&encoded[8..]);
+        (*encoded != [0; INSTANCE_BYTES]).then(|| Self::new(u64::from_be_bytes(started_us), number))
     }
 }
 
 /// Proof that two processes ran at once: the older one has signed the newer one's instance ID with
 /// their shared key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Proof {
+pub struct DuplicateProof {
     /// The older process, which signed the statement.
     pub elder: Instance,
     /// The newer process, which must exit.
@@ -82,7 +82,7 @@ pub struct Proof {
     pub signature: Signature,
 }
 
-impl Proof {
+impl DuplicateProof {
     /// Signs the statement that `elder` has seen `younger`.
     #[must_use]
     pub fn sign(key: &LinkKey, cluster: &Digest, elder: Instance, younger: Instance) -> Self {
@@ -102,10 +102,11 @@ impl Proof {
 /// Returns the bytes to sign: the domain, a kind that no message uses, and the digest of the
 /// cluster and both instances.
 fn statement(cluster: &Digest, elder: Instance, younger: Instance) -> [u8; 65] {
-    let said = [&cluster.0[..], &Instance::told(Some(elder)), &Instance::told(Some(younger))].concat();
+    let reply =
+        [&cluster.0[..], &Instance::to_bytes(Some(elder)), &Instance::to_bytes(Some(younger))].concat();
     let mut bytes = [0; 65];
     bytes[..32].copy_from_slice(&Digest::of(DOMAIN).0);
-    bytes[33..].copy_from_slice(&Digest::of(&said).0);
+    bytes[33..].copy_from_slice(&Digest::of(&reply).0);
     bytes
 }
 
@@ -114,7 +115,7 @@ fn statement(cluster: &Digest, elder: Instance, younger: Instance) -> [u8; 65] {
 pub struct KnownProcesses {
     latest: Option<Instance>,
     other: Option<Instance>,
-    proof: Option<Proof>,
+    proof: Option<DuplicateProof>,
 }
 
 impl KnownProcesses {
@@ -133,7 +134,7 @@ impl KnownProcesses {
     }
 
     /// Stores a verified proof. Returns true if it differs from the stored one.
-    pub fn keep(&mut self, proof: Proof) -> bool {
+    pub fn keep(&mut self, proof: DuplicateProof) -> bool {
         self.proof.replace(proof) != Some(proof)
     }
 }

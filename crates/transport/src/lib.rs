@@ -33,11 +33,11 @@ mod link;
 mod peer_sender;
 mod unfinished_frames;
 
+pub mod failure_log;
 pub mod hello;
 pub mod identity;
 pub mod instance;
-pub mod introduction;
-pub mod refusals;
+pub mod instance_exchange;
 
 pub mod client;
 pub mod links;
@@ -46,10 +46,10 @@ pub mod links;
 pub mod probes;
 
 pub use client::{
-    ClientConnection, FrameReader, FrameWriter, connect_anybody, connect_client, connect_client_over,
+    ClientConnection, FrameReader, FrameWriter, connect_client, connect_client_over, connect_unpinned,
 };
 pub use error::TransportError;
-pub use event::{FrameHold, LinkEvent, LinkSink};
+pub use event::{FramePermit, LinkEvent, LinkSink};
 pub use identity::ClusterIdentity;
 pub use instance::Instance;
 pub use key::LinkKey;

@@ -72,7 +72,7 @@ pub struct Limits {
     /// When the data being written to all clients exceeds this size, clients that take longer than
     /// [`Self::stall_timeout`] for one batch are disconnected. It must be larger than any single
     /// batch, or a lone slow client would be disconnected on every retry.
-    pub unheard_max: usize,
+    pub unsent_max: usize,
     /// The maximum number of client connections. At the limit, the address with the most
     /// connections loses one (B1).
     pub clients_max: usize,
@@ -100,7 +100,7 @@ impl Default for Limits {
             client_socket_bytes: 128 * 1024,
             unfinished_max: 64 * 1024 * 1024,
             unfinished_timeout: Duration::from_secs(5),
-            unheard_max: 32 * 1024 * 1024,
+            unsent_max: 32 * 1024 * 1024,
             clients_max: 4096,
             clients_per_ip_max: 1024,
         }

@@ -5,18 +5,18 @@ use crate::accept::Listener;
 use crate::admission::Admission;
 use crate::client::ClientConnection;
 use crate::dial::Stream;
-use crate::dialler::{Dialler, Knocker};
+use crate::dialler::{DialRequester, Dialler};
 use crate::error::TransportError;
-use crate::event::{Allowance, LinkEvent, LinkSink};
+use crate::event::{LinkEvent, LinkSink, ReceiveBudget};
+use crate::failure_log::{FailureLog, FailureReason};
 use crate::hello::Class;
 use crate::identity::ClusterIdentity;
 use crate::instance::{Instance, KnownProcesses};
-use crate::introduction::{Introduction, Standing};
+use crate::instance_exchange::{ExchangeOutcome, InstanceExchange};
 use crate::key::LinkKey;
 use crate::limits::Limits;
 use crate::outbox::Outbox;
 use crate::peer_sender::{PeerSender, PeerState};
-use crate::refusals::{Reason, Refusals};
 use crate::socket::{ListenerGuard, Port};
 use crate::tls::{ClientSide, ServerSide};
 use outvote_types::{PublicKey, ReplicaId};
@@ -66,7 +66,7 @@ struct Peer {
     connects: u64,
     last_error: Option<String>,
     /// Whether the last log message about this peer said that it is disconnected.
-    is_said_down: bool,
+    is_logged_down: bool,
 }
 
 impl Peer {
@@ -78,7 +78,7 @@ impl Peer {
 struct Slot {
     link_key: PublicKey,
     outboxes: [Outbox; 2],
-    allowances: [Allowance; 2],
+    allowances: [ReceiveBudget; 2],
     peer: Mutex<Peer>,
     /// The processes seen with this peer's key.
     processes: Mutex<KnownProcesses>,
@@ -103,8 +103,8 @@ pub(crate) struct Shared {
     own: Instance,
     slots: Vec<Slot>,
     stop: watch::Receiver<()>,
-    refusals: Refusals,
-    failures: Refusals,
+    refusals: FailureLog,
+    failures: FailureLog,
     started: Instant,
 }
 
@@ -118,7 +118,7 @@ impl Shared {
         &self.slots[peer.index()].outboxes[class as usize]
     }
 
-    pub(crate) fn allowance(&self, peer: ReplicaId, class: Class) -> &Allowance {
+    pub(crate) fn allowance(&self, peer: ReplicaId, class: Class) -> &ReceiveBudget {
         &self.slots[peer.index()].allowances[class as usize]
     }
 
@@ -168,7 +168,7 @@ impl Shared {
         if peer.is_up() {
             peer.last_error = None;
             // Log only after a logged failure, so that a liar cannot flood the log by reconnecting.
-            if std::mem::take(&mut peer.is_said_down) {
+            if std::mem::take(&mut peer.is_logged_down) {
                 tracing::info!(peer = %id, "the connection is restored");
             }
             // Report under the lock, so that `Up` and `Down` events arrive in order.
@@ -192,16 +192,16 @@ impl Shared {
         }
     }
 
-    pub(crate) fn refused(&self, why: impl Into<Reason>, remote: SocketAddr) {
-        let why = why.into();
-        if !self.refusals.count(Instant::now(), &why) {
+    pub(crate) fn refused(&self, reason: impl Into<FailureReason>, remote: SocketAddr) {
+        let reason = reason.into();
+        if !self.refusals.count(Instant::now(), &reason) {
             return;
         }
         // A node without members is about to join or has left, and members dial it by mistake.
         if self.slots.is_empty() {
-            tracing::debug!(%remote, "a connection was refused: {}", why.words());
+            tracing::debug!(%remote, "a connection was refused: {}", reason.words());
         } else {
-            tracing::warn!(%remote, "a connection was refused: {}", why.words());
+            tracing::warn!(%remote, "a connection was refused: {}", reason.words());
         }
     }
 
@@ -209,7 +209,7 @@ impl Shared {
     /// fails if either side is a duplicate that must exit.
     pub(crate) async fn introduce(&self, id: ReplicaId, stream: &mut Stream) -> Result<bool, TransportError> {
         let slot = &self.slots[id.index()];
-        let introduction = Introduction {
+        let introduction = InstanceExchange {
             key: &self.key,
             cluster: &self.cluster,
             own: self.own,
@@ -217,7 +217,7 @@ impl Shared {
             peer: &slot.processes,
         };
         match introduction.make(stream).await? {
-            Standing::Fine { is_new, has_proven, younger_met } => {
+            ExchangeOutcome::Fine { is_new, has_proven, younger_met } => {
                 if let Some(younger) = younger_met {
                     self.warn_of_younger(id, younger);
                 }
@@ -228,11 +228,11 @@ impl Shared {
                 }
                 Ok(is_new)
             }
-            Standing::PeerIsYounger { .. } => {
+            ExchangeOutcome::PeerIsYounger { .. } => {
                 self.sink.on_link(LinkEvent::Duplicate(id));
                 Err(TransportError::PeerRunsTwice { peer: id })
             }
-            Standing::WeAreYounger { elder } => {
+            ExchangeOutcome::WeAreYounger { elder } => {
                 let earlier_us = self.own.started_us().saturating_sub(elder.started_us());
                 self.sink.on_link(LinkEvent::Younger { shown_by: id, earlier_us });
                 Err(TransportError::WeRunTwice)
@@ -242,12 +242,12 @@ impl Shared {
 
     fn warn_of_younger(&self, id: ReplicaId, younger: Instance) {
         let later_s = younger.started_us().saturating_sub(self.own.started_us()) / 1_000_000;
-        let words = format!(
+        let text = format!(
             "member {id} reports another process with this node's keys, started {later_s} seconds after \
              this one; if it is still running, it will be asked to exit"
         );
-        if self.failures.count(Instant::now(), &Reason::Member(id, words.clone())) {
-            tracing::warn!(peer = %id, "{words}");
+        if self.failures.count(Instant::now(), &FailureReason::Member(id, text.clone())) {
+            tracing::warn!(peer = %id, "{text}");
         }
     }
 
@@ -291,9 +291,9 @@ impl Shared {
         let text = error.to_string();
         let is_early = self.started.elapsed() < HANDOVER_GRACE && error.is_rejection();
         // Each new reason is logged once, not at every attempt.
-        if !is_early && self.failures.count(Instant::now(), &Reason::Member(id, text.clone())) {
+        if !is_early && self.failures.count(Instant::now(), &FailureReason::Member(id, text.clone())) {
             tracing::warn!(peer = %id, "cannot connect: {text}");
-            peer.is_said_down = true;
+            peer.is_logged_down = true;
         }
         peer.last_error = Some(text);
     }
@@ -362,8 +362,8 @@ impl Links {
             own: Instance::draw()?,
             slots,
             stop,
-            refusals: Refusals::default(),
-            failures: Refusals::default(),
+            refusals: FailureLog::default(),
+            failures: FailureLog::default(),
             started: Instant::now(),
         });
         let keys: Vec<_> = members.iter().map(|member| member.link_key).collect();
@@ -380,11 +380,11 @@ impl Links {
             } else if id < me {
                 let side = ClientSide::new(member.link_key, Some(key))?;
                 tokio::spawn(
-                    Knocker { shared: shared.clone(), peer: id, side, ours: key.public_key() }.run(),
+                    DialRequester { shared: shared.clone(), peer: id, side, ours: key.public_key() }.run(),
                 );
             }
         }
-        crate::host_names::reserve_places(members, &admission);
+        crate::host_names::reserve_handshakes(members, &admission);
         Ok(Self { sender: PeerSender { shared }, _stop: ends, accepting })
     }
 
@@ -407,7 +407,7 @@ fn slot(member: &PeerAddress, limits: &Limits) -> Slot {
     Slot {
         link_key: member.link_key,
         outboxes: [outbox(limits.urgent_queue_max), outbox(limits.bulk_queue_max)],
-        allowances: [Allowance::new(limits.unread_max), Allowance::new(limits.unread_max)],
+        allowances: [ReceiveBudget::new(limits.unread_max), ReceiveBudget::new(limits.unread_max)],
         peer: Mutex::new(Peer { address: member.address.clone(), ..Peer::default() }),
         processes: Mutex::default(),
         knocked: Notify::new(),

@@ -48,7 +48,7 @@ impl Handshakes {
             let Ok(accepted) = acceptor.accept() else { return false };
             let Some(accepted) = accepted else { continue };
             let is_member =
-                accepted.client_hello().alpn().is_some_and(|mut all| all.any(|one| one == REPLICA_ALPN));
+                accepted.client_hello().alpn().is_some_and(|mut all| all.any(|item| item == REPLICA_ALPN));
             let config = if is_member { &self.listens.replicas } else { &self.listens.clients };
             let Ok(connection) = accepted.into_connection(config.clone()) else { return false };
             return listened(connection, rest);

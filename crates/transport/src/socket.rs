@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
 /// The read buffer size before authentication.
-const STRANGER_READ_BYTES: usize = 4 * 1024;
+const UNAUTHENTICATED_READ_BYTES: usize = 4 * 1024;
 /// The idle time before the first TCP keepalive probe, and the interval between probes.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
@@ -49,7 +49,7 @@ impl Socket {
         options.set_tcp_user_timeout(Some(limits.user_timeout))?;
         #[cfg(not(target_os = "linux"))]
         let _ = limits;
-        let buffer = vec![0; STRANGER_READ_BYTES].into_boxed_slice();
+        let buffer = vec![0; UNAUTHENTICATED_READ_BYTES].into_boxed_slice();
         let allowance = Some(MAX_UNAUTHENTICATED_BYTES);
         Ok(Self { inner, buffer, start: 0, end: 0, allowance, is_used_up: false })
     }
@@ -109,8 +109,8 @@ impl Socket {
     /// long.
     fn poll_used_up(&mut self, cx: &Context<'_>) -> Poll<io::Result<()>> {
         if self.is_used_up {
-            let why = "too much data was sent before authentication";
-            return Poll::Ready(Err(io::Error::new(ErrorKind::InvalidData, why)));
+            let reason = "too much data was sent before authentication";
+            return Poll::Ready(Err(io::Error::new(ErrorKind::InvalidData, reason)));
         }
         self.is_used_up = true;
         cx.waker().wake_by_ref();

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 /// How often a connection with an unfinished frame checks whether it must be closed.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The total size of all clients' unfinished frames in one direction.
 pub(crate) type AllUnfinished = Arc<AtomicUsize>;
@@ -26,20 +26,20 @@ pub(crate) struct Unfinished {
     waited: Duration,
     all: AllUnfinished,
     all_max: usize,
-    patience: Duration,
+    time_limit: Duration,
 }
 
 impl Unfinished {
     /// Creates the accounting for data received from a client.
     pub(crate) fn new(all: &AllUnfinished, limits: &Limits) -> Self {
-        let (all_max, patience) = (limits.unfinished_max, limits.unfinished_timeout);
-        Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, patience }
+        let (all_max, time_limit) = (limits.unfinished_max, limits.unfinished_timeout);
+        Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, time_limit }
     }
 
     /// Creates the accounting for data sent to a client.
-    pub(crate) fn told(all: &AllUnfinished, limits: &Limits) -> Self {
-        let (all_max, patience) = (limits.unheard_max, limits.stall_timeout);
-        Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, patience }
+    pub(crate) fn outgoing(all: &AllUnfinished, limits: &Limits) -> Self {
+        let (all_max, time_limit) = (limits.unsent_max, limits.stall_timeout);
+        Self { bytes: 0, waited: Duration::ZERO, all: Arc::clone(all), all_max, time_limit }
     }
 
     /// Sets the size of the unfinished data, which is 0 once a frame is complete.
@@ -73,7 +73,8 @@ impl Unfinished {
     }
 
     /// Awaits a write of `bytes` bytes, and gives up under the same conditions as `read`. Calls
-    /// `note_use` every second, so that a client receiving a long response does not count as idle.
+    /// `record_activity` every second, so that a client receiving a long response does not count as
+    /// idle.
     ///
     /// # Errors
     /// Fails if the write fails or is given up.
@@ -81,10 +82,10 @@ impl Unfinished {
         &mut self,
         bytes: usize,
         writing: impl Future<Output = Result<(), TransportError>>,
-        note_use: impl Fn(),
+        record_activity: impl Fn(),
     ) -> Result<(), TransportError> {
         self.note(bytes);
-        let written = self.go_on(writing, note_use).await;
+        let written = self.go_on(writing, record_activity).await;
         self.note(0);
         written
     }
@@ -92,18 +93,18 @@ impl Unfinished {
     async fn go_on<T>(
         &mut self,
         moving: impl Future<Output = Result<T, TransportError>>,
-        note_use: impl Fn(),
+        record_activity: impl Fn(),
     ) -> Result<T, TransportError> {
         let mut moving = pin!(moving);
         loop {
-            if self.all.load(Ordering::Relaxed) > self.all_max && self.waited >= self.patience {
-                let why =
+            if self.all.load(Ordering::Relaxed) > self.all_max && self.waited >= self.time_limit {
+                let reason =
                     "a large frame was not completed in time, and other connections need the buffer space";
-                return Err(io::Error::new(io::ErrorKind::TimedOut, why).into());
+                return Err(io::Error::new(io::ErrorKind::TimedOut, reason).into());
             }
-            note_use();
+            record_activity();
             let begun = Instant::now();
-            let moved = tokio::time::timeout(LOOK_EVERY, moving.as_mut()).await;
+            let moved = tokio::time::timeout(POLL_INTERVAL, moving.as_mut()).await;
             self.waited += begun.elapsed();
             if let Ok(moved) = moved {
                 return moved;

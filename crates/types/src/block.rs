@@ -2,12 +2,12 @@
 
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
+use crate::hashed::Hashed;
 use crate::id::{Epoch, Rank, ReplicaId, Sequence, View, WallTime};
 use crate::limits::{MAX_BATCHES_PER_HEADER, MAX_OPERATIONS_PER_BLOCK, MAX_REQUESTS_PER_BATCH};
 use crate::merkle;
 use crate::reply::PayloadLeaf;
 use crate::request::Request;
-use crate::sealed::Sealed;
 use crate::signing::{Kind, Signable, Signed};
 use alloc::vec::Vec;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -22,7 +22,7 @@ pub const BATCH_FRAME_BYTES: usize = 2 + 8 + 4;
 /// signature and the number of batches.
 const BLOCK_FRAME_BYTES: u64 = 64 + 4;
 
-/// A group of requests collected by one replica. Blocks and messages wrap a batch in `Sealed`, so
+/// A group of requests collected by one replica. Blocks and messages wrap a batch in `Hashed`, so
 /// that its bytes are hashed only once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Batch {
@@ -62,7 +62,7 @@ pub fn payload_leaves<'a>(batches: impl Iterator<Item = &'a Batch> + Clone) -> V
     leaves
 }
 
-impl Sealed<Batch> {
+impl Hashed<Batch> {
     /// Returns the reference by which a header identifies this batch.
     #[must_use]
     pub fn reference(&self) -> BatchRef {
@@ -175,7 +175,7 @@ pub struct Block {
     /// The header with its leader's signature.
     pub header: SignedHeader,
     /// The batches, matching `header.body.batches` one by one.
-    pub batches: BoundedVec<Sealed<Batch>, MAX_BATCHES_PER_HEADER>,
+    pub batches: BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>,
 }
 
 impl Block {

@@ -188,7 +188,7 @@ impl Signable for ChangeApproval {
 
 /// A membership change with all required signatures, as stored in a header's `control` field.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Control {
+pub struct SignedChange {
     /// The membership change.
     pub change: Change,
     /// Approvals from exactly a quorum of the current committee, in ascending order of replica ID.
@@ -197,7 +197,7 @@ pub struct Control {
     pub consents: BoundedVec<Signature, MAX_REPLICAS>,
 }
 
-impl Control {
+impl SignedChange {
     /// Decodes the membership change in `header`, if there is one.
     #[must_use]
     pub fn of(header: &Header) -> Option<Self> {

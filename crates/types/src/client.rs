@@ -5,9 +5,11 @@ use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
 use crate::id::{Epoch, Nonce, Sequence, View};
 use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, MAX_QUESTION_BYTES};
-use crate::merkle::{Path, Paths};
-use crate::news::{Copied, CopyQuestion, News, Tidings};
-use crate::reply::{Answer, MAX_OUTCOMES, Outcome, Outcomes, PayloadLeaf, Reply, ResultKind, ResultLeaf};
+use crate::merkle::{MultiProof, Path};
+use crate::news::{CopyRequest, CopyResponse, GossipResponse, MembershipGossip};
+use crate::reply::{
+    Answer, MAX_QUERY_RESPONSES, PayloadLeaf, QueryResponse, QueryResponses, Reply, ResultKind, ResultLeaf,
+};
 use crate::request::Request;
 use crate::signing::{PublicKey, Signed};
 use crate::vote::Certificate;
@@ -133,10 +135,10 @@ pub enum ToReplica {
     },
     /// Delivers gossip about membership changes. There is no response, but a subsequent `AskNews`
     /// shows what the replica accepted.
-    Bring(alloc::boxed::Box<Tidings>),
+    Bring(alloc::boxed::Box<MembershipGossip>),
     /// A member's or learner's request to copy blocks or state. The response is
     /// [`ToClient::Copied`].
-    Copy(alloc::boxed::Box<CopyQuestion>),
+    Copy(alloc::boxed::Box<CopyRequest>),
 }
 
 impl ToReplica {
@@ -181,7 +183,7 @@ impl ProvenResult {
         let mut last: Option<(&Answer, Digest)> = None;
         self.operations.iter().zip(0u32..).map(move |(OperationOutcome { kind, answer }, index)| {
             // Consecutive operations often have the same result, so reuse the previous digest.
-            let known = last.filter(|(said, _)| *said == answer);
+            let known = last.filter(|(previous, _)| *previous == answer);
             let digest = known.map_or_else(|| answer.digest(), |(_, digest)| digest);
             last = Some((answer, digest));
             let leaf = ResultLeaf { request: self.request, index, kind: *kind, answer: digest };
@@ -198,7 +200,7 @@ pub struct Bundle {
     /// The results, in the order of their leaves.
     pub results: BoundedVec<ProvenResult, MAX_RESULTS_PER_BUNDLE>,
     /// The Merkle proof from the results' leaves to the root that the replica signed.
-    pub paths: Paths,
+    pub paths: MultiProof,
 }
 
 impl Bundle {
@@ -331,7 +333,7 @@ pub enum ToClient {
         /// The query's ID.
         id: u64,
         /// The replica's signature on the digests of the query and the response.
-        outcome: Signed<Outcome>,
+        outcome: Signed<QueryResponse>,
         /// The application's response.
         answer: Answer,
     },
@@ -385,15 +387,15 @@ pub enum ToClient {
     NotYet(Hint),
     /// The response to [`ToReplica::AskNews`]. Never sent unsolicited, because older clients cannot
     /// decode it.
-    News(alloc::boxed::Box<News>),
+    News(alloc::boxed::Box<GossipResponse>),
     /// The response to [`ToReplica::Copy`].
-    Copied(alloc::boxed::Box<Copied>),
+    Copied(alloc::boxed::Box<CopyResponse>),
     /// Responses to several queries under one signature. Used only for queries that set
     /// [`SHARES_SIGNATURE`], because older clients cannot decode it.
     Answers {
         /// The replica's signature on the digests of all the queries and responses.
-        outcomes: Signed<Outcomes>,
+        outcomes: Signed<QueryResponses>,
         /// The responses, in the same order as `outcomes`.
-        answers: BoundedVec<Answer, MAX_OUTCOMES>,
+        answers: BoundedVec<Answer, MAX_QUERY_RESPONSES>,
     },
 }

@@ -27,10 +27,10 @@ impl Digest {
     #[inline]
     #[must_use]
     pub fn of_parts(parts: &[&[u8]]) -> Self {
-        if parts.iter().map(|part| part.len()).sum::<usize>() <= Gatherer::<SMALL>::GATHERED {
-            Gatherer::<SMALL>::of_parts(parts)
+        if parts.iter().map(|part| part.len()).sum::<usize>() <= BufferedHasher::<SMALL>::GATHERED {
+            BufferedHasher::<SMALL>::of_parts(parts)
         } else {
-            Gatherer::<LARGE>::of_parts(parts)
+            BufferedHasher::<LARGE>::of_parts(parts)
         }
     }
 
@@ -41,9 +41,9 @@ impl Digest {
         // A type without heap data, such as a vote or a Merkle leaf, is usually small, so use the
         // small buffer.
         if core::mem::needs_drop::<T>() {
-            Gatherer::<LARGE>::of_value(prefix, value)
+            BufferedHasher::<LARGE>::of_value(prefix, value)
         } else {
-            Gatherer::<SMALL>::of_value(prefix, value)
+            BufferedHasher::<SMALL>::of_value(prefix, value)
         }
     }
 
@@ -100,9 +100,9 @@ impl PartialOrd for Digest {
 /// usually differ in the first word. Even for equal values, which end every successful search, four
 /// word comparisons are cheaper than a call to `memcmp`.
 #[inline]
-pub(crate) fn compare(one: &[u8; 32], other: &[u8; 32]) -> Ordering {
-    for (one, other) in one.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0) {
-        let order = u64::from_be_bytes(*one).cmp(&u64::from_be_bytes(*other));
+pub(crate) fn compare(item: &[u8; 32], other: &[u8; 32]) -> Ordering {
+    for (item, other) in item.as_chunks::<8>().0.iter().zip(other.as_chunks::<8>().0) {
+        let order = u64::from_be_bytes(*item).cmp(&u64::from_be_bytes(*other));
         if order.is_ne() {
             return order;
         }
@@ -124,7 +124,7 @@ const INITIAL: [u32; 8] =
 /// A buffered SHA-256 hasher. Serialisation writes many pieces of a few bytes, and calling the hash
 /// function for each piece would cost more than the hashing itself. Most values fit entirely in the
 /// buffer.
-struct Gatherer<const ROOM: usize> {
+struct BufferedHasher<const ROOM: usize> {
     state: [u32; 8],
     /// The number of bytes already hashed, always a multiple of the block size.
     hashed: u64,
@@ -133,7 +133,7 @@ struct Gatherer<const ROOM: usize> {
     used: usize,
 }
 
-impl<const ROOM: usize> Gatherer<ROOM> {
+impl<const ROOM: usize> BufferedHasher<ROOM> {
     /// The number of bytes that are buffered before hashing starts.
     const GATHERED: usize = ROOM - BLOCK_BYTES;
 
@@ -208,7 +208,7 @@ impl<const ROOM: usize> Gatherer<ROOM> {
     }
 }
 
-impl<const ROOM: usize> Write for Gatherer<ROOM> {
+impl<const ROOM: usize> Write for BufferedHasher<ROOM> {
     #[inline]
     fn write(&mut self, bytes: &[u8]) -> Result<usize> {
         self.add(bytes);

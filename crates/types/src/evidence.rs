@@ -1,7 +1,7 @@
 //! Proof of misbehaviour that anyone can verify from signed bytes and the committee alone.
 
 use crate::block::{BatchRef, Header, SignedHeader};
-use crate::change::Control;
+use crate::change::SignedChange;
 use crate::digest::Digest;
 use crate::id::{Epoch, ReplicaId, Sequence, View};
 use crate::limits::{MAX_BATCH_BYTES, MAX_REQUESTS_PER_BATCH};
@@ -142,7 +142,7 @@ pub fn is_header_allowed(header: &Header, quorum: Quorum, epoch: Epoch) -> bool 
     header.epoch == epoch
         && quorum.leader(header.view) == header.leader
         && header.sequence.0 > 0
-        && (!header.is_change() || Control::in_header(header, quorum).is_ok())
+        && (!header.is_change() || SignedChange::in_header(header, quorum).is_ok())
         && are_batches_allowed(&header.batches)
 }
 

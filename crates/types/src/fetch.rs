@@ -7,12 +7,12 @@ use crate::block::{Batch, Block};
 use crate::bounded::{Blob, BoundedVec};
 use crate::checkpoint::CheckpointCertificate;
 use crate::digest::Digest;
+use crate::hashed::Hashed;
 use crate::id::{ReplicaId, Sequence};
 use crate::limits::{
     MAX_BATCHES_PER_HEADER, MAX_BLOCKS_PER_FETCH, MAX_KEY_BYTES, MAX_PAIRS_PER_CHUNK, MAX_VALUE_BYTES,
     STATE_BUCKETS,
 };
-use crate::sealed::Sealed;
 use crate::signing::{Kind, Signable};
 use crate::vote::Certificate;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -98,7 +98,7 @@ pub type Pair = (Blob<MAX_KEY_BYTES>, Blob<MAX_VALUE_BYTES>);
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Data {
     /// The requested batches that the responding replica has.
-    Batches(BoundedVec<Sealed<Batch>, MAX_BATCHES_PER_HEADER>),
+    Batches(BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>),
     /// The requested block.
     Block(alloc::boxed::Box<Block>),
     /// Committed blocks in ascending order without gaps, and a commit certificate for the last of

@@ -37,7 +37,7 @@ pub struct Path {
 /// computed from the leaves exactly once. For adjacent leaves it is much smaller than separate
 /// proofs, and takes one or two hashes per leaf to verify.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Paths {
+pub struct MultiProof {
     /// The number of leaves in the tree.
     pub count: u32,
     /// The sibling hashes, lowest level first, and from left to right within each level.
@@ -76,20 +76,20 @@ pub fn root(leaves: &[Digest]) -> Digest {
     if let [only] = leaves {
         return *only;
     }
-    let mut tree = Growing::default();
+    let mut tree = IncrementalRoot::default();
     leaves.iter().for_each(|leaf| tree.push(*leaf));
     tree.root()
 }
 
 /// Computes a Merkle root incrementally, without rehashing earlier leaves when a leaf is added.
 #[derive(Clone, Debug, Default)]
-pub struct Growing {
+pub struct IncrementalRoot {
     /// The height and root of each complete subtree, from left to right, in decreasing order of
     /// height.
     whole: Vec<(u8, Digest)>,
 }
 
-impl Growing {
+impl IncrementalRoot {
     /// Appends a leaf hash.
     pub fn push(&mut self, leaf: Digest) {
         let (mut height, mut digest) = (0, leaf);
@@ -181,7 +181,7 @@ impl Tree {
     /// Returns the Merkle proof for leaf `index`, or `None` if there is no such leaf.
     #[must_use]
     pub fn path(&self, index: usize) -> Option<Path> {
-        let Paths { count, siblings } = self.paths(&[index])?;
+        let MultiProof { count, siblings } = self.paths(&[index])?;
         let siblings = BoundedVec::new(siblings.into_inner())?;
         Some(Path { index: u32::try_from(index).ok()?, count, siblings })
     }
@@ -189,15 +189,15 @@ impl Tree {
     /// Returns a multiproof for the leaves at `positions`, or `None` if the positions are out of
     /// range or not strictly ascending.
     #[must_use]
-    pub fn paths(&self, positions: &[usize]) -> Option<Paths> {
+    pub fn paths(&self, positions: &[usize]) -> Option<MultiProof> {
         let leaves = self.levels.first()?.len();
-        let is_rising = positions.is_sorted_by(|one, next| one < next);
+        let is_rising = positions.is_sorted_by(|item, next| item < next);
         if !is_rising || positions.last().is_some_and(|last| *last >= leaves) {
             return None;
         }
         let (mut known, mut siblings) = (positions.to_vec(), Vec::<Digest>::new());
         for level in &self.levels {
-            for pair in known.chunk_by(|one, next| one / 2 == next / 2) {
+            for pair in known.chunk_by(|item, next| item / 2 == next / 2) {
                 if let [alone] = pair {
                     siblings.extend(level.get(alone ^ 1));
                 }
@@ -205,11 +205,11 @@ impl Tree {
             known.iter_mut().for_each(|position| *position /= 2);
             known.dedup();
         }
-        Some(Paths { count: u32::try_from(leaves).ok()?, siblings: BoundedVec::new(siblings)? })
+        Some(MultiProof { count: u32::try_from(leaves).ok()?, siblings: BoundedVec::new(siblings)? })
     }
 }
 
-impl Paths {
+impl MultiProof {
     /// Returns the multiproof for all leaves of a tree with `count` leaves, which needs no sibling
     /// hashes.
     #[must_use]
@@ -224,14 +224,14 @@ impl Paths {
     #[must_use]
     pub fn root_from(&self, leaves: impl IntoIterator<Item = (u32, Digest)>) -> Option<Digest> {
         let mut level: Vec<(u32, Digest)> = leaves.into_iter().collect();
-        let is_rising = level.is_sorted_by(|(one, _), (next, _)| one < next);
+        let is_rising = level.is_sorted_by(|(item, _), (next, _)| item < next);
         if !is_rising || level.last()?.0 >= self.count {
             return None;
         }
         let (mut width, mut siblings) = (self.count, self.siblings.iter());
         while width > 1 {
             let mut above = Vec::with_capacity(level.len());
-            for pair in level.chunk_by(|(one, _), (next, _)| one / 2 == next / 2) {
+            for pair in level.chunk_by(|(item, _), (next, _)| item / 2 == next / 2) {
                 let [(at, digest), other @ ..] = pair else { return None };
                 let parent = match other.first() {
                     Some((_, right)) => node(digest, right),

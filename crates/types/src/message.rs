@@ -5,12 +5,12 @@ use crate::bounded::BoundedVec;
 use crate::checkpoint::{CheckpointCertificate, CheckpointVote};
 use crate::evidence::Evidence;
 use crate::fetch::{Data, Fetch};
+use crate::hashed::Hashed;
 use crate::id::{Rank, ReplicaId, Sequence, View};
 use crate::limits::MAX_BATCHES_PER_HEADER;
 use crate::reminder::Reminder;
 use crate::reply::Reply;
 use crate::request::Request;
-use crate::sealed::Sealed;
 use crate::signing::{Kind, Signable, Signature, Signed};
 use crate::view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 use crate::vote::{Certificate, Vote};
@@ -29,7 +29,7 @@ pub struct Propose {
     pub prepare: Signed<Vote>,
     /// The batches that the header references, in the header's order. Empty if they are not sent
     /// inline.
-    pub batches: BoundedVec<Sealed<Batch>, MAX_BATCHES_PER_HEADER>,
+    pub batches: BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>,
 }
 
 /// PREPARE: a vote together with a copy of the leader-signed header. If the leader equivocates,

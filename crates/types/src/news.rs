@@ -3,12 +3,12 @@
 //! Anyone may request or deliver this gossip, because each item carries the signatures needed to
 //! verify it.
 
-use crate::border::BorderProof;
 use crate::bounded::{Blob, BoundedVec};
 use crate::change::Change;
 use crate::checkpoint::CheckpointCertificate;
 use crate::committee::Committee;
 use crate::digest::Digest;
+use crate::epoch_change::EpochChangeProof;
 use crate::fetch::{Data, Fetch};
 use crate::id::{Epoch, ReplicaId, Sequence, WallTime};
 use crate::limits::MAX_REPLICAS;
@@ -16,7 +16,7 @@ use crate::signing::{Domain, Kind, PublicKey, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Maximum number of epoch change proofs in one message. A client that needs more must ask again.
-pub const MAX_BORDERS_PER_MESSAGE: usize = 16;
+pub const MAX_EPOCH_PROOFS_PER_MESSAGE: usize = 16;
 /// Maximum number of pending changes that are stored on the strength of a single member's approval.
 pub const MAX_CHANGES_PER_MEMBER: usize = 4;
 /// Maximum number of addresses in one message.
@@ -34,7 +34,8 @@ pub struct OpenChange {
     pub change: Change,
     /// The members that have approved the change (H2).
     pub approvals: Signatures,
-    /// The members that have withdrawn their approval, each by signing a [`Word::Withdrawal`].
+    /// The members that have withdrawn their approval, each by signing a
+    /// [`MembershipStatement::Withdrawal`].
     pub withdrawals: Signatures,
     /// The consents of the joining replicas that have copied the state (H3), by consensus key.
     pub consents: BoundedVec<(PublicKey, Signature), MAX_REPLICAS>,
@@ -78,12 +79,12 @@ pub struct SignedAddress {
 
 /// Membership gossip: the sender's knowledge of past and pending membership changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Tidings {
+pub struct MembershipGossip {
     /// The configuration digest of the latest committee that the sender knows. `changes` and
     /// `stable` refer to that committee.
     pub committee: Digest,
     /// Epoch change proofs for consecutive epochs, earliest first.
-    pub borders: BoundedVec<BorderProof, MAX_BORDERS_PER_MESSAGE>,
+    pub borders: BoundedVec<EpochChangeProof, MAX_EPOCH_PROOFS_PER_MESSAGE>,
     /// The pending membership changes.
     pub changes: BoundedVec<OpenChange, { MAX_CHANGES_PER_MEMBER * MAX_REPLICAS }>,
     /// The latest known address announcements.
@@ -95,7 +96,7 @@ pub struct Tidings {
 /// A node's membership gossip and its own status. The status is unsigned, and is authenticated only
 /// by the key of the connection.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct News {
+pub struct GossipResponse {
     /// The latest epoch for which the node has the epoch change proofs.
     pub epoch: Epoch,
     /// The node's last executed sequence number.
@@ -108,12 +109,12 @@ pub struct News {
     /// asked for proofs from the first epoch on.
     pub first: Option<Committee>,
     /// The node's membership gossip.
-    pub tidings: Tidings,
+    pub gossip: MembershipGossip,
 }
 
 /// A statement that a member or a joining replica signs outside the consensus protocol.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub enum Word {
+pub enum MembershipStatement {
     /// A request for blocks or part of the state (H18). Without `fetch`, it requests the state
     /// digest.
     Question {
@@ -133,7 +134,7 @@ pub enum Word {
     },
 }
 
-impl Word {
+impl MembershipStatement {
     /// Returns the bytes to sign. They use the client signing domain, because the sender and the
     /// recipient may be in different epochs.
     #[must_use]
@@ -142,10 +143,10 @@ impl Word {
     }
 }
 
-/// A signed [`Word::Question`]. The recipient's key is omitted because the connection determines
-/// it.
+/// A signed [`MembershipStatement::Question`]. The recipient's key is omitted because the
+/// connection determines it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct CopyQuestion {
+pub struct CopyRequest {
     /// The requester's consensus key.
     pub asker: PublicKey,
     /// The requested data, or `None` to request the state digest.
@@ -154,9 +155,9 @@ pub struct CopyQuestion {
     pub signature: Signature,
 }
 
-/// The response to a [`CopyQuestion`].
+/// The response to a [`CopyRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub enum Copied {
+pub enum CopyResponse {
     /// The requested blocks or state.
     Data(Data),
     /// The last executed sequence number, and the state digest after that block.

@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 
 /// A committed block. Blocks are delivered in order and without gaps, even across epochs.
 #[derive(Clone, Debug)]
-pub struct Ordered {
+pub struct OrderedBlock {
     /// The block's ID.
     pub id: Digest,
     /// The block's header and batches.
@@ -21,7 +21,7 @@ pub struct Ordered {
     pub certificate: Option<Certificate>,
 }
 
-impl Ordered {
+impl OrderedBlock {
     /// Returns the block's header.
     #[must_use]
     pub fn header(&self) -> &Header {
@@ -46,7 +46,7 @@ impl Ordered {
 #[derive(Clone, Debug)]
 pub enum ToLedger {
     /// The next committed block, to be executed and archived.
-    Ordered(Arc<Ordered>),
+    Ordered(Arc<OrderedBlock>),
     /// A commit certificate that arrived after its block, to be archived.
     Certified(Certificate),
     /// A checkpoint has become stable, so older snapshots may be deleted.

@@ -212,7 +212,7 @@ impl Signable for Reply {
 
 /// A replica's statement of its response to a query that did not go through consensus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-pub struct Outcome {
+pub struct QueryResponse {
     /// The digest of the query.
     pub question: Digest,
     /// The sequence number of the last executed block when the query was answered.
@@ -223,7 +223,7 @@ pub struct Outcome {
     pub replica: ReplicaId,
 }
 
-impl Signable for Outcome {
+impl Signable for QueryResponse {
     fn kind(&self) -> Kind {
         Kind::Outcome
     }
@@ -233,18 +233,18 @@ impl Signable for Outcome {
 }
 
 /// Maximum number of query responses under one signature.
-pub const MAX_OUTCOMES: usize = 64;
+pub const MAX_QUERY_RESPONSES: usize = 64;
 
 /// R12: a replica's responses to several queries from one client, signed together.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Outcomes {
+pub struct QueryResponses {
     /// The responses, each paired with the ID of its query.
-    pub each: BoundedVec<(u64, Outcome), MAX_OUTCOMES>,
-    /// The signer. Every `Outcome` in `each` names the same replica.
+    pub each: BoundedVec<(u64, QueryResponse), MAX_QUERY_RESPONSES>,
+    /// The signer. Every `QueryResponse` in `each` names the same replica.
     pub replica: ReplicaId,
 }
 
-impl Signable for Outcomes {
+impl Signable for QueryResponses {
     fn kind(&self) -> Kind {
         Kind::Outcomes
     }

@@ -2,9 +2,9 @@
 
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
+use crate::hashed::Hashed;
 use crate::id::Nonce;
 use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST};
-use crate::sealed::Sealed;
 use crate::signing::{Domain, Kind, PublicKey, Signature};
 use alloc::boxed::Box;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -82,7 +82,7 @@ impl RequestBody {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Request {
     /// The session key, nonce and operations.
-    pub body: Sealed<RequestBody>,
+    pub body: Hashed<RequestBody>,
     /// The session key's signature on the body, made with [`Kind::Request`] in the client signing
     /// domain.
     pub signature: Signature,

@@ -11,15 +11,15 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The maximum number of indexed blocks (B1), which is many checkpoint intervals.
-const PLACES_MAX: usize = 1 << 16;
+const POSITIONS_MAX: usize = 1 << 16;
 
 type ById = BTreeMap<Digest, (Sequence, Position)>;
 
 /// Maps block IDs to log positions. The log thread updates the map, and other threads read it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct BlockPlaces(Arc<Mutex<ById>>);
+pub(crate) struct BlockPositions(Arc<Mutex<ById>>);
 
-impl BlockPlaces {
+impl BlockPositions {
     fn lock(&self) -> MutexGuard<'_, ById> {
         // Ignoring poisoning is safe, because no panic can leave an entry half updated.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
@@ -30,7 +30,7 @@ impl BlockPlaces {
         let id = header.id();
         let mut places = self.lock();
         places.insert(id, (header.sequence, position));
-        if places.len() > PLACES_MAX {
+        if places.len() > POSITIONS_MAX {
             // The keys are hashes, so this evicts an effectively random entry.
             places.pop_first();
         }
@@ -48,12 +48,12 @@ impl BlockPlaces {
 
 /// Reads blocks from the log concurrently with the thread that writes it.
 pub struct LoggedBlocks {
-    places: BlockPlaces,
+    places: BlockPositions,
     log: LogReader<RealDisk>,
 }
 
 impl LoggedBlocks {
-    pub(crate) const fn new(places: BlockPlaces, log: LogReader<RealDisk>) -> Self {
+    pub(crate) const fn new(places: BlockPositions, log: LogReader<RealDisk>) -> Self {
         Self { places, log }
     }
 
@@ -62,7 +62,7 @@ impl LoggedBlocks {
     /// one.
     #[must_use]
     pub fn block(&self, id: &Digest) -> Option<Box<Block>> {
-        let stored = self.log.afresh().read(self.places.find(id)?).ok()?;
+        let stored = self.log.reopened().read(self.places.find(id)?).ok()?;
         match decode(&stored.payload) {
             Ok(Record::Block(block)) if block.header.body.id() == *id => {
                 Some(Arc::unwrap_or_clone(block).into())

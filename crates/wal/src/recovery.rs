@@ -1,10 +1,10 @@
 //! Reads the log at startup: the intact records, the latest voting state, and whether the replica
 //! may vote.
 
-use crate::blocks::BlockPlaces;
+use crate::blocks::BlockPositions;
 use crate::replica_log::{RECORD, ReplicaLog};
-use outvote_replica::{Promise, Record, Recovered, Voting};
-use outvote_storage::{Damage, Disk, Log, LogEntry, Promises, StorageError};
+use outvote_replica::{Record, Recovered, Voting, VotingState};
+use outvote_storage::{Damage, Disk, Log, LogEntry, StorageError, VotingStatus};
 use outvote_types::{Digest, Sequence, SignedHeader, decode};
 use std::collections::BTreeMap;
 
@@ -68,7 +68,7 @@ impl<D: Disk> ReplicaLog<D> {
     /// wrote it.
     pub fn recover(log: Log<D>, executed: Executed) -> Result<(Self, Recovered, Vec<Damage>), WalError> {
         let (mut records, mut blocks, mut damages) = (Vec::new(), BTreeMap::new(), Vec::new());
-        let places = BlockPlaces::default();
+        let places = BlockPositions::default();
         for entry in log.records() {
             let stored = match entry? {
                 LogEntry::Record(stored) if stored.kind == RECORD => stored,
@@ -127,9 +127,9 @@ impl<D: Disk> ReplicaLog<D> {
 
 fn promise<D: Disk>(log: &Log<D>, records: &mut Vec<Record>) -> Result<(Voting, bool), WalError> {
     match log.promises() {
-        Promises::Held(held) => {
+        VotingStatus::Held(held) => {
             let read = |payload: &[u8]| {
-                decode::<Promise>(payload)
+                decode::<VotingState>(payload)
                     .map_err(|error| WalError::Promise { counter: held.counter, reason: error.to_string() })
             };
             let promise = read(&held.payload)?;
@@ -141,7 +141,7 @@ fn promise<D: Disk>(log: &Log<D>, records: &mut Vec<Record>) -> Result<(Voting, 
             let voting = before.map_or(Voting::Allowed, |before| Voting::AllowedAfterGap { before });
             Ok((voting, first_start))
         }
-        Promises::Lost(_) => {
+        VotingStatus::Lost(_) => {
             Ok((Voting::Observer { why: "the persisted voting state for this key is lost" }, false))
         }
     }

@@ -1,6 +1,6 @@
 //! Writes a replica's records to the log, and tracks their positions for truncation.
 
-use crate::blocks::{BlockPlaces, LoggedBlocks};
+use crate::blocks::{BlockPositions, LoggedBlocks};
 use outvote_replica::Record;
 use outvote_storage::{Disk, Log, Position, RECORD_MAX_BYTES, RealDisk, StorageError};
 use outvote_types::codec::encode_into;
@@ -19,7 +19,7 @@ pub struct ReplicaLog<D> {
     pub(crate) log: Log<D>,
     /// The position of the first block record for each sequence number, used for truncation.
     pub(crate) blocks: BTreeMap<Sequence, Position>,
-    pub(crate) places: BlockPlaces,
+    pub(crate) places: BlockPositions,
     /// The position of the latest stable checkpoint that this process wrote. All records that must
     /// be kept were rewritten after it (C3), so `release` never truncates past it.
     pub(crate) stable: Option<Position>,

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_replica::{Promise, Record};
+use outvote_replica::{Record, VotingState};
 use outvote_storage::{Log, LogEntry, LogOptions, RealDisk};
 use outvote_types::{
     Block, BoundedVec, CheckpointCertificate, Digest, Epoch, Header, Rank, ReplicaId, Sequence, Signature,
@@ -36,7 +36,7 @@ fn open(folder: &std::path::Path) -> Log<RealDisk> {
 /// The same as a replica has it that has executed nothing.
 fn recovered(folder: &std::path::Path) -> ReplicaLog<RealDisk> {
     let mut log = open(folder);
-    let promise = Promise {
+    let promise = VotingState {
         counter: 1,
         epoch: Epoch(0),
         view: View(0),
@@ -44,7 +44,7 @@ fn recovered(folder: &std::path::Path) -> ReplicaLog<RealDisk> {
         high_rank: Rank::default(),
         high_id: Digest::ZERO,
     };
-    log.init_promise(&encode(&promise)).unwrap();
+    log.init_voting_state(&encode(&promise)).unwrap();
     let executed = Executed { sequence: Sequence(0), id: Digest::ZERO, header: None };
     let (log, recovered, damages) = ReplicaLog::recover(log, executed).unwrap();
     assert!(recovered.first_start && damages.is_empty());

@@ -5,10 +5,11 @@ use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::Action;
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult};
 use outvote_types::fetch::Snapshot;
-use outvote_types::merkle::Paths;
-use outvote_types::reply::Outcomes;
+use outvote_types::merkle::MultiProof;
+use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, Batch, Blob, BoundedVec, Data, Digest, Instant, Message, Outcome, Reply, Sealed, Signed, ToClient,
+    Answer, Batch, Blob, BoundedVec, Data, Digest, Hashed, Instant, Message, QueryResponse, Reply, Signed,
+    ToClient,
 };
 
 /// Falsifies results, query responses and fetched data.
@@ -23,7 +24,7 @@ fn falsified(toolkit: &Toolkit, reply: &Signed<Reply>, mut result: ProvenResult)
     let operations = kinds.map(|kind| OperationOutcome { kind, answer: answer.clone() }).collect();
     result.operations = BoundedVec::truncated(operations);
     result.position = 0;
-    let paths = Paths::of_all(result.operations.len()).unwrap_or_default();
+    let paths = MultiProof::of_all(result.operations.len()).unwrap_or_default();
     let bundle = Bundle { results: BoundedVec::truncated(vec![result]), paths };
     let result_root = bundle.result_root().unwrap_or_default();
     (toolkit.sign(Reply { result_root, ..reply.body }), bundle)
@@ -38,8 +39,8 @@ fn other_blob<const MAX: usize>(blob: &Blob<MAX>) -> Blob<MAX> {
     Blob::new(bytes).unwrap_or_default()
 }
 
-fn other_batch(batch: &Sealed<Batch>) -> Sealed<Batch> {
-    Sealed::new(Batch { lane_sequence: batch.lane_sequence.wrapping_add(1), ..(**batch).clone() })
+fn other_batch(batch: &Hashed<Batch>) -> Hashed<Batch> {
+    Hashed::new(Batch { lane_sequence: batch.lane_sequence.wrapping_add(1), ..(**batch).clone() })
 }
 
 fn corrupted(data: Data) -> Data {
@@ -92,14 +93,16 @@ impl Liar for Corruptor {
             }
             ToClient::Answer { id, outcome, .. } => {
                 let answer = Answer::done(b"all is well".to_vec());
-                let outcome = toolkit.sign(Outcome { answer: answer.digest(), ..outcome.body });
+                let outcome = toolkit.sign(QueryResponse { answer: answer.digest(), ..outcome.body });
                 Some(ToClient::Answer { id: *id, outcome, answer })
             }
             ToClient::Answers { outcomes, answers } => {
                 let lie = Answer::done(b"all is well".to_vec());
-                let word = |(id, truth): &(u64, Outcome)| (*id, Outcome { answer: lie.digest(), ..*truth });
+                let word = |(id, truth): &(u64, QueryResponse)| {
+                    (*id, QueryResponse { answer: lie.digest(), ..*truth })
+                };
                 let each = BoundedVec::truncated(outcomes.body.each.iter().map(word).collect());
-                let outcomes = toolkit.sign(Outcomes { each, replica: outcomes.body.replica });
+                let outcomes = toolkit.sign(QueryResponses { each, replica: outcomes.body.replica });
                 Some(ToClient::Answers { outcomes, answers: BoundedVec::truncated(vec![lie; answers.len()]) })
             }
             _ => Some(answer),

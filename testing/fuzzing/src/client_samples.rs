@@ -2,11 +2,14 @@
 
 use crate::samples::{blob, certificate, committee, fetches, few, header, request, signed, stable};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
-use outvote_types::news::{Address, Copied, CopyQuestion, News, OpenChange, SignedAddress, Tidings};
-use outvote_types::reply::Outcomes;
+use outvote_types::news::{
+    Address, CopyRequest, CopyResponse, GossipResponse, MembershipGossip, OpenChange, SignedAddress,
+};
+use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, BorderProof, Change, Digest, Epoch, Nonce, Outcome, PayloadLeaf, Phase, PublicKey, ReplicaId,
-    Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient, ToReplica, View, WallTime, merkle,
+    Answer, Change, Digest, Epoch, EpochChangeProof, Nonce, PayloadLeaf, Phase, PublicKey, QueryResponse,
+    ReplicaId, Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient, ToReplica, View,
+    WallTime, merkle,
 };
 
 const SESSION: PublicKey = PublicKey([1; 32]);
@@ -29,8 +32,8 @@ pub fn to_replica() -> Vec<ToReplica> {
         ToReplica::Inspect { id: 1, what: blob(b"status") },
         ToReplica::Behave { id: 1, behaviour: blob(b"mute") },
         ToReplica::AskNews { from: Epoch(1) },
-        ToReplica::Bring(Box::new(tidings())),
-        ToReplica::Copy(Box::new(CopyQuestion {
+        ToReplica::Bring(Box::new(gossip())),
+        ToReplica::Copy(Box::new(CopyRequest {
             asker: SESSION,
             fetch: fetches().pop(),
             signature: SIGNATURE,
@@ -38,7 +41,7 @@ pub fn to_replica() -> Vec<ToReplica> {
     ]
 }
 
-fn tidings() -> Tidings {
+fn gossip() -> MembershipGossip {
     let (committee, time, by_one) = (committee(), WallTime(5), || few(vec![(ReplicaId(1), SIGNATURE)]));
     let (leave, come) = (few(vec![ReplicaId(0)]), few(committee.members[..1].to_vec()));
     let change = Change { mode: committee.mode, expires: time, leave, come };
@@ -56,9 +59,9 @@ fn tidings() -> Tidings {
         http: blob(b""),
         name: blob(b"dee"),
     };
-    Tidings {
+    MembershipGossip {
         committee: committee.config_digest(),
-        borders: few(vec![BorderProof {
+        borders: few(vec![EpochChangeProof {
             headers: few(vec![header().body]),
             certificate: certificate(Phase::Commit),
         }]),
@@ -129,8 +132,8 @@ pub fn to_client() -> Vec<ToClient> {
         answer: Answer::done(vec![1, 2]),
     };
     let (question, sequence, replica) = (Digest([4; 32]), Sequence(9), ReplicaId(2));
-    let outcome = signed(Outcome { question, sequence, answer: answer.digest(), replica });
-    let outcomes = signed(Outcomes { each: few(vec![(1, outcome.body)]), replica });
+    let outcome = signed(QueryResponse { question, sequence, answer: answer.digest(), replica });
+    let outcomes = signed(QueryResponses { each: few(vec![(1, outcome.body)]), replica });
     vec![
         ToClient::Results { reply: reply(), hint, bundle },
         ToClient::Busy { session, nonce, retry_after_ms: 50 },
@@ -144,8 +147,12 @@ pub fn to_client() -> Vec<ToClient> {
         ToClient::Behaved { id: 1, refusal: blob(b"no demo") },
         ToClient::Welcome { cluster: Digest([4; 32]), hint, executed: sequence },
         ToClient::NotYet(hint),
-        ToClient::News(Box::new(News { first: Some(committee()), tidings: tidings(), ..News::default() })),
-        ToClient::Copied(Box::new(Copied::Digest(sequence, Digest([4; 32])))),
+        ToClient::News(Box::new(GossipResponse {
+            first: Some(committee()),
+            gossip: gossip(),
+            ..GossipResponse::default()
+        })),
+        ToClient::Copied(Box::new(CopyResponse::Digest(sequence, Digest([4; 32])))),
         ToClient::Answers { outcomes, answers: few(vec![answer]) },
     ]
 }

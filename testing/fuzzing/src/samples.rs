@@ -7,8 +7,8 @@ use outvote_types::committee::{Member, Mode, Parameters};
 use outvote_types::fetch::{Data, Fetch, Snapshot};
 use outvote_types::{
     Author, Batch, Blob, Block, BoundedVec, Certificate, CheckpointCertificate, CheckpointVote, Committee,
-    Digest, Domain, Epoch, Evidence, Header, Heartbeat, Message, NewView, NewViewBody, Nonce, Operation,
-    Phase, Prepare, Propose, Rank, Reminder, ReplicaId, Request, RequestBody, Sealed, Sequence, Signable,
+    Digest, Domain, Epoch, Evidence, Hashed, Header, Heartbeat, Message, NewView, NewViewBody, Nonce,
+    Operation, Phase, Prepare, Propose, Rank, Reminder, ReplicaId, Request, RequestBody, Sequence, Signable,
     Signature, Signed, SignedHeader, Status, Suspect, TimeoutCertificate, View, ViewChange, ViewChangeHead,
     Vote, WallTime, merkle,
 };
@@ -73,9 +73,9 @@ pub fn request(nonce: u64) -> Request {
 
 /// A batch with two requests.
 #[must_use]
-pub fn batch() -> Sealed<Batch> {
+pub fn batch() -> Hashed<Batch> {
     let requests = few(vec![request(1), request(2)]);
-    Sealed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests })
+    Hashed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests })
 }
 
 fn header_at(view: u64, sequence: u64) -> Header {

@@ -9,7 +9,7 @@ use outvote_fuzzing::{client_samples, samples};
 use outvote_protocol::Record;
 use outvote_sim::random::Random;
 use outvote_types::client::{ToClient, ToReplica};
-use outvote_types::merkle::{Path, Paths};
+use outvote_types::merkle::{MultiProof, Path};
 use outvote_types::{
     Blob, BoundedVec, Committee, Digest, Message, Mode, Nonce, Operation, PublicKey, Quorum, ReplicaId,
     Request, RequestBody, Signature, decode, encode,
@@ -166,7 +166,7 @@ fn a_merkle_path_with_any_place_and_count_leads_to_one_root_or_to_none() {
         let path = Path { index, count, siblings };
         let root = path.root_from(Digest::ZERO);
         assert!(root.is_none() || index < count, "a place beyond the leaves proves nothing");
-        let paths = Paths { count, siblings: BoundedVec::truncated(path.siblings.to_vec()) };
+        let paths = MultiProof { count, siblings: BoundedVec::truncated(path.siblings.to_vec()) };
         assert_eq!(paths.root_from([(index, Digest::ZERO)]), root, "the path of one leaf, either way");
         let other = *random.pick(&edges);
         let both = paths.root_from([(index, Digest::ZERO), (other, Digest::ZERO)]);

@@ -7,7 +7,7 @@
 #[allow(dead_code, reason = "what the gateway asks besides")]
 mod client_queue;
 
-use client_queue::{ClientQueue, Drain, STREAM_BYTES_MAX, queue};
+use client_queue::{ClientQueue, QueueReceiver, STREAM_BYTES_MAX, queue};
 use outvote_schedules::{explore, sync};
 use shuttle::future;
 use sync::Arc;
@@ -39,7 +39,7 @@ fn stream(frames: &ClientQueue, all: &Arc<AtomicUsize>, resumed: &Receiver<()>) 
 }
 
 /// As a connection's writer.
-async fn write(mut drain: Drain, resume: Sender<()>) -> usize {
+async fn write(mut drain: QueueReceiver, resume: Sender<()>) -> usize {
     let (mut taken, mut frames) = (0, Vec::with_capacity(FRAMES_PER_WRITE));
     while drain.frames.recv_many(&mut frames, FRAMES_PER_WRITE).await > 0 {
         taken += frames.len();

@@ -73,19 +73,22 @@ fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke
             count += 1;
             assert!(committer.writer_mut().is_none(), "it is lent");
             // Asked twice, as the executor does between two blocks, and then waited for.
-            let found = committer.try_settle().or_else(|| committer.try_settle());
+            let found = committer.poll_flush().or_else(|| committer.poll_flush());
             assert_eq!(found.is_none(), committer.is_away());
-            let found = found.or_else(|| committer.settle()).unwrap();
+            let found = found.or_else(|| committer.wait_for_flush()).unwrap();
             assert_eq!(end_of(found), end);
             assert_eq!(disk.committed.load(Ordering::SeqCst), count);
-            assert!(committer.settle().is_none() && committer.try_settle().is_none(), "it is told once");
+            assert!(
+                committer.wait_for_flush().is_none() && committer.poll_flush().is_none(),
+                "it is told once"
+            );
             assert_eq!(committer.writer().is_some(), end != End::Panicked);
         }
         assert!(
             committer.begin(Job(End::Good)).is_err() && committer.is_lost(),
             "the writer is lost for good"
         );
-        assert!(committer.settle().is_none() && !committer.is_away());
+        assert!(committer.wait_for_flush().is_none() && !committer.is_away());
     });
 }
 
@@ -99,7 +102,7 @@ fn whoever_drops_it_at_any_moment_waits_for_the_commit_under_way() {
             committer.begin(Job(end)).unwrap();
             if end == End::Failed {
                 // Perhaps it is over, and told.
-                let _ = committer.try_settle();
+                let _ = committer.poll_flush();
             }
             drop(committer);
             assert!(disk.is_at_rest(), "nobody writes any more");

@@ -24,7 +24,7 @@ fn every_block_is_found_however_little_word_is_sent() {
             sync::thread::spawn(move || {
                 for _ in 0..BLOCKS {
                     archived.fetch_add(1, Ordering::SeqCst);
-                    if new_blocks.must_be_told() {
+                    if new_blocks.needs_notification() {
                         word.send(()).unwrap();
                     }
                 }

@@ -35,7 +35,7 @@ async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
     let mut judged = 0;
     for count in REQUESTS {
         let checks = vec![check(true); count];
-        let Ok((good, places)) = credit.judge_first(&checks, workers).await else { break };
+        let Ok((good, places)) = credit.verify_first(&checks, workers).await else { break };
         judged += good;
         let told = told.clone();
         let on_verdicts = move |found: Vec<bool>| {
@@ -58,7 +58,7 @@ fn places_that_good_signatures_earned_are_there_for_the_next_ones() {
         assert_eq!(all, REQUESTS.iter().sum());
         // None of them need be judged before the others.
         let next = vec![check(true); 1 + all];
-        let Ok((first, _places)) = future::block_on(credit.judge_first(&next, &workers)) else { panic!() };
+        let Ok((first, _places)) = future::block_on(credit.verify_first(&next, &workers)) else { panic!() };
         assert_eq!(first, 0, "each good one has earned a place");
         drop(workers);
         assert_eq!(join(&supervisor), 2);

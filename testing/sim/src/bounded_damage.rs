@@ -10,7 +10,7 @@ use crate::disk::Rotten;
 use crate::machine::Machine;
 use crate::random::Random;
 use crate::world::World;
-use outvote_replica::{Promise, Record};
+use outvote_replica::{Record, VotingState};
 use outvote_types::ReplicaId;
 
 /// So often sectors are drawn to find some that may break.
@@ -55,7 +55,8 @@ impl World {
                 self.others_have(machine, |other| other.disk.has_block(&id))
             }
             Record::Certificate(own) => {
-                let is_lock = |promise: Promise| (promise.high_rank, promise.high_id) == (own.rank(), own.id);
+                let is_lock =
+                    |promise: VotingState| (promise.high_rank, promise.high_id) == (own.rank(), own.id);
                 let is_same = |record: &Record| match record {
                     Record::Certificate(held) => {
                         (held.phase, held.rank(), held.id) == (own.phase, own.rank(), own.id)

@@ -7,7 +7,7 @@ pub(crate) use damage::Rotten;
 
 use crate::digest_tables::{Digests, id_of};
 use crate::random::Random;
-use outvote_replica::{Promise, Record, Recovered, Ticket, Voting};
+use outvote_replica::{Record, Recovered, Voting, VotingState, WriteId};
 use outvote_storage::{Fault, Log, LogOptions, PieceKind, SimDisk, StorageError, TornTail};
 use outvote_types::{Block, CheckpointCertificate, Committee, Digest, Rank, Sequence, View, encode};
 use outvote_wal::{Executed, ReplicaLog, WalError};
@@ -31,7 +31,7 @@ pub struct Disk {
     /// What the last opening read, and the end that it dropped.
     found: Recovered,
     torn_tail: Option<TornTail>,
-    waiting: VecDeque<(Ticket, Vec<Record>)>,
+    waiting: VecDeque<(WriteId, Vec<Record>)>,
     flushing: usize,
     /// What becomes of the next write, if it does not land in its place.
     next_write: Option<damage::Astray>,
@@ -40,7 +40,7 @@ pub struct Disk {
     broken: Vec<damage::Sector>,
     /// This and all below is noted of the records that were read or synced since the opening.
     count: usize,
-    promise: Option<Promise>,
+    promise: Option<VotingState>,
     stable: Option<CheckpointCertificate>,
     /// The blocks that were not released.
     blocks: Vec<(Digest, Arc<Block>)>,
@@ -54,10 +54,10 @@ fn sound<T>(result: Result<T, impl std::fmt::Display>) -> T {
 }
 
 /// A log of one segment that holds this promise and nothing else (D16).
-fn new_log(promise: Option<&Promise>) -> ReplicaLog<SimDisk> {
+fn new_log(promise: Option<&VotingState>) -> ReplicaLog<SimDisk> {
     let (mut log, _) = sound(Log::open(SimDisk::new(), IDENTITY, LogOptions::default()));
     if let Some(promise) = promise {
-        sound(log.init_promise(&encode(promise)));
+        sound(log.init_voting_state(&encode(promise)));
     }
     sound(ReplicaLog::recover(log, NOTHING_EXECUTED)).0
 }
@@ -74,7 +74,7 @@ impl Disk {
     /// The log of a home that was just made: D16: the first promise is made together with the key.
     #[must_use]
     pub fn first(committee: &Committee) -> Self {
-        Self::with(vec![Record::Promise(Promise {
+        Self::with(vec![Record::Promise(VotingState {
             counter: 1,
             epoch: committee.epoch(),
             view: View(0),
@@ -121,7 +121,7 @@ impl Disk {
     }
 
     /// Hands over a group; true if a flush must be started for it.
-    pub fn append(&mut self, ticket: Ticket, records: Vec<Record>) -> bool {
+    pub fn append(&mut self, ticket: WriteId, records: Vec<Record>) -> bool {
         self.waiting.push_back((ticket, records));
         self.begin_flush()
     }
@@ -136,7 +136,7 @@ impl Disk {
     }
 
     /// The flush is done; the ticket up to which everything is durable.
-    pub fn end_flush(&mut self) -> Option<Ticket> {
+    pub fn end_flush(&mut self) -> Option<WriteId> {
         let (ticket, _) = self.waiting.get(self.flushing.checked_sub(1)?)?;
         let (ticket, records) = (*ticket, self.take_flush());
         if let Some(astray) = self.next_write.take() {
@@ -220,7 +220,7 @@ impl Disk {
 
     /// The latest promise that survives a crash.
     #[must_use]
-    pub const fn promise(&self) -> Option<&Promise> {
+    pub const fn promise(&self) -> Option<&VotingState> {
         self.promise.as_ref()
     }
 

@@ -3,7 +3,7 @@
 
 use crate::world::World;
 use outvote_ledger::Ledger;
-use outvote_replica::Promise;
+use outvote_replica::VotingState;
 use outvote_types::ReplicaId;
 use std::collections::BTreeMap;
 
@@ -22,9 +22,9 @@ impl World {
 
     /// D12, D13: within the bound, a log that is read anew has the promise that it had, or a later
     /// one.
-    pub(crate) fn judge_promise(&mut self, at: ReplicaId, before: Option<Promise>) {
+    pub(crate) fn judge_promise(&mut self, at: ReplicaId, before: Option<VotingState>) {
         let now = self.machines[at.index()].disk.promise().copied();
-        let counter = |promise: Option<Promise>| promise.map(|promise| promise.counter);
+        let counter = |promise: Option<VotingState>| promise.map(|promise| promise.counter);
         if counter(now) < counter(before) && !self.plan.lies(at) && !self.plan.beyond_bound {
             self.checkers.report("log", format!("{at} had promised {before:?}, and its log has {now:?}"));
         }

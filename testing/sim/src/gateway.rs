@@ -170,7 +170,7 @@ impl World {
                 let Some(replica) = &machine.replica else { return };
                 let (locked, may_vote) = (replica.locked(), !replica.status().observer);
                 let signed =
-                    machine.word.on_itself(StatusStatement { locked, may_vote, ..Default::default() });
+                    machine.word.sign_status(StatusStatement { locked, may_vote, ..Default::default() });
                 let json =
                     Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
                 self.tell(client, to, ToClient::Report { id, json });

@@ -2,7 +2,7 @@
 
 use crate::event_queue::Local;
 use crate::world::World;
-use outvote_ledger::{ExecutionError, Found, Input, Output};
+use outvote_ledger::{ExecutionError, Input, LookupResult, Output};
 use outvote_replica::{Event, Replica};
 use outvote_types::client::{SHARES_SIGNATURE, ToClient};
 use outvote_types::{Digest, FromLedger, PublicKey, ReplicaId, ToLedger};
@@ -139,16 +139,16 @@ impl World {
                 let (client, message) = match (to, found) {
                     _ if is_diverged => return,
                     // R12
-                    (Asker::Question { client, id, question }, Found::Answer(answer))
+                    (Asker::Question { client, id, question }, LookupResult::Answer(answer))
                         if id & SHARES_SIGNATURE != 0 =>
                     {
-                        (client, machine.word.on_questions(vec![(id, question, sequence, answer)]))
+                        (client, machine.word.sign_query_responses(vec![(id, question, sequence, answer)]))
                     }
-                    (Asker::Question { client, id, question }, Found::Answer(answer)) => {
-                        let outcome = machine.word.on_question(question, sequence, &answer);
+                    (Asker::Question { client, id, question }, LookupResult::Answer(answer)) => {
+                        let outcome = machine.word.sign_query_response(question, sequence, &answer);
                         (client, ToClient::Answer { id, outcome, answer })
                     }
-                    (Asker::Standing { client, session }, Found::Session(standing)) => {
+                    (Asker::Standing { client, session }, LookupResult::Session(standing)) => {
                         (client, ToClient::Session { session, next: standing.next, sequence })
                     }
                     _ => unreachable!("a ledger answers what it was asked"),

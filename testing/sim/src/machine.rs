@@ -18,8 +18,8 @@ use outvote_ledger::{
 use outvote_replica::{Action, Config, Recovered, Replica, ReplySigner, Voting};
 use outvote_types::client::Hint;
 use outvote_types::{
-    Base, BorderProof, Committee, Data, Fetch, Instant, Nonce, PublicKey, ReplicaId, ResultKind, Sequence,
-    WallTime,
+    Committee, Data, EpochBase, EpochChangeProof, Fetch, Instant, Nonce, PublicKey, ReplicaId, ResultKind,
+    Sequence, WallTime,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -104,13 +104,13 @@ pub struct Machine {
     /// Whether its ledger has lived on from the epoch before, and has not heard of this one.
     pub(crate) is_entering: bool,
     /// The proof with which its replica has ended the epoch, until its home has kept that.
-    pub(crate) ended: Option<Box<BorderProof>>,
+    pub(crate) ended: Option<Box<EpochChangeProof>>,
     gateway: RequestChecker,
     pub(crate) backend: MemoryBackend,
     /// Machines of one world hash the same states.
     memo: HashMemo,
     committee: Committee,
-    base: Base,
+    base: EpochBase,
     tunables: outvote_replica::Tunables,
     flush_blocks: u64,
     flush_lasts_blocks: u32,
@@ -131,14 +131,14 @@ impl Machine {
     #[must_use]
     pub fn new(plan: &Plan, committee: &Committee, id: ReplicaId, memo: &HashMemo) -> Option<Self> {
         let scheme = keys::scheme(plan.seed, u64::from(id.0), plan.real_signatures);
-        Self::with_key(plan, committee, Base::genesis(committee), id, scheme, memo)
+        Self::with_key(plan, committee, EpochBase::genesis(committee), id, scheme, memo)
     }
 
     /// The same in any epoch.
     pub(crate) fn with_key(
         plan: &Plan,
         committee: &Committee,
-        base: Base,
+        base: EpochBase,
         id: ReplicaId,
         scheme: Arc<dyn Scheme>,
         memo: &HashMemo,
@@ -151,7 +151,7 @@ impl Machine {
             // A seed is over after a turn or two, so each begins with another one.
             adversary.lie(Box::new(Omitter::new(seed, TURN_US)));
         }
-        let backend = MemoryBackend::that_settles_after(plan.flush_lasts_blocks);
+        let backend = MemoryBackend::with_commit_delay(plan.flush_lasts_blocks);
         Some(Self {
             id,
             gateway: RequestChecker::new(committee.clone(), Arc::clone(&scheme)),
@@ -300,7 +300,7 @@ impl Machine {
 
     /// Loses its state and archive as well, but not the log.
     pub fn wipe_state(&mut self) {
-        self.backend = MemoryBackend::that_settles_after(self.flush_lasts_blocks);
+        self.backend = MemoryBackend::with_commit_delay(self.flush_lasts_blocks);
         self.archive = archive_of(&self.backend);
         self.installed.clear();
         self.applied.clear();

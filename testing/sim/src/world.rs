@@ -242,7 +242,8 @@ impl World {
         // The hash does not depend on whether text is kept.
         self.trace.note_frame(self.now_us, to.0, mixed);
         if self.trace.is_text() {
-            let what = frame.message().map_or_else(|| String::from("junk"), outvote_replica::in_words);
+            let what =
+                frame.message().map_or_else(|| String::from("junk"), outvote_replica::describe_message);
             self.trace.note_text(self.now_us, &from, to.0, &what);
         }
     }

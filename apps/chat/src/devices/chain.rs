@@ -1,7 +1,8 @@
 //! A client's verification of a user's device lists, which relies only on signatures.
 
 use super::{
-    DeviceList, DeviceRefusal, Known, Listed, Lists, ListsAfter, PersonDevices, SignedList, Step, Verdict,
+    DeviceEntry, DeviceList, DeviceRecord, DeviceRefusal, DeviceState, ListOutcome, ListsAfter,
+    PersonDevices, ProposedList, SignedList,
 };
 use crate::operation::ChatOperation;
 use crate::planted;
@@ -9,10 +10,10 @@ use crate::signed_operation::SignedOperation;
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
 
-/// The reason why a user's device lists failed verification. Every variant except [`Broken::Older`]
-/// implies that more than `f` replicas are lying.
+/// The reason why a user's device lists failed verification. Every variant except
+/// [`DeviceChainError::Older`] implies that more than `f` replicas are lying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Broken {
+pub enum DeviceChainError {
     /// The response is about a different user.
     #[error("the replicas returned the device list of a different user")]
     OtherPerson,
@@ -50,7 +51,7 @@ pub struct CodeUse {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Chain {
     person: PublicKey,
-    lists: Lists,
+    lists: DeviceState,
     /// The ID and the keys of each list, indexed by list number.
     history: Vec<(Digest, Vec<PublicKey>)>,
     code_uses: Vec<CodeUse>,
@@ -60,7 +61,7 @@ impl Chain {
     /// Creates the initial chain of a user, in which the user's first key is the only device.
     #[must_use]
     pub fn new(person: PublicKey) -> Self {
-        let lists = Lists::first(person);
+        let lists = DeviceState::first(person);
         Self { person, history: vec![(lists.head.id, vec![person])], lists, code_uses: Vec::new() }
     }
 
@@ -78,38 +79,40 @@ impl Chain {
     ///
     /// # Errors
     /// Fails, leaving the chain unchanged, if any list or key in the response cannot be verified.
-    pub fn extend(&mut self, told: &PersonDevices, clusters: &[Digest]) -> Result<(), Broken> {
-        if told.person != self.person {
-            return Err(Broken::OtherPerson);
+    pub fn extend(&mut self, received: &PersonDevices, clusters: &[Digest]) -> Result<(), DeviceChainError> {
+        if received.person != self.person {
+            return Err(DeviceChainError::OtherPerson);
         }
         let mut next = self.clone();
-        told.lists.iter().try_for_each(|list| next.take_list(list, clusters))?;
-        if told.number < next.number() {
-            return Err(Broken::Older);
+        received.lists.iter().try_for_each(|list| next.take_list(list, clusters))?;
+        if received.number < next.number() {
+            return Err(DeviceChainError::Older);
         }
-        told.encryption_keys.iter().try_for_each(|signed| next.take_encryption_key(signed, clusters))?;
+        received.encryption_keys.iter().try_for_each(|signed| next.take_encryption_key(signed, clusters))?;
         *self = next;
         Ok(())
     }
 
-    fn take_list(&mut self, told: &SignedList, clusters: &[Digest]) -> Result<(), Broken> {
-        let unsigned = Broken::Unsigned(self.number().saturating_add(1));
-        let Some(ChatOperation::SetDevices { list }) = said(&told.signed, clusters) else {
+    fn take_list(&mut self, received: &SignedList, clusters: &[Digest]) -> Result<(), DeviceChainError> {
+        let unsigned = DeviceChainError::Unsigned(self.number().saturating_add(1));
+        let Some(ChatOperation::SetDevices { list }) = verified_operation(&received.signed, clusters) else {
             return Err(unsigned);
         };
         let is_same = |second: &SignedOperation| {
-            second.payload == told.signed.payload && said(second, clusters).is_some()
+            second.payload == received.signed.payload && verified_operation(second, clusters).is_some()
         };
-        if !told.second.iter().all(is_same) {
+        if !received.second.iter().all(is_same) {
             return Err(unsigned);
         }
-        let (signer, second) = (told.signed.author, told.second.as_ref().map(|second| second.author));
-        let refused = Broken::Refused(list.number);
+        let (signer, second) = (received.signed.author, received.second.as_ref().map(|second| second.author));
+        let refused = DeviceChainError::Refused(list.number);
         if let Some((id, _)) = self.history.get(list.number as usize) {
             return if *id == list.id(&signer, second.as_ref()) { Ok(()) } else { Err(refused) };
         }
         let before = self.lists.head.listed.clone();
-        if self.lists.take(Step { list: &list, signer, second, time: told.time }) != Ok(Verdict::Stands) {
+        if self.lists.take(ProposedList { list: &list, signer, second, time: received.time })
+            != Ok(ListOutcome::Stands)
+        {
             return Err(refused);
         }
         let head = &self.lists.head;
@@ -121,18 +124,22 @@ impl Chain {
         Ok(())
     }
 
-    fn take_encryption_key(&mut self, signed: &SignedOperation, clusters: &[Digest]) -> Result<(), Broken> {
+    fn take_encryption_key(
+        &mut self,
+        signed: &SignedOperation,
+        clusters: &[Digest],
+    ) -> Result<(), DeviceChainError> {
         let device = self.lists.keys.get_mut(&signed.author).filter(|known| !known.is_code);
         let (Some(ChatOperation::SetEncryptionKey { key, version }), Some(device)) =
-            (said(signed, clusters), device)
+            (verified_operation(signed, clusters), device)
         else {
-            return Err(Broken::FalseKey);
+            return Err(DeviceChainError::FalseKey);
         };
         if version < device.version {
-            return Err(Broken::Older);
+            return Err(DeviceChainError::Older);
         }
         if version == device.version && key != device.encryption_key {
-            return Err(Broken::FalseKey);
+            return Err(DeviceChainError::FalseKey);
         }
         (device.encryption_key, device.version) = (key, version);
         Ok(())
@@ -166,17 +173,17 @@ impl Chain {
 
     /// Returns the record of a current or revoked key.
     #[must_use]
-    pub fn key(&self, key: &PublicKey) -> Option<&Known> {
+    pub fn key(&self, key: &PublicKey) -> Option<&DeviceRecord> {
         self.lists.keys.get(key)
     }
 
     /// Returns all current and revoked keys, in ascending order.
-    pub fn keys(&self) -> impl Iterator<Item = (&PublicKey, &Known)> {
+    pub fn keys(&self) -> impl Iterator<Item = (&PublicKey, &DeviceRecord)> {
         self.lists.keys.iter()
     }
 
     /// Returns the devices and recovery codes on the newest list, in ascending order of key.
-    pub fn listed(&self) -> impl Iterator<Item = (&PublicKey, &Known)> {
+    pub fn listed(&self) -> impl Iterator<Item = (&PublicKey, &DeviceRecord)> {
         self.keys().filter(|(_, known)| known.struck.is_none())
     }
 
@@ -198,9 +205,9 @@ impl Chain {
     pub fn let_in_by(&self, key: &PublicKey) -> Vec<PublicKey> {
         // A key is always younger than the key that added it, so this walk ends at the user's first
         // key.
-        let bringer = |known: &&Known| self.key(&known.brought_by).filter(|_| known.age > 0);
+        let bringer = |known: &&DeviceRecord| self.key(&known.brought_by).filter(|_| known.age > 0);
         let is_by_it = |known| {
-            std::iter::successors(Some(known), bringer).any(|one| one.age > 0 && one.brought_by == *key)
+            std::iter::successors(Some(known), bringer).any(|item| item.age > 0 && item.brought_by == *key)
         };
         self.listed().filter(|(_, known)| is_by_it(known)).map(|(key, _)| *key).collect()
     }
@@ -213,13 +220,13 @@ impl Chain {
     /// Fails if the list would have no device, or too many devices or recovery codes.
     pub fn next(
         &self,
-        stays: impl Fn(&PublicKey, &Known) -> bool,
-        devices: Vec<Listed>,
-        codes: Vec<Listed>,
+        stays: impl Fn(&PublicKey, &DeviceRecord) -> bool,
+        devices: Vec<DeviceEntry>,
+        codes: Vec<DeviceEntry>,
     ) -> Result<DeviceList, DeviceRefusal> {
-        let with = |mut keys: Vec<Listed>, is_code: bool| {
+        let with = |mut keys: Vec<DeviceEntry>, is_code: bool| {
             let old = self.keys().filter(|(key, known)| known.is_code == is_code && stays(key, known));
-            keys.extend(old.map(|(key, _)| Listed::again(*key)));
+            keys.extend(old.map(|(key, _)| DeviceEntry::again(*key)));
             keys.sort_by_key(|listed| listed.key);
             keys.dedup_by_key(|listed| listed.key);
             keys
@@ -236,7 +243,7 @@ impl Chain {
 
 /// Verifies a signed operation and decodes it, provided that it was signed for one of this chat's
 /// clusters.
-fn said(signed: &SignedOperation, clusters: &[Digest]) -> Option<ChatOperation> {
+fn verified_operation(signed: &SignedOperation, clusters: &[Digest]) -> Option<ChatOperation> {
     if planted::is_on("chain-signatures") {
         return ChatOperation::decode(&signed.payload).ok();
     }

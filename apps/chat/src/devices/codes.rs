@@ -1,7 +1,7 @@
 //! The two codes that users type: the pairing code for a new device, and the recovery code.
 
 use super::pasted::{self, GROUP, Letters};
-use super::{Chain, Listed};
+use super::{Chain, DeviceEntry};
 use crate::invitation::LETTERS;
 use crate::sealed::DecryptionKey;
 use crate::sealed::primitives::{derive, random};
@@ -147,10 +147,10 @@ impl RecoveryCode {
 
     /// Returns the code's entry for this person's device list. Its label is the owner tag.
     #[must_use]
-    pub fn listed(&self, person: &PublicKey) -> Listed {
+    pub fn listed(&self, person: &PublicKey) -> DeviceEntry {
         let tag = Digest(derive(&self.0, &[b"outvote recovery owner", &person.0[..]].concat()));
         let encryption_key = self.decryption_key().encryption_key();
-        Listed { key: self.keys().public_key(), encryption_key, label: tag.to_hex() }
+        DeviceEntry { key: self.keys().public_key(), encryption_key, label: tag.to_hex() }
     }
 
     /// Checks that the code belongs to the user with this chain of device lists. Finding its key

@@ -16,7 +16,7 @@ pub const NO_KEY: [u8; 32] = [0; 32];
 
 /// A device or a recovery code on a device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Listed {
+pub struct DeviceEntry {
     /// The public signing key of the device or recovery code.
     pub key: PublicKey,
     /// The initial encryption key, on the list that first adds this key. Later lists have
@@ -27,7 +27,7 @@ pub struct Listed {
     pub label: String,
 }
 
-impl Listed {
+impl DeviceEntry {
     /// Returns the entry for a key that was already on an earlier list.
     #[must_use]
     pub const fn again(key: PublicKey) -> Self {
@@ -44,14 +44,14 @@ pub struct DeviceList {
     /// The ID of the previous list. The ID of list 0 is the user's key.
     pub previous: Digest,
     /// The devices, in ascending order of key. There must be at least one.
-    pub devices: BoundedVec<Listed, MAX_DEVICES>,
+    pub devices: BoundedVec<DeviceEntry, MAX_DEVICES>,
     /// The recovery codes, in ascending order of key.
-    pub codes: BoundedVec<Listed, MAX_CODES>,
+    pub codes: BoundedVec<DeviceEntry, MAX_CODES>,
 }
 
 impl DeviceList {
     /// Returns each entry of the list, with a flag that is true for a recovery code.
-    pub fn keys(&self) -> impl Iterator<Item = (&Listed, bool)> {
+    pub fn keys(&self) -> impl Iterator<Item = (&DeviceEntry, bool)> {
         let devices = self.devices.iter().map(|device| (device, false));
         devices.chain(self.codes.iter().map(|code| (code, true)))
     }
@@ -66,7 +66,7 @@ impl DeviceList {
     /// unique, and no label is too long.
     #[must_use]
     pub fn is_sound(&self) -> bool {
-        let rises = |keys: &[Listed]| keys.is_sorted_by(|one, next| one.key < next.key);
+        let rises = |keys: &[DeviceEntry]| keys.is_sorted_by(|item, next| item.key < next.key);
         !self.devices.is_empty()
             && rises(&self.devices)
             && rises(&self.codes)

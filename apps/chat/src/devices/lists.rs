@@ -8,7 +8,7 @@
 //! `requires`, `grants` and `chooses` return their second argument. Their first argument names the
 //! check, so that a test can disable it and prove that it is needed.
 
-use super::{DeviceList, DeviceRefusal, Listed, NO_KEY};
+use super::{DeviceEntry, DeviceList, DeviceRefusal, NO_KEY};
 use crate::planted::{chooses, grants, requires};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, WallTime};
@@ -16,13 +16,13 @@ use std::collections::BTreeMap;
 
 const DAY_US: u64 = 24 * 3600 * 1_000_000;
 /// A key can sign a recovery override once it has been listed for this long.
-pub const VOTE_AFTER_US: u64 = 7 * DAY_US;
+pub const OVERRIDE_AFTER_US: u64 = 7 * DAY_US;
 /// A revoked key can still sign a recovery override for this long.
-pub const VOTE_KEPT_US: u64 = 90 * DAY_US;
+pub const OVERRIDE_KEPT_US: u64 = 90 * DAY_US;
 
 /// The record of a key that is, or once was, on a user's device list.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Known {
+pub struct DeviceRecord {
     /// The number of the list that first added the key. A smaller number means an older key.
     pub age: u32,
     /// When the key was first added. It is 0 for the user's first key.
@@ -43,12 +43,12 @@ pub struct Known {
     /// When the key was added or, if it was ever revoked, last restored.
     pub listed_since: WallTime,
     /// The key's revocation, or `None` if the key is on the current list.
-    pub struck: Option<Struck>,
+    pub struck: Option<Revocation>,
 }
 
 /// The details of a key's revocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Struck {
+pub struct Revocation {
     /// The number of the list that removed the key.
     pub list: u32,
     /// When that list took effect.
@@ -59,7 +59,7 @@ pub struct Struck {
 
 /// The record of a recovery override: its list number, its time and the age of its signers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-struct Vote {
+struct RecoveryOverride {
     list: u32,
     time: WallTime,
     age: u32,
@@ -75,20 +75,20 @@ pub(crate) struct Head {
     pub(crate) listed: Vec<PublicKey>,
     /// The recovery overrides of the last 90 days, which can still prevent a revoked key from being
     /// restored.
-    votes: Vec<Vote>,
+    votes: Vec<RecoveryOverride>,
 }
 
 /// The state that results from applying a user's device lists in order. Replicas load only the
 /// current keys and the keys that the proposed list involves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Lists {
+pub(crate) struct DeviceState {
     pub(crate) head: Head,
-    pub(crate) keys: BTreeMap<PublicKey, Known>,
+    pub(crate) keys: BTreeMap<PublicKey, DeviceRecord>,
 }
 
 /// A proposed next device list, whose signatures have already been verified.
 #[derive(Clone, Copy)]
-pub(crate) struct Step<'a> {
+pub(crate) struct ProposedList<'a> {
     pub(crate) list: &'a DeviceList,
     pub(crate) signer: PublicKey,
     pub(crate) second: Option<PublicKey>,
@@ -97,20 +97,20 @@ pub(crate) struct Step<'a> {
 
 /// The outcome of a proposed device list that is not rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
+pub(crate) enum ListOutcome {
     /// The list has become the current list.
     Stands,
     /// The list is pending (a "ballot"), and takes effect when a second device signs the same list.
     Waits,
 }
 
-impl Known {
+impl DeviceRecord {
     /// Returns the record of a user's first key.
     pub(crate) fn first(person: PublicKey) -> Self {
-        Self::new(&Listed::again(person), 0, WallTime(0), person)
+        Self::new(&DeviceEntry::again(person), 0, WallTime(0), person)
     }
 
-    fn new(listed: &Listed, age: u32, since: WallTime, brought_by: PublicKey) -> Self {
+    fn new(listed: &DeviceEntry, age: u32, since: WallTime, brought_by: PublicKey) -> Self {
         Self {
             age,
             since,
@@ -130,7 +130,7 @@ impl Known {
     fn was_listed_long_enough(&self, now: WallTime) -> bool {
         let until = self.struck.map_or(now, |struck| struck.time);
         let listed_for_us = until.0.saturating_sub(self.since.0);
-        self.votes_at_once || requires("list-seven-days", listed_for_us >= VOTE_AFTER_US)
+        self.votes_at_once || requires("list-seven-days", listed_for_us >= OVERRIDE_AFTER_US)
     }
 }
 
@@ -143,35 +143,37 @@ impl Head {
     /// G40: returns true if an override by signers of this age can undo the key's revocation. The
     /// signers must be older than those of every override since the revocation. Otherwise a thief
     /// could revoke some of their own keys and save them for later.
-    fn is_undone(&self, known: &Known, age: u32, now: WallTime) -> bool {
+    fn can_restore(&self, known: &DeviceRecord, age: u32, now: WallTime) -> bool {
         let Some(struck) = known.struck else { return true };
-        let is_older = |vote: &Vote| age <= vote.age && requires("list-ties-lose", age != vote.age);
+        let is_older =
+            |vote: &RecoveryOverride| age <= vote.age && requires("list-ties-lose", age != vote.age);
         let beats_revocation = self.votes.iter().filter(|vote| vote.list == struck.list).all(is_older);
         let beats_later = self.votes.iter().filter(|vote| vote.list > struck.list).all(is_older);
         let wins = beats_revocation && requires("list-later-votes-count", beats_later);
         let revoked_for_us = now.0.saturating_sub(struck.time.0);
-        requires("list-ninety-days", revoked_for_us < VOTE_KEPT_US) && requires("list-older-wins", wins)
+        requires("list-ninety-days", revoked_for_us < OVERRIDE_KEPT_US) && requires("list-older-wins", wins)
     }
 }
 
-impl Lists {
+impl DeviceState {
     /// Returns the state of a user who has not signed any device list.
     pub(crate) fn first(person: PublicKey) -> Self {
-        Self { head: Head::first(person), keys: BTreeMap::from([(person, Known::first(person))]) }
+        Self { head: Head::first(person), keys: BTreeMap::from([(person, DeviceRecord::first(person))]) }
     }
 
     /// Returns true if the key can sign a successful recovery override, either alone as a recovery
     /// code or together with an older device.
     pub(crate) fn has_vote(&self, key: &PublicKey, now: WallTime) -> bool {
-        let has =
-            |known: &Known| known.was_listed_long_enough(now) && self.head.is_undone(known, known.age, now);
+        let has = |known: &DeviceRecord| {
+            known.was_listed_long_enough(now) && self.head.can_restore(known, known.age, now)
+        };
         self.keys.get(key).is_some_and(has)
     }
 
     /// Validates a proposed list and, if it is sufficiently signed, makes it the current list.
     /// Otherwise the state is unchanged.
-    pub(crate) fn take(&mut self, step: Step<'_>) -> Result<Verdict, DeviceRefusal> {
-        let step = Step { time: step.time.max(self.head.time), ..step };
+    pub(crate) fn take(&mut self, step: ProposedList<'_>) -> Result<ListOutcome, DeviceRefusal> {
+        let step = ProposedList { time: step.time.max(self.head.time), ..step };
         self.check_form(step.list)?;
         let signer = self.keys.get(&step.signer).ok_or(DeviceRefusal::NoVote)?;
         let is_enough = self.is_enough(signer, step.list);
@@ -184,7 +186,7 @@ impl Lists {
             None => {
                 self.check_ballot(step, signer)?;
                 self.check_wins(step, signer.age)?;
-                return Ok(Verdict::Waits);
+                return Ok(ListOutcome::Waits);
             }
         };
         match vote {
@@ -193,7 +195,7 @@ impl Lists {
             None => return Err(DeviceRefusal::NoVote),
         }
         self.enter(step, vote);
-        Ok(Verdict::Stands)
+        Ok(ListOutcome::Stands)
     }
 
     /// G37: checks that the list is well formed and follows the current list. G38: checks that it
@@ -206,7 +208,7 @@ impl Lists {
         if Some(list.number) != self.head.number.checked_add(1) || !follows {
             return Err(DeviceRefusal::ListChanged);
         }
-        let is_same = |(listed, is_code): (&Listed, bool)| {
+        let is_same = |(listed, is_code): (&DeviceEntry, bool)| {
             self.keys.get(&listed.key).is_none_or(|known| {
                 requires("list-keeps-kind", known.is_code == is_code)
                     && requires("list-keeps-encryption-key", listed.encryption_key == NO_KEY)
@@ -218,7 +220,7 @@ impl Lists {
     /// G37: returns true if this signer alone suffices, which means that it is on the current list
     /// and restores no revoked key. A list that changes no key never suffices, because its only
     /// purpose is to request a recovery override.
-    fn is_enough(&self, signer: &Known, list: &DeviceList) -> bool {
+    fn is_enough(&self, signer: &DeviceRecord, list: &DeviceList) -> bool {
         let keys = || list.keys().map(|(listed, _)| self.keys.get(&listed.key));
         let brings_back = keys().flatten().any(|known| known.struck.is_some());
         let is_same =
@@ -230,7 +232,7 @@ impl Lists {
 
     /// G39: checks one signer of a two-device override. It must be a device that has been listed
     /// long enough, and the list must add no new key.
-    fn check_ballot(&self, step: Step<'_>, device: &Known) -> Result<(), DeviceRefusal> {
+    fn check_ballot(&self, step: ProposedList<'_>, device: &DeviceRecord) -> Result<(), DeviceRefusal> {
         if device.is_code || !device.was_listed_long_enough(step.time) {
             return Err(DeviceRefusal::NoVote);
         }
@@ -246,7 +248,12 @@ impl Lists {
     /// G39: validates a two-device override and returns its age, which is that of the newer device.
     /// A list that either device could have signed alone is not an override. Otherwise a thief
     /// could add a stolen phone's signature to the owner's next routine list.
-    fn age_of_two(&self, step: Step<'_>, signer: &Known, second: &PublicKey) -> Result<u32, DeviceRefusal> {
+    fn age_of_two(
+        &self,
+        step: ProposedList<'_>,
+        signer: &DeviceRecord,
+        second: &PublicKey,
+    ) -> Result<u32, DeviceRefusal> {
         let is_other = requires("list-two-devices", *second != step.signer);
         let second = self.keys.get(second).filter(|_| is_other).ok_or(DeviceRefusal::NoVote)?;
         for device in [signer, second] {
@@ -262,27 +269,31 @@ impl Lists {
 
     /// G40: checks that an override of this age can undo the revocation of every revoked key that
     /// signs the list or is on it.
-    fn check_wins(&self, step: Step<'_>, age: u32) -> Result<(), DeviceRefusal> {
+    fn check_wins(&self, step: ProposedList<'_>, age: u32) -> Result<(), DeviceRefusal> {
         let keys = step.list.keys().map(|(listed, _)| listed.key).chain([step.signer]).chain(step.second);
         let mut known = keys.filter_map(|key| self.keys.get(&key));
-        if known.all(|known| self.head.is_undone(known, age, step.time)) {
+        if known.all(|known| self.head.can_restore(known, age, step.time)) {
             Ok(())
         } else {
             Err(DeviceRefusal::Outvoted)
         }
     }
 
-    fn enter(&mut self, Step { list, signer, second, time }: Step<'_>, vote: Option<u32>) {
+    fn enter(&mut self, ProposedList { list, signer, second, time }: ProposedList<'_>, vote: Option<u32>) {
         let is_device = |key: &&PublicKey| self.keys.get(*key).is_some_and(|known| !known.is_code);
         let is_only_device = self.head.listed.iter().filter(is_device).eq([&signer]);
         for key in self.head.listed.iter().filter(|key| !list.has(key)) {
             if let Some(known) = self.keys.get_mut(key) {
-                known.struck = Some(Struck { list: list.number, time, by: signer });
+                known.struck = Some(Revocation { list: list.number, time, by: signer });
             }
         }
         for (listed, is_code) in list.keys() {
             let votes_at_once = grants("list-only-device", is_code && is_only_device);
-            let new = || Known { is_code, votes_at_once, ..Known::new(listed, list.number, time, signer) };
+            let new = || DeviceRecord {
+                is_code,
+                votes_at_once,
+                ..DeviceRecord::new(listed, list.number, time, signer)
+            };
             let known = self.keys.entry(listed.key).or_insert_with(new);
             // `check_form` has ensured that the next two updates cannot change an existing key.
             known.is_code = is_code;
@@ -297,8 +308,8 @@ impl Lists {
             }
         }
         let head = &mut self.head;
-        head.votes.retain(|vote| time.0.saturating_sub(vote.time.0) < VOTE_KEPT_US);
-        head.votes.extend(vote.map(|age| Vote { list: list.number, time, age }));
+        head.votes.retain(|vote| time.0.saturating_sub(vote.time.0) < OVERRIDE_KEPT_US);
+        head.votes.extend(vote.map(|age| RecoveryOverride { list: list.number, time, age }));
         head.listed = list.keys().map(|(listed, _)| listed.key).collect();
         head.listed.sort_unstable();
         (head.number, head.id, head.time) = (list.number, list.id(&signer, second.as_ref()), time);

@@ -6,21 +6,21 @@
 
 mod chain;
 mod codes;
-mod link;
 mod list;
 mod lists;
+mod pairing;
 mod pasted;
 mod refusal;
 mod views;
 
-pub use chain::{Broken, Chain, CodeUse};
+pub use chain::{Chain, CodeUse, DeviceChainError};
 pub use codes::{CodeOwner, OfferCode, RecoveryCode};
-pub use link::{COMMITMENT_LABEL, Link, LinkNonce};
-pub use list::{DeviceList, Listed, MAX_CODES, MAX_DEVICE_LABEL_BYTES, MAX_DEVICES, NO_KEY, SignedList};
-pub(crate) use lists::{Head, Lists, Step, Verdict};
-pub use lists::{Known, Struck, VOTE_AFTER_US, VOTE_KEPT_US};
+pub use list::{DeviceEntry, DeviceList, MAX_CODES, MAX_DEVICE_LABEL_BYTES, MAX_DEVICES, NO_KEY, SignedList};
+pub use lists::{DeviceRecord, OVERRIDE_AFTER_US, OVERRIDE_KEPT_US, Revocation};
+pub(crate) use lists::{DeviceState, Head, ListOutcome, ProposedList};
+pub use pairing::{COMMITMENT_LABEL, PairingNonce, PairingSecret};
 pub use refusal::DeviceRefusal;
 pub(crate) use views::as_hexes;
 pub use views::{
-    KeyUsed, ListsAfter, MAX_PEOPLE_ASKED, OfferView, OwnDevices, PersonDevices, Proposal, Standing,
+    KeyStanding, KeyUsed, ListsAfter, MAX_PEOPLE_ASKED, OfferView, OwnDevices, PersonDevices, Proposal,
 };

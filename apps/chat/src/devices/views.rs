@@ -59,7 +59,7 @@ pub struct PersonDevices {
 #[borsh(use_discriminant = true)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
-pub enum Standing {
+pub enum KeyStanding {
     /// A current device, which can read and write as the user.
     Device = 0,
     /// A recovery code, which can only sign device lists.
@@ -88,7 +88,7 @@ pub struct OwnDevices {
     /// The user's name.
     pub name: String,
     /// The status of the key that signed the query.
-    pub standing: Standing,
+    pub standing: KeyStanding,
     /// The number of the user's current device list.
     pub number: u32,
     /// The time of last use for each key on the current list.

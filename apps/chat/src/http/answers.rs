@@ -7,7 +7,7 @@
 
 use super::ask::{QUESTION, bytes};
 use super::error::{from_client, stopping};
-use super::extract::{Asked, Json};
+use super::extract::{Json, QueryString};
 use super::gateway::Gateway;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -29,7 +29,7 @@ use tokio::time::{Instant, timeout};
 
 /// The maximum number of concurrent queries to the replicas. It equals a replica's limit per
 /// connection.
-const UNDER_WAY_MAX: usize = 64;
+const IN_FLIGHT_MAX: usize = 64;
 /// The cache's limits: the number of queries, and the total bytes of their responses (B1).
 const KEPT_MAX: usize = 4096;
 const KEPT_BYTES_MAX: usize = 32 << 20;
@@ -37,9 +37,9 @@ const KEPT_BYTES_MAX: usize = 32 << 20;
 /// is as recent as the caller's `from` block.
 const SHARED_FOR: Duration = Duration::from_millis(500);
 /// How long to wait for this replica to execute the requested block.
-const CATCH_UP_PATIENCE: Duration = Duration::from_secs(1);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long to wait for the other replicas' signatures.
-const PATIENCE: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 const FROM: &str = "the earliest acceptable block for the response, numbered as in receipts; defaults to \
     the last block that this replica has executed";
@@ -76,14 +76,14 @@ pub(crate) struct AnswersQuery {
 /// `GET /api/v1/answers?question=HEX&from=N`
 pub(crate) async fn answer(
     State(answers): State<Answers>,
-    Asked(query): Asked<AnswersQuery>,
+    QueryString(query): QueryString<AnswersQuery>,
 ) -> Result<Response, ApiError> {
     let question = bytes(&query.question)?;
     if question.len() > MAX_QUESTION_BYTES {
         return Err(ApiError::bad_input("the query exceeds 64 KiB", "send a smaller query"));
     }
     let from = answers.reach(query.from.map(Sequence)).await?;
-    let kept = timeout(PATIENCE, answers.signed(question, from)).await.map_err(|_| {
+    let kept = timeout(RESPONSE_TIMEOUT, answers.signed(question, from)).await.map_err(|_| {
         let message = "too few replicas signed the same response in time";
         ApiError::unavailable(message, "try another replica, or try again in a second")
     })??;
@@ -95,7 +95,7 @@ pub(crate) async fn answer_long(
     state: State<Answers>,
     Json(query): Json<AnswersQuery>,
 ) -> Result<Response, ApiError> {
-    answer(state, Asked(query)).await
+    answer(state, QueryString(query)).await
 }
 
 /// Builds a response from already serialised JSON, which many callers can share.
@@ -125,7 +125,7 @@ pub(super) async fn in_one_of<T: Send + 'static>(
 }
 
 /// A cached response with its signatures.
-struct Kept {
+struct CachedResponse {
     answered: Answered,
     json: Bytes,
     asked_at: Instant,
@@ -135,7 +135,7 @@ struct Kept {
 
 /// The cache entry of one query. The task that queries the replicas holds the lock, and callers
 /// with the same query wait for its result.
-type Slot = Arc<tokio::sync::Mutex<Option<Arc<Kept>>>>;
+type Slot = Arc<tokio::sync::Mutex<Option<Arc<CachedResponse>>>>;
 
 /// The response cache. Its key is the digest of the whole query, including the caller's signature,
 /// so members-only data reaches only callers who present that same signed query.
@@ -158,7 +158,7 @@ pub(crate) struct Answers {
 
 impl Answers {
     pub(crate) fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
-        let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
+        let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
         Self { handle: handle.clone(), gateway: gateway.clone(), slots: Arc::default(), places }
     }
 
@@ -177,7 +177,7 @@ impl Answers {
             return Ok(from);
         }
         let mut executed = self.handle.last_executed();
-        let reached = timeout(CATCH_UP_PATIENCE, executed.wait_for(|executed| *executed >= from)).await;
+        let reached = timeout(CATCH_UP_TIMEOUT, executed.wait_for(|executed| *executed >= from)).await;
         if reached.is_ok_and(|reached| reached.is_ok()) {
             return Ok(from);
         }
@@ -202,9 +202,9 @@ impl Answers {
         Arc::clone(slots.by_question.entry(question).or_default())
     }
 
-    async fn signed(&self, question: Vec<u8>, from: Sequence) -> Result<Arc<Kept>, ApiError> {
+    async fn signed(&self, question: Vec<u8>, from: Sequence) -> Result<Arc<CachedResponse>, ApiError> {
         let slot = self.slot(Digest::of(&question)).lock_owned().await;
-        let serves = |kept: &&Arc<Kept>| {
+        let serves = |kept: &&Arc<CachedResponse>| {
             let sequence = kept.answered.sequence;
             let is_latest = sequence >= self.executed() && self.handle.place().is_some();
             kept.epoch == self.handle.committee().committee.epoch()
@@ -221,8 +221,8 @@ impl Answers {
         self,
         question: Vec<u8>,
         from: Sequence,
-        mut slot: OwnedMutexGuard<Option<Arc<Kept>>>,
-    ) -> Result<Arc<Kept>, ApiError> {
+        mut slot: OwnedMutexGuard<Option<Arc<CachedResponse>>>,
+    ) -> Result<Arc<CachedResponse>, ApiError> {
         let client = self.gateway.client_for_one().await?;
         let (asked_at, epoch) = (Instant::now(), client.committee().committee.epoch());
         let answered = client
@@ -231,6 +231,6 @@ impl Answers {
             .map_err(|error| from_client(&error))?;
         let json = json_of(&answered);
         self.slots().bytes += json.len() + answered.answer.length();
-        Ok(Arc::clone(slot.insert(Arc::new(Kept { answered, json, asked_at, epoch }))))
+        Ok(Arc::clone(slot.insert(Arc::new(CachedResponse { answered, json, asked_at, epoch }))))
     }
 }

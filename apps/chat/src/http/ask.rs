@@ -2,7 +2,7 @@
 //! read the data.
 
 use super::error::ask_bytes;
-use super::extract::Asked;
+use super::extract::QueryString;
 use crate::answer::ChatAnswer;
 use crate::question::ChatQuestion;
 use axum::Json;
@@ -17,8 +17,9 @@ pub(super) const QUESTION: &str = "the query's canonical bytes in hexadecimal; q
     rooms must be signed, and so must nearly all others outside a demo";
 
 fn answers() -> Route {
-    let said = open_object(&[("kind", text())], "the `kind` field determines which other fields are present");
-    let answer = object(&[("sequence", count()), ("answer", said)]);
+    let result =
+        open_object(&[("kind", text())], "the `kind` field determines which other fields are present");
+    let answer = object(&[("sequence", count()), ("answer", result)]);
     Route::new("Runs a query against this replica's state", answer)
 }
 
@@ -51,7 +52,7 @@ pub(super) fn bytes(question: &str) -> Result<Vec<u8>, ApiError> {
 /// `GET /api/v1/ask?question=HEX`
 pub(crate) async fn ask(
     State(handle): State<NodeHandle>,
-    Asked(query): Asked<AskQuery>,
+    QueryString(query): QueryString<AskQuery>,
 ) -> Result<Json<Value>, ApiError> {
     let (sequence, answer) = ask_bytes(&handle, bytes(&query.question)?).await?;
     Ok(Json(json!({"sequence": sequence.0, "answer": answer})))
@@ -62,7 +63,7 @@ pub(crate) async fn ask_long(
     state: State<NodeHandle>,
     super::extract::Json(query): super::extract::Json<AskQuery>,
 ) -> Result<Json<Value>, ApiError> {
-    ask(state, Asked(query)).await
+    ask(state, QueryString(query)).await
 }
 
 /// `GET /api/v1/rules`

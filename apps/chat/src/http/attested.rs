@@ -20,14 +20,14 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 /// How long to wait for another replica's attestation.
-const PATIENCE: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The size limit of an attestation, so that a liar cannot make the response too long (B1).
 const REPORT_BYTES_MAX: usize = 8 << 10;
 /// How many requests may wait for other replicas at once (B1).
-const UNDER_WAY_MAX: usize = 32;
+const IN_FLIGHT_MAX: usize = 32;
 
 pub(super) fn routes(gateway: &Gateway) -> AppRoutes {
-    let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
+    let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
     AppRoutes::new()
         .get("/api/v1/profiles", about_profiles(), profiles)
         .get("/api/v1/nonces/{key}", about_nonces(), nonces)
@@ -53,12 +53,13 @@ impl Collector {
             let (client, name) = (&client, &subject.report_name());
             let members = (0..).map(ReplicaId).zip(handle.committee().committee.members.iter());
             let asked = members.filter(|(id, _)| *id != handle.me()).map(|(id, member)| async move {
-                let report = timeout(PATIENCE, client.inspect(id, name)).await.ok()?.ok()?;
+                let report = timeout(RESPONSE_TIMEOUT, client.inspect(id, name)).await.ok()?.ok()?;
                 let attestation: Attestation = serde_json::from_str(&report).ok()?;
                 let is_own = attestation.key == member.consensus_key.to_hex();
                 (is_own && report.len() <= REPORT_BYTES_MAX).then_some(attestation)
             });
-            let (others, own) = tokio::join!(join_all(asked), timeout(PATIENCE, handle.attest(subject)));
+            let (others, own) =
+                tokio::join!(join_all(asked), timeout(RESPONSE_TIMEOUT, handle.attest(subject)));
             Ok(others.into_iter().chain(own).flatten().collect())
         })
         .await

@@ -3,8 +3,8 @@
 //! The results of concealed operations omit rooms and users, so this module takes them from the
 //! operations.
 
-use super::door::Inside;
-use super::feed::News;
+use super::authorization::LocalReader;
+use super::feed::Notification;
 use crate::answer::ChatAnswer;
 use crate::operation::{ChatOperation, Restriction};
 use crate::question::ChatQuestion;
@@ -33,7 +33,7 @@ pub(super) struct Written {
 #[derive(Default)]
 pub(super) struct Changed {
     /// Changes to listeners' access rights, which must be delivered before any new entries.
-    pub(super) news: Vec<News>,
+    pub(super) news: Vec<Notification>,
     pub(super) rooms: BTreeMap<String, Written>,
     /// True if some changes were missed, so rooms that are not in `rooms` may have new entries too.
     pub(super) is_partial: bool,
@@ -51,15 +51,15 @@ impl Changed {
     /// Makes every listener re-check its access. One check per batch suffices, because it runs
     /// against the state after all of these blocks.
     fn doubt(&mut self) {
-        if !self.news.iter().any(|news| matches!(news, News::Doubt)) {
-            self.news.push(News::Doubt);
+        if !self.news.iter().any(|notification| matches!(notification, Notification::Doubt)) {
+            self.news.push(Notification::Doubt);
         }
     }
 }
 
 /// Extracts the changes from executed blocks, which must be passed in order.
 pub(super) struct Changes {
-    machine: Inside,
+    machine: LocalReader,
     /// The payloads of held operations that a later block will execute, by request digest and
     /// index.
     held: BTreeMap<(Digest, u32), Vec<u8>>,
@@ -68,7 +68,7 @@ pub(super) struct Changes {
 
 impl Changes {
     pub(super) fn new(handle: &NodeHandle) -> Self {
-        let machine = Inside { handle: handle.clone(), vouches: true };
+        let machine = LocalReader { handle: handle.clone(), vouches: true };
         Self { machine, held: BTreeMap::new(), held_bytes: 0 }
     }
 
@@ -132,10 +132,10 @@ impl Changes {
             *room = opened;
         }
         for (room, person, is_in) in memberships(&answer, by) {
-            changed.news.push(News::Membership { room: Arc::from(room), person, is_in });
+            changed.news.push(Notification::Membership { room: Arc::from(room), person, is_in });
         }
         if let ChatOperation::Admit { room, person, .. } = &operation {
-            changed.news.push(News::Membership {
+            changed.news.push(Notification::Membership {
                 room: Arc::from(room.as_str()),
                 person: *person,
                 is_in: true,
@@ -166,7 +166,7 @@ impl Changes {
 
 /// Returns the user to whom a device key belongs, or the key itself if that is unknown.
 pub(super) async fn person_of(handle: &NodeHandle, key: PublicKey) -> PublicKey {
-    let machine = Inside { handle: handle.clone(), vouches: true };
+    let machine = LocalReader { handle: handle.clone(), vouches: true };
     match machine.ask(&ChatQuestion::Whose { keys: BoundedVec::truncated(vec![key]) }).await {
         Ok(ChatAnswer::Whose { people }) => people.first().copied().flatten().unwrap_or(key),
         // Older rules versions have no devices, so the key is the user.

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text};
-use outvote_node::{Home, NodeHandle, Route, demo_folder, newcomer_code};
+use outvote_node::{Home, NodeHandle, Route, demo_directory, newcomer_code};
 use outvote_session::committee_file::machine_names;
 use outvote_types::{Digest, Domain, Kind, Member, Quorum, encode};
 use serde_json::{Value, json};
@@ -64,7 +64,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
     let sizes = committee.quorum().ok();
     let report = handle.report();
     let (origin, handovers) =
-        (handle.origin(), handle.handovers().iter().map(|one| hex::encode(encode(one))));
+        (handle.origin(), handle.handovers().iter().map(|item| hex::encode(encode(item))));
     // Read the committee file itself, because the replicas' display names are not part of the
     // signed committee.
     let path = Home::new(handle.home()).present_committee();
@@ -113,7 +113,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         // removed from the file.
         "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
         "public_url": crate::public_url::of_running(&handle),
-        "folder": committee.demo.then(|| demo_folder(handle.home()).display().to_string()),
+        "folder": committee.demo.then(|| demo_directory(handle.home()).display().to_string()),
         // Messages up to this point were committed by a predecessor cluster.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},
         "handovers": handovers.collect::<Vec<_>>(),

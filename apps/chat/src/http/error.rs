@@ -27,7 +27,7 @@ pub(crate) async fn ask_bytes(
 
 /// The HTTP status and the hint for each of the chat's error codes.
 const CODES: [(&str, StatusCode, &str); 26] = [
-    ("invitation-needed", StatusCode::FORBIDDEN, super::door::WAY_IN),
+    ("invitation-needed", StatusCode::FORBIDDEN, super::authorization::ACCESS_HINT),
     ("signature-missing", StatusCode::FORBIDDEN, "sign the query and send it to /api/v1/ask"),
     (
         "question-outdated",

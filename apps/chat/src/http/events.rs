@@ -1,10 +1,10 @@
 //! `GET /api/v1/events`: server-sent events.
 
+use super::authorization::{is_by_invitation, reader_of};
 use super::changes::person_of;
-use super::door::{is_by_invitation, reader_of};
-use super::extract::{Asked, optional_key};
-use super::feed::{Feed, Listener, News, event, evidence_events, status_event};
-use super::pace::Pace;
+use super::extract::{QueryString, optional_key};
+use super::feed::{Feed, Listener, Notification, event, evidence_events, status_event};
+use super::stream_timers::StreamTimers;
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::{ConnectInfo, State};
@@ -53,12 +53,19 @@ pub(crate) fn about() -> Route {
 pub(crate) async fn events(
     State(feed): State<Feed>,
     caller: Caller,
-    Asked(query): Asked<EventsQuery>,
+    QueryString(query): QueryString<EventsQuery>,
 ) -> Result<Response, ApiError> {
     optional_key(query.reader.as_deref())?;
     let first = |report: &Report| status_event(report) + &evidence_events(report, &mut BTreeSet::new());
-    stream_of(&feed, caller, query.question.as_deref(), Pace::new(false), first, |room| json!({"room": room}))
-        .await
+    stream_of(
+        &feed,
+        caller,
+        query.question.as_deref(),
+        StreamTimers::new(false),
+        first,
+        |room| json!({"room": room}),
+    )
+    .await
 }
 
 /// The caller's IP address, if it is known.
@@ -71,7 +78,7 @@ pub(super) async fn stream_of(
     feed: &Feed,
     caller: Caller,
     question: Option<&str>,
-    pace: Pace,
+    pace: StreamTimers,
     first: impl FnOnce(&Report) -> String,
     hint: impl Fn(&str) -> Value + Send + 'static,
 ) -> Result<Response, ApiError> {
@@ -92,45 +99,45 @@ pub(super) async fn stream_of(
     };
     let first = Some(first(&feed.handle.report()).into());
     let state =
-        Listening { handle: feed.handle.clone(), listener, reader, pace, first, hint: Box::new(hint) };
+        StreamState { handle: feed.handle.clone(), listener, reader, pace, first, hint: Box::new(hint) };
     let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
-    Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, Listening::next))).into_response())
+    Ok((headers, UNBUFFERED, Body::from_stream(stream::unfold(state, StreamState::next))).into_response())
 }
 
 /// The state of one listener's event stream.
-struct Listening {
+struct StreamState {
     handle: NodeHandle,
     listener: Listener,
     /// The listener's identity, if the listener authenticated.
     reader: Option<Reader>,
-    pace: Pace,
+    pace: StreamTimers,
     /// The initial events, which are sent before any others.
     first: Option<Bytes>,
     hint: Box<dyn Fn(&str) -> Value + Send>,
 }
 
-impl Listening {
+impl StreamState {
     async fn next(mut self) -> Option<(Result<Bytes, Infallible>, Self)> {
         if let Some(first) = self.first.take() {
             return Some((Ok(first), self));
         }
         let silent_until = Instant::now() + self.pace.silence();
         loop {
-            let news = match timeout_at(silent_until, self.listener.next()).await {
+            let notification = match timeout_at(silent_until, self.listener.next()).await {
                 // End the stream if the subscription has ended. The web app reconnects and catches
                 // up.
-                Ok(news) => news?,
+                Ok(notification) => notification?,
                 Err(_) => return Some((Ok(event("alive", "1").into()), self)),
             };
-            if let (News::Doubt, Some(reader)) = (&news, &self.reader) {
+            if let (Notification::Doubt, Some(reader)) = (&notification, &self.reader) {
                 self.reader = Some(Reader::of(&self.handle, reader.question.clone()).await.ok()?);
             }
-            if let News::Statements(event) = news {
+            if let Notification::Statements(event) = notification {
                 if self.pace.takes_statements() {
                     return Some((Ok(event), self));
                 }
-            } else if let Some(events) = self.events_of(news) {
-                self.pace.on_news();
+            } else if let Some(events) = self.events_of(notification) {
+                self.pace.on_event();
                 return Some((Ok(events), self));
             }
         }
@@ -138,13 +145,14 @@ impl Listening {
 
     /// Returns the events that this listener may receive for a notification, and updates the
     /// listener's set of rooms.
-    fn events_of(&mut self, news: News) -> Option<Bytes> {
-        let room = match (news, &mut self.reader) {
-            (News::Events(events), _) | (News::Lines(events), Some(Reader { is_invited: true, .. })) => {
+    fn events_of(&mut self, notification: Notification) -> Option<Bytes> {
+        let room = match (notification, &mut self.reader) {
+            (Notification::Events(events), _)
+            | (Notification::Lines(events), Some(Reader { is_invited: true, .. })) => {
                 return Some(events);
             }
-            (News::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
-            (News::Membership { room, person, is_in }, Some(reader)) if reader.person == person => {
+            (Notification::Closed(room), Some(reader)) if reader.rooms.contains(&*room) => room,
+            (Notification::Membership { room, person, is_in }, Some(reader)) if reader.person == person => {
                 if is_in {
                     reader.rooms.insert(room.to_string());
                 } else {

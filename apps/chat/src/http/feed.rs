@@ -9,10 +9,10 @@
 //! history after reconnecting. Blocks that this replica skipped through state transfer produce no
 //! events. The web app notices the gap in its room list, and fetches the missing messages.
 
+use super::authorization::LocalReader;
 use super::changes::{Changed, Changes};
-use super::door::Inside;
+use super::listener_slots::{ListenerSlot, ListenerSlots};
 use super::messages;
-use super::seats::{Seat, Seats};
 use crate::question::MAX_PAGE;
 use axum::body::Bytes;
 use outvote_node::{ExecutedBlocks, NodeHandle, Report};
@@ -41,7 +41,7 @@ pub(super) const ROOMS_KNOWN_MAX: usize = 4096;
 
 /// A notification that is broadcast to the tasks serving the event streams.
 #[derive(Clone, Debug)]
-pub(crate) enum News {
+pub(crate) enum Notification {
     /// Serialised events for all listeners.
     Events(Bytes),
     /// Serialised events for authenticated users only, in a chat that requires an invitation.
@@ -59,11 +59,11 @@ pub(crate) enum News {
     Nothing,
 }
 
-impl News {
+impl Notification {
     /// Wraps the events of a public room. They are restricted to authenticated listeners if reading
     /// them needed the replica's signature.
-    pub(super) fn of_room(events: String, inside: &Inside) -> Self {
-        if inside.vouches { Self::Lines(events.into()) } else { Self::Events(events.into()) }
+    pub(super) fn of_room(events: String, local_reader: &LocalReader) -> Self {
+        if local_reader.vouches { Self::Lines(events.into()) } else { Self::Events(events.into()) }
     }
 }
 
@@ -74,24 +74,27 @@ pub(crate) fn event(name: &str, json: &str) -> String {
 
 /// Broadcasts queued notifications in order, merging consecutive events that have the same
 /// audience.
-pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast::Sender<News>) {
+pub(super) async fn pass_on(
+    mut notifier: mpsc::Receiver<Notification>,
+    listeners: broadcast::Sender<Notification>,
+) {
     let mut latest = Instant::now();
-    while let Some(first) = told.recv().await {
+    while let Some(first) = notifier.recv().await {
         let count = u32::try_from(listeners.receiver_count()).unwrap_or(u32::MAX);
         sleep_until(latest + PAUSE_PER_LISTENER * count).await;
         latest = Instant::now();
-        let (mut next, mut together) = (Some(first), Together::default());
-        while let Some(news) = next {
-            match news {
-                News::Events(more) => together.add(false, &more, &listeners),
-                News::Lines(more) => together.add(true, &more, &listeners),
+        let (mut next, mut together) = (Some(first), EventBatch::default());
+        while let Some(notification) = next {
+            match notification {
+                Notification::Events(more) => together.add(false, &more, &listeners),
+                Notification::Lines(more) => together.add(true, &more, &listeners),
                 other => {
                     together.send(&listeners);
                     // Sending fails only if there are no listeners, which is fine.
                     let _ = listeners.send(other);
                 }
             }
-            next = told.try_recv().ok();
+            next = notifier.try_recv().ok();
         }
         together.send(&listeners);
     }
@@ -99,13 +102,13 @@ pub(super) async fn pass_on(mut told: mpsc::Receiver<News>, listeners: broadcast
 
 /// A buffer of consecutive events that have the same audience.
 #[derive(Default)]
-struct Together {
+struct EventBatch {
     events: Vec<u8>,
     are_lines: bool,
 }
 
-impl Together {
-    fn add(&mut self, are_lines: bool, more: &[u8], listeners: &broadcast::Sender<News>) {
+impl EventBatch {
+    fn add(&mut self, are_lines: bool, more: &[u8], listeners: &broadcast::Sender<Notification>) {
         if are_lines != self.are_lines || self.events.len() >= EVENT_BYTES {
             self.send(listeners);
         }
@@ -114,15 +117,19 @@ impl Together {
     }
 
     /// Broadcasts the buffered events, if there are any.
-    fn send(&mut self, listeners: &broadcast::Sender<News>) {
+    fn send(&mut self, listeners: &broadcast::Sender<Notification>) {
         if self.events.is_empty() {
             return;
         }
         let places = self.events.len() / EVENT_BYTES;
         let events = std::mem::take(&mut self.events).into();
-        let _ = listeners.send(if self.are_lines { News::Lines(events) } else { News::Events(events) });
+        let _ = listeners.send(if self.are_lines {
+            Notification::Lines(events)
+        } else {
+            Notification::Events(events)
+        });
         for _ in 0..places {
-            let _ = listeners.send(News::Nothing);
+            let _ = listeners.send(Notification::Nothing);
         }
     }
 }
@@ -131,22 +138,22 @@ impl Together {
 #[derive(Clone)]
 pub(crate) struct Feed {
     pub(crate) handle: NodeHandle,
-    news: broadcast::Sender<News>,
-    seats: Arc<Mutex<Seats>>,
+    news: broadcast::Sender<Notification>,
+    seats: Arc<Mutex<ListenerSlots>>,
 }
 
 /// One listener's subscription to a `Feed`.
 pub(crate) struct Listener {
-    news: broadcast::Receiver<News>,
-    seat: Seat,
+    news: broadcast::Receiver<Notification>,
+    seat: ListenerSlot,
 }
 
 impl Listener {
     /// Waits for the next notification. Returns `None` if the listener fell behind, was evicted to
     /// make room for another, or the node has stopped.
-    pub(crate) async fn next(&mut self) -> Option<News> {
+    pub(crate) async fn next(&mut self) -> Option<Notification> {
         tokio::select! {
-            news = self.news.recv() => news.ok(),
+            notification = self.news.recv() => notification.ok(),
             _ = &mut self.seat => None,
         }
     }
@@ -156,17 +163,18 @@ impl Feed {
     /// Starts the feed's background tasks, which end when the node stops.
     pub(crate) fn start(handle: &NodeHandle) -> Self {
         let (news, _) = broadcast::channel(EVENTS_KEPT);
-        let (told, waiting) = mpsc::channel(WAITING_MAX);
+        let (notifier, waiting) = mpsc::channel(WAITING_MAX);
         let (handle, listeners) = (handle.clone(), news.clone());
-        let posts = Posts { handle: handle.clone(), told: told.clone(), listeners, next: BTreeMap::new() };
+        let posts =
+            Posts { handle: handle.clone(), notifier: notifier.clone(), listeners, next: BTreeMap::new() };
         tokio::spawn(posts.follow(handle.executed()));
-        tokio::spawn(follow_reports(handle.reports(), told));
+        tokio::spawn(follow_reports(handle.reports(), notifier));
         tokio::spawn(pass_on(waiting, news.clone()));
         Self { handle, news, seats: Arc::default() }
     }
 
     /// Returns a feed with a different broadcast channel, which shares this feed's listener limit.
-    pub(super) fn with_news(&self, news: broadcast::Sender<News>) -> Self {
+    pub(super) fn with_channel(&self, news: broadcast::Sender<Notification>) -> Self {
         Self { news, ..self.clone() }
     }
 
@@ -193,13 +201,13 @@ pub(crate) fn evidence_events(report: &Report, known: &mut BTreeSet<String>) -> 
 
 /// Turns status reports into events. It must not hold a `NodeHandle`, because the reports end only
 /// when the last handle is dropped.
-async fn follow_reports(mut reports: watch::Receiver<Report>, told: mpsc::Sender<News>) {
+async fn follow_reports(mut reports: watch::Receiver<Report>, notifier: mpsc::Sender<Notification>) {
     let mut known = BTreeSet::new();
     while reports.changed().await.is_ok() {
         let report = reports.borrow_and_update().clone();
         let events = status_event(&report) + &evidence_events(&report, &mut known);
         // Ignore the error: the receiver lives as long as the web server does.
-        let _ = told.send(News::Events(events.into())).await;
+        let _ = notifier.send(Notification::Events(events.into())).await;
         tokio::time::sleep(REPORT_EVERY).await;
     }
 }
@@ -207,8 +215,8 @@ async fn follow_reports(mut reports: watch::Receiver<Report>, told: mpsc::Sender
 /// The task that turns newly posted messages into events.
 struct Posts {
     handle: NodeHandle,
-    told: mpsc::Sender<News>,
-    listeners: broadcast::Sender<News>,
+    notifier: mpsc::Sender<Notification>,
+    listeners: broadcast::Sender<Notification>,
     /// For each recently active room, the index of the next message to send to listeners.
     next: BTreeMap<String, u64>,
 }
@@ -226,8 +234,8 @@ impl Posts {
                 Ok(block) => changes.read(&block, &mut changed).await,
                 Err(_) => changed.miss(),
             }
-            for news in changed.news {
-                self.tell(news).await;
+            for notification in changed.news {
+                self.broadcast(notification).await;
             }
             let known = self.next.keys().filter(|_| changed.is_partial);
             let mut rooms: BTreeMap<String, u32> = known.map(|room| (room.clone(), MAX_PAGE)).collect();
@@ -247,30 +255,30 @@ impl Posts {
         }
     }
 
-    async fn tell(&self, news: News) {
+    async fn broadcast(&self, notification: Notification) {
         // Ignore the error: the receiver lives as long as the web server does.
-        let _ = self.told.send(news).await;
+        let _ = self.notifier.send(notification).await;
     }
 
     /// Reads a room's new entries and broadcasts them. If the room has no tracked position, no
     /// message was posted, so only the system notices among its last `written` entries are sent.
     async fn read(&mut self, room: String, written: u32, last: Option<Sequence>) {
-        let (known, inside) = (self.next.get(&room).copied(), Inside::of(&self.handle).await);
-        let before = inside.bound(&room, last).await;
+        let (known, local_reader) = (self.next.get(&room).copied(), LocalReader::of(&self.handle).await);
+        let before = local_reader.bound(&room, last).await;
         let (mut first, mut limit) = (known, if known.is_some() { MAX_PAGE } else { written });
         loop {
             let after = first.map(|first| first.wrapping_sub(1));
-            let page = messages::page(&inside, &room, (before, after), limit, None).await;
+            let page = messages::page(&local_reader, &room, (before, after), limit, None).await;
             let Ok((messages, next_index)) = page else {
                 // The room is private, or the replica cannot answer right now. Send a hint, so that
                 // readers fetch the entries themselves.
-                self.tell(News::Closed(Arc::from(room.as_str()))).await;
+                self.broadcast(Notification::Closed(Arc::from(room.as_str()))).await;
                 self.next.remove(&room);
                 return;
             };
             for message in messages.iter().filter(|message| known.is_some() || message.is_note()) {
                 if let Ok(json) = serde_json::to_string(message) {
-                    self.tell(News::of_room(event("message", &json), &inside)).await;
+                    self.broadcast(Notification::of_room(event("message", &json), &local_reader)).await;
                 }
             }
             let read = messages.last().map(|message| message.index + 1);

@@ -21,7 +21,7 @@ const SESSIONS_PER_CLIENT_MAX: usize = 8192;
 /// have a thousand signatures, and verifying them blocks all other routes, including `/livez`.
 const CHECKED_AT_ONCE: usize = 64;
 /// The timeout for a client's initial connection to the cluster.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Submits requests and queries to the whole cluster on behalf of browsers.
 #[derive(Clone)]
@@ -62,9 +62,9 @@ struct Connected {
 
 /// A placeholder signer for a session whose requests are signed in a browser. It has only the
 /// public key, and is never asked to sign.
-struct SignedElsewhere(PublicKey);
+struct ExternalSigner(PublicKey);
 
-impl Sign for SignedElsewhere {
+impl Sign for ExternalSigner {
     fn sign(&self, _: &[u8; 65]) -> Signature {
         // Return a dummy signature, which no replica accepts.
         Signature::default()
@@ -139,10 +139,10 @@ impl Gateway {
         let (session, nonce) = (request.body.session, request.body.nonce);
         let is_repeated = self.handle.next_nonce(session).await.is_some_and(|next| nonce < next);
         let inner = if is_repeated { &self.repeated } else { &self.inner };
-        let mut turn = Turn::take(inner, session)?;
+        let mut turn = PendingGuard::take(inner, session)?;
         loop {
             let client = inner.client(turn.is_first).await?;
-            let signer: SessionKey = Arc::new(SignedElsewhere(session));
+            let signer: SessionKey = Arc::new(ExternalSigner(session));
             let client = client.open(signer, Some(nonce)).await.map_err(|error| from_client(&error))?;
             turn.client = Some(client.clone());
             tokio::select! {
@@ -201,7 +201,7 @@ impl Inner {
         });
         if is_worn {
             let builder =
-                Client::builder(committee.clone()).tunables(self.tunables).patience(CONNECT_PATIENCE);
+                Client::builder(committee.clone()).tunables(self.tunables).patience(CONNECT_TIMEOUT);
             let client = builder.connect().await.map_err(|error| from_client(&error))?;
             *slot = Some(Connected { client, sessions: 0 });
         }
@@ -220,14 +220,14 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// A guard that counts a request as pending. Dropping it releases the slot, including when the
 /// browser disconnects.
-struct Turn {
+struct PendingGuard {
     inner: Arc<Inner>,
     session: PublicKey,
     is_first: bool,
     client: Option<Client>,
 }
 
-impl Turn {
+impl PendingGuard {
     fn take(inner: &Arc<Inner>, session: PublicKey) -> Result<Self, ApiError> {
         let mut waiting = locked(&inner.waiting);
         if waiting.values().sum::<usize>() >= WAITING_MAX {
@@ -246,7 +246,7 @@ impl Turn {
     }
 }
 
-impl Drop for Turn {
+impl Drop for PendingGuard {
     fn drop(&mut self) {
         let mut waiting = locked(&self.inner.waiting);
         if let Some(count) = waiting.get_mut(&self.session) {

@@ -2,13 +2,13 @@
 //! which the web app replays in slow motion. The stream also announces a pending reset of the demo.
 
 use super::events::UNBUFFERED;
-use super::extract::{Asked, Nothing};
+use super::extract::{NoParameters, QueryString};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use futures_util::{Stream, StreamExt, stream};
-use outvote_node::{ApiError, NodeHandle, Route, StartOver, demo_folder};
+use outvote_node::{ApiError, DemoReset, NodeHandle, Route, demo_directory};
 use serde_json::{Value, json};
 use std::convert::Infallible;
 use std::path::PathBuf;
@@ -23,7 +23,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// The maximum number of trace lines per event.
 const LINES_AT_ONCE: usize = 256;
 /// How often a stream checks whether a reset of the demo has been announced.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(crate) fn about() -> Route {
     let about = "Server-sent events, in a demo only. `heard` has lines of the form `step time_us from to what`, \
@@ -35,7 +35,7 @@ pub(crate) fn about() -> Route {
 /// Opens the stream. It contains only messages that are received from now on.
 pub(crate) async fn heard(
     State(handle): State<NodeHandle>,
-    Asked(Nothing {}): Asked<Nothing>,
+    QueryString(NoParameters {}): QueryString<NoParameters>,
 ) -> Result<impl IntoResponse, ApiError> {
     let lines = handle.heard().ok_or_else(|| {
         let hint = "this works only in a demo; start one with `outvote demo`";
@@ -53,7 +53,7 @@ pub(crate) async fn heard(
     // `None` marks the end of the trace, and ends the merged stream too.
     let events = stream::select(
         heard.chain(stream::iter([None])),
-        announcements(demo_folder(handle.home())).map(Some),
+        announcements(demo_directory(handle.home())).map(Some),
     )
     .scan((), |(), event| std::future::ready(event.map(Ok::<_, Infallible>)));
     Ok((UNBUFFERED, Sse::new(events).keep_alive(KeepAlive::new().interval(KEEP_ALIVE))))
@@ -61,17 +61,17 @@ pub(crate) async fn heard(
 
 /// Repeats the announcement of a pending reset, so that newly opened tabs see it, and sends `null`
 /// once when it is no longer pending.
-fn announcements(folder: PathBuf) -> impl Stream<Item = Event> {
-    stream::unfold((folder, false), |(folder, was_announced)| async move {
+fn announcements(directory: PathBuf) -> impl Stream<Item = Event> {
+    stream::unfold((directory, false), |(directory, was_announced)| async move {
         loop {
-            tokio::time::sleep(LOOK_EVERY).await;
-            let wish = StartOver::read(&folder);
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let wish = DemoReset::read(&directory);
             let is_announced = wish.is_some();
             if is_announced || was_announced {
-                let in_s = |wish: &StartOver| wish.wait.as_millis().div_ceil(1000);
+                let in_s = |wish: &DemoReset| wish.wait.as_millis().div_ceil(1000);
                 let data = wish.map_or(Value::Null, |wish| json!({"by": wish.by, "in_s": in_s(&wish)}));
                 let event = Event::default().event("start-over").data(data.to_string());
-                return Some((event, (folder, is_announced)));
+                return Some((event, (directory, is_announced)));
             }
         }
     })

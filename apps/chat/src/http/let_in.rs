@@ -4,7 +4,7 @@
 use crate::invitation::Invitation;
 use crate::invitation_state::{MAX_GUESTS, Opens};
 use crate::operation::ChatOperation;
-use crate::rules::{LOBBY, seat_opening};
+use crate::rules::{LOBBY, owner_link_operation};
 use outvote_client::{Client, Outcome};
 use outvote_crypto::{KeyPair, sign_author};
 use outvote_node::Home;
@@ -22,7 +22,7 @@ pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Resu
     let Some((first, guests)) = people.split_first() else { return Ok(()) };
     let committee = &first.0.committee().committee;
     let member = Home::new(home).keys().map_err(|error| error.to_string())?.consensus;
-    let opening = seat_opening(committee, &member, WallTime(0))
+    let opening = owner_link_operation(committee, &member, WallTime(0))
         .ok_or("this replica directory does not belong to a member of the committee")?;
     let own = Arc::new(Invitation::of_machine(committee.cluster_id(), &member).ticket);
     let redeeming = |name: &String| ChatOperation::RedeemTicket {
@@ -65,7 +65,7 @@ async fn does(
     loop {
         finished = match finished.outcome {
             Outcome::Committed(_) => return Ok(()),
-            Outcome::Rejected(why) => return Err(format!("cannot register {name}: {}", why.reason)),
+            Outcome::Rejected(reason) => return Err(format!("cannot register {name}: {}", reason.reason)),
             Outcome::Pending => client.ask_again(finished.ticket).await.map_err(|error| error.to_string())?,
         };
     }

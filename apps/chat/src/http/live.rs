@@ -9,17 +9,18 @@
 //! In a chat that requires an invitation, this replica signs the `Entries` query, and only
 //! listeners who authenticated with their own signed query receive the entries.
 
+use super::authorization::LocalReader;
 use super::changes::{Changed, Changes, Written};
-use super::door::Inside;
 use super::events::{Caller, stream_of};
-use super::extract::Asked;
+use super::extract::QueryString;
 use super::feed::{
-    EVENTS_KEPT, Feed, News, REPORT_EVERY, ROOMS_KNOWN_MAX, WAITING_MAX, event, evidence_events, pass_on,
+    EVENTS_KEPT, Feed, Notification, REPORT_EVERY, ROOMS_KNOWN_MAX, WAITING_MAX, event, evidence_events,
+    pass_on,
 };
 use super::gateway::Gateway;
 use super::messages;
-use super::pace::Pace;
 use super::statements::Statements;
+use super::stream_timers::StreamTimers;
 use crate::answer::ChatAnswer;
 use crate::question::ChatQuestion;
 use axum::extract::State;
@@ -78,16 +79,21 @@ pub(crate) struct LiveQuery {
 pub(crate) async fn live(
     State(live): State<Live>,
     caller: Caller,
-    Asked(query): Asked<LiveQuery>,
+    QueryString(query): QueryString<LiveQuery>,
 ) -> Result<Response, ApiError> {
     let first = |report: &Report| {
         live.joined.notify_one();
         live.statements.borrow().clone() + &evidence_events(report, &mut BTreeSet::new())
     };
     let executed = live.feed.handle.last_executed();
-    stream_of(&live.feed, caller, query.question.as_deref(), Pace::new(query.idle), first, move |room| {
-        hint(room, *executed.borrow())
-    })
+    stream_of(
+        &live.feed,
+        caller,
+        query.question.as_deref(),
+        StreamTimers::new(query.idle),
+        first,
+        move |room| hint(room, *executed.borrow()),
+    )
     .await
 }
 
@@ -108,9 +114,9 @@ impl Live {
     /// Starts the background tasks, which end when the node stops.
     pub(crate) fn start(feed: &Feed, gateway: &Gateway, statements: &Statements) -> Self {
         let (handle, (listeners, _)) = (&feed.handle, broadcast::channel(EVENTS_KEPT));
-        let (told, waiting) = mpsc::channel(WAITING_MAX);
+        let (notifier, waiting) = mpsc::channel(WAITING_MAX);
         let ((latest, shown), joined) = (watch::channel(String::new()), Arc::new(Notify::new()));
-        let audience = Audience { told, listeners: listeners.clone() };
+        let audience = Audience { notifier, listeners: listeners.clone() };
         let rooms = Rooms {
             handle: handle.clone(),
             gateway: gateway.clone(),
@@ -118,8 +124,8 @@ impl Live {
             known: BTreeMap::new(),
         };
         let others = (
-            tell_statements(statements.clone(), audience.clone(), latest, Arc::clone(&joined)),
-            tell_evidence(handle.reports(), audience),
+            broadcast_statements(statements.clone(), audience.clone(), latest, Arc::clone(&joined)),
+            broadcast_evidence(handle.reports(), audience),
         );
         let executed = handle.executed();
         tokio::spawn(async move {
@@ -132,15 +138,15 @@ impl Live {
             }
         });
         tokio::spawn(pass_on(waiting, listeners.clone()));
-        Self { feed: feed.with_news(listeners), statements: shown, joined }
+        Self { feed: feed.with_channel(listeners), statements: shown, joined }
     }
 }
 
 /// A handle for sending events to all listeners.
 #[derive(Clone)]
 struct Audience {
-    told: mpsc::Sender<News>,
-    listeners: broadcast::Sender<News>,
+    notifier: mpsc::Sender<Notification>,
+    listeners: broadcast::Sender<Notification>,
 }
 
 impl Audience {
@@ -148,17 +154,17 @@ impl Audience {
         self.listeners.receiver_count() == 0
     }
 
-    async fn tell(&self, news: News) {
+    async fn broadcast(&self, notification: Notification) {
         // Ignore the error: the receiver lives as long as the web server does.
-        let _ = self.told.send(news).await;
+        let _ = self.notifier.send(notification).await;
     }
 
-    async fn tell_all(&self, events: String) {
-        self.tell(News::Events(events.into())).await;
+    async fn broadcast_all(&self, events: String) {
+        self.broadcast(Notification::Events(events.into())).await;
     }
 }
 
-async fn tell_statements(
+async fn broadcast_statements(
     statements: Statements,
     audience: Audience,
     latest: watch::Sender<String>,
@@ -171,20 +177,20 @@ async fn tell_statements(
         }
         let begun = Instant::now();
         if let Ok(json) = statements.shared().await {
-            let told = event("statements", &json);
-            latest.send_replace(told.clone());
-            audience.tell(News::Statements(told.into())).await;
+            let notifier = event("statements", &json);
+            latest.send_replace(notifier.clone());
+            audience.broadcast(Notification::Statements(notifier.into())).await;
         }
         sleep_until(begun + STATEMENTS_EVERY).await;
     }
 }
 
-async fn tell_evidence(mut reports: watch::Receiver<Report>, audience: Audience) {
+async fn broadcast_evidence(mut reports: watch::Receiver<Report>, audience: Audience) {
     let mut known = BTreeSet::new();
     while reports.changed().await.is_ok() {
         let events = evidence_events(&reports.borrow_and_update(), &mut known);
         if !events.is_empty() {
-            audience.tell_all(events).await;
+            audience.broadcast_all(events).await;
         }
         tokio::time::sleep(REPORT_EVERY).await;
     }
@@ -219,7 +225,7 @@ impl Rooms {
             }
             let Changed { news, rooms: mut written, is_partial, last } = changed;
             for news in news {
-                self.audience.tell(news).await;
+                self.audience.broadcast(news).await;
             }
             for room in self.known.keys().filter(|_| is_partial) {
                 written.entry(room.clone()).or_default();
@@ -227,9 +233,10 @@ impl Rooms {
             if self.known.len() >= ROOMS_KNOWN_MAX {
                 self.known.clear();
             }
-            let rounds = stream::iter(written).map(|(room, written)| self.tell_of(room, written, last));
-            let told: Vec<(String, Option<u64>)> = rounds.buffer_unordered(ROOMS_AT_ONCE).collect().await;
-            for (room, next) in told {
+            let rounds =
+                stream::iter(written).map(|(room, written)| self.broadcast_entries(room, written, last));
+            let notifier: Vec<(String, Option<u64>)> = rounds.buffer_unordered(ROOMS_AT_ONCE).collect().await;
+            for (room, next) in notifier {
                 match next {
                     Some(next) => self.known.insert(room, next),
                     None => self.known.remove(&room),
@@ -240,16 +247,21 @@ impl Rooms {
 
     /// Broadcasts a room's new entries. Returns the room, and the index of the next entry that
     /// listeners have not received.
-    async fn tell_of(&self, room: String, written: Written, last: Option<Sequence>) -> (String, Option<u64>) {
+    async fn broadcast_entries(
+        &self,
+        room: String,
+        written: Written,
+        last: Option<Sequence>,
+    ) -> (String, Option<u64>) {
         let sequence = *self.handle.last_executed().borrow();
-        let inside = Inside::of(&self.handle).await;
-        let Ok((_, end)) = messages::page(&inside, &room, (Some(0), None), 1, None).await else {
+        let local_reader = LocalReader::of(&self.handle).await;
+        let Ok((_, end)) = messages::page(&local_reader, &room, (Some(0), None), 1, None).await else {
             // The room is private, or the replica cannot answer right now. Send a hint, so that
             // readers fetch the entries themselves.
-            self.audience.tell(News::Closed(Arc::from(room.as_str()))).await;
+            self.audience.broadcast(Notification::Closed(Arc::from(room.as_str()))).await;
             return (room, None);
         };
-        let end = inside.bound(&room, last).await.unwrap_or(end);
+        let end = local_reader.bound(&room, last).await.unwrap_or(end);
         let guess = end.saturating_sub(written.count.into());
         let next = self.known.get(&room).copied().or(written.first).unwrap_or(guess);
         if next >= end {
@@ -258,16 +270,16 @@ impl Rooms {
         let after = next.checked_sub(1).filter(|_| end - next <= ENTRIES_MAX.into());
         // Listeners receive the replica's signed query, so bound its range to stop them from
         // replaying it to read later entries.
-        let before = inside.vouches.then_some(end);
-        let (mut events, told) =
-            self.entries(&inside, &room, (before, after), sequence).await.unwrap_or_default();
+        let before = local_reader.vouches.then_some(end);
+        let (mut events, notifier) =
+            self.entries(&local_reader, &room, (before, after), sequence).await.unwrap_or_default();
         // If the response is incomplete, send a hint so that browsers fetch the rest. The next
         // event includes those entries as well.
-        let next = told.unwrap_or(next);
+        let next = notifier.unwrap_or(next);
         if next < end {
             events += &event("room", &hint(&room, sequence).to_string());
         }
-        self.audience.tell(News::of_room(events, &inside)).await;
+        self.audience.broadcast(Notification::of_room(events, &local_reader)).await;
         (room, Some(next))
     }
 
@@ -275,22 +287,24 @@ impl Rooms {
     /// entry.
     async fn entries(
         &self,
-        inside: &Inside,
+        local_reader: &LocalReader,
         room: &str,
         (before, after): (Option<u64>, Option<u64>),
         from: Sequence,
     ) -> Option<(String, Option<u64>)> {
         let question = ChatQuestion::Entries { room: room.into(), before, after, limit: ENTRIES_MAX };
-        let (asked, client) = (inside.bytes(&question).ok()?, self.gateway.client_for_all().await.ok()?);
+        let (asked, client) =
+            (local_reader.bytes(&question).ok()?, self.gateway.client_for_all().await.ok()?);
         let answered = client.query_at(asked.clone(), from).await.ok()?;
         let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(&answered.answer).ok()? else {
             return None;
         };
-        let mut told = json!(self.handle.falsified(&answered).unwrap_or(answered).signed()?);
-        (told["room"], told["after"], told["limit"]) = (room.into(), after.into(), ENTRIES_MAX.into());
-        if inside.vouches {
-            (told["before"], told["asked"]) = (before.into(), hex::encode(asked).into());
+        let mut notifier = json!(self.handle.falsified(&answered).unwrap_or(answered).signed()?);
+        (notifier["room"], notifier["after"], notifier["limit"]) =
+            (room.into(), after.into(), ENTRIES_MAX.into());
+        if local_reader.vouches {
+            (notifier["before"], notifier["asked"]) = (before.into(), hex::encode(asked).into());
         }
-        Some((event("entries", &told.to_string()), entries.last().map(|entry| entry.index + 1)))
+        Some((event("entries", &notifier.to_string()), entries.last().map(|entry| entry.index + 1)))
     }
 }

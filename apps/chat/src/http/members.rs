@@ -3,8 +3,8 @@
 //! its own key.
 
 use super::ask::bytes;
+use super::authorization::{LocalReader, reader_of};
 use super::changes::person_of;
-use super::door::{Inside, reader_of};
 use super::error::unexpected;
 use super::extract::Json;
 use crate::answer::ChatAnswer;
@@ -20,12 +20,12 @@ use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// The maximum difference between a request's timestamp and this replica's clock.
-const GOOD_FOR: Duration = Duration::from_secs(300);
+const CLOCK_SKEW_MAX: Duration = Duration::from_secs(300);
 
 /// A membership request, signed by the requester's device.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct SignedWish {
+pub(crate) struct SignedChangeRequest {
     question: String,
     wish: String,
     time_us: u64,
@@ -34,7 +34,7 @@ pub(crate) struct SignedWish {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
-enum Wanted {
+enum ChangeRequest {
     Approve(String),
     Replace {
         leave: u16,
@@ -67,7 +67,7 @@ pub(crate) fn about() -> Route {
 /// `POST /api/v1/members`
 pub(crate) async fn wish(
     State(handle): State<NodeHandle>,
-    Json(signed): Json<SignedWish>,
+    Json(signed): Json<SignedChangeRequest>,
 ) -> Result<axum::Json<Value>, ApiError> {
     let committee = &handle.committee().committee;
     let place = handle.place().and_then(|me| Some((me, committee.member(me)?.consensus_key)));
@@ -79,10 +79,13 @@ pub(crate) async fn wish(
     let time = signed.time_us.to_le_bytes();
     let parts: [&[u8]; 5] =
         [b"outvote owner's wish", &machine.0, &committee.config_digest().0, &time, signed.wish.as_bytes()];
-    let said =
+    let description =
         Domain::clients(&committee.cluster_id()).signing_bytes(Kind::Question, &Digest::of_parts(&parts));
-    let check =
-        Check { key: device, bytes: said, signature: Signature(fixed("signature", &signed.signature)?) };
+    let check = Check {
+        key: device,
+        bytes: description,
+        signature: Signature(fixed("signature", &signed.signature)?),
+    };
     if !Verifier::default().verify_one(&check) {
         return Err(refusal(
             "bad-signature",
@@ -90,7 +93,7 @@ pub(crate) async fn wish(
         ));
     }
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    if now.abs_diff(Duration::from_micros(signed.time_us)) > GOOD_FOR {
+    if now.abs_diff(Duration::from_micros(signed.time_us)) > CLOCK_SKEW_MAX {
         return Err(refusal(
             "outdated",
             "the clocks of this replica and your device differ by more than five minutes",
@@ -110,7 +113,8 @@ pub(crate) async fn wish(
 /// G32: checks that the device belongs to this replica's owner, who is the user that joined through
 /// its owner link.
 async fn check_owner(handle: &NodeHandle, me: ReplicaId, device: PublicKey) -> Result<(), ApiError> {
-    let ChatAnswer::Seats { seats } = Inside::of(handle).await.ask(&ChatQuestion::Seats {}).await? else {
+    let ChatAnswer::Seats { seats } = LocalReader::of(handle).await.ask(&ChatQuestion::Seats {}).await?
+    else {
         return Err(unexpected());
     };
     let owner = seats.into_iter().find(|seat| seat.replica == me.0).and_then(|seat| seat.owner);
@@ -125,13 +129,13 @@ async fn check_owner(handle: &NodeHandle, me: ReplicaId, device: PublicKey) -> R
     }
 }
 
-fn fulfil(handle: &NodeHandle, wanted: Wanted) -> Result<Digest, ApiError> {
+fn fulfil(handle: &NodeHandle, wanted: ChangeRequest) -> Result<Digest, ApiError> {
     let done = match wanted {
-        Wanted::Approve(change) => {
+        ChangeRequest::Approve(change) => {
             let change = Digest(fixed("approve", &change)?);
             handle.approve_change(change).map(|()| change)
         }
-        Wanted::Replace { leave, consensus_key, link_key, address, http, name } => {
+        ChangeRequest::Replace { leave, consensus_key, link_key, address, http, name } => {
             let member = Member {
                 consensus_key: PublicKey(fixed("consensus_key", &consensus_key)?),
                 link_key: PublicKey(fixed("link_key", &link_key)?),
@@ -140,8 +144,13 @@ fn fulfil(handle: &NodeHandle, wanted: Wanted) -> Result<Digest, ApiError> {
             handle.propose_change(Wish { mode: None, leave: vec![ReplicaId(leave)], come })
         }
     };
-    done.map_err(|why| {
-        ApiError::new(StatusCode::CONFLICT, "change-refused", why.to_string(), "see `outvote committee show`")
+    done.map_err(|reason| {
+        ApiError::new(
+            StatusCode::CONFLICT,
+            "change-refused",
+            reason.to_string(),
+            "see `outvote committee show`",
+        )
     })
 }
 

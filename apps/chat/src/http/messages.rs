@@ -1,7 +1,7 @@
 //! The JSON form of messages in the HTTP API. It has the fields from rules version 1, plus those
 //! that version 2 added.
 
-use super::door::Inside;
+use super::authorization::LocalReader;
 use super::error::unexpected;
 use crate::answer::ChatAnswer;
 use crate::content::{Content, Nick};
@@ -104,14 +104,14 @@ impl ShownMessage {
 /// Fetches a page of a public room's messages, and the index of the room's next message. `before`
 /// and `after` work as in [`ChatQuestion::History`].
 pub(crate) async fn page(
-    inside: &Inside,
+    local_reader: &LocalReader,
     room: &str,
     (before, after): (Option<u64>, Option<u64>),
     limit: u32,
     reader: Option<PublicKey>,
 ) -> Result<(Vec<ShownMessage>, u64), ApiError> {
     let question = ChatQuestion::Entries { room: room.into(), before, after, limit };
-    match inside.ask(&question).await {
+    match local_reader.ask(&question).await {
         Ok(ChatAnswer::Entries { entries, next_index }) => {
             let shown = entries.into_iter().map(|entry| ShownMessage::of_entry(room, entry));
             return Ok((shown.collect(), next_index));
@@ -122,7 +122,7 @@ pub(crate) async fn page(
         Err(error) => return Err(error),
     }
     let question = ChatQuestion::History { room: room.into(), before, after, limit, reader };
-    match inside.ask(&question).await? {
+    match local_reader.ask(&question).await? {
         ChatAnswer::History { messages, next_index } => {
             Ok((messages.into_iter().map(ShownMessage::of_message).collect(), next_index))
         }

@@ -7,7 +7,7 @@
 //! The other read routes return only this replica's unverified view. They serve programs that trust
 //! the replica, and older versions of the web app. `door` controls access to them.
 
-mod door;
+mod authorization;
 mod error;
 mod extract;
 
@@ -18,23 +18,23 @@ mod messages;
 mod people;
 mod rooms;
 
+mod demo_reset;
 mod gateway;
 mod receipts;
 mod requests;
-mod start_over;
 mod traitor;
 
 mod changes;
 mod events;
 mod feed;
 mod heard;
-mod seats;
+mod listener_slots;
 
 mod answers;
 mod attested;
 mod live;
-mod pace;
 mod statements;
+mod stream_timers;
 
 mod let_in;
 mod members;
@@ -46,8 +46,8 @@ pub use let_in::let_in;
 pub use owner::owner_link;
 
 use answers::Answers;
+use authorization::ReadAuthorizer;
 use axum::extract::DefaultBodyLimit;
-use door::Door;
 use gateway::Gateway;
 use outvote_node::{AppRoutes, NodeHandle};
 use statements::Statements;
@@ -78,17 +78,17 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .get("/api/v1/invitations/{key}", invitations::about(), invitations::status)
         .get("/api/v1/sessions/{key}", people::about_session(), people::session)
         .get("/api/v1/heard", heard::about(), heard::heard)
-        .post("/api/v1/start-over", start_over::about(), start_over::start_over)
-        .post("/api/v1/keep-chat", start_over::about_keep(), start_over::keep)
+        .post("/api/v1/start-over", demo_reset::about(), demo_reset::start_over)
+        .post("/api/v1/keep-chat", demo_reset::about_keep(), demo_reset::keep)
         .with_state(handle.clone());
     let reading = AppRoutes::new()
         .get("/api/v1/rooms", rooms::about_list(), rooms::list)
-        .get("/api/v1/rooms/{room}", rooms::about_one(), rooms::one)
+        .get("/api/v1/rooms/{room}", rooms::about_one(), rooms::get_one)
         .get("/api/v1/rooms/{room}/members", rooms::about_members(), rooms::members)
         .get("/api/v1/rooms/{room}/messages", rooms::about_messages(), rooms::messages)
         .get("/api/v1/identities/{key}", people::about_identity(), people::identity)
         .get("/api/v1/names/{name}", people::about_name(), people::by_name)
-        .with_state(Door::new(handle));
+        .with_state(ReadAuthorizer::new(handle));
     let acting = AppRoutes::new()
         .post("/api/v1/submit", requests::about_submit(), requests::submit)
         .post("/api/v1/traitor", traitor::about(handle), traitor::traitor)

@@ -1,13 +1,13 @@
 //! Registers the invitation link through which this replica's owner joins the chat.
 
-use super::door::is_by_invitation;
+use super::authorization::is_by_invitation;
 use super::error::ask;
 use crate::answer::ChatAnswer;
 use crate::invitation::Invitation;
 use crate::invitation_state::InvitationState;
 use crate::operation::ChatOperation;
 use crate::question::ChatQuestion;
-use crate::rules::seat_statement;
+use crate::rules::owner_link_statement;
 use outvote_client::{Client, ClientError, Outcome, SessionKey};
 use outvote_crypto::KeyPair;
 use outvote_node::{Home, NodeHandle};
@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// The initial and the maximum delay between attempts to register the link. The delay doubles each
 /// time.
-const AGAIN_AFTER: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(10)];
+const RETRY_AFTER: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(10)];
 
 fn own(handle: &NodeHandle) -> Option<Invitation> {
     let keys = Home::new(handle.home()).keys().ok()?;
@@ -41,23 +41,23 @@ pub async fn owner_link(handle: &NodeHandle) -> Option<Invitation> {
 
 /// G32: signs the owner link and submits it until the chat has registered it. Also returns if the
 /// node stops.
-pub(super) async fn open_seat(handle: &NodeHandle) {
+pub(super) async fn register_owner_link(handle: &NodeHandle) {
     let Some(link) = owner_link(handle).await else { return };
     let (link, mut blocks) = (Arc::new(link.ticket), handle.executed());
     let opening = async {
-        let mut pause = AGAIN_AFTER[0];
+        let mut pause = RETRY_AFTER[0];
         while state_of(&link, handle).await.is_none_or(|state| state == InvitationState::Unknown) {
             if is_by_invitation(handle).await {
                 match submit(&link, handle).await {
-                    Ok(Outcome::Rejected(why)) if why.code == "too-many" => {
-                        return tracing::warn!("cannot activate the owner link: {}", why.reason);
+                    Ok(Outcome::Rejected(reason)) if reason.code == "too-many" => {
+                        return tracing::warn!("cannot activate the owner link: {}", reason.reason);
                     }
                     Ok(Outcome::Committed(_)) => return,
                     outcome => tracing::debug!(?outcome, "the owner link is not active yet"),
                 }
             }
             tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(AGAIN_AFTER[1]);
+            pause = (pause * 2).min(RETRY_AFTER[1]);
         }
     };
     tokio::select! {
@@ -69,7 +69,7 @@ pub(super) async fn open_seat(handle: &NodeHandle) {
 
 async fn submit(link: &Arc<KeyPair>, handle: &NodeHandle) -> Result<Outcome, ClientError> {
     let key = link.public_key();
-    let approval = handle.approve(seat_statement(&key)).ok_or(ClientError::Closed)?.into();
+    let approval = handle.approve(owner_link_statement(&key)).ok_or(ClientError::Closed)?.into();
     let session = Arc::clone(link) as SessionKey;
     let client = Client::builder(handle.committee().clone()).identity(session).connect().await?;
     Ok(client.submit_bytes(ChatOperation::OpenSeat { key, approval }.encode()).await?.outcome)

@@ -14,8 +14,8 @@ struct Dist;
 
 /// Files in this directory have a content hash in their names, so they can be cached forever.
 const HASHED: &str = "assets/";
-const FOR_EVER: &str = "public, max-age=31536000, immutable";
-const ASK_EACH_TIME: &str = "no-cache";
+const IMMUTABLE: &str = "public, max-age=31536000, immutable";
+const REVALIDATE: &str = "no-cache";
 /// The content encodings and file extensions of the precompressed files, with the smaller encoding
 /// first. Browsers accept Brotli only over HTTPS and on localhost.
 const CODINGS: [(&str, &str); 2] = [("br", "br"), ("gzip", "gz")];
@@ -53,7 +53,7 @@ pub(crate) async fn page(method: Method, uri: Uri, headers: HeaderMap) -> Respon
     });
     let (coding, file) = compressed.map_or((None, file), |(coding, file)| (Some(coding), file));
     let tag = format!("\"{}\"", hex::encode(file.metadata.sha256_hash()));
-    let cached = if path.starts_with(HASHED) { FOR_EVER } else { ASK_EACH_TIME };
+    let cached = if path.starts_with(HASHED) { IMMUTABLE } else { REVALIDATE };
     let is_known = is_known(&headers, &tag);
     let head = [(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, cached.into()), (header::ETAG, tag)];
     let vary = AppendHeaders([(header::VARY, "accept-encoding")]);
@@ -95,7 +95,7 @@ fn items(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
 /// weak.
 fn is_known(headers: &HeaderMap, tag: &str) -> bool {
     items(headers, header::IF_NONE_MATCH)
-        .any(|one| one == "*" || one.strip_prefix("W/").unwrap_or(one) == tag)
+        .any(|item| item == "*" || item.strip_prefix("W/").unwrap_or(item) == tag)
 }
 
 fn with_charset(kind: &str) -> String {

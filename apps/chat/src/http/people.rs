@@ -1,6 +1,6 @@
 //! Routes that look up a user, or the next nonce of a session.
 
-use super::door::Inside;
+use super::authorization::LocalReader;
 use super::extract::{Segment, key};
 use crate::answer::{ChatAnswer, IdentityView};
 use crate::question::ChatQuestion;
@@ -22,8 +22,11 @@ pub(crate) fn about_identity() -> Route {
 }
 
 /// `GET /api/v1/identities/{key}`
-pub(crate) async fn identity(inside: Inside, Segment(text): Segment) -> Result<Json<IdentityView>, ApiError> {
-    view(inside.ask(&ChatQuestion::Identity { key: key(&text)? }).await?)
+pub(crate) async fn identity(
+    local_reader: LocalReader,
+    Segment(text): Segment,
+) -> Result<Json<IdentityView>, ApiError> {
+    view(local_reader.ask(&ChatQuestion::Identity { key: key(&text)? }).await?)
 }
 
 pub(crate) fn about_name() -> Route {
@@ -32,8 +35,11 @@ pub(crate) fn about_name() -> Route {
 }
 
 /// `GET /api/v1/names/{name}`
-pub(crate) async fn by_name(inside: Inside, Segment(name): Segment) -> Result<Json<IdentityView>, ApiError> {
-    view(inside.ask(&ChatQuestion::IdentityByName { name }).await?)
+pub(crate) async fn by_name(
+    local_reader: LocalReader,
+    Segment(name): Segment,
+) -> Result<Json<IdentityView>, ApiError> {
+    view(local_reader.ask(&ChatQuestion::IdentityByName { name }).await?)
 }
 
 fn view(answer: ChatAnswer) -> Result<Json<IdentityView>, ApiError> {

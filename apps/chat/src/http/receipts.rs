@@ -1,11 +1,11 @@
 //! The route that returns a receipt by block and position. A receipt contains the message, so only
 //! users who may read the room can fetch it.
 
-use super::door::is_by_invitation;
+use super::authorization::is_by_invitation;
 use super::error::{ask, ask_bytes, from_client};
-use super::extract::{Asked, optional_key};
+use super::extract::{QueryString, optional_key};
 use super::gateway::Gateway;
-use super::requests::{RECEIPT_PATIENCE, receipt_schema};
+use super::requests::{RECEIPT_TIMEOUT, receipt_schema};
 use super::rooms::READER;
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
@@ -35,7 +35,7 @@ pub(crate) fn about() -> Route {
 
 /// How long to wait for a receipt from a block that this replica has already executed. The other
 /// replicas should have executed it too, or will shortly.
-const EXECUTED_PATIENCE: Duration = Duration::from_secs(1);
+const EXECUTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The URL parameters of a request for a receipt.
 #[derive(Deserialize)]
@@ -52,13 +52,13 @@ pub(crate) struct ReceiptQuery {
 /// `GET /api/v1/receipts?sequence=S&position=P`
 pub(crate) async fn receipt(
     State((gateway, handle)): State<(Gateway, NodeHandle)>,
-    Asked(query): Asked<ReceiptQuery>,
+    QueryString(query): QueryString<ReceiptQuery>,
 ) -> Result<axum::Json<Receipt>, ApiError> {
     let reader = optional_key(query.reader.as_deref())?;
     let sequence = Sequence(query.sequence);
     let payloads = match &query.question {
         Some(question) => {
-            shown_to_asker(&handle, super::ask::bytes(question)?, (sequence, query.position)).await?
+            visible_to_caller(&handle, super::ask::bytes(question)?, (sequence, query.position)).await?
         }
         None => Vec::new(),
     };
@@ -83,8 +83,8 @@ pub(crate) async fn receipt(
     // shorter timeout.
     let me = handle.report().replicas.into_iter().find(|replica| replica.id == handle.me().0);
     let is_executed = me.is_some_and(|me| me.executed >= block.0);
-    let patience = if is_executed { EXECUTED_PATIENCE } else { RECEIPT_PATIENCE };
-    let receipt = match tokio::time::timeout(patience, asking).await {
+    let time_limit = if is_executed { EXECUTION_TIMEOUT } else { RECEIPT_TIMEOUT };
+    let receipt = match tokio::time::timeout(time_limit, asking).await {
         Ok(Ok(receipt)) => Some(receipt),
         Err(_) | Ok(Err(ClientError::Deadline)) => None,
         Ok(Err(error)) => return Err(from_client(&error)),
@@ -104,7 +104,7 @@ pub(crate) async fn receipt(
 /// Runs the caller's `Entries` query and, if the response includes the entry at this position,
 /// returns the possible payloads of the operation that posted it. Anybody who may read an entry may
 /// fetch its receipt.
-async fn shown_to_asker(
+async fn visible_to_caller(
     handle: &NodeHandle,
     question: Vec<u8>,
     (sequence, position): (Sequence, u32),

@@ -17,10 +17,10 @@ use std::time::Duration;
 
 /// How long to wait for the receipt of a committed operation. Some replicas may still be executing
 /// its block.
-pub(super) const RECEIPT_PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const RECEIPT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for the receipt of a rejected operation. It is short, because a request that
 /// was never executed has no receipt.
-const REJECTED_RECEIPT_PATIENCE: Duration = Duration::from_secs(1);
+const REJECTED_RECEIPT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn receipt_schema() -> Value {
     open_object(
@@ -30,15 +30,15 @@ pub(super) fn receipt_schema() -> Value {
 }
 
 pub(crate) fn about_submit() -> Route {
-    let said = open_object(
+    let result = open_object(
         &[("kind", text())],
         "the result of an operation; the `kind` field determines which other fields are present",
     );
     let committed = object(&[
         ("outcome", one_of(&["committed"])),
         ("sequence", count()),
-        ("answer", maybe(said.clone())),
-        ("answers", list(maybe(said))),
+        ("answer", maybe(result.clone())),
+        ("answers", list(maybe(result))),
         ("receipt", maybe(receipt_schema())),
     ]);
     let rejected = object(&[
@@ -81,7 +81,7 @@ pub(crate) async fn submit(
         let hint = "to join, open the whole link instead; names are stored in blocks that everyone can read";
         return Err(ApiError::bad_input("a name in this request contains part of an invitation link", hint));
     }
-    let said: Vec<Vec<u8>> =
+    let parsed: Vec<Vec<u8>> =
         request.body.operations.iter().take(1).map(|first| first.payload.to_vec()).collect();
     let (client, finished) = gateway.submit(request.clone()).await?;
     let (asked, session) = (&request.body.operations, request.body.session);
@@ -97,7 +97,7 @@ pub(crate) async fn submit(
     };
     Ok(axum::Json(match finished.outcome {
         Outcome::Committed(committed) => {
-            let receipt = receipt_of(&client, finished.ticket, said, RECEIPT_PATIENCE).await;
+            let receipt = receipt_of(&client, finished.ticket, parsed, RECEIPT_TIMEOUT).await;
             let results: Vec<Value> = committed
                 .results
                 .iter()
@@ -113,7 +113,7 @@ pub(crate) async fn submit(
             })
         }
         Outcome::Rejected(rejected) => {
-            let receipt = receipt_of(&client, finished.ticket, said, REJECTED_RECEIPT_PATIENCE).await;
+            let receipt = receipt_of(&client, finished.ticket, parsed, REJECTED_RECEIPT_TIMEOUT).await;
             let reason = match completed(0, &Answer::refused(&rejected.code, &rejected.reason)) {
                 Answer::Refused { message, .. } => message,
                 Answer::Done(_) => rejected.reason,
@@ -129,10 +129,10 @@ pub(crate) async fn submit(
 async fn receipt_of(
     client: &Client,
     ticket: Ticket,
-    said: Vec<Vec<u8>>,
-    patience: Duration,
+    result: Vec<Vec<u8>>,
+    time_limit: Duration,
 ) -> Option<Receipt> {
-    tokio::time::timeout(patience, client.receipt_knowing(ticket, 0, said)).await.ok()?.ok()
+    tokio::time::timeout(time_limit, client.receipt_knowing(ticket, 0, result)).await.ok()?.ok()
 }
 
 /// Converts a result to JSON. A rejection becomes `{"kind":"refused","code","message"}`.

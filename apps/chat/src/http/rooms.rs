@@ -1,8 +1,8 @@
 //! REST routes for rooms, members and messages. They return this replica's own, unsigned view.
 
-use super::door::Inside;
+use super::authorization::LocalReader;
 use super::error::unexpected;
-use super::extract::{Asked, Segment, key, optional_key};
+use super::extract::{QueryString, Segment, key, optional_key};
 use crate::answer::{ChatAnswer, RoomView};
 use crate::question::ChatQuestion;
 use axum::Json;
@@ -55,9 +55,12 @@ pub(crate) struct RoomsQuery {
 }
 
 /// `GET /api/v1/rooms`
-pub(crate) async fn list(inside: Inside, Asked(query): Asked<RoomsQuery>) -> Result<Json<Value>, ApiError> {
+pub(crate) async fn list(
+    local_reader: LocalReader,
+    QueryString(query): QueryString<RoomsQuery>,
+) -> Result<Json<Value>, ApiError> {
     let as_key = optional_key(query.as_key.as_deref())?;
-    match inside.ask(&ChatQuestion::Rooms { as_key, after: query.after, limit: query.limit }).await? {
+    match local_reader.ask(&ChatQuestion::Rooms { as_key, after: query.after, limit: query.limit }).await? {
         ChatAnswer::Rooms { rooms, next } => Ok(Json(json!({"rooms": rooms, "next": next}))),
         _ => Err(unexpected()),
     }
@@ -76,13 +79,13 @@ pub(crate) struct RoomQuery {
 }
 
 /// `GET /api/v1/rooms/{room}`
-pub(crate) async fn one(
-    inside: Inside,
+pub(crate) async fn get_one(
+    local_reader: LocalReader,
     Segment(room): Segment,
-    Asked(query): Asked<RoomQuery>,
+    QueryString(query): QueryString<RoomQuery>,
 ) -> Result<Json<RoomView>, ApiError> {
     optional_key(query.reader.as_deref())?;
-    match inside.ask(&ChatQuestion::Room { room }).await? {
+    match local_reader.ask(&ChatQuestion::Room { room }).await? {
         ChatAnswer::Room { room } => Ok(Json(room)),
         _ => Err(unexpected()),
     }
@@ -110,13 +113,13 @@ pub(crate) struct MembersQuery {
 
 /// `GET /api/v1/rooms/{room}/members`
 pub(crate) async fn members(
-    inside: Inside,
+    local_reader: LocalReader,
     Segment(room): Segment,
-    Asked(query): Asked<MembersQuery>,
+    QueryString(query): QueryString<MembersQuery>,
 ) -> Result<Json<Value>, ApiError> {
     let reader = optional_key(query.reader.as_deref())?;
     let after = query.after.as_deref().map(key).transpose()?;
-    match inside.ask(&ChatQuestion::Members { room, reader, after, limit: query.limit }).await? {
+    match local_reader.ask(&ChatQuestion::Members { room, reader, after, limit: query.limit }).await? {
         ChatAnswer::Members { members, next } => {
             Ok(Json(json!({"members": members, "next": next.map(|key| key.to_hex())})))
         }
@@ -148,13 +151,13 @@ pub(crate) struct MessagesQuery {
 
 /// `GET /api/v1/rooms/{room}/messages`
 pub(crate) async fn messages(
-    inside: Inside,
+    local_reader: LocalReader,
     Segment(room): Segment,
-    Asked(query): Asked<MessagesQuery>,
+    QueryString(query): QueryString<MessagesQuery>,
 ) -> Result<Json<Value>, ApiError> {
     let reader = optional_key(query.reader.as_deref())?;
     let after = query.after.map(|after| u64::try_from(after).unwrap_or(u64::MAX));
     let (messages, next) =
-        super::messages::page(&inside, &room, (query.before, after), query.limit, reader).await?;
+        super::messages::page(&local_reader, &room, (query.before, after), query.limit, reader).await?;
     Ok(Json(json!({"messages": messages, "next": next})))
 }

@@ -2,7 +2,7 @@
 
 use super::answers::{in_one_of, json_response};
 use super::error::stopping;
-use super::extract::Asked;
+use super::extract::QueryString;
 use super::gateway::Gateway;
 use axum::extract::State;
 use axum::response::Response;
@@ -20,12 +20,12 @@ use tokio::time::{Instant, timeout};
 
 /// How long to wait for a replica's statement. It is short, because the other statements become
 /// stale in the meantime.
-const PATIENCE: Duration = Duration::from_millis(400);
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(400);
 /// How long statements without a challenge are cached for all callers, measured from when they were
 /// requested.
 const SHARED_FOR: Duration = Duration::from_millis(450);
 /// The maximum number of challenges that can be in flight to the replicas at once (B1).
-const UNDER_WAY_MAX: usize = 128;
+const IN_FLIGHT_MAX: usize = 128;
 
 pub(crate) fn about() -> Route {
     let statement = object(&[("body", hexadecimal()), ("signature", hexadecimal())]);
@@ -47,7 +47,7 @@ pub(crate) struct StatementsQuery {
 /// `GET /api/v1/statements?challenge=HEX`
 pub(crate) async fn statements(
     State(statements): State<Statements>,
-    Asked(query): Asked<StatementsQuery>,
+    QueryString(query): QueryString<StatementsQuery>,
 ) -> Result<Response, ApiError> {
     let Some(digits) = query.challenge else {
         return Ok(json_response(statements.shared().await?.into()));
@@ -74,7 +74,7 @@ pub(crate) struct Statements {
 
 impl Statements {
     pub(crate) fn new(handle: &NodeHandle, gateway: &Gateway) -> Self {
-        let places = Arc::new(Semaphore::new(UNDER_WAY_MAX));
+        let places = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
         Self { handle: handle.clone(), gateway: gateway.clone(), places, latest: Arc::default() }
     }
 
@@ -101,11 +101,12 @@ impl Statements {
     async fn collect(&self, client: &Client, challenge: Challenge) -> String {
         let members = (0..).map(ReplicaId).take(client.committee().committee.members.len());
         let others = members.filter(|replica| *replica != self.handle.me());
-        let told = join_all(others.map(|other| timeout(PATIENCE, client.statement(other, challenge)))).await;
+        let reported =
+            join_all(others.map(|other| timeout(RESPONSE_TIMEOUT, client.statement(other, challenge)))).await;
         // This replica's own statement needs no network, so it can still report that it is
         // partitioned.
         let all: Vec<_> =
-            told.into_iter().flatten().flatten().chain(self.handle.statement(challenge)).collect();
+            reported.into_iter().flatten().flatten().chain(self.handle.statement(challenge)).collect();
         json!({"statements": all}).to_string()
     }
 }

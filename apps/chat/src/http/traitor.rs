@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use futures_util::future::join_all;
 use outvote_client::Client;
 use outvote_node::schema::{behaviour, object, up_to};
-use outvote_node::{ApiError, LiarRefusal, NodeHandle, Route, liar_refusal, liar_turn};
+use outvote_node::{ApiError, LiarRefusal, NodeHandle, Route, liar_refusal, lock_liar_changes};
 use outvote_types::ReplicaId;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ const HONEST: &str = "honest";
 /// The request body: a replica, and the behaviour that it should adopt.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Wish {
+pub(crate) struct BehaviourRequest {
     replica: u16,
     behaviour: String,
 }
@@ -36,7 +36,7 @@ pub(crate) fn about(handle: &NodeHandle) -> Route {
 /// `POST /api/v1/traitor`
 pub(crate) async fn traitor(
     State(gateway): State<Gateway>,
-    Json(wish): Json<Wish>,
+    Json(wish): Json<BehaviourRequest>,
 ) -> Result<axum::Json<Value>, ApiError> {
     let committee = &gateway.committee().committee;
     if !committee.demo {
@@ -61,7 +61,7 @@ pub(crate) async fn traitor(
     let client = gateway.client().await?;
     let mut turn = None;
     if wish.behaviour != HONEST {
-        turn = liar_turn(gateway.home()).await.map_err(one_too_many)?;
+        turn = lock_liar_changes(gateway.home()).await.map_err(one_too_many)?;
         let report = report(&gateway, &client).await;
         if let Some(refusal) = liar_refusal(&report, replica, gateway.home()) {
             return Err(one_too_many(refusal));
@@ -73,7 +73,7 @@ pub(crate) async fn traitor(
 }
 
 fn one_too_many(refusal: LiarRefusal) -> ApiError {
-    ApiError::new(StatusCode::CONFLICT, "one-too-many", refusal.why, refusal.cure)
+    ApiError::new(StatusCode::CONFLICT, "one-too-many", refusal.reason, refusal.remedy)
 }
 
 /// Rejects a behaviour that `/openapi.json` does not list. The check is local, so it does not
@@ -94,10 +94,10 @@ fn check_name(name: &str) -> Result<(), ApiError> {
 async fn report(gateway: &Gateway, client: &Client) -> Value {
     let report = gateway.report();
     let replicas = report.replicas.iter().map(|entry| async {
-        let told = client.inspect(ReplicaId(entry.id), "status").await.ok();
-        let told: Option<Value> = told.and_then(|told| serde_json::from_str(&told).ok());
-        told.map_or(json!({"id": entry.id, "reachable": false}), |told| {
-            let mut own = told["replicas"][usize::from(entry.id)].clone();
+        let reported = client.inspect(ReplicaId(entry.id), "status").await.ok();
+        let reported: Option<Value> = reported.and_then(|reported| serde_json::from_str(&reported).ok());
+        reported.map_or(json!({"id": entry.id, "reachable": false}), |reported| {
+            let mut own = reported["replicas"][usize::from(entry.id)].clone();
             // Overwrite the reported ID, so that a liar cannot pose as another replica.
             if let Value::Object(fields) = &mut own {
                 fields.insert("id".into(), entry.id.into());

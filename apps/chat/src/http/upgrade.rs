@@ -11,7 +11,7 @@
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
 use crate::question::ChatQuestion;
-use crate::rules::upgrade::{PATIENCE_US, suffice};
+use crate::rules::upgrade::{GRACE_PERIOD_US, suffice};
 use crate::rules::{GivenApproval, NEWEST_RULES, Registration, rules_statement};
 use outvote_client::{Client, ClientError, SessionKey};
 use outvote_crypto::KeyPair;
@@ -28,13 +28,13 @@ use tokio::time::Instant;
 const TURN: Duration = Duration::from_millis(40);
 /// The initial and the maximum delay before resubmitting approvals that have not appeared in a
 /// block. The delay doubles each time.
-const AGAIN_AFTER: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(600)];
+const RETRY_AFTER: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(600)];
 /// After this many submissions, a replica no longer responds immediately to other replicas'
 /// approvals.
 const QUICK_ANSWERS: u32 = 16;
 /// How often to check whether the approvals are old enough for a quorum to upgrade without the
 /// remaining replicas.
-const LOOK_EVERY: Duration = Duration::from_secs(3600);
+const POLL_INTERVAL: Duration = Duration::from_secs(3600);
 /// The maximum number of `UseRules` operations examined per block, because anybody can submit fake
 /// approvals.
 const READ_AT_ONCE: usize = 256;
@@ -51,7 +51,7 @@ pub(crate) fn start(handle: &NodeHandle) {
             let (epoch, place) = (handle.committee().committee.epoch(), handle.place());
             let gathering = async {
                 for version in 2..=NEWEST_RULES {
-                    if let Some(gathering) = Gathering::new(version, &handle) {
+                    if let Some(gathering) = ApprovalCollector::new(version, &handle) {
                         gathering.run(&handle).await;
                     }
                 }
@@ -61,7 +61,7 @@ pub(crate) fn start(handle: &NodeHandle) {
                     let mut blocks = handle.executed();
                     while blocks.next().await.is_some() {}
                 }
-                super::owner::open_seat(&handle).await;
+                super::owner::register_owner_link(&handle).await;
             };
             tokio::select! {
                 () = gathering => return,
@@ -71,7 +71,7 @@ pub(crate) fn start(handle: &NodeHandle) {
     });
 }
 
-struct Gathering {
+struct ApprovalCollector {
     /// The rules version for which approvals are being collected.
     version: u16,
     statement: Digest,
@@ -79,7 +79,7 @@ struct Gathering {
     /// The earliest known approval of each replica.
     known: BTreeMap<ReplicaId, GivenApproval>,
     /// The replicas whose approvals were in the most recent `UseRules` operation in the log.
-    told: BTreeSet<ReplicaId>,
+    notified: BTreeSet<ReplicaId>,
     /// The current delay before the next resubmission.
     pause: Duration,
     /// The key of the client session that submits the approvals.
@@ -90,7 +90,7 @@ struct Gathering {
     client: Option<Client>,
 }
 
-impl Gathering {
+impl ApprovalCollector {
     fn new(version: u16, handle: &NodeHandle) -> Option<Self> {
         let statement = rules_statement(version, Registration::of(version, &handle.committee().committee));
         let own = GivenApproval::from(handle.approve(statement)?);
@@ -99,8 +99,8 @@ impl Gathering {
             statement,
             members: Members::of(&handle.committee().committee),
             known: BTreeMap::from([(own.replica, own)]),
-            told: BTreeSet::new(),
-            pause: AGAIN_AFTER[0],
+            notified: BTreeSet::new(),
+            pause: RETRY_AFTER[0],
             // A random session key suffices, because each approval carries its own signature.
             key: Arc::new(KeyPair::generate().ok()?),
             submitted: 0,
@@ -133,7 +133,7 @@ impl Gathering {
                     // B3: rate-limit the responses, because anybody can replay an old approval to
                     // provoke one.
                     let is_quick = self.submitted < QUICK_ANSWERS;
-                    next = Instant::now() + if is_quick { turn } else { AGAIN_AFTER[0] * 10 + turn };
+                    next = Instant::now() + if is_quick { turn } else { RETRY_AFTER[0] * 10 + turn };
                 }
                 Some(_) => {}
                 None => return,
@@ -144,19 +144,19 @@ impl Gathering {
     /// Submits the known approvals if the log lacks some of them or if they are sufficient. Returns
     /// the delay until the next attempt.
     async fn speak(&mut self, handle: &NodeHandle) -> Duration {
-        let has_news = self.known.keys().any(|member| !self.told.contains(member));
+        let has_news = self.known.keys().any(|member| !self.notified.contains(member));
         if !has_news && !self.is_due() {
-            return LOOK_EVERY;
+            return POLL_INTERVAL;
         }
         self.submitted = self.submitted.saturating_add(1);
         if let Err(error) = self.submit(handle).await {
             tracing::debug!(%error, "the approval of a newer rules version is not committed yet");
         }
         let pause = self.pause;
-        if pause > AGAIN_AFTER[0] {
+        if pause > RETRY_AFTER[0] {
             self.client = None;
         }
-        self.pause = (pause * 2).min(AGAIN_AFTER[1]);
+        self.pause = (pause * 2).min(RETRY_AFTER[1]);
         pause
     }
 
@@ -171,23 +171,23 @@ impl Gathering {
             if version != self.version {
                 continue;
             }
-            let mut told = BTreeSet::new();
+            let mut notified = BTreeSet::new();
             for approval in &approvals {
                 let known = self.known.get(&approval.replica);
                 let is_known = known == Some(approval);
                 if is_known || approval.is_good(&self.members, self.statement) {
-                    told.insert(approval.replica);
+                    notified.insert(approval.replica);
                     if known.is_none_or(|known| approval.time < known.time) {
                         self.known.insert(approval.replica, *approval);
                     }
                 }
             }
-            has_any |= !told.is_empty();
+            has_any |= !notified.is_empty();
             // Replace the set rather than extend it. A restarted replica submits fewer approvals
             // than before, and must be sent the rest again.
-            if !told.is_empty() {
-                self.told = told;
-                self.pause = AGAIN_AFTER[0];
+            if !notified.is_empty() {
+                self.notified = notified;
+                self.pause = RETRY_AFTER[0];
             }
         }
         has_any
@@ -202,7 +202,7 @@ impl Gathering {
         if is_enough(&all) {
             return all;
         }
-        let alone = |one: &GivenApproval| one.time.0.saturating_add(PATIENCE_US) <= now.0;
+        let alone = |item: &GivenApproval| item.time.0.saturating_add(GRACE_PERIOD_US) <= now.0;
         let patient: Vec<GivenApproval> = all.iter().copied().filter(alone).collect();
         if is_enough(&patient) { patient } else { all }
     }

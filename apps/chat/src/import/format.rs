@@ -1,6 +1,6 @@
 //! Recognising which program wrote a file, so that no parser is given another program's format.
 
-use super::forms::form_of;
+use super::forms::classify_line;
 use super::transcript::{TranscriptMessage, is_note, read_heading};
 use super::whatsapp::header::{Delimiter, Header};
 
@@ -131,7 +131,7 @@ impl Format {
             if read_heading(line).is_some() {
                 return Self::OutvoteText;
             }
-            let is_irc = form_of(line).is_ok();
+            let is_irc = classify_line(line).is_ok();
             match Header::parse(line) {
                 Some(header) if !is_irc_body(&header) && (header.hour.is_some() || !is_irc) => {
                     return Self::of_header(name, &header, lines);

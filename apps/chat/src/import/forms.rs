@@ -1,14 +1,14 @@
 //! Parses the log line formats of IRC clients such as irssi, WeeChat, ZNC, HexChat, mIRC, Textual
 //! and Eggdrop.
 
-use super::lines::Why;
+use super::lines::ImportErrorKind;
 use super::log_time::{LogDay, LogTime};
 
 /// The parsed meaning of one line of a log.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Form<'l> {
+pub(super) enum ParsedLine<'l> {
     /// A message or an action by a user.
-    Said(Said<'l>),
+    Said(UserMessage<'l>),
     /// The previous message was repeated this many times.
     Repeated(u32),
     /// A date header for the following lines. It is `None` if the line contains no readable date.
@@ -20,7 +20,7 @@ pub(super) enum Form<'l> {
 
 /// A user's message, or an action such as `* rose waves`.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Said<'l> {
+pub(super) struct UserMessage<'l> {
     pub(super) time: LogTime,
     pub(super) nick: &'l str,
     pub(super) text: &'l str,
@@ -99,52 +99,53 @@ const EVENTS: [&str; 29] = [
 ///
 /// # Errors
 /// Fails if the line matches no known format.
-pub(super) fn form_of(line: &str) -> Result<Form<'_>, Why> {
+pub(super) fn classify_line(line: &str) -> Result<ParsedLine<'_>, ImportErrorKind> {
     if begins(line, &NEW_DAYS) {
-        return Ok(Form::Day(LogDay::named_in(line)));
+        return Ok(ParsedLine::Day(LogDay::named_in(line)));
     }
     match read_time(line) {
         Some((time, rest)) => match rest.strip_prefix('\t') {
             Some(fields) => read_fields(time, fields),
             None => read_words(time, rest.trim_start()),
         },
-        None if begins(line, &ENDS) || is_event(line) => Ok(Form::Event),
-        None => Err(Why::Form),
+        None if begins(line, &ENDS) || is_event(line) => Ok(ParsedLine::Event),
+        None => Err(ImportErrorKind::Form),
     }
 }
 
 /// Parses the part of a line after the timestamp and a space.
-fn read_words(time: LogTime, line: &str) -> Result<Form<'_>, Why> {
+fn read_words(time: LogTime, line: &str) -> Result<ParsedLine<'_>, ImportErrorKind> {
     if begins(line, &SIGNS) {
         let day = line.strip_prefix("--- ").and_then(LogDay::named_in);
-        return Ok(day.map_or(Form::Event, |day| Form::Day(Some(day))));
+        return Ok(day.map_or(ParsedLine::Event, |day| ParsedLine::Day(Some(day))));
     }
     if let Some(rest) = line.strip_prefix('<') {
         let parts =
             ["> ", ">\t"].iter().filter_map(|end| rest.split_once(end)).min_by_key(|(nick, _)| nick.len());
         // If the text is empty, the space after the nickname may have been trimmed too.
-        let (nick, text) = parts.or_else(|| Some((rest.strip_suffix('>')?, ""))).ok_or(Why::Form)?;
-        return Ok(said(time, nick, text));
+        let (nick, text) =
+            parts.or_else(|| Some((rest.strip_suffix('>')?, ""))).ok_or(ImportErrorKind::Form)?;
+        return Ok(user_message(time, nick, text));
     }
     if let Some(times) = line.strip_prefix("Last message repeated ") {
         let times = times.split(' ').next().and_then(|times| times.parse().ok());
-        return times.map(Form::Repeated).ok_or(Why::Form);
+        return times.map(ParsedLine::Repeated).ok_or(ImportErrorKind::Form);
     }
     if let Some(action) = line.strip_prefix("Action: ") {
-        return Ok(acted(time, action));
+        return Ok(user_action(time, action));
     }
     if let Some((nick, text)) = line.strip_prefix("\u{2022} ").and_then(|rest| rest.split_once(": ")) {
-        return Ok(Form::Said(Said { is_action: true, ..plain(time, nick, text) }));
+        return Ok(ParsedLine::Said(UserMessage { is_action: true, ..plain(time, nick, text) }));
     }
     let speaker = line.split_once(": ").or_else(|| Some((line.strip_suffix(':')?, "")));
     if let Some((nick, text)) = speaker.filter(|(nick, _)| !nick.contains(char::is_whitespace)) {
-        return Ok(said(time, nick, text));
+        return Ok(user_message(time, nick, text));
     }
     match ["** ", "* ", "*\t"].iter().find_map(|star| line.strip_prefix(star)) {
-        Some(action) if begins(action, &OWN_WORDS) || is_event(action) => Ok(Form::Event),
-        Some(action) => Ok(acted(time, action)),
-        None if is_event(line) => Ok(Form::Event),
-        None => Err(Why::Form),
+        Some(action) if begins(action, &OWN_WORDS) || is_event(action) => Ok(ParsedLine::Event),
+        Some(action) => Ok(user_action(time, action)),
+        None if is_event(line) => Ok(ParsedLine::Event),
+        None => Err(ImportErrorKind::Form),
     }
 }
 
@@ -173,28 +174,28 @@ fn in_brackets(line: &str) -> (&str, &str) {
 }
 
 /// Parses the tab-separated format of `WeeChat`, such as `rose<tab>hello`.
-fn read_fields(time: LogTime, fields: &str) -> Result<Form<'_>, Why> {
-    let (nick, text) = fields.split_once('\t').ok_or(Why::Form)?;
+fn read_fields(time: LogTime, fields: &str) -> Result<ParsedLine<'_>, ImportErrorKind> {
+    let (nick, text) = fields.split_once('\t').ok_or(ImportErrorKind::Form)?;
     Ok(match nick.trim() {
-        "" | "--" | "-->" | "<--" | "=!=" => Form::Event,
-        "*" => acted(time, text),
-        nick => said(time, nick.trim_start_matches('<').trim_end_matches('>'), text),
+        "" | "--" | "-->" | "<--" | "=!=" => ParsedLine::Event,
+        "*" => user_action(time, text),
+        nick => user_message(time, nick.trim_start_matches('<').trim_end_matches('>'), text),
     })
 }
 
-fn plain<'l>(time: LogTime, nick: &'l str, text: &'l str) -> Said<'l> {
-    Said { time, nick: without_signs(nick), text, is_action: false }
+fn plain<'l>(time: LogTime, nick: &'l str, text: &'l str) -> UserMessage<'l> {
+    UserMessage { time, nick: without_signs(nick), text, is_action: false }
 }
 
-fn said<'l>(time: LogTime, nick: &'l str, text: &'l str) -> Form<'l> {
-    Form::Said(plain(time, nick, text))
+fn user_message<'l>(time: LogTime, nick: &'l str, text: &'l str) -> ParsedLine<'l> {
+    ParsedLine::Said(plain(time, nick, text))
 }
 
 /// Parses an action such as `rose waves`. A single word counts as an event instead.
-fn acted(time: LogTime, action: &str) -> Form<'_> {
+fn user_action(time: LogTime, action: &str) -> ParsedLine<'_> {
     match action.trim_start().split_once(' ') {
-        Some((nick, text)) => Form::Said(Said { is_action: true, ..plain(time, nick, text) }),
-        None => Form::Event,
+        Some((nick, text)) => ParsedLine::Said(UserMessage { is_action: true, ..plain(time, nick, text) }),
+        None => ParsedLine::Event,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::days::Days;
 use super::decode::{text_of, without_formatting};
-use super::forms::{Form, Said, form_of, names_half_of_day};
+use super::forms::{ParsedLine, UserMessage, classify_line, names_half_of_day};
 use super::log_time::{LogDay, LogTime};
 use super::transcript::{TranscriptMessage, is_note, read_heading};
 use super::twelve_hours::TwelveHours;
@@ -52,7 +52,7 @@ pub struct LoggedFile {
 
 /// The reason why a line cannot be imported as a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Why {
+pub enum ImportErrorKind {
     /// The line has an unknown format.
     #[error("its format is not recognised (an IRC log has lines like `[HH:MM] <nick> text`)")]
     Form,
@@ -83,7 +83,7 @@ pub enum ImportError {
         /// The start of the line.
         text: String,
         /// The reason why the line was rejected.
-        why: Why,
+        why: ImportErrorKind,
     },
     /// An I/O error prevents reading the rest of the file.
     #[error("{file}: cannot be read: {source}")]
@@ -99,32 +99,32 @@ pub enum ImportError {
 ///
 /// # Errors
 /// Fails if the line is not a message, or if the chat would reject its nickname or text.
-pub fn parse_line(line: &str) -> Result<(&str, &str), Why> {
-    match form_of(line)? {
-        Form::Said(Said { nick, text, .. }) => check(nick, text).map(|()| (nick, text)),
-        _ => Err(Why::Form),
+pub fn parse_line(line: &str) -> Result<(&str, &str), ImportErrorKind> {
+    match classify_line(line)? {
+        ParsedLine::Said(UserMessage { nick, text, .. }) => check(nick, text).map(|()| (nick, text)),
+        _ => Err(ImportErrorKind::Form),
     }
 }
 
 /// Checks that the chat would accept this nickname and text.
-fn check(nick: &str, text: &str) -> Result<(), Why> {
+fn check(nick: &str, text: &str) -> Result<(), ImportErrorKind> {
     match () {
-        () if !is_name(nick) => Err(Why::Nick),
-        () if text.is_empty() => Err(Why::Empty),
-        () if text.len() > MAX_TEXT_BYTES => Err(Why::TooLong),
+        () if !is_name(nick) => Err(ImportErrorKind::Nick),
+        () if text.is_empty() => Err(ImportErrorKind::Empty),
+        () if text.len() > MAX_TEXT_BYTES => Err(ImportErrorKind::TooLong),
         () => Ok(()),
     }
 }
 
 /// A line that could not be parsed as a message.
-struct Unread {
+struct UnparsedLine {
     line: u64,
     text: String,
-    why: Why,
+    why: ImportErrorKind,
 }
 
-impl Unread {
-    fn new(line: u64, text: &str, why: Why) -> Self {
+impl UnparsedLine {
+    fn new(line: u64, text: &str, why: ImportErrorKind) -> Self {
         Self { line, text: text.chars().take(SHOWN_MAX).collect(), why }
     }
 }
@@ -142,9 +142,9 @@ pub struct LogLines<R> {
     /// continue on the next line.
     entry: Option<TranscriptMessage>,
     is_transcript: bool,
-    said: Option<Message>,
+    previous_message: Option<Message>,
     repeated_bytes: usize,
-    ready: VecDeque<Result<Message, Unread>>,
+    ready: VecDeque<Result<Message, UnparsedLine>>,
     events: u64,
     guessed: Option<u64>,
 }
@@ -166,7 +166,7 @@ impl<R: BufRead> LogLines<R> {
             twelve_hours,
             entry: None,
             is_transcript: false,
-            said: None,
+            previous_message: None,
             repeated_bytes: 0,
             ready: VecDeque::new(),
             events: 0,
@@ -236,7 +236,7 @@ impl<R: BufRead> LogLines<R> {
     fn read(&mut self, bytes: &[u8]) {
         let (line, is_guess) = text_of(bytes);
         if bytes.len() > MAX_LINE_BYTES {
-            return self.ready.push_back(Err(Unread::new(self.line, &line, Why::TooLong)));
+            return self.ready.push_back(Err(UnparsedLine::new(self.line, &line, ImportErrorKind::TooLong)));
         }
         if is_guess {
             self.guessed.get_or_insert(self.line);
@@ -263,7 +263,7 @@ impl<R: BufRead> LogLines<R> {
             Some(entry) => self.entry = Some(entry),
             None if line.is_empty() => {}
             None if is_note(line) => self.events += 1,
-            None => self.ready.push_back(Err(Unread::new(self.line, line, Why::Form))),
+            None => self.ready.push_back(Err(UnparsedLine::new(self.line, line, ImportErrorKind::Form))),
         }
     }
 
@@ -284,8 +284,8 @@ impl<R: BufRead> LogLines<R> {
     }
 
     fn read_log(&mut self, line: &str) {
-        match form_of(line) {
-            Ok(Form::Said(Said { time, nick, text, is_action })) => {
+        match classify_line(line) {
+            Ok(ParsedLine::Said(UserMessage { time, nick, text, is_action })) => {
                 if names_half_of_day(line) {
                     self.twelve_hours.rule_out();
                 }
@@ -293,26 +293,28 @@ impl<R: BufRead> LogLines<R> {
                 let text = if is_action { format!("* {nick} {text}") } else { text.into() };
                 self.say(time, nick, text, self.line);
             }
-            Ok(Form::Repeated(times)) => self.say_again(times.min(REPEATS_MAX) as usize, line),
-            Ok(Form::Day(day)) => {
+            Ok(ParsedLine::Repeated(times)) => self.repeat_previous(times.min(REPEATS_MAX) as usize, line),
+            Ok(ParsedLine::Day(day)) => {
                 self.events += 1;
                 self.days.begin(day);
                 self.twelve_hours.begin_day(day);
             }
-            Ok(Form::Event) => self.events += 1,
+            Ok(ParsedLine::Event) => self.events += 1,
             // A log that was copied from a web page may contain non-breaking spaces.
-            Err(Why::Form) if line.contains('\u{a0}') => self.read_log(&line.replace('\u{a0}', " ")),
-            Err(why) => self.ready.push_back(Err(Unread::new(self.line, line, why))),
+            Err(ImportErrorKind::Form) if line.contains('\u{a0}') => {
+                self.read_log(&line.replace('\u{a0}', " "))
+            }
+            Err(reason) => self.ready.push_back(Err(UnparsedLine::new(self.line, line, reason))),
         }
     }
 
     /// Queues `times` copies of the previous message.
-    fn say_again(&mut self, times: usize, text: &str) {
-        let Some(said) = &self.said else { return };
-        let again = Message { line: self.line, ..said.clone() };
+    fn repeat_previous(&mut self, times: usize, text: &str) {
+        let Some(previous_message) = &self.previous_message else { return };
+        let again = Message { line: self.line, ..previous_message.clone() };
         self.repeated_bytes += times * (size_of::<Message>() + again.nick.len() + again.text.len());
         if self.repeated_bytes > REPEATED_BYTES_MAX {
-            self.ready.push_back(Err(Unread::new(self.line, text, Why::Repeated)));
+            self.ready.push_back(Err(UnparsedLine::new(self.line, text, ImportErrorKind::Repeated)));
         } else {
             self.ready.extend((0..times).map(|_| Ok(again.clone())));
         }
@@ -324,9 +326,9 @@ impl<R: BufRead> LogLines<R> {
         let time = if self.is_transcript { self.days.now(time) } else { self.days.date(time) };
         let message = match check(nick, &text) {
             Ok(()) => Ok(Message { nick: nick.into(), text, time, line, file: None }),
-            Err(why) => Err(Unread::new(line, &format!("<{nick}> {text}"), why)),
+            Err(reason) => Err(UnparsedLine::new(line, &format!("<{nick}> {text}"), reason)),
         };
-        self.said = message.as_ref().ok().cloned();
+        self.previous_message = message.as_ref().ok().cloned();
         self.ready.push_back(message);
     }
 }
@@ -338,7 +340,7 @@ impl<R: BufRead> Iterator for LogLines<R> {
         loop {
             if let Some(item) = self.ready.pop_front() {
                 let file = || self.file.clone();
-                return Some(item.map_err(|Unread { line, text, why }| ImportError::Line {
+                return Some(item.map_err(|UnparsedLine { line, text, why }| ImportError::Line {
                     file: file(),
                     line,
                     text,

@@ -234,7 +234,7 @@ impl LogTime {
     pub(super) fn agrees(self, other: Self) -> bool {
         self.minutes() == other.minutes()
             && agree(self.second, other.second, u8::eq)
-            && agree(self.day, other.day, |one, other| one.agrees(*other))
+            && agree(self.day, other.day, |item, other| item.agrees(*other))
     }
 }
 
@@ -259,8 +259,8 @@ impl Display for LogTime {
     }
 }
 
-fn agree<T>(one: Option<T>, other: Option<T>, are_equal: impl Fn(&T, &T) -> bool) -> bool {
-    one.zip(other).is_none_or(|(one, other)| are_equal(&one, &other))
+fn agree<T>(item: Option<T>, other: Option<T>, are_equal: impl Fn(&T, &T) -> bool) -> bool {
+    item.zip(other).is_none_or(|(item, other)| are_equal(&item, &other))
 }
 
 fn month_named(word: &str) -> Option<u8> {

@@ -1,6 +1,6 @@
 //! Fitting another messenger's names and texts into this chat's limits.
 
-use super::lines::{Message, Why};
+use super::lines::{ImportErrorKind, Message};
 use super::log_time::LogTime;
 use crate::names::{MAX_NAME_BYTES, composed, is_name};
 use crate::operation::MAX_TEXT_BYTES;
@@ -10,11 +10,16 @@ use crate::operation::MAX_TEXT_BYTES;
 ///
 /// # Errors
 /// Fails if the sender has no usable name.
-pub fn messenger_messages(sender: &str, text: &str, time: LogTime, line: u64) -> Result<Vec<Message>, Why> {
+pub fn messenger_messages(
+    sender: &str,
+    text: &str,
+    time: LogTime,
+    line: u64,
+) -> Result<Vec<Message>, ImportErrorKind> {
     let name = composed(sender.replace(char::is_control, " ").trim());
     let nick = name[..name.floor_char_boundary(MAX_NAME_BYTES)].trim_end();
     if !is_name(nick) {
-        return Err(Why::Nick);
+        return Err(ImportErrorKind::Nick);
     }
     let (mut messages, mut rest) = (Vec::new(), text);
     while !rest.is_empty() {

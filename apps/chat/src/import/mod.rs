@@ -24,7 +24,7 @@ mod whatsapp;
 
 pub use decode::{Decoded, decoded};
 pub use format::{DETECTION_BYTES, Format};
-pub use lines::{ImportError, LogLines, LoggedFile, MAX_LINE_BYTES, Message, Why, parse_line};
+pub use lines::{ImportError, ImportErrorKind, LogLines, LoggedFile, MAX_LINE_BYTES, Message, parse_line};
 pub use log_time::{LogDay, LogTime};
 pub use messenger::messenger_messages;
 pub use plan::{Envelope, ImportPlan, Origin, PlannedOperation};

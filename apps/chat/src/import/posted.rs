@@ -101,10 +101,10 @@ impl Posted {
 /// `None` means no match.
 fn fit(when: When, time: LogTime) -> Option<u8> {
     match when {
-        When::Log(said) if said == time => Some(3),
-        When::Log(said) => said.agrees(time).then_some(2),
+        When::Log(sent_at) if sent_at == time => Some(3),
+        When::Log(sent_at) => sent_at.agrees(time).then_some(2),
         // A message written in this chat can only match a log line that has a date.
-        When::Here(said) => (time.day.is_some() && said.agrees(time)).then_some(1),
+        When::Here(sent_at) => (time.day.is_some() && sent_at.agrees(time)).then_some(1),
         When::Unknown => Some(0),
     }
 }
@@ -112,7 +112,7 @@ fn fit(when: When, time: LogTime) -> Option<u8> {
 /// Like `fit`, but also accepts an imported message whose time differs by twelve hours.
 fn fit_on_dial(when: When, time: LogTime) -> Option<u8> {
     let other_half = LogTime { hour: (time.hour + 12) % 24, ..time };
-    fit(when, time).or_else(|| matches!(when, When::Log(said) if said.agrees(other_half)).then_some(0))
+    fit(when, time).or_else(|| matches!(when, When::Log(sent_at) if sent_at.agrees(other_half)).then_some(0))
 }
 
 /// Normalises a sender and a text for comparison, by removing the changes that editors, terminals

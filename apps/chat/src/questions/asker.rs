@@ -1,10 +1,10 @@
 //! Authenticates and authorises queries. Members-only data requires a member's signature.
 
 use super::{
-    Result, devices, door, entries, files, first, invitations, page, people, sealing, summary, titles,
+    Result, access, devices, entries, files, first, invitations, page, people, sealing, summary, titles,
 };
 use crate::answer::ChatAnswer;
-use crate::keys::Named;
+use crate::keys::NameKind;
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
 use crate::rules::upgrade::VERIFIER;
@@ -15,12 +15,12 @@ use outvote_types::{PublicKey, Signature, WallTime};
 
 /// How long a signed query stays valid, measured in chat time. Chat time stops while the chat is
 /// idle, but then replaying an old query reveals nothing new.
-const GOOD_FOR_US: u64 = 10 * 60 * 1_000_000;
+const SIGNATURE_VALID_US: u64 = 10 * 60 * 1_000_000;
 
 /// The authenticated caller of a query: the user, and the key that signed. Both are `None` for an
 /// unsigned query.
 #[derive(Clone, Copy)]
-pub(super) struct Asker(pub(super) Option<PublicKey>, pub(super) Option<PublicKey>);
+pub(super) struct Caller(pub(super) Option<PublicKey>, pub(super) Option<PublicKey>);
 
 pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
@@ -31,17 +31,17 @@ pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
             }
             check(&reader, asked, &question, &signature, state)?;
             let question = ChatQuestion::decode(&question).map_err(|_| Refusal::BadOperation("question"))?;
-            at_the_door(devices::asker(reader, &question, state)?, question, state)
+            check_outsider(devices::asker(reader, &question, state)?, question, state)
         }
-        ChatQuestion::Vouched { approval, question } if state.rules()?.has_door() => {
+        ChatQuestion::Vouched { approval, question } if state.rules()?.has_access_control() => {
             for_machine(&approval, &question, state)
         }
-        question => at_the_door(Asker(None, None), question, state),
+        question => check_outsider(Caller(None, None), question, state),
     }
 }
 
-fn at_the_door(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
-    door::check(asker.0, &question, state)?;
+fn check_outsider(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
+    access::check(asker.0, &question, state)?;
     answer_to(asker, question, state)
 }
 
@@ -59,13 +59,17 @@ fn for_machine(approval: &GivenApproval, question: &[u8], state: Records<'_>) ->
     match ChatQuestion::decode(question).map_err(|_| Refusal::BadOperation("question"))? {
         ChatQuestion::Ticket { key } => invitations::for_machine(&key, state),
         ChatQuestion::Whose { keys } => devices::people_of(&keys, state),
-        question => answer_to(Asker(None, None), question, state),
+        question => answer_to(Caller(None, None), question, state),
     }
 }
 
 fn check_time(asked: WallTime, state: Records<'_>) -> std::result::Result<(), Refusal> {
     let now = state.time()?;
-    if asked.0.saturating_add(GOOD_FOR_US) < now.0 { Err(Refusal::QuestionOutdated(now)) } else { Ok(()) }
+    if asked.0.saturating_add(SIGNATURE_VALID_US) < now.0 {
+        Err(Refusal::QuestionOutdated(now))
+    } else {
+        Ok(())
+    }
 }
 
 fn check(
@@ -84,7 +88,7 @@ fn check(
     if is_good { Ok(()) } else { Err(bad) }
 }
 
-impl Asker {
+impl Caller {
     /// G12: loads a room if the caller may read it. Otherwise the error is the same as for a room
     /// that does not exist.
     pub(super) fn load_room(
@@ -103,7 +107,7 @@ impl Asker {
     }
 }
 
-fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
+fn answer_to(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
         // Under older rules, reject newer queries exactly as an older program would.
         ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if !state.rules()?.has_links() => {
@@ -124,7 +128,7 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         ChatQuestion::Offer { key } => devices::offer(asker, &key, state),
         ChatQuestion::Whose { keys } => devices::whose(asker, &keys, state),
         ChatQuestion::Tickets { room } => invitations::of_room(asker, &asker.load_room(&room, state)?, state),
-        ChatQuestion::Ticket { key } => invitations::one(asker, &key, state),
+        ChatQuestion::Ticket { key } => invitations::get_one(asker, &key, state),
         ChatQuestion::Seals { .. }
         | ChatQuestion::Roster { .. }
         | ChatQuestion::Rotations { .. }
@@ -134,7 +138,7 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
             Ok(ChatAnswer::Rules { version: state.rules()?.version, time_us: state.time()?.0 })
         }
         ChatQuestion::MyRooms { seen, limit } => summary::mine(asker, &seen, page(limit), state),
-        ChatQuestion::Summary { mark } => summary::one(asker, &mark, state),
+        ChatQuestion::Summary { mark } => summary::get_one(asker, &mark, state),
         ChatQuestion::Entries { room, before, after, limit } => {
             let window = super::history::Window { before, after, limit: page(limit) };
             entries::page(&asker.load_room(&room, state)?, &window, state)
@@ -148,7 +152,7 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
         ChatQuestion::File { room, author, file, from } => {
             files::pieces(&asker.load_room(&room, state)?, &author, &file, from, state)
         }
-        ChatQuestion::Seats {} if state.rules()?.has_door() => invitations::seats(state),
+        ChatQuestion::Seats {} if state.rules()?.has_access_control() => invitations::seats(state),
         ChatQuestion::Signed { .. } => Err(Refusal::BadOperation("question")),
         older => first(proven(asker, older, state)?, state),
     }
@@ -157,7 +161,7 @@ fn answer_to(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result
 /// Rewrites a query from rules version 1 to use the stored room name, and the authenticated caller
 /// in place of the claimed one.
 fn proven(
-    asker: Asker,
+    asker: Caller,
     question: ChatQuestion,
     state: Records<'_>,
 ) -> std::result::Result<ChatQuestion, Refusal> {
@@ -177,7 +181,7 @@ fn proven(
             ChatQuestion::IndexAt { room: room(typed)?, sequence }
         }
         ChatQuestion::IdentityByName { name } => {
-            let stored = state.stored_name(Named::Person, &name)?;
+            let stored = state.stored_name(NameKind::Person, &name)?;
             ChatQuestion::IdentityByName { name: stored.unwrap_or(name) }
         }
         other => other,

@@ -1,10 +1,10 @@
 //! Queries about device lists, pairing offers and the user to whom a key belongs.
 
 use super::Result;
-use super::asker::Asker;
+use super::asker::Caller;
 use crate::answer::ChatAnswer;
-use crate::devices::{DeviceRefusal, KeyUsed, ListsAfter, OfferView, OwnDevices, PersonDevices, Standing};
-use crate::keys::{self, OfDevices};
+use crate::devices::{DeviceRefusal, KeyStanding, KeyUsed, ListsAfter, OfferView, OwnDevices, PersonDevices};
+use crate::keys::{self, DeviceRecordKind};
 use crate::planted;
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
@@ -20,16 +20,16 @@ pub(super) fn asker(
     key: PublicKey,
     question: &ChatQuestion,
     state: Records<'_>,
-) -> std::result::Result<Asker, Refusal> {
+) -> std::result::Result<Caller, Refusal> {
     let device = if state.rules()?.has_devices() { state.device(&key)? } else { None };
-    let Some(device) = device else { return Ok(Asker(Some(key), Some(key))) };
+    let Some(device) = device else { return Ok(Caller(Some(key), Some(key))) };
     let is_about_lists = match question {
         ChatQuestion::Rules {} | ChatQuestion::MyDevices {} => true,
         ChatQuestion::Devices { people } => people.iter().all(|asked| asked.person == device.person),
         _ => false,
     };
-    if is_about_lists || device.standing() == Standing::Device || planted::is_on("devices-alone-read") {
-        Ok(Asker(Some(device.person), Some(key)))
+    if is_about_lists || device.standing() == KeyStanding::Device || planted::is_on("devices-alone-read") {
+        Ok(Caller(Some(device.person), Some(key)))
     } else {
         Err(Refusal::Device(DeviceRefusal::StruckOff))
     }
@@ -37,35 +37,37 @@ pub(super) fn asker(
 
 /// Checks that the caller is a registered user. Device lists and their labels are never public,
 /// even in the demo.
-fn check_is_person(asker: Asker, state: Records<'_>) -> std::result::Result<(), Refusal> {
+fn check_is_person(asker: Caller, state: Records<'_>) -> std::result::Result<(), Refusal> {
     let person = asker.0.ok_or(Refusal::SignatureMissing)?;
     state.identity(&person)?.map(drop).ok_or(Refusal::NotRegistered)
 }
 
-pub(super) fn lists(asker: Asker, asked: &[ListsAfter], state: Records<'_>) -> Result {
+pub(super) fn lists(asker: Caller, asked: &[ListsAfter], state: Records<'_>) -> Result {
     check_is_person(asker, state)?;
     let (mut people, mut bytes) = (Vec::new(), 0);
     for &ListsAfter { person, after } in asked {
         state.identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
         let head = state.list_head(&person)?;
-        let mut told =
+        let mut received =
             PersonDevices { person, number: head.number, lists: Vec::new(), encryption_keys: Vec::new() };
         for before in after..head.number {
             if bytes >= LISTS_BYTES {
-                people.push(told);
+                people.push(received);
                 return Ok(ChatAnswer::Devices { people });
             }
             let row = state.0.get(&keys::device_list(&person, before + 1)).ok_or(Refusal::StateDamaged)?;
             bytes += row.len();
-            told.lists.push(record(&row)?);
+            received.lists.push(record(&row)?);
         }
-        for row in
-            head.listed.iter().filter_map(|key| state.0.get(&keys::of_devices(OfDevices::EncryptionKey, key)))
+        for row in head
+            .listed
+            .iter()
+            .filter_map(|key| state.0.get(&keys::of_devices(DeviceRecordKind::EncryptionKey, key)))
         {
             bytes += row.len();
-            told.encryption_keys.push(record(&row)?);
+            received.encryption_keys.push(record(&row)?);
         }
-        people.push(told);
+        people.push(received);
         if bytes >= LISTS_BYTES {
             break;
         }
@@ -73,7 +75,7 @@ pub(super) fn lists(asker: Asker, asked: &[ListsAfter], state: Records<'_>) -> R
     Ok(ChatAnswer::Devices { people })
 }
 
-pub(super) fn mine(asker: Asker, state: Records<'_>) -> Result {
+pub(super) fn mine(asker: Caller, state: Records<'_>) -> Result {
     let key = asker.1.ok_or(Refusal::SignatureMissing)?;
     let device = state.device(&key)?.ok_or(Refusal::NotRegistered)?;
     let (person, standing) = (device.person, device.standing());
@@ -91,7 +93,7 @@ pub(super) fn mine(asker: Asker, state: Records<'_>) -> Result {
 }
 
 /// G42: returns a pairing offer only to the holder of its pairing code and to the user who made it.
-pub(super) fn offer(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
+pub(super) fn offer(asker: Caller, key: &PublicKey, state: Records<'_>) -> Result {
     let now = state.time()?;
     let offer = state.offer(key)?.filter(|offer| {
         (asker.1 == Some(*key) || asker.0 == Some(offer.person))
@@ -103,7 +105,7 @@ pub(super) fn offer(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result
     Ok(ChatAnswer::Offer { offer: Some(view) })
 }
 
-pub(super) fn whose(asker: Asker, keys: &[PublicKey], state: Records<'_>) -> Result {
+pub(super) fn whose(asker: Caller, keys: &[PublicKey], state: Records<'_>) -> Result {
     check_is_person(asker, state)?;
     people_of(keys, state)
 }

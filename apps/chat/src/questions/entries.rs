@@ -58,8 +58,8 @@ impl<'a> EntryReader<'a> {
             author: self.name(&entry.message.author)?,
             key: entry.message.author,
             time_us: entry.message.time.0,
-            notify: entry.said.notify,
-            content: entry.said.content,
+            notify: entry.body.notify,
+            content: entry.body.content,
             hidden: entry.message.deleted,
         })
     }

@@ -1,9 +1,9 @@
 //! Queries about invitation links and their status.
 
 use super::Result;
-use super::asker::Asker;
+use super::asker::Caller;
 use crate::answer::{ChatAnswer, MemberView};
-use crate::invitation_state::{InvitationState, InvitationStatus, InvitationView, Opens, SeatView};
+use crate::invitation_state::{InvitationState, InvitationStatus, InvitationView, Opens, OwnerView};
 use crate::operation::Role;
 use crate::records::StoredInvitation;
 use crate::refusal::Refusal;
@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 const NEVER_US: u64 = (1 << 53) - 1;
 
 /// G24: lists a room's links. Moderators and owners see all links, and other users see their own.
-pub(super) fn of_room(asker: Asker, room: &LoadedRoom, state: Records<'_>) -> Result {
+pub(super) fn of_room(asker: Caller, room: &LoadedRoom, state: Records<'_>) -> Result {
     let sees_all = asker.0.is_some_and(|asker| room.staff.role(&asker) >= Role::Moderator);
     let mut invitations = state.invitations(&room.name)?;
     invitations.retain(|(_, invitation)| sees_all || asker.0 == Some(invitation.by));
@@ -50,7 +50,7 @@ fn view(
 
 /// Returns a link's status. Only the holder of the link's secret key sees its room and creator,
 /// because others can learn the public key when somebody uses the link.
-pub(super) fn one(asker: Asker, key: &PublicKey, state: Records<'_>) -> Result {
+pub(super) fn get_one(asker: Caller, key: &PublicKey, state: Records<'_>) -> Result {
     let mut ticket = status(key, state)?;
     if ticket.state != InvitationState::Open || asker.0 != Some(*key) {
         (ticket.room, ticket.by) = (None, None);
@@ -90,7 +90,7 @@ pub(super) fn seats(state: Records<'_>) -> Result {
     for (member, replica) in members.zip(0..) {
         let named = |key| state.name_of(&key).map(|name| PersonName { key, name });
         let owner = state.owner_of(&member.consensus_key)?.map(named).transpose()?;
-        seats.push(SeatView { replica, owner });
+        seats.push(OwnerView { replica, owner });
     }
     Ok(ChatAnswer::Seats { seats })
 }

@@ -1,9 +1,9 @@
 //! The query handlers, with one file per kind of query. From rules version 2 on, `asker` decides
 //! which caller may see which data.
 
+mod access;
 mod asker;
 mod devices;
-mod door;
 mod entries;
 mod files;
 mod history;
@@ -34,7 +34,7 @@ pub(crate) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
 fn first(question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
         ChatQuestion::Rooms { as_key, after, limit } => rooms::list(as_key, after, page(limit), state),
-        ChatQuestion::Room { room } => rooms::one(room, state),
+        ChatQuestion::Room { room } => rooms::get_one(room, state),
         ChatQuestion::Members { room, reader, after, limit } => {
             members::list(room, reader, after, page(limit), state)
         }

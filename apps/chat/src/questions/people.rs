@@ -2,7 +2,7 @@
 
 use super::Result;
 use crate::answer::{ChatAnswer, IdentityView};
-use crate::keys::{self, Named};
+use crate::keys::{self, NameKind};
 use crate::names::composed;
 use crate::records::{Limits, Member};
 use crate::refusal::Refusal;
@@ -54,9 +54,9 @@ fn banned(room: &LoadedRoom, state: Records<'_>) -> std::result::Result<Vec<Bann
 
 pub(super) fn directory(starts_with: &str, after: Option<&str>, limit: u32, state: Records<'_>) -> Result {
     let start = composed(starts_with);
-    let (all, end) = Named::Person.behind(None);
+    let (all, end) = NameKind::Person.behind(None);
     let prefix = [&all[..], start.as_bytes()].concat();
-    let behind = after.map(|after| Named::Person.behind(Some(after)).0);
+    let behind = after.map(|after| NameKind::Person.behind(Some(after)).0);
     let from = behind.filter(|behind| *behind > prefix).unwrap_or_else(|| prefix.clone());
     let mut pairs = state.0.range(&from, &end, limit as usize);
     let is_page_full = pairs.len() == limit as usize;

@@ -51,7 +51,7 @@ pub(super) fn list(
     Ok(ChatAnswer::Rooms { rooms, next: seen.filter(|_| !is_last) })
 }
 
-pub(super) fn one(name: String, state: Records<'_>) -> Result {
+pub(super) fn get_one(name: String, state: Records<'_>) -> Result {
     let room = state.room(&name)?;
     Ok(ChatAnswer::Room { room: view(name, room, state)? })
 }

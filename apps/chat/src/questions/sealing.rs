@@ -1,15 +1,15 @@
 //! Queries about the rosters, key rotations and shared keys of encrypted rooms.
 
 use super::Result;
-use super::asker::Asker;
-use super::door::opened_by;
+use super::access::opened_by;
+use super::asker::Caller;
 use super::history::PAGE_BYTES_MAX;
 use crate::answer::ChatAnswer;
 use crate::keys::sealing as rows;
 use crate::operation::Access;
 use crate::question::{ChatQuestion, MAX_PAGE, RoomName};
 use crate::refusal::Refusal;
-use crate::sealed::{MAX_READERS, MAX_SHARE_BYTES, NextRoster, Rotation, Seal, Share};
+use crate::sealed::{EncryptionStatus, KeyShare, MAX_READERS, MAX_SHARE_BYTES, NextRoster, Rotation};
 use crate::store::{Records, record};
 use outvote_types::PublicKey;
 
@@ -18,7 +18,7 @@ const REQUESTS_MAX: usize = 8 * MAX_READERS;
 
 /// G55: answers these queries only for the room's members. Wrapped and shared keys are returned
 /// only to the current devices of the user for whom they were encrypted.
-pub(super) fn answer(asker: Asker, question: ChatQuestion, state: Records<'_>) -> Result {
+pub(super) fn answer(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
     if !state.rules()?.seals_rooms() {
         return Err(Refusal::BadOperation("question"));
     }
@@ -56,7 +56,7 @@ pub(super) fn answer(asker: Asker, question: ChatQuestion, state: Records<'_>) -
 
 /// Returns the encryption status of rooms. The holder of a valid link may query it too, because
 /// joining requires the newest rotation's ID. The status does not reveal the roster.
-fn seals(asker: Asker, rooms: Vec<String>, state: Records<'_>) -> Result {
+fn seals(asker: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
     let (invited_to, now) = (asker.0.map_or(Ok(None), |key| opened_by(&key, state))?, state.time()?);
     let mut seals = Vec::new();
     for room in rooms {
@@ -67,7 +67,7 @@ fn seals(asker: Asker, rooms: Vec<String>, state: Records<'_>) -> Result {
             Err(other) => return Err(other),
         };
         let Some(head) = state.head(&name)? else { continue };
-        seals.push(Seal {
+        seals.push(EncryptionStatus {
             room,
             number: head.number,
             id: head.id,
@@ -112,7 +112,7 @@ fn shares(room: &str, after: u64, reader: &PublicKey, state: Records<'_>) -> Res
     let shares =
         state.0.range(&from, &to, PAGE_BYTES_MAX / MAX_SHARE_BYTES).into_iter().map(|(row, sealed)| {
             let number = row.last_chunk().copied().map(u64::from_be_bytes).ok_or(Refusal::StateDamaged)?;
-            Ok(Share { number, sealed })
+            Ok(KeyShare { number, sealed })
         });
     Ok(ChatAnswer::SharedKeys { shares: shares.collect::<std::result::Result<_, Refusal>>()? })
 }

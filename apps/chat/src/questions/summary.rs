@@ -1,7 +1,7 @@
 //! Queries for the room list, which shows each room's latest message and unread count.
 
 use super::Result;
-use super::asker::Asker;
+use super::asker::Caller;
 use super::entries::EntryReader;
 use super::history::PAGE_BYTES_MAX;
 use crate::answer::ChatAnswer;
@@ -11,7 +11,7 @@ use crate::question::ReadMark;
 use crate::records::Limits;
 use crate::refusal::Refusal;
 use crate::rules::LoadedRoom;
-use crate::sealed::Sealed;
+use crate::sealed::EncryptedMessage;
 use crate::store::Records;
 use crate::views::{EntryView, PersonName, RoomSummary};
 use outvote_types::{PublicKey, WallTime, encode};
@@ -36,7 +36,7 @@ const COUNTED_MAX: u32 = 5000;
 /// bytes.
 const SEALED_PREVIEW_BYTES: usize = 1024;
 
-pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
+pub(super) fn mine(asker: Caller, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
     let Some(reader) = asker.0 else { return Err(Refusal::SignatureMissing) };
     let prefix = keys::room_of(&reader, "");
     let mut by_time = Vec::new();
@@ -66,7 +66,7 @@ pub(super) fn mine(asker: Asker, seen: &[ReadMark], limit: u32, state: Records<'
     Ok(ChatAnswer::MyRooms { rooms, others })
 }
 
-pub(super) fn one(asker: Asker, mark: &ReadMark, state: Records<'_>) -> Result {
+pub(super) fn get_one(asker: Caller, mark: &ReadMark, state: Records<'_>) -> Result {
     let room = asker.load_room(&mark.room, state)?;
     let mut summaries = Summaries::new(asker.0, state);
     Ok(ChatAnswer::Summary { summary: Box::new(summaries.of(&room, Some(mark.next))?) })
@@ -127,7 +127,7 @@ impl<'a> Summaries<'a> {
     /// G50: returns true for an encrypted edit, reaction or title. Earlier rules versions count
     /// such an entry as a message.
     fn is_sealed_about(&self, content: &[u8]) -> Outcome<bool> {
-        Ok(Sealed::is_about(content) && self.state.rules()?.seals_rooms())
+        Ok(EncryptedMessage::is_about(content) && self.state.rules()?.seals_rooms())
     }
 
     fn latest(&mut self, room: &str, next_index: u64) -> Outcome<Option<EntryView>> {
@@ -135,9 +135,9 @@ impl<'a> Summaries<'a> {
             let Some(looks) = self.looks.checked_sub(1) else { break };
             self.looks = looks;
             let entry = self.state.entry(room, index)?;
-            let content = &entry.said.content;
+            let content = &entry.body.content;
             if Content::is_said(content) && !self.is_sealed_about(content)? && !entry.message.deleted {
-                let is_short = Sealed::is_kind_of(content) && content.len() <= SEALED_PREVIEW_BYTES;
+                let is_short = EncryptedMessage::is_kind_of(content) && content.len() <= SEALED_PREVIEW_BYTES;
                 let entry = self.entries.read(room, index)?;
                 if is_short && self.state.rules()?.seals_rooms() {
                     return Ok(Some(entry));
@@ -160,11 +160,11 @@ impl<'a> Summaries<'a> {
             self.left -= 1;
             let entry = self.state.entry(room, index)?;
             let is_own = self.reader == Some(entry.message.author);
-            let is_named = self.reader.is_some_and(|reader| entry.said.notify.contains(&reader));
-            let is_about = self.is_sealed_about(&entry.said.content)?;
-            let is_news = (Content::is_said(&entry.said.content) && (is_named || !is_about))
+            let is_named = self.reader.is_some_and(|reader| entry.body.notify.contains(&reader));
+            let is_about = self.is_sealed_about(&entry.body.content)?;
+            let is_news = (Content::is_said(&entry.body.content) && (is_named || !is_about))
                 || (is_named
-                    && Content::edited_index(&entry.said.content).is_some()
+                    && Content::edited_index(&entry.body.content).is_some()
                     && self.state.rules()?.counts_mentions_in_edits());
             if !is_own && !entry.message.deleted && is_news {
                 unread += 1;

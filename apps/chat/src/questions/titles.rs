@@ -1,8 +1,8 @@
 //! The query for rooms' display titles.
 
 use super::Result;
-use super::asker::Asker;
-use super::door::opened_by;
+use super::access::opened_by;
+use super::asker::Caller;
 use crate::answer::ChatAnswer;
 use crate::keys;
 use crate::question::RoomName;
@@ -12,7 +12,7 @@ use crate::title::RoomTitle;
 
 /// G11: returns a room's title to its readers and to the holder of a valid link to it. For any
 /// other caller the room is omitted, as if it had no title.
-pub(super) fn of_rooms(asker: Asker, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
+pub(super) fn of_rooms(asker: Caller, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
     let invited_to = asker.0.map(|key| opened_by(&key, state)).transpose()?.flatten();
     let mut titles = Vec::new();
     for RoomName(room) in rooms {

@@ -2,8 +2,8 @@
 
 use super::{Outcome, Rules};
 use crate::device_store::Device;
-use crate::devices::{DeviceRefusal, Standing};
-use crate::keys::{self, OfDevices};
+use crate::devices::{DeviceRefusal, KeyStanding};
+use crate::keys::{self, DeviceRecordKind};
 use crate::operation::ChatOperation;
 use crate::planted;
 use crate::refusal::Refusal;
@@ -16,13 +16,13 @@ use outvote_types::PublicKey;
 const USE_STEP_US: u64 = 60 * 1_000_000;
 
 /// The device that submitted an operation, and its signature if it signed the operation itself.
-pub(super) struct Acting {
+pub(super) struct ActingDevice {
     /// The author's key, or the guest's key if the operation redeems an invitation link.
     pub(super) device: PublicKey,
     signed: Option<SignedOperation>,
 }
 
-impl Acting {
+impl ActingDevice {
     /// G37: returns the operation with its author's own signature, which some rules store for
     /// clients to verify. Fails if there is no such signature.
     pub(super) fn signed(&self) -> Outcome<&SignedOperation> {
@@ -37,7 +37,7 @@ impl Acting {
         if state.read().is_key_taken(link)? {
             return Err(Refusal::BadOperation("invitation"));
         }
-        state.save(&keys::of_devices(OfDevices::LinkMaker, link), &self.device);
+        state.save(&keys::of_devices(DeviceRecordKind::LinkMaker, link), &self.device);
         Ok(())
     }
 }
@@ -49,20 +49,20 @@ pub(super) fn resolve(
     rules: Rules,
     operation: &ChatOperation,
     state: &mut Writer<'_, '_>,
-) -> Outcome<(Context, Acting)> {
+) -> Outcome<(Context, ActingDevice)> {
     let is_guest = matches!(operation, ChatOperation::RedeemTicket { .. });
     let key = if is_guest { context.session } else { context.author };
     if !rules.has_devices() {
-        return Ok((*context, Acting { device: key, signed: None }));
+        return Ok((*context, ActingDevice { device: key, signed: None }));
     }
-    let acting = Acting { device: key, signed: SignedOperation::of(context, operation, state.0) };
+    let acting = ActingDevice { device: key, signed: SignedOperation::of(context, operation, state.0) };
     let Some(device) = state.read().device(&key)? else { return Ok((*context, acting)) };
     match device.standing() {
-        Standing::Device => {}
+        KeyStanding::Device => {}
         _ if matches!(operation, ChatOperation::SetDevices { .. }) => {}
         _ if planted::is_on("devices-alone-write") => {}
-        Standing::Code => return Err(Refusal::Device(DeviceRefusal::IsCode)),
-        Standing::StruckOff => return Err(Refusal::Device(DeviceRefusal::StruckOff)),
+        KeyStanding::Code => return Err(Refusal::Device(DeviceRefusal::IsCode)),
+        KeyStanding::StruckOff => return Err(Refusal::Device(DeviceRefusal::StruckOff)),
     }
     let person = device.person;
     if context.time.0 >= device.used.0.saturating_add(USE_STEP_US) {

@@ -2,7 +2,7 @@
 //! admission, because members accept a newcomer only after verifying that signature.
 
 use super::sealing::{self, Head, MAX_ADMISSIONS, TOO_MANY_KEYS};
-use super::{Acting, LoadedRoom, Outcome, Result};
+use super::{ActingDevice, LoadedRoom, Outcome, Result};
 use crate::answer::ChatAnswer;
 use crate::content::Change;
 use crate::invitation_state::{InvitationState, Opens};
@@ -27,7 +27,7 @@ pub(super) struct Offer<'a> {
 /// to the newest rotation.
 pub(super) fn apply(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     offer: Offer<'_>,
     (person, list): (PublicKey, u32),
     state: &mut Writer<'_, '_>,
@@ -54,7 +54,7 @@ pub(super) fn apply(
 /// G51: performs the additional checks and writes for creating a link to an encrypted room.
 pub(super) fn link(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     room: &LoadedRoom,
     (key, offer, label): (&PublicKey, Offer<'_>, &str),
     state: &mut Writer<'_, '_>,
@@ -81,7 +81,7 @@ pub(super) fn link(
 /// context's author is the guest.
 pub(super) fn guest(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     opens: &Opens,
     (name, previous): (&str, Digest),
     state: &mut Writer<'_, '_>,
@@ -136,7 +136,7 @@ fn check_offer(
 
 /// G48: stores the signed admission, to be included in the next key rotation.
 fn keep(
-    acting: &Acting,
+    acting: &ActingDevice,
     room: &str,
     head: Head,
     person: PublicKey,

@@ -12,9 +12,9 @@ use outvote_types::{PublicKey, WallTime};
 use std::cmp::Reverse;
 
 /// An owner counts as inactive after doing nothing anywhere in the chat for this long.
-const GONE_US: u64 = 30 * DAY_US;
+const INACTIVE_US: u64 = 30 * DAY_US;
 /// The waiting period after the first claim, during which other members can claim the room too.
-const ASKING_US: u64 = 7 * DAY_US;
+const WAITING_PERIOD_US: u64 = 7 * DAY_US;
 
 /// G30: records a claim. After a week, a further claim transfers the room to the best-placed
 /// claimant.
@@ -25,7 +25,7 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
     }
     room.check_not_banned(context, &context.author, state.read())?;
     let last_seen = last_seen(&room, state.read())?;
-    let is_gone = last_seen.0.saturating_add(GONE_US) <= context.time.0;
+    let is_gone = last_seen.0.saturating_add(INACTIVE_US) <= context.time.0;
     if !is_gone {
         return Err(Refusal::OwnerIsThere(room.name));
     }
@@ -37,10 +37,10 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
         Some(claim) => right(&room, &claim.by, state.read())?.map(|theirs| (claim, theirs)),
         None => None,
     };
-    let from = WallTime(context.time.0.saturating_add(ASKING_US));
+    let from = WallTime(context.time.0.saturating_add(WAITING_PERIOD_US));
     let claim = match standing {
         Some((claim, _)) if claim.from <= context.time => {
-            return hand_over(context, rules, room, claim, state);
+            return transfer_ownership(context, rules, room, claim, state);
         }
         Some((claim, theirs)) if theirs >= mine => claim,
         Some((claim, _)) => Claim { by: context.author, ..claim },
@@ -52,7 +52,7 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
 }
 
 /// Transfers the room to the claimant. The former owners become ordinary members.
-fn hand_over(
+fn transfer_ownership(
     context: &Context,
     rules: Rules,
     mut room: LoadedRoom,
@@ -75,10 +75,10 @@ fn last_seen(room: &LoadedRoom, state: Records<'_>) -> Outcome<WallTime> {
 }
 
 /// A claimant's priority, where greater is better: moderators first, then the longest membership.
-type Right = (Role, Reverse<WallTime>, Reverse<PublicKey>);
+type ClaimPriority = (Role, Reverse<WallTime>, Reverse<PublicKey>);
 
 /// Returns a user's priority as a claimant, or `None` if the user is not a member.
-fn right(room: &LoadedRoom, person: &PublicKey, state: Records<'_>) -> Outcome<Option<Right>> {
+fn right(room: &LoadedRoom, person: &PublicKey, state: Records<'_>) -> Outcome<Option<ClaimPriority>> {
     let member = state.member(&room.name, person)?;
     Ok(member.map(|member| (room.staff.role(person), Reverse(member.since), Reverse(*person))))
 }

@@ -2,7 +2,7 @@
 
 use super::{LOBBY, LoadedRoom, Result};
 use crate::answer::ChatAnswer;
-use crate::keys::Named;
+use crate::keys::NameKind;
 use crate::names::{composed, is_name};
 use crate::operation::Access;
 use crate::records::{Room, Staff};
@@ -16,7 +16,7 @@ pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut 
     if !is_name(typed) || !is_name(&name) {
         return Err(Refusal::BadName(typed.into()));
     }
-    if state.read().stored_name(Named::Room, &name)?.is_some() {
+    if state.read().stored_name(NameKind::Room, &name)?.is_some() {
         let mut room = state.read().load_room(&name)?;
         // G6: creating "lobby" while the lobby is unused makes the author its owner, as it would in
         // a chat without a built-in lobby.

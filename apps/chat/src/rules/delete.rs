@@ -24,7 +24,7 @@ pub(super) fn apply(
         return Err(Refusal::NoSuchMessage(room.name, index));
     }
     let entry = state.read().entry(&room.name, index)?;
-    if entry.said.content.first().is_some_and(|kind| *kind >= FIRST_NOTE) {
+    if entry.body.content.first().is_some_and(|kind| *kind >= FIRST_NOTE) {
         return Err(Refusal::NoSuchMessage(room.name, index));
     }
     if entry.message.author != context.author {

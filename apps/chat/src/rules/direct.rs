@@ -2,7 +2,7 @@
 
 use super::{LoadedRoom, Result, quota};
 use crate::answer::ChatAnswer;
-use crate::keys::Counted;
+use crate::keys::QuotaKind;
 use crate::names::direct_name;
 use crate::operation::Access;
 use crate::records::{Room, Staff};
@@ -20,7 +20,7 @@ pub(super) fn apply(context: &Context, person: PublicKey, state: &mut Writer<'_,
     let me = context.author;
     let name = direct_name(&me, &person);
     if state.read().find_room(&name)?.is_none() {
-        quota::count(context, (Counted::NewDirects, &me.0), (1, NEW_DIRECTS_A_DAY), state)?;
+        quota::count(context, (QuotaKind::NewDirects, &me.0), (1, NEW_DIRECTS_A_DAY), state)?;
         let record =
             Room { access: Access::InviteOnly, owner: me, created: context.time, next_index: 0, members: 0 };
         let staff = Staff { direct: Some((me, person)), ..Staff::default() };

@@ -1,9 +1,9 @@
 //! Publishes a device's encryption key.
 
-use super::{Acting, Result, quota};
+use super::{ActingDevice, Result, quota};
 use crate::answer::ChatAnswer;
 use crate::devices::DeviceRefusal;
-use crate::keys::{self, Counted, OfDevices};
+use crate::keys::{self, DeviceRecordKind, QuotaKind};
 use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
@@ -15,7 +15,7 @@ const KEYS_A_DAY: u64 = 4;
 /// old key cannot be replayed, and a copy of the device cannot exhaust the version numbers.
 pub(super) fn apply(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     (key, version): ([u8; 32], u32),
     state: &mut Writer<'_, '_>,
 ) -> Result {
@@ -25,9 +25,9 @@ pub(super) fn apply(
     if version != next {
         return Err(Refusal::Device(DeviceRefusal::NextVersion(next)));
     }
-    quota::count(context, (Counted::EncryptionKeys, &acting.device.0), (1, KEYS_A_DAY), state)?;
+    quota::count(context, (QuotaKind::EncryptionKeys, &acting.device.0), (1, KEYS_A_DAY), state)?;
     (device.known.encryption_key, device.known.version) = (key, version);
     state.save(&keys::device(&acting.device), &device);
-    state.save(&keys::of_devices(OfDevices::EncryptionKey, &acting.device), signed);
+    state.save(&keys::of_devices(DeviceRecordKind::EncryptionKey, &acting.device), signed);
     Ok(ChatAnswer::EncryptionKeySet { version })
 }

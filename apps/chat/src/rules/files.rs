@@ -3,7 +3,7 @@
 
 use super::{Result, quota};
 use crate::answer::ChatAnswer;
-use crate::keys::{self, Counted};
+use crate::keys::{self, QuotaKind};
 use crate::operation::{MAX_FILE_BYTES, PIECE_BYTES, Role};
 use crate::records::StoredFile;
 use crate::refusal::Refusal;
@@ -49,13 +49,13 @@ pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut 
             let bytes = u64::from(piece.size);
             quota::count(
                 context,
-                (Counted::BytesOfPerson, &context.author.0),
+                (QuotaKind::BytesOfPerson, &context.author.0),
                 (bytes, PERSON_BYTES_A_DAY),
                 state,
             )?;
             quota::count(
                 context,
-                (Counted::BytesInRoom, room.name.as_bytes()),
+                (QuotaKind::BytesInRoom, room.name.as_bytes()),
                 (bytes, ROOM_BYTES_A_DAY),
                 state,
             )?;

@@ -3,7 +3,7 @@
 //! A link admits a limited number of people to a room until it expires. The log contains only the
 //! link's public key, which the wire format calls a ticket. The secret key is in the link's URL.
 
-use super::{Acting, Outcome, Result, admit, presence, register, seats};
+use super::{ActingDevice, Outcome, Result, admit, owners, presence, register};
 use crate::answer::ChatAnswer;
 use crate::content::Change;
 use crate::invitation_state::{InvitationState, MAX_GUESTS, MAX_INVITATIONS, MAX_LABEL_BYTES, Opens};
@@ -18,7 +18,7 @@ use outvote_types::{Digest, PublicKey, WallTime};
 /// G21: creates a link, if the author is allowed to invite users to the room.
 pub(super) fn create(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     key: PublicKey,
     opens: Opens,
     (until, label): (WallTime, String),
@@ -31,7 +31,7 @@ pub(super) fn create(
         return Err(Refusal::BadOperation("invitation"));
     }
     let room = state.read().load_room(&typed)?;
-    if room.record.access == Access::Public && state.read().rules()?.has_door() {
+    if room.record.access == Access::Public && state.read().rules()?.has_access_control() {
         room.check_role(context, Role::Moderator)?;
     } else {
         room.check_inviter(context)?;
@@ -69,7 +69,7 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
         .ok_or(Refusal::TooMany("open invitations to this room: withdraw one first"))?;
     state.0.delete(&keys::invitation(oldest));
     if state.read().rules()?.has_devices() {
-        state.0.delete(&keys::of_devices(keys::OfDevices::LinkMaker, oldest));
+        state.0.delete(&keys::of_devices(keys::DeviceRecordKind::LinkMaker, oldest));
     }
     state.0.delete(&keys::invitation_of(room, oldest));
     Ok(())
@@ -79,20 +79,21 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
 /// is bound to the guest's session.
 pub(super) fn redeem(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     name: &str,
     (salt, previous): ([u8; 32], Digest),
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let rules = state.read().rules()?;
     // G35: the random salt prevents outsiders from guessing the name from the operation's digest.
-    if (salt != [0; 32] && !rules.has_door()) || (previous != Digest::ZERO && !rules.seals_rooms()) {
+    if (salt != [0; 32] && !rules.has_access_control()) || (previous != Digest::ZERO && !rules.seals_rooms())
+    {
         return Err(Refusal::BadOperation("operation"));
     }
     let (key, person) = (context.author, context.session);
     let context = &Context { author: person, ..*context };
     if let Some(seat) = state.read().seat(&key)? {
-        return seats::take(context, (key, seat), name, state);
+        return owners::take(context, (key, seat), name, state);
     }
     let mut invitation =
         state.read().invitation(&key)?.ok_or(Refusal::TicketOver(InvitationState::Unknown))?;

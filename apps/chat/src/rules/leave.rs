@@ -24,7 +24,7 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
     if is_last_owner && room.record.members > 1 {
         return Err(Refusal::LastOwner(room.name));
     }
-    room.put_out(&who, state)?;
+    room.remove_member(&who, state)?;
     if room.record.access == Access::InviteOnly {
         room.note(context, who, (Change::Left, WallTime(0)), state)?;
     }

@@ -1,9 +1,9 @@
 //! The state migrations that run when a new rules version takes effect.
 
-use super::beginning::lobby_rows;
+use super::genesis::lobby_rows;
 use super::{LOBBY, Outcome};
 use crate::content::Content;
-use crate::keys::{self, Named};
+use crate::keys::{self, NameKind};
 use crate::names::composed;
 use crate::records::Identity;
 use crate::refusal::Refusal;
@@ -33,8 +33,8 @@ pub(super) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_
     match version {
         2 => {
             list_memberships(&mut left, state)?;
-            name_alike(Named::Person, &mut left, state)?;
-            name_alike(Named::Room, &mut left, state)?;
+            name_alike(NameKind::Person, &mut left, state)?;
+            name_alike(NameKind::Room, &mut left, state)?;
             open_lobby(context, state)
         }
         4 => list_edits(&mut left, state),
@@ -83,7 +83,7 @@ fn list_memberships(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()>
 
 /// Adds an NFC alias for each existing name that is not in NFC. The name keeps working, and nobody
 /// else can register its normalised form.
-fn name_alike(named: Named, left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
+fn name_alike(named: NameKind, left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     for_rows(state, named.behind(None), NAMES, |state, key, _| {
         let name = std::str::from_utf8(&key[1..]).map_err(|_| Refusal::StateDamaged)?;
         let alike = composed(name);
@@ -113,8 +113,8 @@ fn first_person(state: &mut Writer<'_, '_>) -> Outcome<Option<PublicKey>> {
     for_rows(state, (tag, behind), NAMES, |_, key, value| {
         let person = PublicKey(key[1..].try_into().map_err(|_| Refusal::StateDamaged)?);
         let identity: Identity = record(value)?;
-        let one = (identity.since, person);
-        first = Some(first.map_or(one, |first| first.min(one)));
+        let item = (identity.since, person);
+        first = Some(first.map_or(item, |first| first.min(item)));
         Ok(())
     })?;
     Ok(first.map(|(_, person)| person))
@@ -127,7 +127,7 @@ fn list_edits(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let behind = vec![tag[0] + 1];
     for_rows(state, (tag, behind), ENTRIES, |state, key, value| {
         let edit = entry(value)?;
-        let Some(message) = Content::edited_index(&edit.said.content) else { return Ok(()) };
+        let Some(message) = Content::edited_index(&edit.body.content) else { return Ok(()) };
         let (room, index) = keys::message_index(key).ok_or(Refusal::StateDamaged)?;
         // Earlier rules accepted edits of any index from any user. Skip invalid edits, as clients
         // do.

@@ -27,35 +27,35 @@ mod join;
 mod leave;
 mod mute_and_ban;
 mod offers;
+mod owners;
 mod post;
 mod register;
 mod remove;
 mod rename;
 mod roles;
 mod rotate;
-mod seats;
 mod set_devices;
 mod share;
 
 // Rules versions and upgrades.
-mod beginning;
 mod first;
-mod generation;
+mod genesis;
 mod migration;
 pub(crate) mod upgrade;
+mod version;
 
-pub use generation::NEWEST_RULES;
-pub(crate) use generation::Rules;
+pub use owners::{owner_link_operation, owner_link_statement};
 pub(crate) use room::LoadedRoom;
-pub use seats::{seat_opening, seat_statement};
 pub use upgrade::{GivenApproval, Registration, rules_statement};
+pub use version::NEWEST_RULES;
+pub(crate) use version::Rules;
 
 use crate::answer::ChatAnswer;
 use crate::operation::ChatOperation;
 use crate::refusal::Refusal;
 use crate::sealed::RotationHeader;
 use crate::store::Writer;
-use acting::Acting;
+use acting::ActingDevice;
 use outvote_ledger::Context;
 
 /// The name of the public room that every chat has.
@@ -71,7 +71,7 @@ type Result = Outcome<ChatAnswer>;
 
 /// Applies an operation under the chat's current rules version.
 pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Writer<'_, '_>) -> Result {
-    let rules = beginning::begin(context, state)?;
+    let rules = genesis::begin(context, state)?;
     if let ChatOperation::UseRules { version, registration, approvals } = operation {
         return upgrade::apply(context, rules, (version, registration), &approvals, state);
     }
@@ -83,7 +83,7 @@ pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
         return first::apply(context, operation, state);
     }
     if let ChatOperation::OpenSeat { key, approval } = operation {
-        return seats::open(context, key, &approval, state);
+        return owners::open(context, key, &approval, state);
     }
     let (context, acting) = &acting::resolve(context, rules, &operation, state)?;
     if !matches!(
@@ -99,7 +99,7 @@ pub(crate) fn apply(context: &Context, operation: ChatOperation, state: &mut Wri
 
 fn dispatch(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     rules: Rules,
     operation: ChatOperation,
     state: &mut Writer<'_, '_>,
@@ -143,7 +143,7 @@ fn dispatch(
         }
         ChatOperation::RotateKey { room, previous, readers, roster, commitment, signature, wrapped } => {
             let header = RotationHeader { device: acting.device, room: &room, previous, roster, commitment };
-            rotate::apply(context, &rotate::Offered { header, readers, signature, wrapped: &wrapped }, state)
+            rotate::apply(context, &rotate::Fields { header, readers, signature, wrapped: &wrapped }, state)
         }
         ChatOperation::RequestKeys { room, first, last } => {
             share::request(context, acting.device, &room, (first, last), state)

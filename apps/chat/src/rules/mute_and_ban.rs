@@ -40,7 +40,7 @@ pub(super) fn apply(
     state.save(&keys::limits(&room.name, &person), &limits);
     let is_banned = what == Restriction::Ban && until.0 > 0;
     if is_banned && state.read().member(&room.name, &person)?.is_some() {
-        room.put_out(&person, state)?;
+        room.remove_member(&person, state)?;
     }
     if is_banned && rules.has_links() {
         // G23: invalidate all links, as after a removal. Otherwise the banned user could rejoin

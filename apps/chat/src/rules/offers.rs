@@ -1,11 +1,11 @@
 //! Device pairing: an existing device opens an offer, and the new device responds. `set_devices`
 //! then adds the new device to the user's list.
 
-use super::{Acting, Outcome, Result};
+use super::{ActingDevice, Outcome, Result};
 use crate::answer::ChatAnswer;
 use crate::device_store::Offer;
 use crate::devices::{DeviceRefusal, MAX_DEVICE_LABEL_BYTES, Proposal};
-use crate::keys::{self, OfDevices};
+use crate::keys::{self, DeviceRecordKind};
 use crate::refusal::Refusal;
 use crate::store::Writer;
 use outvote_ledger::Context;
@@ -18,7 +18,7 @@ const OFFER_US: u64 = 10 * 60 * 1_000_000;
 /// withdraws the previous offer.
 pub(super) fn offer(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     (key, until): (PublicKey, WallTime),
     state: &mut Writer<'_, '_>,
 ) -> Result {
@@ -33,8 +33,8 @@ pub(super) fn offer(
     end(&person, |_| true, state)?;
     if is_open {
         let offer = Offer { person, by: acting.device, until, answer: None };
-        state.save(&keys::of_devices(OfDevices::Offer, &key), &offer);
-        state.save(&keys::of_devices(OfDevices::OfferOf, &person), &key);
+        state.save(&keys::of_devices(DeviceRecordKind::Offer, &key), &offer);
+        state.save(&keys::of_devices(DeviceRecordKind::OfferOf, &person), &key);
     }
     Ok(ChatAnswer::DeviceOffered { until_us: until.0 })
 }
@@ -61,7 +61,7 @@ pub(super) fn propose(
         return Err(Refusal::Device(DeviceRefusal::KeyTaken));
     }
     let answer = Some(Proposal { device: context.session, encryption_key, label });
-    state.save(&keys::of_devices(OfDevices::Offer, &context.author), &Offer { answer, ..offer });
+    state.save(&keys::of_devices(DeviceRecordKind::Offer, &context.author), &Offer { answer, ..offer });
     Ok(ChatAnswer::DeviceProposed {})
 }
 
@@ -72,8 +72,8 @@ pub(super) fn end(
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     if let Some((key, _)) = state.read().offer_of(person)?.filter(|(_, offer)| is_over(offer)) {
-        state.0.delete(&keys::of_devices(OfDevices::Offer, &key));
-        state.0.delete(&keys::of_devices(OfDevices::OfferOf, person));
+        state.0.delete(&keys::of_devices(DeviceRecordKind::Offer, &key));
+        state.0.delete(&keys::of_devices(DeviceRecordKind::OfferOf, person));
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Daily quotas for users and rooms.
 
 use super::{DAY_US, Outcome};
-use crate::keys::{self, Counted};
+use crate::keys::{self, QuotaKind};
 use crate::records::Quota;
 use crate::refusal::Refusal;
 use crate::store::Writer;
@@ -10,7 +10,7 @@ use outvote_ledger::Context;
 /// Adds `more` to today's usage of a quota, and fails if the total would exceed `most`.
 pub(super) fn count(
     context: &Context,
-    (what, whose): (Counted, &[u8]),
+    (what, whose): (QuotaKind, &[u8]),
     (more, most): (u64, u64),
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {

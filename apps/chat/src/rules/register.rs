@@ -2,7 +2,7 @@
 
 use super::{LOBBY, Outcome, Result, presence};
 use crate::answer::ChatAnswer;
-use crate::keys::Named;
+use crate::keys::NameKind;
 use crate::names::{composed, is_name};
 use crate::operation::Role;
 use crate::records::Identity;
@@ -29,17 +29,17 @@ pub(super) fn take_name(context: &Context, typed: &str, state: &mut Writer<'_, '
     if let Some(identity) = state.read().identity(&context.author)? {
         return Err(Refusal::AlreadyRegistered(identity.name));
     }
-    if state.read().stored_name(Named::Person, &name)?.is_some() {
+    if state.read().stored_name(NameKind::Person, &name)?.is_some() {
         return Err(Refusal::NameTaken(name));
     }
-    found_lobby(context, state)?;
+    claim_lobby(context, state)?;
     state.save_identity(&context.author, &Identity { name: name.clone(), since: context.time });
     presence::note(context, state)?;
     Ok(ChatAnswer::Registered { name })
 }
 
 /// G6: makes the chat's first user the owner of the lobby.
-fn found_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
+fn claim_lobby(context: &Context, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let mut lobby = state.read().load_room(LOBBY)?;
     if lobby.staff.owners.is_empty() {
         lobby.staff.set(&context.author, Role::Owner);

@@ -21,7 +21,7 @@ pub(super) fn apply(
     if state.read().member(&room.name, &member)?.is_none() {
         return Err(Refusal::NoSuchMember(room.name, member));
     }
-    room.put_out(&member, state)?;
+    room.remove_member(&member, state)?;
     room.note(context, member, (Change::Removed, WallTime(0)), state)?;
     if rules.has_links() {
         // G23: the removed user may know other members' links, and could use them to rejoin.

@@ -2,10 +2,10 @@
 
 use super::{Outcome, sealing};
 use crate::content::{Change, Content};
-use crate::keys::{self, Named};
+use crate::keys::{self, NameKind};
 use crate::names::composed;
 use crate::operation::Role;
-use crate::records::{Member, Message, Room, RoomEntry, Said, Staff};
+use crate::records::{EntryContent, Member, Message, Room, RoomEntry, Staff};
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
 use outvote_ledger::Context;
@@ -23,7 +23,8 @@ pub(crate) struct LoadedRoom {
 impl Records<'_> {
     /// Loads a room by name, accepting any Unicode normalisation of the name.
     pub(crate) fn load_room(&self, typed: &str) -> Outcome<LoadedRoom> {
-        let name = self.stored_name(Named::Room, typed)?.ok_or_else(|| Refusal::NoSuchRoom(typed.into()))?;
+        let name =
+            self.stored_name(NameKind::Room, typed)?.ok_or_else(|| Refusal::NoSuchRoom(typed.into()))?;
         let record = self.room(&name)?;
         let staff = self.staff(&name, &record)?;
         Ok(LoadedRoom { name, record, staff })
@@ -36,7 +37,7 @@ impl Records<'_> {
 
     /// Resolves a typed name to its stored spelling. Tries the exact text, then its NFC form, and
     /// then the aliases of names that were registered before normalisation existed.
-    pub(crate) fn stored_name(&self, named: Named, typed: &str) -> Outcome<Option<String>> {
+    pub(crate) fn stored_name(&self, named: NameKind, typed: &str) -> Outcome<Option<String>> {
         if self.get(&named.key(typed)).is_some() {
             return Ok(Some(typed.into()));
         }
@@ -72,14 +73,14 @@ impl LoadedRoom {
     }
 
     /// Removes a member from the room. The member loses their role, unless they are the last owner.
-    pub(super) fn put_out(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    pub(super) fn remove_member(&mut self, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
         state.drop_member(&self.name, &mut self.record, person);
         state.0.delete(&keys::room_of(person, &self.name));
         if self.staff.role(person) != Role::Member && self.staff.owners != [*person] {
             self.staff.set(person, Role::Member);
             self.save_staff(state);
         }
-        sealing::went(&self.name, person, state)
+        sealing::on_member_left(&self.name, person, state)
     }
 
     /// Appends an entry by the operation's author, and returns its index.
@@ -96,7 +97,7 @@ impl LoadedRoom {
         let Context { time, sequence, position, author, .. } = *context;
         let text = String::new();
         let message = Message { author, sequence, position, time, text, edited: false, deleted: false };
-        let entry = RoomEntry { message, said: Said { notify, content } };
+        let entry = RoomEntry { message, body: EntryContent { notify, content } };
         state.0.put(&keys::message(&self.name, index), &entry.encode());
         self.save(state);
         Ok(index)

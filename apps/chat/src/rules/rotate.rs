@@ -1,9 +1,9 @@
 //! Rotates a room's key. The first rotation turns on end-to-end encryption.
 
-use super::sealing::{self, Head, Next, TOO_MANY_KEYS};
+use super::sealing::{self, Head, NextRotation, TOO_MANY_KEYS};
 use super::{LoadedRoom, Outcome, Result, invitations, quota};
 use crate::answer::ChatAnswer;
-use crate::keys::{Counted, sealing as rows};
+use crate::keys::{QuotaKind, sealing as rows};
 use crate::operation::{Access, Role};
 use crate::planted;
 use crate::refusal::Refusal;
@@ -16,10 +16,10 @@ use outvote_types::{Digest, Signature};
 
 /// How many times per day a user can replace a room key that is not yet outdated. The quota is per
 /// user: with a shared quota, one member could exhaust it and leave a key that nobody can decrypt.
-const NEEDLESS_A_DAY: u64 = 60;
+const OPTIONAL_ROTATIONS_PER_DAY: u64 = 60;
 
 /// The fields of a `RotateKey` operation.
-pub(super) struct Offered<'a> {
+pub(super) struct Fields<'a> {
     pub(super) header: RotationHeader<'a>,
     pub(super) readers: Digest,
     pub(super) signature: Signature,
@@ -28,8 +28,8 @@ pub(super) struct Offered<'a> {
 
 /// G47: applies a key rotation by a member who may write. It must refer to the newest rotation and
 /// the current roster, so the second of two concurrent rotations is rejected.
-pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer<'_, '_>) -> Result {
-    let Offered { header, signature, .. } = *offered;
+pub(super) fn apply(context: &Context, offered: &Fields<'_>, state: &mut Writer<'_, '_>) -> Result {
+    let Fields { header, signature, .. } = *offered;
     let mut room = state.read().load_room(header.room)?;
     if room.record.access == Access::Public {
         return Err(Refusal::RoomIsPublic(room.name));
@@ -50,7 +50,7 @@ pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer
         Some(last) if last.is_outdated(context.time) => last,
         Some(last) => {
             let whose = [&context.author.0, room.name.as_bytes()].concat();
-            quota::count(context, (Counted::Rotations, &whose), (1, NEEDLESS_A_DAY), state)?;
+            quota::count(context, (QuotaKind::Rotations, &whose), (1, OPTIONAL_ROTATIONS_PER_DAY), state)?;
             last
         }
         None => seal(context, &mut room, &next, state)?,
@@ -80,7 +80,12 @@ pub(super) fn apply(context: &Context, offered: &Offered<'_>, state: &mut Writer
 
 /// G46: turns on encryption. In a private room the author must be an owner, while in a direct
 /// message either user can do it.
-fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Writer<'_, '_>) -> Outcome<Head> {
+fn seal(
+    context: &Context,
+    room: &mut LoadedRoom,
+    next: &NextRotation,
+    state: &mut Writer<'_, '_>,
+) -> Outcome<Head> {
     if !room.is_direct() {
         room.check_role(context, Role::Owner)?;
     }
@@ -101,7 +106,7 @@ fn seal(context: &Context, room: &mut LoadedRoom, next: &Next, state: &mut Write
 fn keep_wrapped(
     room: &str,
     number: u64,
-    next: &Next,
+    next: &NextRotation,
     wrapped: &[u8],
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {

@@ -7,7 +7,9 @@ use crate::keys::{self, sealing as rows};
 use crate::names::is_direct;
 use crate::planted;
 use crate::refusal::Refusal;
-use crate::sealed::{Admission, MAX_READERS, Roster, SealRefusal, Sealed, Seat, is_drawn_name};
+use crate::sealed::{
+    Admission, EncryptedMessage, MAX_READERS, Roster, RosterEntry, SealRefusal, is_random_name,
+};
 use crate::store::{Records, Writer, record};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_ledger::Context;
@@ -59,7 +61,7 @@ impl Head {
 }
 
 /// The roster and encryption keys that the next rotation must refer to.
-pub(crate) struct Next {
+pub(crate) struct NextRotation {
     pub(crate) roster: Roster,
     /// The encryption key of each device and recovery code, in roster order. All zeros for those
     /// that get no wrapped key.
@@ -117,14 +119,14 @@ impl Records<'_> {
     /// G47: computes the roster for the next rotation. Members who add devices can push a room
     /// beyond 800 keys. To keep the room usable, the devices beyond that limit get no wrapped key
     /// and must request it.
-    pub(crate) fn next_roster(&self, room: &str, head: Option<&Head>) -> Outcome<Next> {
+    pub(crate) fn next_roster(&self, room: &str, head: Option<&Head>) -> Outcome<NextRotation> {
         let found = self.0.prefix(&keys::behind_member(room, None), MAX_READERS + 1);
         if found.len() > MAX_READERS {
             return Err(TOO_MANY_KEYS);
         }
         // G46: clients expect a room with a random ID as its name to start with one member, and
         // would treat a second as an attack.
-        if head.is_none() && is_drawn_name(room) && found.len() > 1 {
+        if head.is_none() && is_random_name(room) && found.len() > 1 {
             return Err(Refusal::TooMany("members to seal a room of this name: open a new room"));
         }
         let (mut seats, mut readers) = (Vec::new(), Vec::new());
@@ -133,8 +135,8 @@ impl Records<'_> {
             let listing = self.devices_of(&person)?;
             let first_key = if head.is_some() { self.first_key(room, &person)? } else { 1 };
             readers.extend(listing.keys.iter().map(|listed| listed.encryption_key));
-            let (name, keys) = (self.name_of(&person)?, listing.keys.iter().map(|one| one.key).collect());
-            seats.push(Seat { person, name, first_key, list: listing.number, keys });
+            let (name, keys) = (self.name_of(&person)?, listing.keys.iter().map(|key| key.key).collect());
+            seats.push(RosterEntry { person, name, first_key, list: listing.number, keys });
         }
         readers
             .iter_mut()
@@ -142,7 +144,7 @@ impl Records<'_> {
             .skip(MAX_READERS)
             .for_each(|late| *late = [0; 32]);
         let links = head.map(|head| self.open_links(room, head)).transpose()?.unwrap_or_default();
-        Ok(Next { roster: Roster { seats, links }, readers })
+        Ok(NextRotation { roster: Roster { seats, links }, readers })
     }
 }
 
@@ -165,7 +167,7 @@ pub(super) fn check_content(
     state: Records<'_>,
 ) -> Outcome<()> {
     let Some(head) = state.head(&room.name)? else { return Ok(()) };
-    let line = Sealed::read(content).ok_or(Refusal::Seal(SealRefusal::TextNotSealed))?;
+    let line = EncryptedMessage::read(content).ok_or(Refusal::Seal(SealRefusal::TextNotSealed))?;
     let is_old = line.rotation != head.id && !planted::is_on("newest-key");
     if is_old || head.is_outdated(context.time) {
         Err(Refusal::Seal(SealRefusal::KeyOutdated))
@@ -196,7 +198,7 @@ pub(super) fn seat(
 }
 
 /// G49: marks the room key as outdated after a member left, or was removed or banned.
-pub(super) fn went(room: &str, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
+pub(super) fn on_member_left(room: &str, person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let Some(head) = state.read().head(room)? else { return Ok(()) };
     state.0.delete(&rows::seat(person, room));
     forget_requests(room, person, &[], state);
@@ -208,7 +210,7 @@ pub(super) fn went(room: &str, person: &PublicKey, state: &mut Writer<'_, '_>) -
 
 /// G49: marks the keys of all of a user's encrypted rooms as outdated after one of the user's
 /// devices or recovery codes was revoked.
-pub(super) fn struck_off(person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
+pub(super) fn on_device_revoked(person: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
     let listed: Vec<_> = state.read().devices_of(person)?.keys.iter().map(|listed| listed.key).collect();
     for room in state.read().sealed_rooms(person)? {
         let head = state.read().sealed_head(&room)?;

@@ -1,11 +1,11 @@
 //! Replaces a user's device list. The authorisation rules, which clients also check, are in
 //! `devices/lists.rs`. This file adds the checks that need the replicas' state.
 
-use super::{Acting, DAY_US, Outcome, Result, offers, quota, sealing};
+use super::{ActingDevice, DAY_US, Outcome, Result, offers, quota, sealing};
 use crate::answer::ChatAnswer;
 use crate::device_store::{Device, Offer};
-use crate::devices::{DeviceList, DeviceRefusal, Lists, SignedList, Step, Verdict};
-use crate::keys::{self, Counted, OfDevices};
+use crate::devices::{DeviceList, DeviceRefusal, DeviceState, ListOutcome, ProposedList, SignedList};
+use crate::keys::{self, DeviceRecordKind, QuotaKind};
 use crate::planted;
 use crate::refusal::Refusal;
 use crate::signed_operation::SignedOperation;
@@ -21,7 +21,7 @@ const LISTS_A_DAY: u64 = 20;
 /// G37: applies a new device list, or stores it until a second device signs it (G39).
 pub(super) fn apply(
     context: &Context,
-    acting: &Acting,
+    acting: &ActingDevice,
     list: &DeviceList,
     state: &mut Writer<'_, '_>,
 ) -> Result {
@@ -33,19 +33,20 @@ pub(super) fn apply(
     let named = list.keys().map(|(listed, _)| listed.key).chain(same.iter().map(|ballot| ballot.author));
     let before = load(&person, named.chain(head.listed.clone()).chain([acting.device]), state.read())?;
     let keys = before.iter().map(|(key, device)| (*key, device.known.clone())).collect();
-    let mut lists = Lists { head, keys };
+    let mut lists = DeviceState { head, keys };
 
-    let step = Step { list, signer: acting.device, second: None, time: context.time };
+    let step = ProposedList { list, signer: acting.device, second: None, time: context.time };
     let mut second = None;
-    if lists.take(step).map_err(Refusal::Device)? == Verdict::Waits {
+    if lists.take(step).map_err(Refusal::Device)? == ListOutcome::Waits {
         // Try the oldest co-signer first, because older keys make a stronger recovery override.
         same.sort_by_key(|ballot| before.get(&ballot.author).map(|device| device.known.age));
-        let stands =
-            |ballot: &&SignedOperation| lists.take(Step { second: Some(ballot.author), ..step }).is_ok();
+        let stands = |ballot: &&SignedOperation| {
+            lists.take(ProposedList { second: Some(ballot.author), ..step }).is_ok()
+        };
         second = same.into_iter().find(stands).cloned();
         if second.is_none() {
             ballots.push(signed.clone());
-            state.save(&keys::of_devices(OfDevices::Ballots, &person), &ballots);
+            state.save(&keys::of_devices(DeviceRecordKind::Ballots, &person), &ballots);
             return Ok(ChatAnswer::DevicesSet { number: list.number, waits: true });
         }
     }
@@ -58,7 +59,7 @@ pub(super) fn apply(
         |offer: &Offer| !list.has(&offer.by) || offer.answer.iter().any(|answer| list.has(&answer.device));
     offers::end(&person, is_over, state)?;
     if before.iter().any(|(key, device)| device.known.struck.is_none() && !list.has(key)) {
-        sealing::struck_off(&person, state)?;
+        sealing::on_device_revoked(&person, state)?;
     }
     Ok(ChatAnswer::DevicesSet { number: list.number, waits: false })
 }
@@ -111,20 +112,25 @@ fn count(
 ) -> Outcome<()> {
     let is_older =
         known.get(signer).is_some_and(|device| device.known.since.0 / DAY_US < context.time.0 / DAY_US);
-    match quota::count(context, (Counted::Lists, &context.author.0), (1, LISTS_A_DAY), state) {
+    match quota::count(context, (QuotaKind::Lists, &context.author.0), (1, LISTS_A_DAY), state) {
         Err(Refusal::QuotaUsedUp) if is_older && !planted::is_on("list-one-more") => {
-            quota::count(context, (Counted::LastList, &signer.0), (1, 1), state)
+            quota::count(context, (QuotaKind::LastList, &signer.0), (1, 1), state)
         }
         counted => counted,
     }
 }
 
-fn save(context: &Context, lists: Lists, before: &BTreeMap<PublicKey, Device>, state: &mut Writer<'_, '_>) {
+fn save(
+    context: &Context,
+    lists: DeviceState,
+    before: &BTreeMap<PublicKey, Device>,
+    state: &mut Writer<'_, '_>,
+) {
     let person = context.author;
     for (key, known) in lists.keys {
         let used = before.get(&key).map_or(context.time, |device| device.used);
         state.save(&keys::device(&key), &Device { person, used, known });
     }
-    state.save(&keys::of_devices(OfDevices::Head, &person), &lists.head);
-    state.0.delete(&keys::of_devices(OfDevices::Ballots, &person));
+    state.save(&keys::of_devices(DeviceRecordKind::Head, &person), &lists.head);
+    state.0.delete(&keys::of_devices(DeviceRecordKind::Ballots, &person));
 }

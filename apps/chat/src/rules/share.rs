@@ -3,7 +3,7 @@
 use super::sealing::Head;
 use super::{Outcome, Result, quota};
 use crate::answer::ChatAnswer;
-use crate::keys::{Counted, sealing as rows};
+use crate::keys::{QuotaKind, sealing as rows};
 use crate::refusal::Refusal;
 use crate::sealed::{KeyRequest, SealRefusal};
 use crate::store::{Records, Writer};
@@ -42,7 +42,7 @@ pub(super) fn request(
 ) -> Result {
     let (room, head) = check(context, typed, (first, last), state.read())?;
     let whose = [&device.0, room.as_bytes()].concat();
-    quota::count(context, (Counted::KeyRequests, &whose), (1, REQUESTS_A_DAY), state)?;
+    quota::count(context, (QuotaKind::KeyRequests, &whose), (1, REQUESTS_A_DAY), state)?;
     let request = KeyRequest { person: context.author, device, first, last, time_us: context.time.0 };
     state.save(&rows::request(&room, &context.author, &device), &request);
     state.save(&rows::head(&room), &Head { requests: head.requests + 1, ..head });
@@ -67,7 +67,7 @@ pub(super) fn share(
         return Err(Refusal::Seal(SealRefusal::NotTheirHistory));
     }
     let bytes = sealed.len().max(1024) as u64;
-    quota::count(context, (Counted::SharedBytes, &context.author.0), (bytes, SHARED_BYTES_A_DAY), state)?;
+    quota::count(context, (QuotaKind::SharedBytes, &context.author.0), (bytes, SHARED_BYTES_A_DAY), state)?;
     state.0.put(&rows::share(&room, &reader, head.shares + 1), sealed);
     state.save(&rows::head(&room), &Head { shares: head.shares + 1, ..head });
     let row = rows::request(&room, &person, &reader);

@@ -15,7 +15,7 @@ use outvote_types::{Approval, Committee, Digest, ReplicaId, Signable as _, Signa
 use std::sync::LazyLock;
 
 /// How long an upgrade waits for replicas that do not support the new version.
-pub(crate) const PATIENCE_US: u64 = 7 * 24 * 3600 * 1_000_000;
+pub(crate) const GRACE_PERIOD_US: u64 = 7 * 24 * 3600 * 1_000_000;
 
 /// Verifies the signatures of users and replicas. It caches keys, but the cache never affects a
 /// result.
@@ -37,7 +37,7 @@ impl Registration {
     #[must_use]
     pub const fn of(version: u16, committee: &Committee) -> Self {
         let rules = Rules { version, since: WallTime(0) };
-        if rules.has_door() && !committee.demo { Self::ByTicket } else { Self::Open }
+        if rules.has_access_control() && !committee.demo { Self::ByTicket } else { Self::Open }
     }
 }
 
@@ -71,7 +71,7 @@ impl GivenApproval {
     #[must_use]
     pub fn by(committee: &Committee, member: &KeyPair, time: WallTime, statement: Digest) -> Option<Self> {
         let mut members = committee.members.iter().zip(0..);
-        let (_, id) = members.find(|(one, _)| one.consensus_key == member.public_key())?;
+        let (_, id) = members.find(|(item, _)| item.consensus_key == member.public_key())?;
         let approval = Approval { replica: ReplicaId(id), time, statement };
         Some(sign_body(member, &committee.domain(), approval).into())
     }
@@ -90,13 +90,13 @@ impl GivenApproval {
 /// approved, or a quorum's approvals are at least a week old.
 pub(crate) fn suffice(members: &Members, now: WallTime, statement: Digest, given: &[GivenApproval]) -> bool {
     let Ok(quorum) = members.committee.quorum() else { return false };
-    let is_old = |one: &GivenApproval| one.time.0.saturating_add(PATIENCE_US) <= now.0;
+    let is_old = |item: &GivenApproval| item.time.0.saturating_add(GRACE_PERIOD_US) <= now.0;
     let are_all = given.len() == members.committee.members.len();
     // Strictly ascending IDs ensure that no replica is counted twice.
-    given.is_sorted_by(|one, next| one.replica < next.replica)
+    given.is_sorted_by(|item, next| item.replica < next.replica)
         && (are_all || given.iter().all(is_old))
         && given.len() >= quorum.quorum()
-        && given.iter().all(|one| one.is_good(members, statement))
+        && given.iter().all(|item| item.is_good(members, statement))
 }
 
 pub(super) fn apply(

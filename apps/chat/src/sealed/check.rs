@@ -4,9 +4,9 @@
 //! The web app implements the same checks, and both are tested against `vectors/rosters.json`.
 
 use super::keys::RoomKey;
-use super::roster::{Roster, RotationHeader, readers_digest, room_digits};
-use super::step::{Chains, Lie, Members, Stop, is_device, require};
-use super::views::{NextRoster, Rotation, Seal};
+use super::roster::{Roster, RotationHeader, readers_digest, safety_number_of};
+use super::step::{Chains, Lie, Members, VerificationError, is_device, require};
+use super::views::{EncryptionStatus, NextRoster, Rotation};
 use crate::devices::Chain;
 use crate::operation::ChatOperation;
 use crate::planted;
@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 /// A key rotation that the client has verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct CheckedKey {
+pub struct VerifiedRotation {
     /// The rotation's ID, which encrypted messages use to identify their room key.
     pub id: Digest,
     /// The hash that the room key must match.
@@ -31,9 +31,9 @@ pub struct CheckedKey {
 
 /// The verified history of a room's key rotations. Clients persist it between runs.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Checked {
+pub struct KeyHistory {
     room: String,
-    keys: Vec<CheckedKey>,
+    keys: Vec<VerifiedRotation>,
     members: Members,
     /// Each user's membership history, as pairs of a rotation number and the user's device list
     /// from that rotation on. `None` means that the user left the room.
@@ -42,7 +42,7 @@ pub struct Checked {
 
 /// The next step for a client that wants to send an encrypted message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Look {
+pub enum KeyStatus {
     /// The client must first fetch and verify newer rotations.
     More,
     /// The room key is outdated, so the client must rotate it.
@@ -54,14 +54,14 @@ pub enum Look {
 /// The verified recipients of the next key rotation: the roster, and encryption keys that their
 /// devices have authenticated.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct RotationPlan {
     room: String,
     previous: Digest,
     members: Members,
     readers: Vec<[u8; 32]>,
 }
 
-impl Checked {
+impl KeyHistory {
     /// Creates an empty history for a room. The name must be spelled as the replicas store it.
     #[must_use]
     pub fn new(room: impl Into<String>) -> Self {
@@ -88,7 +88,7 @@ impl Checked {
 
     /// Returns the verified rotation with this number.
     #[must_use]
-    pub fn key(&self, number: u64) -> Option<&CheckedKey> {
+    pub fn key(&self, number: u64) -> Option<&VerifiedRotation> {
         self.keys.get(usize::try_from(number.checked_sub(1)?).ok()?)
     }
 
@@ -107,15 +107,16 @@ impl Checked {
     /// K12: returns the room's safety number, which members compare. It is equal for all members
     /// who have verified the same rotations.
     #[must_use]
-    pub fn digits(&self) -> String {
-        room_digits(&self.id())
+    pub fn safety_number(&self) -> String {
+        safety_number_of(&self.id())
     }
 
     /// K1: verifies the next rotation and appends it to the history.
     ///
     /// # Errors
-    /// Fails, leaving the history unchanged, if the rotation cannot be verified; see [`Stop`].
-    pub fn take(&mut self, rotation: &Rotation, chains: &Chains) -> Result<(), Stop> {
+    /// Fails, leaving the history unchanged, if the rotation cannot be verified; see
+    /// [`VerificationError`].
+    pub fn take(&mut self, rotation: &Rotation, chains: &Chains) -> Result<(), VerificationError> {
         let Rotation { step, person, device, commitment, signature, index, .. } = rotation;
         let members = self.members.after(step, (&self.room, self.number(), self.id()), chains)?;
         // The author knows the new key, so they must be on the new roster and not merely on the
@@ -126,7 +127,7 @@ impl Checked {
         let header = RotationHeader { device: *device, room, previous, roster, commitment: *commitment };
         require(header.is_signed(*signature), Lie::Signature)?;
         let commitment = Digest(*commitment);
-        self.keys.push(CheckedKey { id: header.id(), commitment, person: *person, index: *index });
+        self.keys.push(VerifiedRotation { id: header.id(), commitment, person: *person, index: *index });
         let (number, gone) = (self.number(), step.gone.iter().map(|person| (*person, None)));
         for (person, list) in gone.chain(step.seats.iter().map(|seat| (seat.person, Some(seat.list)))) {
             self.stays.entry(person).or_default().push((number, list));
@@ -139,12 +140,18 @@ impl Checked {
     /// (K4) and this device's clock.
     ///
     /// # Errors
-    /// Fails if the status is older than the verified history or contradicts it; see [`Stop`].
-    pub fn look(&self, seal: &Seal, now: WallTime, chains: &Chains) -> Result<Look, Stop> {
-        let Some(key) = self.key(seal.number) else { return Ok(Look::More) };
+    /// Fails if the status is older than the verified history or contradicts it; see
+    /// [`VerificationError`].
+    pub fn key_status(
+        &self,
+        seal: &EncryptionStatus,
+        now: WallTime,
+        chains: &Chains,
+    ) -> Result<KeyStatus, VerificationError> {
+        let Some(key) = self.key(seal.number) else { return Ok(KeyStatus::More) };
         require(key.id == seal.id, Lie::Fork)?;
         if seal.number < self.number() {
-            return Err(Stop::Behind(Vec::new()));
+            return Err(VerificationError::Behind(Vec::new()));
         }
         // If this device knows that a key on the roster was revoked, treat the room key as outdated
         // whatever the replicas say.
@@ -155,17 +162,17 @@ impl Checked {
         });
         let is_struck = is_struck && !planted::is_on("known-struck");
         let is_outdated = seal.is_outdated || seal.until_us <= now.0 || is_struck;
-        Ok(if is_outdated { Look::Rotate } else { Look::Write(key.id) })
+        Ok(if is_outdated { KeyStatus::Rotate } else { KeyStatus::Write(key.id) })
     }
 
     /// K1, K6: verifies the roster and the encryption keys for which the next room key would be
     /// wrapped.
     ///
     /// # Errors
-    /// Fails if the roster or an encryption key cannot be verified; see [`Stop`].
-    pub fn plan(&self, next: &NextRoster, chains: &Chains) -> Result<Plan, Stop> {
+    /// Fails if the roster or an encryption key cannot be verified; see [`VerificationError`].
+    pub fn plan(&self, next: &NextRoster, chains: &Chains) -> Result<RotationPlan, VerificationError> {
         if next.number != self.number() {
-            return Err(Stop::Behind(Vec::new()));
+            return Err(VerificationError::Behind(Vec::new()));
         }
         let members = self.members.after(&next.step, (&self.room, self.number(), self.id()), chains)?;
         let seats = &members.roster.seats;
@@ -178,13 +185,18 @@ impl Checked {
             .collect();
         unsure.dedup();
         if !unsure.is_empty() && !planted::is_on("encryption-key") {
-            return Err(Stop::Behind(unsure));
+            return Err(VerificationError::Behind(unsure));
         }
         let is_old = seats.iter().any(|seat| chains.get(&seat.person).map_or(0, Chain::number) > seat.list);
         if is_old && !planted::is_on("newest-list") {
-            return Err(Stop::Behind(Vec::new()));
+            return Err(VerificationError::Behind(Vec::new()));
         }
-        Ok(Plan { room: self.room.clone(), previous: self.id(), members, readers: next.readers.clone() })
+        Ok(RotationPlan {
+            room: self.room.clone(),
+            previous: self.id(),
+            members,
+            readers: next.readers.clone(),
+        })
     }
 
     /// K10: returns true if `device` was allowed to write as `person` under the room key with this
@@ -201,12 +213,12 @@ impl Checked {
     ///
     /// # Errors
     /// Fails if another user generated the first key.
-    pub fn check_founder(&self, person: &PublicKey) -> Result<(), Stop> {
+    pub fn check_founder(&self, person: &PublicKey) -> Result<(), VerificationError> {
         require(self.keys.first().is_none_or(|key| key.person == *person), Lie::Inviter)
     }
 }
 
-impl Plan {
+impl RotationPlan {
     /// Returns the room's current, verified roster.
     #[must_use]
     pub const fn roster(&self) -> &Roster {
@@ -237,7 +249,7 @@ impl Plan {
     ///
     /// # Errors
     /// Fails if no member created the link, or if a different member did.
-    pub fn check_link(&self, link: &PublicKey, inviter: &PublicKey) -> Result<(), Stop> {
+    pub fn check_link(&self, link: &PublicKey, inviter: &PublicKey) -> Result<(), VerificationError> {
         require(self.members.maker_of(link) == Some(*inviter), Lie::Inviter)
     }
 

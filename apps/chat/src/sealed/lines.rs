@@ -1,7 +1,7 @@
 //! Content that exists only in encrypted form: a room's title, the notes that synchronise a user's
 //! devices, and the proof in a report.
 
-use super::message::Secret;
+use super::message::MessageSecret;
 use crate::content::{Content, Reported};
 use crate::names::is_name;
 use crate::title::{MAX_SIGN_BYTES, Title};
@@ -16,7 +16,7 @@ pub const TITLE_WITHIN: u32 = 20;
 /// The entry that sets an encrypted room's title. The author of each rotation posts it again, so
 /// that new members can read it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct TitleLine {
+pub struct TitleEntry {
     /// The title's version, which increases with each renaming. The highest version applies, and
     /// the latest entry breaks a tie.
     pub number: u32,
@@ -24,7 +24,7 @@ pub struct TitleLine {
     pub title: Title,
 }
 
-impl TitleLine {
+impl TitleEntry {
     /// Encodes the title as an entry's content.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
@@ -103,7 +103,7 @@ impl Note {
     }
 }
 
-impl Secret {
+impl MessageSecret {
     /// Encodes a report of an encrypted message, including this secret so that the recipient can
     /// decrypt and verify that message. The secret follows the optional nickname field, which is
     /// absent in a report.

@@ -26,7 +26,7 @@ const NONCE: [u8; 12] = [0; 12];
 
 /// An encrypted message, parsed into its public header and its ciphertext.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Sealed<'a> {
+pub struct EncryptedMessage<'a> {
     kind: u8,
     /// The ID of the rotation whose room key encrypts the message.
     pub rotation: Digest,
@@ -40,11 +40,11 @@ pub struct Sealed<'a> {
 /// The secret that decrypts exactly one message. Anybody who is given it can verify that message's
 /// text and author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Secret(pub [u8; 32]);
+pub struct MessageSecret(pub [u8; 32]);
 
 /// A decrypted message whose signature is valid.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Opened {
+pub struct DecryptedMessage {
     /// The device that signed the message. K10: the caller must still check that it belongs to the
     /// message's author.
     pub device: PublicKey,
@@ -74,7 +74,7 @@ fn signed_bytes(rotation: &Digest, kind: u8, salt: &[u8; 32], content: &[u8]) ->
     bytes
 }
 
-impl Secret {
+impl MessageSecret {
     /// Derives the message's key and a tag that commits to the key, so that a ciphertext cannot be
     /// decrypted to two different messages.
     fn key_and_tag(&self, rotation: &Digest) -> (Zeroizing<[u8; 32]>, [u8; 32]) {
@@ -108,18 +108,18 @@ impl RoomKey {
         let length = u32::try_from(content.len()).ok()?.to_le_bytes();
         let padding = vec![0; padded(content.len()) - content.len()];
         let plain = [&device.public_key().0[..], &signature.0, &length, content, &padding].concat();
-        let (key, tag) = Secret(extract(&salt, self.secret())).key_and_tag(rotation);
+        let (key, tag) = MessageSecret(extract(&salt, self.secret())).key_and_tag(rotation);
         Some([&[kind][..], &rotation.0, &salt, &tag, &encrypt(&key, NONCE, &[kind], plain)].concat())
     }
 
     /// Derives the secret of a message that was encrypted under this room key.
     #[must_use]
-    pub fn secret_of(&self, line: &Sealed<'_>) -> Secret {
-        Secret(extract(&line.salt, self.secret()))
+    pub fn secret_of(&self, line: &EncryptedMessage<'_>) -> MessageSecret {
+        MessageSecret(extract(&line.salt, self.secret()))
     }
 }
 
-impl<'a> Sealed<'a> {
+impl<'a> EncryptedMessage<'a> {
     /// Returns true if the content starts with the kind byte of an encrypted message. The rest is
     /// not validated.
     #[must_use]
@@ -146,7 +146,7 @@ impl<'a> Sealed<'a> {
     /// Decrypts the message and verifies its signature. Returns `None` if the secret belongs to
     /// another message, or if the message is malformed or was tampered with.
     #[must_use]
-    pub fn open(&self, secret: &Secret) -> Option<Opened> {
+    pub fn open(&self, secret: &MessageSecret) -> Option<DecryptedMessage> {
         let (key, tag) = secret.key_and_tag(&self.rotation);
         verify_slices_are_equal(&tag, self.tag).ok()?;
         let plain = decrypt(&key, NONCE, &[self.kind], self.encrypted)?;
@@ -162,6 +162,6 @@ impl<'a> Sealed<'a> {
             (PublicKey(*device), signed_bytes(&self.rotation, self.kind, &self.salt, content));
         let check = Check { key: device, bytes, signature: Signature(*signature) };
         let is_good = is_as_made && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
-        is_good.then(|| Opened { device, content: content.to_vec() })
+        is_good.then(|| DecryptedMessage { device, content: content.to_vec() })
     }
 }

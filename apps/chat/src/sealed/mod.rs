@@ -16,16 +16,16 @@ mod roster;
 mod step;
 mod views;
 
-pub use check::{Checked, CheckedKey, Look, Plan};
+pub use check::{KeyHistory, KeyStatus, RotationPlan, VerifiedRotation};
 pub use file::{FileKey, MAX_SEALED_FILE_BYTES};
 pub use keys::{DecryptionKey, MAX_SHARED_KEYS, RoomKey, WRAPPED_BYTES, share};
-pub use lines::{Note, TITLE_WITHIN, TitleLine};
-pub use message::{MAX_SEALED_CONTENT_BYTES, Opened, Sealed, Secret};
+pub use lines::{Note, TITLE_WITHIN, TitleEntry};
+pub use message::{DecryptedMessage, EncryptedMessage, MAX_SEALED_CONTENT_BYTES, MessageSecret};
 pub use names::{UNVERIFIED_NAME, VerifiedNames};
 pub use refusal::SealRefusal;
 pub use roster::{
-    Admission, FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES, Roster, RotationHeader, SEALED_NOTE, Seat, Step,
-    WRAPPED_KEY_BYTES, guest_mark, is_drawn_name, readers_digest, room_digits,
+    Admission, FROM_NOW_ON, MAX_READERS, MAX_SHARE_BYTES, Roster, RosterDiff, RosterEntry, RotationHeader,
+    SEALED_NOTE, WRAPPED_KEY_BYTES, guest_mark, is_random_name, readers_digest, safety_number_of,
 };
-pub use step::{Chains, Lie, Stop};
-pub use views::{KeyRequest, NextRoster, Rotation, Seal, Share};
+pub use step::{Chains, Lie, VerificationError};
+pub use views::{EncryptionStatus, KeyRequest, KeyShare, NextRoster, Rotation};

@@ -4,10 +4,10 @@
 //! A name never changes and belongs to one person. So a response that gives a verified person
 //! another name, or a verified name to another person, is a lie.
 
-use super::roster::Seat;
+use super::roster::RosterEntry;
 use crate::answer::ChatAnswer;
 use crate::content::Content;
-use crate::view::look_of;
+use crate::view::skeleton;
 use crate::views::{EntryView, PersonName, RoomSummary};
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
@@ -40,8 +40,8 @@ impl VerifiedNames {
     /// Returns a verified name that is easily mistaken for this one.
     #[must_use]
     pub fn look_alike(&self, name: &str) -> Option<&str> {
-        let look = look_of(name);
-        self.keys.keys().map(String::as_str).find(|known| *known != name && look_of(known) == look)
+        let look = skeleton(name);
+        self.keys.keys().map(String::as_str).find(|known| *known != name && skeleton(known) == look)
     }
 
     /// Returns all pairs, ordered by key.
@@ -57,7 +57,7 @@ impl VerifiedNames {
 
     /// Returns true if any of these roster entries contradicts a verified name.
     #[must_use]
-    pub fn contradicts_any(&self, seats: &[Seat]) -> bool {
+    pub fn contradicts_any(&self, seats: &[RosterEntry]) -> bool {
         seats.iter().any(|seat| self.contradicts(&seat.person, &seat.name))
     }
 
@@ -114,19 +114,23 @@ impl VerifiedNames {
                 any(rooms, |room| self.correct(&room.owner, &mut room.owner_name))
             }
             ChatAnswer::Room { room } => self.correct(&room.owner, &mut room.owner_name),
-            ChatAnswer::Members { members, .. } => any(members, |one| self.correct(&one.key, &mut one.name)),
+            ChatAnswer::Members { members, .. } => {
+                any(members, |item| self.correct(&item.key, &mut item.name))
+            }
             ChatAnswer::Identity { identity } => self.correct(&identity.key, &mut identity.name),
             ChatAnswer::MyDevices { own } => self.correct(&own.person, &mut own.name),
-            ChatAnswer::Directory { people, .. } => any(people, |one| self.correct(&one.key, &mut one.name)),
+            ChatAnswer::Directory { people, .. } => {
+                any(people, |item| self.correct(&item.key, &mut item.name))
+            }
             ChatAnswer::MyRooms { rooms, .. } => any(rooms, |room| self.correct_summary(room)),
             ChatAnswer::Summary { summary } => self.correct_summary(summary),
             ChatAnswer::People { people, banned, .. } => {
-                let is_false = any(people, |one| self.correct(&one.key, &mut one.name));
-                any(banned, |one| self.correct(&one.key, &mut one.name)) || is_false
+                let is_false = any(people, |item| self.correct(&item.key, &mut item.name));
+                any(banned, |item| self.correct(&item.key, &mut item.name)) || is_false
             }
             ChatAnswer::Tickets { tickets } => any(tickets, |ticket| {
                 let is_false = self.correct_person(&mut ticket.by);
-                any(&mut ticket.came, |one| self.correct(&one.key, &mut one.name)) || is_false
+                any(&mut ticket.came, |item| self.correct(&item.key, &mut item.name)) || is_false
             }),
             ChatAnswer::Ticket { ticket } => any(&mut ticket.by, |person| self.correct_person(person)),
             _ => false,

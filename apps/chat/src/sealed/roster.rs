@@ -23,7 +23,7 @@ const ROTATION_KIND: u8 = 23;
 
 /// A roster entry: one member of an encrypted room, with that member's devices.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Seat {
+pub struct RosterEntry {
     /// The member's public key.
     pub person: PublicKey,
     /// The member's name.
@@ -41,7 +41,7 @@ pub struct Seat {
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Roster {
     /// The members, in ascending order of public key.
-    pub seats: Vec<Seat>,
+    pub seats: Vec<RosterEntry>,
     /// The public keys of the invitation links, in ascending order.
     pub links: Vec<PublicKey>,
 }
@@ -55,16 +55,16 @@ impl Roster {
 
     /// Returns a user's roster entry, or `None` if the user is not a member.
     #[must_use]
-    pub fn seat(&self, person: &PublicKey) -> Option<&Seat> {
+    pub fn seat(&self, person: &PublicKey) -> Option<&RosterEntry> {
         self.seats.binary_search_by_key(person, |seat| seat.person).ok().map(|at| &self.seats[at])
     }
 
     /// Computes the difference from this roster to `next`, and attaches the admissions that justify
     /// it.
     #[must_use]
-    pub fn step_to(&self, next: &Self, admissions: Vec<Admission>) -> Step {
+    pub fn step_to(&self, next: &Self, admissions: Vec<Admission>) -> RosterDiff {
         let people = self.seats.iter().map(|seat| seat.person);
-        Step {
+        RosterDiff {
             admissions,
             gone: people.filter(|person| next.seat(person).is_none()).collect(),
             seats: next.seats.iter().filter(|seat| self.seat(&seat.person) != Some(seat)).cloned().collect(),
@@ -88,14 +88,14 @@ pub struct Admission {
 
 /// The difference between two consecutive rosters.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Step {
+pub struct RosterDiff {
     /// All admissions between the two rosters, in order, including those of users who have left
     /// again.
     pub admissions: Vec<Admission>,
     /// The users who are no longer members.
     pub gone: Vec<PublicKey>,
     /// The roster entries that are new or have changed.
-    pub seats: Vec<Seat>,
+    pub seats: Vec<RosterEntry>,
     /// The complete list of invitation links in the new roster.
     pub links: Vec<PublicKey>,
 }
@@ -157,14 +157,14 @@ pub fn guest_mark(newest: &Digest, person: &PublicKey, list: u32) -> Digest {
 /// Returns true if the name has the form that clients generate randomly for a new encrypted room:
 /// 32 hexadecimal digits.
 #[must_use]
-pub fn is_drawn_name(room: &str) -> bool {
+pub fn is_random_name(room: &str) -> bool {
     room.len() == 32 && room.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
 }
 
 /// K12: formats a rotation's ID as the room's safety number, which members compare: twenty digits
 /// in groups of five.
 #[must_use]
-pub fn room_digits(id: &Digest) -> String {
+pub fn safety_number_of(id: &Digest) -> String {
     let group = |bytes: &[u8]| bytes.iter().fold(0_u64, |value, byte| value << 8 | u64::from(*byte));
     let groups = id.0.chunks(5).take(4).map(|bytes| format!("{:05}", group(bytes) % 100_000));
     groups.collect::<Vec<_>>().join(" ")

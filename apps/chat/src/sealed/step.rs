@@ -1,7 +1,7 @@
 //! K1: verifies changes to a roster. A user can be added only with a signature that traces back to
 //! an existing member.
 
-use super::roster::{Admission, FROM_NOW_ON, Roster, Seat, Step, guest_mark, is_drawn_name};
+use super::roster::{Admission, FROM_NOW_ON, Roster, RosterDiff, RosterEntry, guest_mark, is_random_name};
 use crate::devices::Chain;
 use crate::invitation_state::Opens;
 use crate::names::{direct_name, is_direct};
@@ -16,7 +16,7 @@ pub type Chains = BTreeMap<PublicKey, Chain>;
 
 /// The reason why a client's verification cannot proceed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Stop {
+pub enum VerificationError {
     /// The response and the client's own data are from different points in time. Fetch these users'
     /// device lists and retry. This is normal, and needs no warning.
     #[error("the replicas responded from different blocks: try again")]
@@ -99,8 +99,8 @@ impl Lie {
     }
 }
 
-pub(super) fn require(holds: bool, lie: Lie) -> Result<(), Stop> {
-    if holds || planted::is_on(lie.code()) { Ok(()) } else { Err(Stop::Lie(lie)) }
+pub(super) fn require(holds: bool, lie: Lie) -> Result<(), VerificationError> {
+    if holds || planted::is_on(lie.code()) { Ok(()) } else { Err(VerificationError::Lie(lie)) }
 }
 
 /// Returns the devices and recovery codes on a verified device list. List 0 needs no verification,
@@ -116,7 +116,7 @@ pub(super) fn is_device(chains: &Chains, person: &PublicKey, list: u32, key: &Pu
     listed(chains, person, list).is_some_and(|keys| keys.contains(key)) && !is_code
 }
 
-impl Step {
+impl RosterDiff {
     /// Returns the users whose device lists must be fetched before this roster change can be
     /// verified.
     #[must_use]
@@ -145,7 +145,7 @@ pub(super) struct Members {
 }
 
 /// Tracks which users may appear on the next roster while its admissions are verified in order.
-struct Coming<'a> {
+struct AdmissionTracker<'a> {
     room: &'a str,
     /// The number and the ID of the newest rotation.
     newest: (u64, Digest),
@@ -166,18 +166,18 @@ impl Members {
     /// members.
     pub(super) fn after(
         &self,
-        step: &Step,
+        step: &RosterDiff,
         (room, number, id): (&str, u64, Digest),
         chains: &Chains,
-    ) -> Result<Self, Stop> {
+    ) -> Result<Self, VerificationError> {
         let lacking = step.lacking(chains);
         if !lacking.is_empty() {
-            return Err(Stop::Behind(lacking));
+            return Err(VerificationError::Behind(lacking));
         }
         let before = &self.roster;
         let may = before.seats.iter().map(|seat| (seat.person, (seat.first_key, seat.list))).collect();
         let (open, made) = (before.links.iter().copied().collect(), self.made.clone());
-        let mut coming = Coming { room, newest: (number, id), chains, may, open, made };
+        let mut coming = AdmissionTracker { room, newest: (number, id), chains, may, open, made };
         step.admissions.iter().try_for_each(|admission| coming.take(admission))?;
         let mut seats: BTreeMap<_, _> = before.seats.iter().map(|seat| (seat.person, seat)).collect();
         for person in &step.gone {
@@ -199,17 +199,17 @@ impl Members {
 
 /// K3: checks the roster against the room's name. A direct message room's name is derived from its
 /// users, and a room with a random ID as its name must start with a single member.
-fn fits_name(room: &str, number: u64, seats: &[Seat]) -> bool {
+fn fits_name(room: &str, number: u64, seats: &[RosterEntry]) -> bool {
     match seats {
-        [one] if is_direct(room) => direct_name(&one.person, &one.person) == room,
-        [one, other] if is_direct(room) => direct_name(&one.person, &other.person) == room,
+        [item] if is_direct(room) => direct_name(&item.person, &item.person) == room,
+        [item, other] if is_direct(room) => direct_name(&item.person, &other.person) == room,
         [_] => true,
-        _ => !is_direct(room) && (number > 0 || !is_drawn_name(room)),
+        _ => !is_direct(room) && (number > 0 || !is_random_name(room)),
     }
 }
 
-impl Coming<'_> {
-    fn take(&mut self, admission: &Admission) -> Result<(), Stop> {
+impl AdmissionTracker<'_> {
+    fn take(&mut self, admission: &Admission) -> Result<(), VerificationError> {
         let Admission { signed, person, list } = admission;
         require(signed.verify().is_some(), Lie::Signature)?;
         match ChatOperation::decode(&signed.payload) {
@@ -233,14 +233,19 @@ impl Coming<'_> {
                 let first_key = link.first_key;
                 self.come(*person, first_key, *list);
             }
-            _ => return Err(Stop::Lie(Lie::Signature)),
+            _ => return Err(VerificationError::Lie(Lie::Signature)),
         }
         Ok(())
     }
 
     /// Checks that an admission was signed by a member's device, for this room and rotation. Roles
     /// are not checked, because any member could leak the key anyway.
-    fn check_inviter(&self, by: &Admission, named: (&str, Digest), first_key: u64) -> Result<(), Stop> {
+    fn check_inviter(
+        &self,
+        by: &Admission,
+        named: (&str, Digest),
+        first_key: u64,
+    ) -> Result<(), VerificationError> {
         require(named == (self.room, self.newest.1), Lie::Replayed)?;
         let may = self.may.get(&by.person).copied();
         require(may.is_some(), Lie::Stranger)?;
@@ -258,7 +263,7 @@ impl Coming<'_> {
 
     /// Checks a roster entry against the admissions. The first roster has no admissions: only its
     /// author signs it, and members can see who that was.
-    fn check(&self, seat: &Seat) -> Result<(), Stop> {
+    fn check(&self, seat: &RosterEntry) -> Result<(), VerificationError> {
         let may = if self.newest.0 == 0 { Some((1, 0)) } else { self.may.get(&seat.person).copied() };
         require(may.is_some(), Lie::Uninvited)?;
         require(may.is_none_or(|(first_key, _)| seat.first_key == first_key), Lie::History)?;

@@ -1,12 +1,12 @@
 //! The types in responses about an encrypted room's keys.
 
-use super::roster::{Step, WRAPPED_KEY_BYTES};
+use super::roster::{RosterDiff, WRAPPED_KEY_BYTES};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::{Digest, PublicKey, Signature};
 
 /// The current encryption status of a room.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Seal {
+pub struct EncryptionStatus {
     /// The room's name, as spelled in the query.
     pub room: String,
     /// The number of the newest rotation, counting from 1.
@@ -34,7 +34,7 @@ pub struct Seal {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Rotation {
     /// The changes from the previous rotation's roster.
-    pub step: Step,
+    pub step: RosterDiff,
     /// The user who generated the room key.
     pub person: PublicKey,
     /// The device that generated the room key.
@@ -57,7 +57,7 @@ pub struct NextRoster {
     /// The number of the newest rotation, or 0 if the room is not encrypted yet.
     pub number: u64,
     /// The changes from the newest rotation's roster to the current members.
-    pub step: Step,
+    pub step: RosterDiff,
     /// The encryption key of each device and recovery code, in roster order. No key is wrapped for
     /// an all-zero entry.
     pub readers: Vec<[u8; 32]>,
@@ -65,7 +65,7 @@ pub struct NextRoster {
 
 /// Room keys that a member encrypted for one device or recovery code.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Share {
+pub struct KeyShare {
     /// The share's number among all shares in the room, counting from 1.
     pub number: u64,
     /// The encrypted room keys.

@@ -28,7 +28,7 @@ pub fn file_name(given: &str, media: &str) -> String {
 
 fn fitting(given: &str, media: &str) -> String {
     let (stem, ending) = given.rsplit_once('.').unwrap_or((given, ""));
-    let is_among = |endings: &[&str]| endings.iter().any(|one| one.eq_ignore_ascii_case(ending));
+    let is_among = |endings: &[&str]| endings.iter().any(|item| item.eq_ignore_ascii_case(ending));
     match ENDINGS.iter().find(|(known, _)| *known == media) {
         Some((_, endings)) if !is_among(endings) => {
             let is_of_picture = is_among(&OTHER_PICTURES) || ENDINGS.iter().any(|(_, other)| is_among(other));

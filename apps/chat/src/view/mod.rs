@@ -5,16 +5,16 @@ mod file_names;
 mod mentions;
 mod outbox;
 mod people;
+mod plain_text;
 mod room_list;
 mod timeline;
-mod words;
 
 pub use file_names::file_name;
 pub use mentions::{after_mention_marks, name_at};
-pub use outbox::{Outbox, Outgoing, Sending};
-pub use people::{People, look_of, split_tag};
+pub use outbox::{DeliveryStatus, Outbox, Outgoing};
+pub use people::{People, skeleton, split_tag};
+pub(crate) use plain_text::UNKNOWN_KIND;
 pub use room_list::RoomList;
 pub use timeline::{
     ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, is_about_another, subject_of,
 };
-pub(crate) use words::UNKNOWN_KIND;

@@ -6,7 +6,7 @@ use serde::Serialize;
 /// The delivery status of an outgoing message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "state", rename_all = "kebab-case")]
-pub enum Sending {
+pub enum DeliveryStatus {
     /// The message is being sent.
     Sending,
     /// No response has arrived yet. The client is retrying, and the message may still be committed.
@@ -34,7 +34,7 @@ pub struct Outgoing {
     pub text: String,
     /// The message's delivery status.
     #[serde(flatten)]
-    pub sending: Sending,
+    pub sending: DeliveryStatus,
 }
 
 /// The outbox's capacity. When it is full, the oldest committed or rejected message is dropped.
@@ -57,12 +57,12 @@ impl Outbox {
         {
             self.messages.remove(decided);
         }
-        self.messages.push(Outgoing { id, room, text, sending: Sending::Sending });
+        self.messages.push(Outgoing { id, room, text, sending: DeliveryStatus::Sending });
         id
     }
 
     /// Updates a message's delivery status. The status of a committed or rejected message is final.
-    pub fn learn(&mut self, id: u64, sending: Sending) {
+    pub fn learn(&mut self, id: u64, sending: DeliveryStatus) {
         let message = self.messages.iter_mut().find(|message| message.id == id);
         if let Some(message) = message.filter(|message| message.is_open()) {
             message.sending = sending;
@@ -73,7 +73,7 @@ impl Outbox {
     /// shows. Removing them earlier would make them disappear briefly.
     pub fn settle(&mut self, room: &str, next: u64) {
         self.messages.retain(|message| {
-            let is_shown = matches!(message.sending, Sending::Agreed { index } if index < next);
+            let is_shown = matches!(message.sending, DeliveryStatus::Agreed { index } if index < next);
             message.room != room || !is_shown
         });
     }
@@ -99,12 +99,12 @@ impl Outgoing {
     /// Returns true if the message's status has not changed since it was added.
     #[must_use]
     pub fn is_sending(&self) -> bool {
-        self.sending == Sending::Sending
+        self.sending == DeliveryStatus::Sending
     }
 
     /// Returns true if the message is still pending, that is, neither committed nor rejected.
     #[must_use]
     pub const fn is_open(&self) -> bool {
-        matches!(self.sending, Sending::Sending | Sending::Waiting)
+        matches!(self.sending, DeliveryStatus::Sending | DeliveryStatus::Waiting)
     }
 }

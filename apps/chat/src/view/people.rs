@@ -12,7 +12,7 @@ use unicode_normalization::char::is_combining_mark;
 
 /// Homoglyphs: for each Latin letter, the Greek and Cyrillic letters, digits and symbols that
 /// resemble it.
-const TWINS: [(char, &str); 23] = [
+const HOMOGLYPHS: [(char, &str); 23] = [
     ('a', "ΑαАаɑ"),
     ('b', "ΒВв"),
     ('c', "Сс"),
@@ -49,14 +49,14 @@ const BEFORE_TAG: &str = " \u{b7} ";
 /// The users that a client has seen, indexed to detect look-alike names.
 #[derive(Clone, Debug, Default)]
 pub struct People {
-    /// The users' keys, grouped by the `look_of` their names.
+    /// The users' keys, grouped by the `skeleton` their names.
     alike: BTreeMap<String, BTreeSet<PublicKey>>,
 }
 
 impl People {
     /// Records a user's key and name.
     pub fn note(&mut self, key: PublicKey, name: &str) {
-        self.alike.entry(look_of(name)).or_default().insert(key);
+        self.alike.entry(skeleton(name)).or_default().insert(key);
     }
 
     /// Records every user who appears in a room's summary.
@@ -76,10 +76,10 @@ impl People {
     pub fn shown(&self, key: &PublicKey, name: &str) -> String {
         let name_shown = escape_name(name);
         let digits = key.to_hex();
-        let others = self.alike.get(&look_of(name)).into_iter().flatten().filter(|one| *one != key);
+        let others = self.alike.get(&skeleton(name)).into_iter().flatten().filter(|item| *item != key);
         let in_common = others.map(|other| {
             let both = digits.bytes().zip(other.to_hex().into_bytes());
-            both.take_while(|(one, other)| one == other).count()
+            both.take_while(|(item, other)| item == other).count()
         });
         let in_common = in_common.max();
         if in_common.is_some() || split_tag(&name.nfkc().collect::<String>()).is_some() {
@@ -108,7 +108,7 @@ impl People {
 
 /// Reduces a name to a skeleton that is equal for all names that are easily confused.
 #[must_use]
-pub fn look_of(name: &str) -> String {
+pub fn skeleton(name: &str) -> String {
     let (mut look, mut marked) = (String::with_capacity(name.len()), '\0');
     for letter in name.nfkd().filter(|letter| !is_unseen(*letter)) {
         if !is_combining_mark(letter) {
@@ -116,7 +116,7 @@ pub fn look_of(name: &str) -> String {
         } else if marked <= LAST_ACCENTED {
             continue;
         }
-        match TWINS.iter().find(|(_, others)| others.contains(letter)) {
+        match HOMOGLYPHS.iter().find(|(_, others)| others.contains(letter)) {
             Some((latin, _)) => look.push(*latin),
             None => look.extend(letter.to_lowercase()),
         }

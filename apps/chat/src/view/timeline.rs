@@ -2,7 +2,7 @@
 //! edits and deletions applied.
 
 use crate::content::{Attachment, Change, Content, Nick, Reported};
-use crate::sealed::Sealed;
+use crate::sealed::EncryptedMessage;
 use crate::views::{EntryView, hex_key};
 use outvote_types::PublicKey;
 use serde::{Serialize, Serializer};
@@ -263,7 +263,7 @@ impl Timeline {
             notify: Vec::new(),
             is_unknown: false,
         };
-        if let Some(note) = self.said_about(entry.index).find(|note| is_hiding(note)) {
+        if let Some(note) = self.entries_about(entry.index).find(|note| is_hiding(note)) {
             message.is_deleted = true;
             message.deleted_by = Some(note.entry.author.clone());
         }
@@ -293,7 +293,7 @@ impl Timeline {
 
     /// Returns the edits, reactions and deletions that refer to an entry and are not themselves
     /// deleted, in order of index.
-    fn said_about(&self, index: u64) -> impl Iterator<Item = &Line> {
+    fn entries_about(&self, index: u64) -> impl Iterator<Item = &Line> {
         let about = self.about.get(&index).into_iter().flatten();
         about.filter_map(|index| self.lines.get(index)).filter(|line| {
             let is_taken_away = self.about.get(&line.entry.index).into_iter().flatten();
@@ -305,7 +305,7 @@ impl Timeline {
     /// G16: applies the author's edits, of which the last one wins. An edit may empty a file's
     /// caption, but not a text message.
     fn edit(&self, message: &mut MessageItem, may_be_empty: bool) {
-        for Line { entry, content } in self.said_about(message.index) {
+        for Line { entry, content } in self.entries_about(message.index) {
             let is_in_time = entry.time_us <= message.time_us.saturating_add(EDITABLE_US);
             if let Some(Content::Edit { text, .. }) = content
                 && entry.key == message.key
@@ -325,7 +325,7 @@ impl Timeline {
     /// Among equivalent spellings of a symbol, the longest is shown.
     fn reactions(&self, index: u64) -> Vec<ReactionItem> {
         let mut last: BTreeMap<(String, PublicKey), (u64, &str, bool)> = BTreeMap::new();
-        for Line { entry, content } in self.said_about(index) {
+        for Line { entry, content } in self.entries_about(index) {
             if let Some(Content::Reaction { symbol, is_on, .. }) = content
                 && symbol.len() <= MAX_SYMBOL_BYTES
             {
@@ -359,7 +359,7 @@ fn plain_sign(symbol: &str) -> String {
 /// Returns true if an entry is an edit, a reaction or a deletion, or may be one when decrypted.
 #[must_use]
 pub fn is_about_another(entry: &EntryView) -> bool {
-    Sealed::is_about(&entry.content) || subject_of(entry).is_some()
+    EncryptedMessage::is_about(&entry.content) || subject_of(entry).is_some()
 }
 
 /// Returns the index of the entry that a decrypted edit, reaction or deletion refers to.

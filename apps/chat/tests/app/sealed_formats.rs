@@ -4,8 +4,8 @@
 
 use crate::views::kept;
 use outvote_chat::sealed::{
-    DecryptionKey, FileKey, MAX_SEALED_CONTENT_BYTES, MAX_SEALED_FILE_BYTES, MAX_SHARED_KEYS, Note, RoomKey,
-    Sealed, Secret, TitleLine, primitives, share,
+    DecryptionKey, EncryptedMessage, FileKey, MAX_SEALED_CONTENT_BYTES, MAX_SEALED_FILE_BYTES,
+    MAX_SHARED_KEYS, MessageSecret, Note, RoomKey, TitleEntry, primitives, share,
 };
 use outvote_chat::{Attachment, Content, Invitation, MAX_CONTENT_BYTES, MAX_FILE_BYTES, Reported, Title};
 use outvote_crypto::KeyPair;
@@ -32,7 +32,7 @@ fn device() -> KeyPair {
 }
 
 fn open(sealed: &[u8]) -> Option<Vec<u8>> {
-    let line = Sealed::read(sealed)?;
+    let line = EncryptedMessage::read(sealed)?;
     Some(line.open(&room_key().secret_of(&line))?.content)
 }
 
@@ -110,11 +110,14 @@ fn contents() -> Vec<(&'static str, Vec<u8>)> {
     let (name, media, text) = ("cat.txt".into(), "text/plain".into(), "look".into());
     let (file, reply, said) = (Digest::of(&FileKey([5; 32]).seal(b"miaow").unwrap()), None, None);
     let file = Attachment { file, size: 5, name, media, width: 0, height: 0, text, reply, said };
-    let (title, about) = (TitleLine { number: 2, title }, Reported { room: "lobby".into(), index: 12 });
-    let (report, file) = (Secret([6; 32]).report(&about, "spam"), FileKey([5; 32]).content(file));
-    assert_eq!(TitleLine::read(&title.encode()), Some(title.clone()));
+    let (title, about) = (TitleEntry { number: 2, title }, Reported { room: "lobby".into(), index: 12 });
+    let (report, file) = (MessageSecret([6; 32]).report(&about, "spam"), FileKey([5; 32]).content(file));
+    assert_eq!(TitleEntry::read(&title.encode()), Some(title.clone()));
     assert_eq!(Note::read(&Note::line(&notes)), notes);
-    assert_eq!((Reported::read(&report), Secret::in_report(&report)), (Some(about), Some(Secret([6; 32]))));
+    assert_eq!(
+        (Reported::read(&report), MessageSecret::in_report(&report)),
+        (Some(about), Some(MessageSecret([6; 32])))
+    );
     assert_eq!(FileKey::read(&file), Some(FileKey([5; 32])));
     vec![
         ("text", Content::text("hello").encode()),
@@ -136,7 +139,7 @@ fn the_vectors_of_sealed_formats_hold() {
     let messages = contents().into_iter().map(|(name, content)| {
         let sealed = key.seal_with_salt(&ROTATION, &device(), &content, SALT).unwrap();
         assert_eq!(open(&sealed).as_ref(), Some(&content), "{name}");
-        let secret = hex::encode(key.secret_of(&Sealed::read(&sealed).unwrap()).0);
+        let secret = hex::encode(key.secret_of(&EncryptedMessage::read(&sealed).unwrap()).0);
         json!({"name": name, "content": hex::encode(content), "secret": secret, "sealed": hex::encode(sealed)})
     });
     let refused = refused().into_iter().map(|(name, sealed)| {

@@ -7,8 +7,8 @@ use outvote_chat::{Access, ChatAnswer, ChatError, ChatQuestion, Content};
 use outvote_client::{AnswerError, Answered, SignedAnswer, SignedStatement};
 use outvote_crypto::{Check, Keyring, Verifier, check_outcome};
 use outvote_types::{
-    Answer, BoundedVec, Challenge, Committee, Digest, Domain, Kind, Outcome, PublicKey, ReplicaId, Sequence,
-    Signature, Signed, StatusStatement,
+    Answer, BoundedVec, Challenge, Committee, Digest, Domain, Kind, PublicKey, QueryResponse, ReplicaId,
+    Sequence, Signature, Signed, StatusStatement,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -218,7 +218,7 @@ async fn a_replica_that_corrupts_answers_signs_its_lie_alone_and_the_others_hand
     let lie = signed(&cluster.get_until(3, &path(&question, &block), lies).await);
     let own = lie.signatures.iter().find(|signature| signature.replica == 3).unwrap();
     let (sequence, answer) = (Sequence(own.sequence), Digest::of(&lie.answer.0));
-    let body = Outcome { question: Digest::of(&question), sequence, answer, replica: ReplicaId(3) };
+    let body = QueryResponse { question: Digest::of(&question), sequence, answer, replica: ReplicaId(3) };
     let outcome = Signed { body, signature: Signature(own.signature.0) };
     assert!(check_outcome(&Verifier::default(), &Keyring::new(committee.clone()), &outcome));
     for id in 0..3 {

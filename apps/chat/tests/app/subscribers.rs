@@ -2,12 +2,12 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 // No part of the crate's face, and it knows nothing of the rest of it.
-#[path = "../../src/http/seats.rs"]
-mod seats;
+#[path = "../../src/http/listener_slots.rs"]
+mod listener_slots;
 
 use crate::cluster::{Cluster, Person};
+use listener_slots::{LISTENERS_MAX, ListenerSlots};
 use outvote_chat::{Access, ChatOperation};
-use seats::{LISTENERS_MAX, Seats};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -70,7 +70,7 @@ async fn a_thousand_subscribers_that_never_read_keep_nobody_from_the_chat() {
 fn where_most_listen_the_first_one_gives_way_to_somebody_from_elsewhere() {
     let [one, other, newcomer, proxy] =
         ["192.0.2.1", "192.0.2.2", "198.51.100.1", "127.0.0.1"].map(|from| from.parse::<IpAddr>().unwrap());
-    let mut seats = Seats::default();
+    let mut seats = ListenerSlots::default();
     let mut crowd: Vec<_> = (0..LISTENERS_MAX)
         .map(|number| seats.take(if number < 100 { one } else { other }).unwrap())
         .collect();
@@ -84,7 +84,7 @@ fn where_most_listen_the_first_one_gives_way_to_somebody_from_elsewhere() {
     crowd.truncate(10);
     assert!(seats.take(other).is_some());
     // All that a proxy passes on comes from this machine.
-    let mut seats = Seats::default();
+    let mut seats = ListenerSlots::default();
     let _crowd: Vec<_> = (0..LISTENERS_MAX).map(|_| seats.take(proxy).unwrap()).collect();
     assert!(seats.take(newcomer).is_none());
 }

@@ -3,7 +3,7 @@
 
 use outvote_chat::composed;
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
-use outvote_chat::view::{People, look_of};
+use outvote_chat::view::{People, skeleton};
 use outvote_types::PublicKey;
 use proptest::prelude::*;
 
@@ -99,7 +99,7 @@ fn joiners_and_accents_are_shown_where_they_can_be_seen() {
 fn names_that_look_alike_are_told_apart_by_their_keys() {
     let names: Vec<(String, String)> = serde_json::from_str(include_str!("../alike-names.json")).unwrap();
     for (name, look) in names {
-        assert_eq!(look_of(&name), look, "{name}");
+        assert_eq!(skeleton(&name), look, "{name}");
     }
     let people: Vec<(String, String, String)> =
         serde_json::from_str(include_str!("../tagged-names.json")).unwrap();

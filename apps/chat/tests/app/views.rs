@@ -6,7 +6,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{committee, person};
-use outvote_chat::view::{Item, Outbox, Sending, Timeline};
+use outvote_chat::view::{DeliveryStatus, Item, Outbox, Timeline};
 use outvote_chat::{
     Attachment, Change, ChatOperation, ChatQuestion, Content, EntryView, ReadMark, Restriction, Role,
     direct_name,
@@ -370,10 +370,10 @@ proptest! {
 fn an_own_message_goes_when_its_room_shows_it_and_its_end_is_final() {
     let mut outbox = Outbox::default();
     let (one, other) = (outbox.add("lobby", "hi"), outbox.add("lobby", "ho"));
-    outbox.learn(one, Sending::Waiting);
-    outbox.learn(one, Sending::Agreed { index: 4 });
-    outbox.learn(one, Sending::Waiting);
-    outbox.learn(other, Sending::Refused { reason: "muted".into() });
+    outbox.learn(one, DeliveryStatus::Waiting);
+    outbox.learn(one, DeliveryStatus::Agreed { index: 4 });
+    outbox.learn(one, DeliveryStatus::Waiting);
+    outbox.learn(other, DeliveryStatus::Refused { reason: "muted".into() });
     outbox.settle("lobby", 4);
     outbox.settle("attic", 9);
     assert_eq!(outbox.of_room("lobby").count(), 2);

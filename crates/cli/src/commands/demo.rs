@@ -10,7 +10,7 @@ use crate::pid1::defer_to_command;
 use clap::Args;
 use greeting::greet;
 use outvote_crypto::shell::shell_word;
-use outvote_node::new_folder::NewFolder;
+use outvote_node::new_folder::NewDirectory;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, FIRST_PORT, check_ports};
 use outvote_operator::mode_option::ModeOption;
 use outvote_operator::snapshot_source::SnapshotSource;
@@ -124,7 +124,7 @@ impl Demo {
         let listen_addrs = folder.listen_addresses(self.port)?;
         check_ports(&listen_addrs)?;
         folder.move_to(&listen_addrs)?;
-        let _dir_lock = made.map_or(dir_lock, NewFolder::keep);
+        let _dir_lock = made.map_or(dir_lock, NewDirectory::keep);
         let mut app = self.app;
         for home in folder.homes() {
             // All replicas run the first replica's application, even if an earlier demo exited

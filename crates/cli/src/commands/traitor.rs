@@ -8,7 +8,7 @@ use crate::output::{Output, note};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use outvote::ReplicaId;
-use outvote_node::{Behaviour, LiarRefusal, liar_refusal, liar_turn};
+use outvote_node::{Behaviour, LiarRefusal, liar_refusal, lock_liar_changes};
 use outvote_types::Mode;
 use serde_json::json;
 
@@ -61,10 +61,10 @@ impl Traitor {
         }
         runtime()?.block_on(async {
             let client = connect(&self.folder, None).await?;
-            let refused = |LiarRefusal { why, cure }| Failure::failed(format!("{why}: {cure}"));
+            let refused = |LiarRefusal { reason, remedy }| Failure::failed(format!("{reason}: {remedy}"));
             let mut turn = None;
             if self.behaviour != Behaviour::Honest {
-                turn = liar_turn(self.folder.path()).await.map_err(refused)?;
+                turn = lock_liar_changes(self.folder.path()).await.map_err(refused)?;
                 let report = cluster_report::gather_with(&client).await?;
                 if let Some(refusal) = liar_refusal(&report, liar, self.folder.path()) {
                     return Err(refused(refusal));

@@ -4,7 +4,7 @@ use crate::common::running::{PATIENCE, all_reach_each_other};
 use crate::common::{Stage, until};
 use crate::door::{answer, chat, get, request, start};
 use outvote::{Client, CommitteeFile, KeyPair, Operation, Sequence};
-use outvote_chat::devices::{DeviceList, Listed};
+use outvote_chat::devices::{DeviceEntry, DeviceList};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Content, ReadMark, RoomName};
 use outvote_crypto::{KeyFile, KeyRole, sign_author};
 use outvote_session::SignedAnswer;
@@ -259,7 +259,7 @@ async fn loses_her_device(file: &CommitteeFile, owner: &KeyPair, events: &mut Bu
     let _first = send(1, owner, ChatOperation::Join { room: OPEN.into() }).await;
     // The block that executes it does not have its bytes.
     hear(events, CLOSED);
-    let devices = BoundedVec::truncated(vec![Listed::again(next.public_key())]);
+    let devices = BoundedVec::truncated(vec![DeviceEntry::again(next.public_key())]);
     let previous = outvote::Digest(owner.public_key().0);
     let list = DeviceList { number: 1, previous, devices, codes: BoundedVec::default() };
     let _struck = send(3, owner, ChatOperation::SetDevices { list }).await;

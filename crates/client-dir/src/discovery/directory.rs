@@ -2,7 +2,7 @@
 
 use crate::http;
 use outvote_client::{CommitteeFile, request_directory};
-use outvote_crypto::{Verifier, names_successor};
+use outvote_crypto::{Verifier, authorises_successor};
 use outvote_session::committee_file::{NOWHERE, is_machine_name, is_plain_address, machine_names};
 use outvote_session::handovers_in;
 use outvote_types::limits::MAX_REPLICAS;
@@ -151,7 +151,7 @@ impl Directory {
         let (mut committee, mut count) = (&self.first, 0);
         // H12: only a first committee proves its cluster ID. A later one merely claims it.
         while committee.epoch() != Epoch(0) || committee.cluster_id() != *cluster {
-            let is_signed = |handover: &&_| names_successor(&Verifier::default(), handover, committee);
+            let is_signed = |handover: &&_| authorises_successor(&Verifier::default(), handover, committee);
             committee = &self.handovers.get(count).filter(is_signed)?.record.committee;
             count += 1;
         }

@@ -8,7 +8,7 @@ use outvote_transport::{
     ClientConnection, FrameReader, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind,
 };
 use outvote_types::client::{ToClient, ToReplica};
-use outvote_types::reply::Outcome as SignedOutcome;
+use outvote_types::reply::QueryResponse as SignedOutcome;
 use outvote_types::{
     Blob, Digest, Nonce, PublicKey, ReplicaId, Request, ResultKind, Sequence, decode, encode,
 };

@@ -1,11 +1,11 @@
 //! Checks for `Data` messages. These responses to a FETCH are unsigned, but every byte is covered
 //! by a digest that a leader or a quorum signed.
 
-use super::gather::{Gather, Stop};
+use super::gather::{EarlyExit, SignatureCollector};
 use super::rules::{header, header_as};
-use outvote_types::{Batch, Block, Certificate, Data, Digest, Header, Sealed, Snapshot};
+use outvote_types::{Batch, Block, Certificate, Data, Digest, Hashed, Header, Snapshot};
 
-pub(super) fn data(gather: &mut Gather<'_>, data: &Data) -> Result<(), Stop> {
+pub(super) fn data(gather: &mut SignatureCollector<'_>, data: &Data) -> Result<(), EarlyExit> {
     match data {
         Data::Batches(batches) => {
             for (part, batch) in batches.iter().enumerate() {
@@ -37,34 +37,38 @@ pub(super) fn data(gather: &mut Gather<'_>, data: &Data) -> Result<(), Stop> {
 /// not be dropped with the message.
 pub(super) fn named_batches(
     header: &Header,
-    batches: &[Sealed<Batch>],
+    batches: &[Hashed<Batch>],
     may_be_left_out: bool,
-) -> Result<(), Stop> {
+) -> Result<(), EarlyExit> {
     if batches.is_empty() && (may_be_left_out || header.batches.is_empty()) {
         return Ok(());
     }
     let same = batches.len() == header.batches.len()
         && batches.iter().zip(header.batches.iter()).all(|(batch, named)| batch.digest() == named.digest);
-    if same { Ok(()) } else { Err(Stop::Because("C10: the batches do not match the header")) }
+    if same { Ok(()) } else { Err(EarlyExit::Because("C10: the batches do not match the header")) }
 }
 
 /// Checks a range of committed blocks: each block must be the child of the previous one, and the
 /// last must have a certificate.
-fn range(gather: &mut Gather<'_>, blocks: &[Block], certificate: &Certificate) -> Result<(), Stop> {
+fn range(
+    gather: &mut SignatureCollector<'_>,
+    blocks: &[Block],
+    certificate: &Certificate,
+) -> Result<(), EarlyExit> {
     // C5: the parent hashes link every block in the range to the one certificate.
     let ids: Vec<Digest> = blocks.iter().map(|block| block.header.body.id()).collect();
-    let (last, id) = blocks.last().zip(ids.last()).ok_or(Stop::Because("C5: the range is empty"))?;
+    let (last, id) = blocks.last().zip(ids.last()).ok_or(EarlyExit::Because("C5: the range is empty"))?;
     if certificate.rank() != last.header.body.rank() || certificate.id != *id {
-        return Err(Stop::Because("C5: the certificate is not for the range's last block"));
+        return Err(EarlyExit::Because("C5: the certificate is not for the range's last block"));
     }
     for (pair, id) in blocks.windows(2).zip(&ids) {
         let (parent, child) = (&pair[0].header.body, &pair[1].header.body);
         if child.parent != *id || child.sequence.0 != parent.sequence.0.saturating_add(1) {
-            return Err(Stop::Because("C5: the range's blocks do not form a chain"));
+            return Err(EarlyExit::Because("C5: the range's blocks do not form a chain"));
         }
     }
     if !blocks.iter().all(Block::is_consistent) {
-        return Err(Stop::Because("C10: the batches do not match the header"));
+        return Err(EarlyExit::Because("C10: the batches do not match the header"));
     }
     gather.whole(gather.keyring.checks_of_certificate(certificate))?;
     for (block, id) in blocks.iter().zip(&ids) {
@@ -76,11 +80,11 @@ fn range(gather: &mut Gather<'_>, blocks: &[Block], certificate: &Certificate) -
     Ok(())
 }
 
-fn manifest(gather: &mut Gather<'_>, snapshot: &Snapshot) -> Result<(), Stop> {
+fn manifest(gather: &mut SignatureCollector<'_>, snapshot: &Snapshot) -> Result<(), EarlyExit> {
     // C6, C8: never accept a snapshot without its checkpoint certificate.
     let (certificate, body) = (&snapshot.certificate, &snapshot.header.body);
     if body.sequence != certificate.sequence || body.id() != certificate.id {
-        return Err(Stop::Because("C6: the header does not match the checkpoint"));
+        return Err(EarlyExit::Because("C6: the header does not match the checkpoint"));
     }
     gather.whole(gather.keyring.checks_of_checkpoint(certificate))?;
     // H17: the previous epoch's final block was signed by the previous committee, and its epoch

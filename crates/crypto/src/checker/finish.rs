@@ -1,13 +1,13 @@
 //! The last step of checking a message: accepts or rejects it based on the results of signature
 //! verification.
 
-use super::gather::{Item, Open};
-use super::{Rejected, Vouched};
+use super::gather::{Item, Verification};
+use super::{CheckedMessage, Rejected};
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Batch, BoundedVec, Data, Digest, Message, Sealed, Verified};
+use outvote_types::{Batch, BoundedVec, Data, Digest, Hashed, Message, Verified};
 
-pub(super) fn finish(open: &mut Open, verdicts: &[bool]) -> Result<Vouched, Rejected> {
-    let Open { message, items, bad, doom, .. } = open;
+pub(super) fn finish(open: &mut Verification, verdicts: &[bool]) -> Result<CheckedMessage, Rejected> {
+    let Verification { message, items, bad, rejection, .. } = open;
     for (item, _) in
         items.iter().zip(verdicts).filter(|(_, verdict)| !**verdict && !planted::is_on(Bug::VerifySaysYes))
     {
@@ -17,7 +17,7 @@ pub(super) fn finish(open: &mut Open, verdicts: &[bool]) -> Result<Vouched, Reje
             Item::Part(part) => bad.push(*part),
         }
     }
-    if let Some((why, evidence)) = doom.take() {
+    if let Some((why, evidence)) = rejection.take() {
         return Err(Rejected { why, evidence: Some(evidence) });
     }
     bad.sort_unstable();
@@ -26,7 +26,7 @@ pub(super) fn finish(open: &mut Open, verdicts: &[bool]) -> Result<Vouched, Reje
 }
 
 /// Removes the invalid batches or requests from the message and marks the rest as verified.
-fn without(message: Option<Message>, bad: &[usize]) -> Vouched {
+fn without(message: Option<Message>, bad: &[usize]) -> CheckedMessage {
     let mut invalid_batches = Vec::new();
     let message = match message {
         whole if bad.is_empty() => whole,
@@ -50,7 +50,7 @@ fn without(message: Option<Message>, bad: &[usize]) -> Vouched {
     };
     // M8: the protocol only sees verified messages. This is the point at which an untrusted message
     // becomes `Verified`.
-    Vouched { message: message.map(Verified::vouched_for), invalid_batches }
+    CheckedMessage { message: message.map(Verified::vouched_for), invalid_batches }
 }
 
 fn good_parts<T>(parts: Vec<T>, bad: &[usize]) -> (Vec<T>, Vec<T>) {
@@ -61,11 +61,11 @@ fn good_parts<T>(parts: Vec<T>, bad: &[usize]) -> (Vec<T>, Vec<T>) {
 }
 
 fn good_batches<const MAX: usize>(
-    batches: BoundedVec<Sealed<Batch>, MAX>,
+    batches: BoundedVec<Hashed<Batch>, MAX>,
     bad: &[usize],
     invalid: &mut Vec<Digest>,
-) -> BoundedVec<Sealed<Batch>, MAX> {
+) -> BoundedVec<Hashed<Batch>, MAX> {
     let (good, gone) = good_parts(batches.into_inner(), bad);
-    invalid.extend(gone.iter().map(Sealed::digest));
+    invalid.extend(gone.iter().map(Hashed::digest));
     BoundedVec::truncated(good)
 }

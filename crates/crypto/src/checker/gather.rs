@@ -3,11 +3,11 @@
 
 use super::headers::KnownHeaders;
 use super::rules;
-use crate::cache::{SignatureCache, name, name_of_word};
+use crate::cache::{SignatureCache, cache_key_of_signature, name};
 use crate::keyring::Keyring;
 use crate::requests;
 use crate::scheme::{Check, Scheme};
-use outvote_types::{Base, Batch, Digest, Evidence, Message, ReplicaId, Request, Signable, Signed};
+use outvote_types::{Batch, Digest, EpochBase, Evidence, Message, ReplicaId, Request, Signable, Signed};
 
 /// The part of a message that a signature belongs to, which determines what happens if the
 /// signature is invalid.
@@ -23,7 +23,7 @@ pub(super) enum Item {
 }
 
 /// The reason why collecting signatures stopped early.
-pub(super) enum Stop {
+pub(super) enum EarlyExit {
     /// The message is invalid regardless of its signatures, and it proves nothing against any
     /// signer.
     Because(&'static str),
@@ -41,7 +41,7 @@ pub(super) enum Stop {
 
 /// The state of a message whose verification is in progress.
 #[derive(Debug, Default)]
-pub(super) struct Open {
+pub(super) struct Verification {
     /// The message, stored here from the end of collection until verification finishes.
     pub(super) message: Option<Message>,
     /// The signatures to verify.
@@ -54,18 +54,18 @@ pub(super) struct Open {
     pub(super) bad: Vec<usize>,
     /// Set if the message will be rejected in any case. Holds the reason, and the evidence against
     /// the signer in case the signature is valid.
-    pub(super) doom: Option<(&'static str, Box<Evidence>)>,
+    pub(super) rejection: Option<(&'static str, Box<Evidence>)>,
 }
 
-impl Open {
+impl Verification {
     pub(super) fn clear(&mut self) {
-        let Self { message, checks, names, items, bad, doom } = self;
+        let Self { message, checks, names, items, bad, rejection } = self;
         *message = None;
         checks.clear();
         names.clear();
         items.clear();
         bad.clear();
-        *doom = None;
+        *rejection = None;
     }
 
     fn add(&mut self, name: Digest, check: Check, item: Item) {
@@ -76,25 +76,25 @@ impl Open {
 }
 
 /// Collects the signatures of one message, skipping those that need no verification.
-pub(super) struct Gather<'a> {
+pub(super) struct SignatureCollector<'a> {
     pub(super) keyring: &'a Keyring,
-    pub(super) base: &'a Base,
+    pub(super) base: &'a EpochBase,
     pub(super) scheme: &'a dyn Scheme,
     pub(super) known: &'a SignatureCache,
     pub(super) headers: &'a KnownHeaders,
     /// In crash-tolerant mode, the authenticated sender, whose own signatures are not verified.
-    pub(super) speaker: Option<ReplicaId>,
-    pub(super) open: &'a mut Open,
+    pub(super) authenticated_sender: Option<ReplicaId>,
+    pub(super) open: &'a mut Verification,
 }
 
-impl Gather<'_> {
-    pub(super) fn message(&mut self, message: &Message) -> Result<(), Stop> {
+impl SignatureCollector<'_> {
+    pub(super) fn message(&mut self, message: &Message) -> Result<(), EarlyExit> {
         rules::message(self, message)
     }
 
     /// Adds a replica's signature.
     pub(super) fn push(&mut self, check: Check, item: Item) {
-        self.push_named(name_of_word(&check.bytes, &check.signature), check, item);
+        self.push_named(cache_key_of_signature(&check.bytes, &check.signature), check, item);
     }
 
     /// Adds a signature whose signed bytes do not identify the signer, so the public key must be
@@ -111,19 +111,23 @@ impl Gather<'_> {
 
     /// Adds the signature of the replica that the body names. If it is invalid, the whole message
     /// is rejected.
-    pub(super) fn signed<B: Signable>(&mut self, signed: &Signed<B>) -> Result<(), Stop> {
+    pub(super) fn signed<B: Signable>(&mut self, signed: &Signed<B>) -> Result<(), EarlyExit> {
         self.signed_as(signed, &signed.body.digest())
     }
 
     /// Like `signed`, but takes the body's precomputed digest.
-    pub(super) fn signed_as<B: Signable>(&mut self, signed: &Signed<B>, digest: &Digest) -> Result<(), Stop> {
+    pub(super) fn signed_as<B: Signable>(
+        &mut self,
+        signed: &Signed<B>,
+        digest: &Digest,
+    ) -> Result<(), EarlyExit> {
         let Signed { body, signature } = signed;
-        let key = self.keyring.key_of(body).ok_or(Stop::Because("M4: the signer is not a member"))?;
-        if self.speaker == Some(body.signer()) {
+        let key = self.keyring.key_of(body).ok_or(EarlyExit::Because("M4: the signer is not a member"))?;
+        if self.authenticated_sender == Some(body.signer()) {
             return Ok(());
         }
         let bytes = self.keyring.replica_domain().signing_bytes(body.kind(), digest);
-        let name = name_of_word(&bytes, signature);
+        let name = cache_key_of_signature(&bytes, signature);
         if !self.known.has_name(&name) {
             self.open.add(name, Check { key, bytes, signature: *signature }, Item::Whole);
         }
@@ -132,16 +136,16 @@ impl Gather<'_> {
 
     /// Adds a certificate's signatures. If the certificate is malformed (`None`) or a signature is
     /// invalid, the whole message is rejected.
-    pub(super) fn whole(&mut self, checks: Option<Vec<Check>>) -> Result<(), Stop> {
-        let checks =
-            checks.ok_or(Stop::Because("Q4: the signers are not a sorted quorum of distinct members"))?;
+    pub(super) fn whole(&mut self, checks: Option<Vec<Check>>) -> Result<(), EarlyExit> {
+        let checks = checks
+            .ok_or(EarlyExit::Because("Q4: the signers are not a sorted quorum of distinct members"))?;
         checks.into_iter().for_each(|check| self.push(check, Item::Whole));
         Ok(())
     }
 
     /// Adds the signatures of one request, as part number `part` of the message.
     pub(super) fn request(&mut self, part: usize, request: &Request) {
-        if requests::fault(self.scheme, request).is_some() {
+        if requests::form_error(self.scheme, request).is_some() {
             self.open.bad.push(part);
             return;
         }

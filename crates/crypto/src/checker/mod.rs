@@ -12,16 +12,17 @@ mod gather;
 mod headers;
 mod rules;
 
-use crate::border::check_border_after;
-use crate::cache::{SignatureCache, name_of_word};
+use crate::cache::{SignatureCache, cache_key_of_signature};
+use crate::epoch_change::check_epoch_change_after;
 use crate::keyring::Keyring;
 use crate::requests::PendingRequests;
 use crate::scheme::{Check, Scheme};
-use gather::{Gather, Item, Open, Stop};
+use gather::{EarlyExit, Item, SignatureCollector, Verification};
 use headers::KnownHeaders;
 use outvote_types::evidence::Charge;
 use outvote_types::{
-    Base, BorderProof, Committee, Digest, Evidence, Message, Propose, ReplicaId, Request, Signable, Verified,
+    Committee, Digest, EpochBase, EpochChangeProof, Evidence, Message, Propose, ReplicaId, Request, Signable,
+    Verified,
 };
 use std::fmt;
 use std::sync::Arc;
@@ -60,9 +61,9 @@ impl Rejected {
 
 /// A structurally valid message whose signatures have not been verified yet.
 #[derive(Debug)]
-pub struct Pending(Box<Open>);
+pub struct PendingMessage(Box<Verification>);
 
-impl Pending {
+impl PendingMessage {
     /// Returns the signatures to verify, in order. The list is empty if none needs verifying.
     #[must_use]
     pub fn checks(&self) -> &[Check] {
@@ -92,7 +93,7 @@ impl Pending {
 
 /// The result of successfully checking a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Vouched {
+pub struct CheckedMessage {
     /// The verified message, with any invalid parts removed. `None` if nothing remains.
     pub message: Option<Verified<Message>>,
     /// The digests of batches that were removed because they contain an invalid request.
@@ -102,13 +103,13 @@ pub struct Vouched {
 /// Verifies peer messages against one committee, and caches valid signatures.
 pub struct Checker {
     keyring: Keyring,
-    base: Base,
+    base: EpochBase,
     scheme: Arc<dyn Scheme>,
     known: SignatureCache,
     headers: KnownHeaders,
     /// The previous message's buffers, kept for reuse. Most messages have only one or two
     /// signatures and thus need no allocation.
-    spare: Option<Box<Open>>,
+    spare: Option<Box<Verification>>,
 }
 
 impl fmt::Debug for Checker {
@@ -122,13 +123,13 @@ impl Checker {
     /// [`crate::check_committee`].
     #[must_use]
     pub fn new(committee: Committee, scheme: Arc<dyn Scheme>) -> Self {
-        let base = Base::genesis(&committee);
+        let base = EpochBase::genesis(&committee);
         Self::from_base(committee, base, scheme)
     }
 
     /// Creates a checker for the committee of the epoch that starts at `base`.
     #[must_use]
-    pub fn from_base(committee: Committee, base: Base, scheme: Arc<dyn Scheme>) -> Self {
+    pub fn from_base(committee: Committee, base: EpochBase, scheme: Arc<dyn Scheme>) -> Self {
         Self {
             keyring: Keyring::new(committee),
             base,
@@ -150,7 +151,7 @@ impl Checker {
     ///
     /// # Errors
     /// Fails if the message is invalid regardless of its signatures.
-    pub fn prepare(&mut self, message: Message) -> Result<Pending, Rejected> {
+    pub fn prepare(&mut self, message: Message) -> Result<PendingMessage, Rejected> {
         self.prepare_of(message, None)
     }
 
@@ -159,37 +160,50 @@ impl Checker {
     ///
     /// # Errors
     /// Fails in the same cases as [`Self::prepare`].
-    pub fn prepare_from(&mut self, from: ReplicaId, message: Message) -> Result<Pending, Rejected> {
-        let speaker = self.keyring.quorum().takes_members_word().then_some(from);
-        self.prepare_of(message, speaker)
+    pub fn prepare_from(&mut self, from: ReplicaId, message: Message) -> Result<PendingMessage, Rejected> {
+        let authenticated_sender = self.keyring.quorum().takes_members_word().then_some(from);
+        self.prepare_of(message, authenticated_sender)
     }
 
-    fn prepare_of(&mut self, message: Message, speaker: Option<ReplicaId>) -> Result<Pending, Rejected> {
+    fn prepare_of(
+        &mut self,
+        message: Message,
+        authenticated_sender: Option<ReplicaId>,
+    ) -> Result<PendingMessage, Rejected> {
         let mut open = self.spare.take().unwrap_or_default();
-        let gathered = Gather { speaker, ..self.gather(&mut open) }.message(&message);
+        let gathered =
+            SignatureCollector { authenticated_sender, ..self.gather(&mut open) }.message(&message);
         match gathered {
             Ok(()) => {}
-            Err(Stop::Because(why)) => {
-                self.put_by(open);
+            Err(EarlyExit::Because(why)) => {
+                self.recycle_buffers(open);
                 return Err(Rejected::because(why));
             }
-            Err(Stop::Doomed { why, evidence, check }) => {
+            Err(EarlyExit::Doomed { why, evidence, check }) => {
                 open.clear();
                 self.gather(&mut open).push(*check, Item::Whole);
-                open.doom = Some((why, evidence));
+                open.rejection = Some((why, evidence));
             }
         }
         open.message = Some(message);
-        Ok(Pending(open))
+        Ok(PendingMessage(open))
     }
 
-    fn gather<'a>(&'a self, open: &'a mut Open) -> Gather<'a> {
+    fn gather<'a>(&'a self, open: &'a mut Verification) -> SignatureCollector<'a> {
         let Self { keyring, base, scheme, known, headers, .. } = self;
-        Gather { keyring, base, scheme: &**scheme, known, headers, speaker: None, open }
+        SignatureCollector {
+            keyring,
+            base,
+            scheme: &**scheme,
+            known,
+            headers,
+            authenticated_sender: None,
+            open,
+        }
     }
 
     /// Keeps the buffers for the next message, unless they have grown large.
-    fn put_by(&mut self, mut open: Box<Open>) {
+    fn recycle_buffers(&mut self, mut open: Box<Verification>) {
         // Also look at `names`, because `take_checks` may have emptied `checks`.
         if open.checks.capacity().max(open.names.capacity()) <= SPARE_CHECKS {
             open.clear();
@@ -197,8 +211,8 @@ impl Checker {
         }
     }
 
-    /// Accepts or rejects a message, given the verification results for [`Pending::checks`], and
-    /// caches the valid signatures.
+    /// Accepts or rejects a message, given the verification results for [`PendingMessage::checks`],
+    /// and caches the valid signatures.
     ///
     /// An invalid request removes its batch from a proposal or a `Data` message, and removes only
     /// itself from a relay. Any other invalid signature rejects the whole message.
@@ -209,9 +223,9 @@ impl Checker {
     ///
     /// # Panics
     /// Panics unless there is exactly one verdict per signature.
-    pub fn finish(&mut self, pending: Pending, verdicts: &[bool]) -> Result<Vouched, Rejected> {
+    pub fn finish(&mut self, pending: PendingMessage, verdicts: &[bool]) -> Result<CheckedMessage, Rejected> {
         assert_eq!(verdicts.len(), pending.count(), "there is one result for each signature check");
-        let Pending(mut open) = pending;
+        let PendingMessage(mut open) = pending;
         self.known.insert_good(&open.names, verdicts);
         let outcome = finish::finish(&mut open, verdicts);
         match outcome.as_ref().ok().and_then(|vouched| vouched.message.as_deref()) {
@@ -220,7 +234,7 @@ impl Checker {
             Some(Message::Prepare(prepare)) => self.headers.keep(&prepare.vote.body.id, &prepare.header),
             _ => {}
         }
-        self.put_by(open);
+        self.recycle_buffers(open);
         outcome
     }
 
@@ -228,7 +242,7 @@ impl Checker {
     ///
     /// # Errors
     /// Fails in the same cases as `prepare` and [`Self::finish`].
-    pub fn check(&mut self, message: Message) -> Result<Vouched, Rejected> {
+    pub fn check(&mut self, message: Message) -> Result<CheckedMessage, Rejected> {
         let pending = self.prepare(message)?;
         let verdicts = self.scheme.verify(pending.checks());
         self.finish(pending, &verdicts)
@@ -284,7 +298,7 @@ impl Checker {
         // N4: our own vote already contains the header's ID, so the header need not be hashed
         // again.
         let bytes = self.keyring.replica_domain().signing_bytes(header.body.kind(), &prepare.body.id);
-        self.known.insert_name(name_of_word(&bytes, &header.signature));
+        self.known.insert_name(cache_key_of_signature(&bytes, &header.signature));
         self.headers.keep(&prepare.body.id, header);
     }
 
@@ -295,15 +309,16 @@ impl Checker {
         // X3: a repeated vote, or two votes for different slots, do not incriminate their signer.
         let charge = evidence.charge(self.keyring.quorum(), self.keyring.epoch())?;
         let mut checks = rules::checks_of_evidence(&self.keyring, evidence)?;
-        checks.retain(|check| !self.known.has_name(&name_of_word(&check.bytes, &check.signature)));
+        checks.retain(|check| !self.known.has_name(&cache_key_of_signature(&check.bytes, &check.signature)));
         self.scheme.verify(&checks).into_iter().all(|verdict| verdict).then_some(charge)
     }
 
     /// Returns true if `proof` is a valid proof that this committee's epoch has ended. Verifies
     /// every signature on the calling thread.
     #[must_use]
-    pub fn is_border(&self, proof: &BorderProof) -> bool {
-        check_border_after(&*self.scheme, self.keyring.committee(), &self.base.former_keys, proof).is_ok()
+    pub fn is_epoch_change_valid(&self, proof: &EpochChangeProof) -> bool {
+        check_epoch_change_after(&*self.scheme, self.keyring.committee(), &self.base.former_keys, proof)
+            .is_ok()
     }
 
     /// Marks a message that this replica has just signed as verified.

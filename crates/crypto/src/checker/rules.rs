@@ -1,18 +1,18 @@
 //! The structural rules and required signatures for each type of message.
 
-use super::gather::{Gather, Item, Stop};
+use super::gather::{EarlyExit, Item, SignatureCollector};
 use super::{Rejected, data};
-use crate::border::checks_of_control;
+use crate::epoch_change::checks_of_signed_change;
 use crate::keyring::Keyring;
 use crate::scheme::Check;
 use outvote_types::evidence::is_header_allowed;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{
-    Base, Certificate, Control, Digest, Evidence, Fetch, Header, Heartbeat, Message, NewView, Phase, Prepare,
-    Propose, Rank, Reminder, Signed, SignedHeader, ViewChange, Vote,
+    Certificate, Digest, EpochBase, Evidence, Fetch, Header, Heartbeat, Message, NewView, Phase, Prepare,
+    Propose, Rank, Reminder, Signed, SignedChange, SignedHeader, ViewChange, Vote,
 };
 
-pub(super) fn message(gather: &mut Gather<'_>, message: &Message) -> Result<(), Stop> {
+pub(super) fn message(gather: &mut SignatureCollector<'_>, message: &Message) -> Result<(), EarlyExit> {
     match message {
         Message::Propose(propose) => proposal(gather, propose),
         Message::Prepare(prepare) => prepare_vote(gather, prepare),
@@ -22,7 +22,7 @@ pub(super) fn message(gather: &mut Gather<'_>, message: &Message) -> Result<(), 
         Message::Timeout(timeout) => gather.whole(gather.keyring.checks_of_timeout(timeout)),
         Message::ViewChange(change) => view_change(gather, change),
         Message::NewView(opening) => new_view(gather, opening),
-        Message::Heartbeat(heartbeat) => leader_lives(gather, heartbeat),
+        Message::Heartbeat(heartbeat) => check_heartbeat(gather, heartbeat),
         Message::Status(status) => gather.signed(status),
         Message::Checkpoint(vote) => gather.signed(vote),
         Message::Stable(certificate) => gather.whole(gather.keyring.checks_of_checkpoint(certificate)),
@@ -33,18 +33,21 @@ pub(super) fn message(gather: &mut Gather<'_>, message: &Message) -> Result<(), 
             }
             Ok(())
         }
-        Message::Fetch(fetch) => question(gather, fetch),
+        Message::Fetch(fetch) => check_fetch(gather, fetch),
         Message::Data(data) => data::data(gather, data),
-        Message::Reminder(reminder) => words(gather, reminder),
+        Message::Reminder(reminder) => check_reminder(gather, reminder),
     }
 }
 
-fn require(holds: bool, why: &'static str) -> Result<(), Stop> {
-    if holds { Ok(()) } else { Err(Stop::Because(why)) }
+fn require(holds: bool, reason: &'static str) -> Result<(), EarlyExit> {
+    if holds { Ok(()) } else { Err(EarlyExit::Because(reason)) }
 }
 
 /// Checks a header, which must be signed by the leader of its view, and returns its ID.
-pub(super) fn header(gather: &mut Gather<'_>, signed: &SignedHeader) -> Result<Digest, Stop> {
+pub(super) fn header(
+    gather: &mut SignatureCollector<'_>,
+    signed: &SignedHeader,
+) -> Result<Digest, EarlyExit> {
     if let Some(id) = gather.headers.id(signed) {
         return Ok(id);
     }
@@ -55,7 +58,11 @@ pub(super) fn header(gather: &mut Gather<'_>, signed: &SignedHeader) -> Result<D
 
 /// Like `header`, but takes the precomputed ID. An invalid header rejects the message, and becomes
 /// evidence if its signature is valid.
-pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Digest) -> Result<(), Stop> {
+pub(super) fn header_as(
+    gather: &mut SignatureCollector<'_>,
+    signed: &SignedHeader,
+    id: &Digest,
+) -> Result<(), EarlyExit> {
     // X1: a single forbidden signed body is evidence. X2: the decision depends only on the signed
     // bytes and the committee.
     if !is_header_allowed(&signed.body, gather.keyring.quorum(), gather.keyring.epoch()) {
@@ -75,19 +82,19 @@ pub(super) fn header_as(gather: &mut Gather<'_>, signed: &SignedHeader, id: &Dig
 /// H5: adds the signatures of a header's membership change. They are verified even in
 /// crash-tolerant mode, whoever the sender is, because a single replica could otherwise hand the
 /// cluster over to outsiders.
-fn change(gather: &mut Gather<'_>, header: &Header) -> Result<(), Stop> {
+fn change(gather: &mut SignatureCollector<'_>, header: &Header) -> Result<(), EarlyExit> {
     let (committee, former_keys) = (gather.keyring.committee(), &gather.base.former_keys);
-    let checks = Control::of(header)
-        .and_then(|control| checks_of_control(gather.scheme, committee, former_keys, &control).ok())
-        .ok_or(Stop::Because(Rejected::INVALID_CHANGE))?;
+    let checks = SignedChange::of(header)
+        .and_then(|control| checks_of_signed_change(gather.scheme, committee, former_keys, &control).ok())
+        .ok_or(EarlyExit::Because(Rejected::INVALID_CHANGE))?;
     checks.into_iter().for_each(|check| gather.push_keyed(check, Item::Change));
     Ok(())
 }
 
-fn doomed(why: &'static str, check: Option<Check>, evidence: Evidence) -> Stop {
+fn doomed(why: &'static str, check: Option<Check>, evidence: Evidence) -> EarlyExit {
     match check {
-        Some(check) => Stop::Doomed { why, evidence: Box::new(evidence), check: Box::new(check) },
-        None => Stop::Because("M4: the signer is not a member"),
+        Some(check) => EarlyExit::Doomed { why, evidence: Box::new(evidence), check: Box::new(check) },
+        None => EarlyExit::Because("M4: the signer is not a member"),
     }
 }
 
@@ -96,7 +103,7 @@ fn is_for(vote: &Vote, header: &SignedHeader, id: &Digest) -> bool {
     vote.phase == Phase::Prepare && vote.rank() == header.body.rank() && vote.id == *id
 }
 
-fn proposal(gather: &mut Gather<'_>, propose: &Propose) -> Result<(), Stop> {
+fn proposal(gather: &mut SignatureCollector<'_>, propose: &Propose) -> Result<(), EarlyExit> {
     let id = header(gather, &propose.header)?;
     let vote = &propose.prepare;
     require(
@@ -112,7 +119,7 @@ fn proposal(gather: &mut Gather<'_>, propose: &Propose) -> Result<(), Stop> {
     Ok(())
 }
 
-fn prepare_vote(gather: &mut Gather<'_>, prepare: &Prepare) -> Result<(), Stop> {
+fn prepare_vote(gather: &mut SignatureCollector<'_>, prepare: &Prepare) -> Result<(), EarlyExit> {
     // N4: treat the copied header as if it came from the leader, even if it incriminates the
     // leader.
     let id = header(gather, &prepare.header)?;
@@ -121,7 +128,7 @@ fn prepare_vote(gather: &mut Gather<'_>, prepare: &Prepare) -> Result<(), Stop> 
     gather.signed(&prepare.vote)
 }
 
-fn commit_vote(gather: &mut Gather<'_>, vote: &Signed<Vote>) -> Result<(), Stop> {
+fn commit_vote(gather: &mut SignatureCollector<'_>, vote: &Signed<Vote>) -> Result<(), EarlyExit> {
     require(vote.body.phase == Phase::Commit, "Q4: the COMMIT has the wrong phase")?;
     require(vote.body.sequence.0 > 0, "Q4: the vote is for the genesis block")?;
     gather.signed(vote)
@@ -129,7 +136,12 @@ fn commit_vote(gather: &mut Gather<'_>, vote: &Signed<Vote>) -> Result<(), Stop>
 
 /// Checks that `certificate` has the claimed rank and block ID. It may only be absent if the claim
 /// is for the epoch's base block.
-fn is_claimed(base: &Base, certificate: Option<&Certificate>, rank: Rank, id: &Digest) -> Result<(), Stop> {
+fn is_claimed(
+    base: &EpochBase,
+    certificate: Option<&Certificate>,
+    rank: Rank,
+    id: &Digest,
+) -> Result<(), EarlyExit> {
     let holds = match certificate {
         // H15: the previous epoch's final block plays the same role as genesis does in the first
         // epoch.
@@ -139,7 +151,7 @@ fn is_claimed(base: &Base, certificate: Option<&Certificate>, rank: Rank, id: &D
     require(holds, "V16: the certificate does not match the claim")
 }
 
-fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop> {
+fn view_change(gather: &mut SignatureCollector<'_>, change: &ViewChange) -> Result<(), EarlyExit> {
     let (keyring, head) = (gather.keyring, &change.head.body);
     if !head.is_allowed() {
         let check = keyring.check_signed(&change.head);
@@ -162,7 +174,7 @@ fn view_change(gather: &mut Gather<'_>, change: &ViewChange) -> Result<(), Stop>
     Ok(())
 }
 
-fn new_view(gather: &mut Gather<'_>, opening: &NewView) -> Result<(), Stop> {
+fn new_view(gather: &mut SignatureCollector<'_>, opening: &NewView) -> Result<(), EarlyExit> {
     let (keyring, body) = (gather.keyring, &opening.signed.body);
     if !body.is_allowed(keyring.quorum()) {
         let check = keyring.check_signed(&opening.signed);
@@ -170,7 +182,8 @@ fn new_view(gather: &mut Gather<'_>, opening: &NewView) -> Result<(), Stop> {
         return Err(doomed("V19: the NEWVIEW is invalid", check, evidence));
     }
     // V19: the certificate is valid and equals the maximum (rank, id) over the heads.
-    let (rank, id) = body.base().ok_or(Stop::Because("V19: the NEWVIEW has no view change statements"))?;
+    let (rank, id) =
+        body.base().ok_or(EarlyExit::Because("V19: the NEWVIEW has no view change statements"))?;
     is_claimed(gather.base, opening.certificate.as_ref(), rank, &id)?;
     gather.signed(&opening.signed)?;
     for head in body.heads.iter() {
@@ -182,20 +195,23 @@ fn new_view(gather: &mut Gather<'_>, opening: &NewView) -> Result<(), Stop> {
     Ok(())
 }
 
-fn leader_lives(gather: &mut Gather<'_>, heartbeat: &Signed<Heartbeat>) -> Result<(), Stop> {
+fn check_heartbeat(
+    gather: &mut SignatureCollector<'_>,
+    heartbeat: &Signed<Heartbeat>,
+) -> Result<(), EarlyExit> {
     let leader = gather.keyring.quorum().leader(heartbeat.body.view);
     require(heartbeat.body.replica == leader, "T3: the heartbeat is not from the leader")?;
     gather.signed(heartbeat)
 }
 
-fn question(gather: &mut Gather<'_>, fetch: &Signed<Fetch>) -> Result<(), Stop> {
+fn check_fetch(gather: &mut SignatureCollector<'_>, fetch: &Signed<Fetch>) -> Result<(), EarlyExit> {
     if let Fetch::Range { first, last, .. } = &fetch.body {
         require(first.0 > 0 && first <= last, "C5: the requested range is invalid")?;
     }
     gather.signed(fetch)
 }
 
-fn words(gather: &mut Gather<'_>, reminder: &Reminder) -> Result<(), Stop> {
+fn check_reminder(gather: &mut SignatureCollector<'_>, reminder: &Reminder) -> Result<(), EarlyExit> {
     require(
         reminder.signer().is_some(),
         "D22: the reminder's messages have different signers or the wrong kinds",
@@ -206,14 +222,14 @@ fn words(gather: &mut Gather<'_>, reminder: &Reminder) -> Result<(), Stop> {
     reminder.head.as_ref().map_or(Ok(()), |head| gather.signed(head))
 }
 
-fn evidence(gather: &mut Gather<'_>, proof: &Evidence) -> Result<(), Stop> {
+fn evidence(gather: &mut SignatureCollector<'_>, proof: &Evidence) -> Result<(), EarlyExit> {
     let keyring = gather.keyring;
     require(
         proof.charge(keyring.quorum(), keyring.epoch()).is_some(),
         "X2: the evidence does not prove misbehaviour",
     )?;
-    let checks =
-        checks_of_evidence(keyring, proof).ok_or(Stop::Because("M4: the accused replica is not a member"))?;
+    let checks = checks_of_evidence(keyring, proof)
+        .ok_or(EarlyExit::Because("M4: the accused replica is not a member"))?;
     gather.whole(Some(checks))
 }
 

@@ -2,7 +2,7 @@
 //! readers in other languages.
 
 use crate::common::key;
-use outvote_crypto::{Checker, Ed25519, Lineage, Rejected, Verifier, check_control, sign_body};
+use outvote_crypto::{Checker, Ed25519, Lineage, Rejected, Verifier, check_signed_change, sign_body};
 use outvote_types::*;
 use serde_json::json;
 use std::sync::Arc;
@@ -40,14 +40,14 @@ fn votes<B: Signable>(by: &Committee, body: impl Fn(ReplicaId) -> B) -> Vec<(Rep
     quorum.members().take(quorum.quorum()).map(vote).collect()
 }
 
-fn control(by: &Committee, change: Change) -> Control {
+fn control(by: &Committee, change: Change) -> SignedChange {
     let keys = change.come.iter().map(|newcomer| &newcomer.consensus_key);
     let consents = keys.map(|key| sign(key, &change.consent_bytes(&by.domain(), key))).collect();
     let approvals = BoundedVec::truncated(votes(by, |id| change.approval_of(id)));
-    Control { approvals, consents: BoundedVec::truncated(consents), change }
+    SignedChange { approvals, consents: BoundedVec::truncated(consents), change }
 }
 
-fn border(by: &Committee, control: &Control) -> Header {
+fn border(by: &Committee, control: &SignedChange) -> Header {
     Header {
         epoch: by.epoch(),
         view: View(0),
@@ -68,24 +68,24 @@ fn above(by: &Committee, parent: &Header) -> Header {
     Header { view, sequence, leader, time, parent: parent.id(), control: None, ..parent.clone() }
 }
 
-fn certified(by: &Committee, phase: Phase, headers: &[Header]) -> BorderProof {
+fn certified(by: &Committee, phase: Phase, headers: &[Header]) -> EpochChangeProof {
     let last = headers.last().unwrap();
     let (view, sequence, id) = (last.view, last.sequence, last.id());
     let votes = BoundedVec::truncated(votes(by, |replica| Vote { phase, view, sequence, id, replica }));
     let certificate = Certificate { phase, view, sequence, id, votes };
-    BorderProof { headers: BoundedVec::truncated(headers.to_vec()), certificate }
+    EpochChangeProof { headers: BoundedVec::truncated(headers.to_vec()), certificate }
 }
 
-fn proof_of(by: &Committee, control: &Control) -> BorderProof {
+fn proof_of(by: &Committee, control: &SignedChange) -> EpochChangeProof {
     certified(by, Phase::Commit, &[border(by, control)])
 }
 
-fn proof(by: &Committee, change: Change) -> BorderProof {
+fn proof(by: &Committee, change: Change) -> EpochChangeProof {
     proof_of(by, &control(by, change))
 }
 
 /// The proofs of these changes, one after the other.
-fn line(first: &Committee, changes: &[Change]) -> Vec<BorderProof> {
+fn line(first: &Committee, changes: &[Change]) -> Vec<EpochChangeProof> {
     let mut present = first.clone();
     let next = |change: &Change| {
         let proof = proof(&present, change.clone());
@@ -100,7 +100,7 @@ struct Vectors(Vec<String>);
 
 impl Vectors {
     /// `expected` is how the refusal begins, as `Debug` writes it; empty for proofs that hold.
-    fn case(&mut self, about: &str, first: &Committee, proofs: &[BorderProof], expected: &str) {
+    fn case(&mut self, about: &str, first: &Committee, proofs: &[EpochChangeProof], expected: &str) {
         let bytes: Vec<String> = proofs.iter().map(|proof| hex::encode(encode(proof))).collect();
         let mut case = json!({ "about": about, "first": hex::encode(encode(first)), "proofs": bytes });
         match Lineage::of(&Verifier::default(), first.clone(), proofs.to_vec()) {
@@ -161,10 +161,10 @@ impl Vectors {
     fn of_signatures(&mut self, mode: Mode) {
         let four = first(mode, 4);
         let good = control(&four, change(mode, &[3], &[5]));
-        let mut case = |about: &str, control: Control, expected| {
+        let mut case = |about: &str, control: SignedChange, expected| {
             self.case(&format!("{}: {about}", mode.name()), &four, &[proof_of(&four, &control)], expected);
         };
-        let with = |approvals| Control { approvals: BoundedVec::truncated(approvals), ..good.clone() };
+        let with = |approvals| SignedChange { approvals: BoundedVec::truncated(approvals), ..good.clone() };
         case("an approval less", with(good.approvals[1..].to_vec()), "Change(Approvals");
         case("one approves thrice", with(vec![good.approvals[0]; 3]), "Change(Approvals");
         let statement = good.change.id();
@@ -173,9 +173,13 @@ impl Vectors {
         let later = four.clone().in_epoch(Epoch(1), four.cluster_id());
         let of_later = votes(&later, |id| good.change.approval_of(id));
         case("approvals of another epoch", with(of_later), "Change(BadSignature");
-        case("no consent", Control { consents: BoundedVec::default(), ..good.clone() }, "Change(Consents");
+        case(
+            "no consent",
+            SignedChange { consents: BoundedVec::default(), ..good.clone() },
+            "Change(Consents",
+        );
         let consents = control(&four, change(mode, &[2], &[5])).consents;
-        case("consent to another change", Control { consents, ..good.clone() }, "Change(BadSignature");
+        case("consent to another change", SignedChange { consents, ..good.clone() }, "Change(BadSignature");
         let lapsed = Change { expires: WallTime(EXPIRES.0 - 1), ..good.change.clone() };
         case("a microsecond too late", control(&four, lapsed), "Change(Misplaced");
     }
@@ -203,9 +207,9 @@ impl Vectors {
         let usurped = Header { leader: ReplicaId(1), ..border.clone() };
         case("not of its view's leader", commit(&[&usurped]), "NoChain");
         let (good, alone) = (commit(&[&border]), std::slice::from_ref(&border));
-        case("no header", BorderProof { headers: BoundedVec::default(), ..good.clone() }, "NoChain");
+        case("no header", EpochChangeProof { headers: BoundedVec::default(), ..good.clone() }, "NoChain");
         let certificate = commit(&[&one]).certificate;
-        case("COMMITs for another block", BorderProof { certificate, ..good.clone() }, "NoChain");
+        case("COMMITs for another block", EpochChangeProof { certificate, ..good.clone() }, "NoChain");
         case("PREPAREs", certified(&four, Phase::Prepare, alone), "NotCommitted");
         case("COMMITs of the next committee", certified(&next, Phase::Commit, alone), "NotCommitted");
         let mut short = good.clone();
@@ -257,7 +261,7 @@ fn the_largest_changes_fit_into_a_header() {
         };
         let approvals = BoundedVec::truncated(vec![(ReplicaId(0), Signature::default()); approvals]);
         let consents = BoundedVec::truncated(vec![Signature::default(); come]);
-        assert!(Control { change, approvals, consents }.to_blob().is_some(), "{n} take {come}");
+        assert!(SignedChange { change, approvals, consents }.to_blob().is_some(), "{n} take {come}");
     }
 }
 
@@ -277,7 +281,7 @@ fn of_two_borders_neither_is_followed_and_who_signed_both_is_named() {
     let epochs = [10, 11, 30, 31].map(|sequence| all.committee_of_block(Sequence(sequence)).epoch.0);
     assert_eq!((epochs, all.base().sequence, all.base().former_keys.len()), ([0, 1, 2, 3], Sequence(30), 12));
 
-    let fork = BorderError::TwoBorders { epoch: Epoch(1), signers: [0, 1, 2].map(ReplicaId).to_vec() };
+    let fork = EpochChangeError::TwoBorders { epoch: Epoch(1), signers: [0, 1, 2].map(ReplicaId).to_vec() };
     let mut behind = Lineage::new(four).unwrap();
     assert_eq!(behind.follow(&verifier, real.into_iter().chain([other.clone()])), Err(fork.clone()));
     assert_eq!(behind.epoch(), Epoch(1));
@@ -291,7 +295,7 @@ fn a_trusted_leader_is_not_believed_a_change() {
     let three = first(Mode::Federated, 3);
     let good = control(&three, change(Mode::Federated, &[2], &[5]));
     let own = vec![good.approvals[0], (ReplicaId(1), good.approvals[0].1)];
-    let forged = Control { approvals: BoundedVec::truncated(own), ..good.clone() };
+    let forged = SignedChange { approvals: BoundedVec::truncated(own), ..good.clone() };
     let mut checker = Checker::new(three.clone(), Arc::new(Ed25519::new(key(2))));
     for (control, holds) in [(good, true), (forged, false)] {
         let header = sign_body(&key(1), &three.domain(), border(&three, &control));
@@ -303,7 +307,7 @@ fn a_trusted_leader_is_not_believed_a_change() {
         let why = checker.finish(pending, &verdicts).err().map(|rejected| rejected.why);
         assert_eq!(why, (!holds).then_some(Rejected::INVALID_CHANGE));
         assert_eq!(
-            check_control(&Verifier::default(), &three, &Base::genesis(&three), control).is_ok(),
+            check_signed_change(&Verifier::default(), &three, &EpochBase::genesis(&three), control).is_ok(),
             holds
         );
     }

@@ -70,9 +70,9 @@ impl World {
         sign_request(&key(client), &self.clients(), body)
     }
 
-    pub fn batch(&self, requests: Vec<Request>) -> Sealed<Batch> {
+    pub fn batch(&self, requests: Vec<Request>) -> Hashed<Batch> {
         let requests = BoundedVec::new(requests).unwrap();
-        Sealed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests })
+        Hashed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests })
     }
 
     pub fn header(
@@ -80,7 +80,7 @@ impl World {
         view: u64,
         sequence: u64,
         parent: Digest,
-        batches: &[Sealed<Batch>],
+        batches: &[Hashed<Batch>],
     ) -> SignedHeader {
         let leaves: Vec<_> = batches.iter().flat_map(|batch| batch.payload_leaves()).collect();
         self.sign(Header {
@@ -90,7 +90,7 @@ impl World {
             parent,
             time: WallTime(sequence),
             leader: self.committee.leader(View(view)).unwrap(),
-            batches: BoundedVec::new(batches.iter().map(Sealed::reference).collect()).unwrap(),
+            batches: BoundedVec::new(batches.iter().map(Hashed::reference).collect()).unwrap(),
             payload_root: merkle::root(&leaves),
             new_view_digest: None,
             control: None,
@@ -108,7 +108,7 @@ impl World {
         Message::Prepare(Box::new(Prepare { vote, header: header.clone() }))
     }
 
-    pub fn propose(&self, batches: Vec<Sealed<Batch>>) -> Propose {
+    pub fn propose(&self, batches: Vec<Hashed<Batch>>) -> Propose {
         let header = self.header(0, 1, self.committee.genesis_id(), &batches);
         let prepare = self.vote(Phase::Prepare, &header.body, header.body.leader.0);
         Propose { prepare, header, batches: BoundedVec::new(batches).unwrap() }

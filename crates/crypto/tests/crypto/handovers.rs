@@ -2,7 +2,7 @@
 
 use crate::common::{World, key};
 use outvote_crypto::{
-    Ed25519, KeyPair, Verifier, fault_of_head, fault_of_record, names_successor, sign_body,
+    Ed25519, KeyPair, Verifier, authorises_successor, handover_record_error, sign_body, snapshot_head_error,
 };
 use outvote_types::*;
 
@@ -30,22 +30,22 @@ fn successor_of(record: &HandoverRecord) -> Committee {
 fn only_the_named_successor_follows() {
     let (world, chosen, verifier) = (World::new(), key(70), Verifier::default());
     let (record, _) = record(&world, &chosen);
-    assert_eq!(fault_of_record(&verifier, &record), None);
+    assert_eq!(handover_record_error(&verifier, &record), None);
     let successor = successor_of(&record);
     let name = |key: &KeyPair, whom: &Committee| {
         Some(sign_body(key, &world.committee.domain(), Handover::naming(whom)).signature)
     };
     let named = Handover { signature: name(&chosen, &successor), record };
-    assert!(names_successor(&verifier, &named, &successor));
+    assert!(authorises_successor(&verifier, &named, &successor));
 
     let unnamed = Handover { signature: None, ..named.clone() };
-    assert!(!names_successor(&verifier, &unnamed, &successor));
+    assert!(!authorises_successor(&verifier, &unnamed, &successor));
     let by_stranger = Handover { signature: name(&key(71), &successor), ..named.clone() };
-    assert!(!names_successor(&verifier, &by_stranger, &successor));
+    assert!(!authorises_successor(&verifier, &by_stranger, &successor));
     // Other members that use the same record are another committee.
     let mut other = successor.clone();
     other.members = BoundedVec::truncated(successor.members[..3].to_vec());
-    assert!(!names_successor(&verifier, &named, &other));
+    assert!(!authorises_successor(&verifier, &named, &other));
 }
 
 // Any one replica has the certificates of all checkpoints, and could name itself.
@@ -54,15 +54,15 @@ fn a_checkpoint_alone_names_nobody() {
     let (world, thief, verifier) = (World::new(), key(70), Verifier::default());
     let (honest, _) = record(&world, &key(72));
     let mut stolen = HandoverRecord { successor_key: thief.public_key(), ..honest.clone() };
-    assert!(fault_of_record(&verifier, &stolen).is_some(), "the members agreed to another key");
+    assert!(handover_record_error(&verifier, &stolen).is_some(), "the members agreed to another key");
     stolen.approvals = BoundedVec::default();
-    assert!(fault_of_record(&verifier, &stolen).is_some());
+    assert!(handover_record_error(&verifier, &stolen).is_some());
     let mut few = honest.clone();
     few.approvals = BoundedVec::truncated(honest.approvals[..2].to_vec());
-    assert!(fault_of_record(&verifier, &few).is_some(), "two of four are no quorum");
+    assert!(handover_record_error(&verifier, &few).is_some(), "two of four are no quorum");
     let mut later = honest;
     later.origin.sequence = Sequence(1_000);
-    assert!(fault_of_record(&verifier, &later).is_some(), "they signed where the numbers go on");
+    assert!(handover_record_error(&verifier, &later).is_some(), "they signed where the numbers go on");
 }
 
 #[test]
@@ -72,13 +72,13 @@ fn a_snapshot_begins_with_what_was_signed() {
     let buckets = BoundedVec::default();
     let (application, earlier) = (Blob::default(), Handovers::default());
     let head = SnapshotHead { application, record, header, buckets, earlier };
-    assert_eq!(fault_of_head(&verifier, &head), None);
+    assert_eq!(snapshot_head_error(&verifier, &head), None);
     let mut other = head.clone();
     other.header.body.time = other.header.body.time.next();
-    assert!(fault_of_head(&verifier, &other).is_some(), "another block's time");
+    assert!(snapshot_head_error(&verifier, &other).is_some(), "another block's time");
     // A committee that came from another one has that one's record as its salt.
     let mut astray = head.clone();
     let before = Handover { record: head.record.clone(), signature: None };
     astray.earlier = BoundedVec::truncated(vec![before]);
-    assert!(fault_of_head(&verifier, &astray).is_some());
+    assert!(snapshot_head_error(&verifier, &astray).is_some());
 }

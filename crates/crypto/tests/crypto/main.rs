@@ -15,8 +15,8 @@ mod signatures;
 mod zip215;
 mod zip215_vectors;
 
-use outvote_crypto::{Rejected, Vouched};
+use outvote_crypto::{CheckedMessage, Rejected};
 
-fn why(outcome: Result<Vouched, Rejected>) -> &'static str {
+fn why(outcome: Result<CheckedMessage, Rejected>) -> &'static str {
     outcome.unwrap_err().why
 }

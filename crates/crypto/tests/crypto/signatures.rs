@@ -2,7 +2,7 @@
 
 use crate::common::{World, key};
 use crate::why;
-use outvote_crypto::cache::{SIGNATURE_CACHE_MAX, SignatureCache, name_of_word};
+use outvote_crypto::cache::{SIGNATURE_CACHE_MAX, SignatureCache, cache_key_of_signature};
 use outvote_crypto::{
     Check, Checker, Keyring, Verifier, check_certificate, check_checkpoint, check_header, check_outcome,
     check_reply, check_request, sign_request,
@@ -132,17 +132,17 @@ fn the_latest_headers_are_known_when_their_signatures_are_forgotten() {
 #[test]
 fn a_signature_has_another_name_under_another_kind_or_body() {
     let (bytes, signature) = ([0x5a; 65], Signature([0xa5; 64]));
-    let mut names = BTreeSet::from([name_of_word(&bytes, &signature)]);
+    let mut names = BTreeSet::from([cache_key_of_signature(&bytes, &signature)]);
     // What all signed bytes of a committee begin with says nothing.
     for bit in 32 * 8..65 * 8 {
         let mut bytes = bytes;
         bytes[bit / 8] ^= 1 << (bit % 8);
-        assert!(names.insert(name_of_word(&bytes, &signature)), "bit {bit} of what is signed");
+        assert!(names.insert(cache_key_of_signature(&bytes, &signature)), "bit {bit} of what is signed");
     }
     for bit in 0..64 * 8 {
         let mut signature = signature;
         signature.0[bit / 8] ^= 1 << (bit % 8);
-        assert!(names.insert(name_of_word(&bytes, &signature)), "bit {bit} of the signature");
+        assert!(names.insert(cache_key_of_signature(&bytes, &signature)), "bit {bit} of the signature");
     }
 }
 
@@ -220,7 +220,7 @@ fn words_of_replicas_are_checked_without_a_checker() {
         result_root: Digest::ZERO,
         replica: ReplicaId(2),
     };
-    let outcome = outvote_types::Outcome {
+    let outcome = outvote_types::QueryResponse {
         question: Digest::ZERO,
         sequence: Sequence(1),
         answer: Digest::ZERO,

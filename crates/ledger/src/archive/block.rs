@@ -6,7 +6,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::limits::MAX_OPERATION_BYTES;
 use outvote_types::merkle::Tree;
 use outvote_types::{
-    Answer, Blob, Block, Digest, Header, Nonce, Ordered, PublicKey, Reply, ResultLeaf, Sequence,
+    Answer, Blob, Block, Digest, Header, Nonce, OrderedBlock, PublicKey, Reply, ResultLeaf, Sequence,
 };
 use std::sync::{Arc, OnceLock};
 
@@ -72,7 +72,7 @@ impl ArchivedResult {
 #[derive(Clone, Debug)]
 pub struct ArchivedBlock {
     /// The block as delivered by consensus.
-    pub ordered: Arc<Ordered>,
+    pub ordered: Arc<OrderedBlock>,
     /// The Merkle root of the result leaves, which the REPLY signs.
     pub result_root: Digest,
     /// The operations' results, in the order of their leaves.
@@ -87,19 +87,19 @@ pub struct ArchivedBlock {
 impl ArchivedBlock {
     /// Combines a committed block with the result of executing it.
     #[must_use]
-    pub fn new(ordered: Arc<Ordered>, result: BlockResult) -> Self {
+    pub fn new(ordered: Arc<OrderedBlock>, result: BlockResult) -> Self {
         let results = result.results.into_iter().map(ArchivedResult::new).collect();
         Self::of(ordered, result.result_root, results, result.tree.into())
     }
 
     /// Wraps a block without executing it, for simulations and tests of consensus alone.
     #[must_use]
-    pub fn without_results(ordered: Arc<Ordered>) -> Self {
+    pub fn without_results(ordered: Arc<OrderedBlock>) -> Self {
         Self::of(ordered, Digest::ZERO, Vec::new(), OnceLock::new())
     }
 
     fn of(
-        ordered: Arc<Ordered>,
+        ordered: Arc<OrderedBlock>,
         result_root: Digest,
         results: Vec<ArchivedResult>,
         tree: OnceLock<Tree>,
@@ -182,7 +182,7 @@ impl BorshDeserialize for ArchivedBlock {
         let id = Digest::deserialize_reader(reader)?;
         let block = Block::deserialize_reader(reader)?;
         // Certificates are stored in a separate table, because one may arrive after its block.
-        let ordered = Arc::new(Ordered { id, block: block.into(), certificate: None });
+        let ordered = Arc::new(OrderedBlock { id, block: block.into(), certificate: None });
         let result_root = Digest::deserialize_reader(reader)?;
         Ok(Self::of(ordered, result_root, Vec::deserialize_reader(reader)?, OnceLock::new()))
     }

@@ -7,7 +7,7 @@ use outvote_types::client::{
 use outvote_types::limits::{
     MAX_ANSWER_BYTES, MAX_MESSAGE_BYTES, MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST,
 };
-use outvote_types::merkle::Paths;
+use outvote_types::merkle::MultiProof;
 use outvote_types::{Blob, BoundedVec, Nonce, PublicKey, Request};
 use std::collections::BTreeMap;
 
@@ -45,9 +45,9 @@ pub fn bundles(block: &ArchivedBlock, positions: &[usize]) -> Vec<Bundle> {
 
 /// Groups `positions` by the request that they belong to.
 fn requests_at<'a>(block: &ArchivedBlock, positions: &'a [usize]) -> impl Iterator<Item = &'a [usize]> {
-    positions.chunk_by(move |one, next| {
-        let results = block.results.get(*one).zip(block.results.get(*next));
-        one + 1 == *next && results.is_some_and(|(one, next)| one.leaf.is_followed_by(&next.leaf))
+    positions.chunk_by(move |item, next| {
+        let results = block.results.get(*item).zip(block.results.get(*next));
+        item + 1 == *next && results.is_some_and(|(item, next)| item.leaf.is_followed_by(&next.leaf))
     })
 }
 
@@ -77,9 +77,9 @@ fn result(block: &ArchivedBlock, request: &[usize]) -> Option<ProvenResult> {
 
 /// Returns the Merkle proof for `positions`. If they cover all results, no sibling hashes are
 /// needed and the tree is not built.
-fn paths(block: &ArchivedBlock, positions: &[usize]) -> Option<Paths> {
+fn paths(block: &ArchivedBlock, positions: &[usize]) -> Option<MultiProof> {
     if positions.len() == block.results.len() {
-        return Paths::of_all(positions.len());
+        return MultiProof::of_all(positions.len());
     }
     block.tree().paths(positions)
 }

@@ -1,8 +1,8 @@
 //! The archive rows that one state database commit writes and deletes.
 
 use super::block::ArchivedBlock;
-use super::ended::EndedRequests;
-use super::retention::Floor;
+use super::finished::FinishedRequests;
+use super::retention::PruneBounds;
 use super::{CERTIFICATES, FLOOR, FLOOR_KEY, IDS, Row, key, rows};
 use outvote_types::codec::encode_into;
 use outvote_types::{Certificate, Sequence, encode};
@@ -16,9 +16,9 @@ pub struct ArchiveCommit {
     pub(super) deletions: Vec<Row>,
     pub(super) blocks: Vec<Arc<ArchivedBlock>>,
     pub(super) bytes: usize,
-    pub(super) ended: Arc<EndedRequests>,
+    pub(super) ended: Arc<FinishedRequests>,
     pub(super) certificates: BTreeMap<Sequence, Certificate>,
-    pub(super) floor: Floor,
+    pub(super) floor: PruneBounds,
     pub(super) is_floor_new: bool,
 }
 

@@ -8,7 +8,7 @@
 mod block;
 mod bundles;
 mod commit;
-mod ended;
+mod finished;
 mod pending;
 #[doc(hidden)]
 pub mod probes;
@@ -26,7 +26,7 @@ pub use store::{ArchiveSnapshot, ArchiveStore, Page};
 use crate::error::ExecutionError;
 use borsh::BorshDeserialize;
 use outvote_types::{Block, Certificate, Digest, Nonce, PublicKey, Sequence, decode};
-use retention::Floor;
+use retention::PruneBounds;
 use std::sync::Arc;
 
 const BLOCKS: &str = "blocks";
@@ -69,7 +69,7 @@ fn read<T: BorshDeserialize>(
 }
 
 /// The location in which a block was found.
-enum Kept {
+enum BlockLocation {
     /// The block is buffered in memory and not yet stored.
     Waiting(Arc<ArchivedBlock>),
     /// The block is in the database, with this encoding.
@@ -94,7 +94,7 @@ impl Archive {
         store: Arc<dyn ArchiveStore>,
         executed: Sequence,
     ) -> Result<Self, ExecutionError> {
-        let mut floor = read::<Floor>(&*store, FLOOR, FLOOR_KEY)?.unwrap_or_default();
+        let mut floor = read::<PruneBounds>(&*store, FLOOR, FLOOR_KEY)?.unwrap_or_default();
         let has_latest = executed == Sequence(0) || store.snapshot()?.get(BLOCKS, &key(executed))?.is_some();
         if !has_latest {
             // The state came from a state transfer, and the process crashed before the archive's
@@ -179,8 +179,8 @@ impl Archive {
     /// Updates the archive after the database was rolled back to its savepoint. Rows deleted since
     /// then have reappeared and must be deleted again, and the next commit rewrites the floor.
     pub(crate) fn on_state_kept(&self) -> Result<(), ExecutionError> {
-        let stored = read::<Floor>(&*self.store, FLOOR, FLOOR_KEY)?.unwrap_or_default();
-        self.pending.lock().went_back(stored);
+        let stored = read::<PruneBounds>(&*self.store, FLOOR, FLOOR_KEY)?.unwrap_or_default();
+        self.pending.lock().on_rolled_back(stored);
         Ok(())
     }
 
@@ -190,8 +190,8 @@ impl Archive {
     /// Fails if the database cannot be read or is corrupt.
     pub fn block(&self, sequence: Sequence) -> Result<Option<Arc<ArchivedBlock>>, ExecutionError> {
         Ok(match self.find(sequence)? {
-            Some(Kept::Waiting(block)) => Some(block),
-            Some(Kept::Stored(bytes)) => Some(Arc::new(decoded(BLOCKS, &bytes)?)),
+            Some(BlockLocation::Waiting(block)) => Some(block),
+            Some(BlockLocation::Stored(bytes)) => Some(Arc::new(decoded(BLOCKS, &bytes)?)),
             None => None,
         })
     }
@@ -199,8 +199,8 @@ impl Archive {
     /// Like `block`, but skips the results, which peers do not need.
     fn ordered_block(&self, sequence: Sequence) -> Result<Option<Block>, ExecutionError> {
         Ok(match self.find(sequence)? {
-            Some(Kept::Waiting(block)) => Some(block.block().clone()),
-            Some(Kept::Stored(bytes)) => Some(
+            Some(BlockLocation::Waiting(block)) => Some(block.block().clone()),
+            Some(BlockLocation::Stored(bytes)) => Some(
                 ArchivedBlock::ordered_in(&bytes)
                     .map_err(|error| ExecutionError::Archive { table: BLOCKS, reason: error.to_string() })?,
             ),
@@ -208,17 +208,17 @@ impl Archive {
         })
     }
 
-    fn find(&self, sequence: Sequence) -> Result<Option<Kept>, ExecutionError> {
+    fn find(&self, sequence: Sequence) -> Result<Option<BlockLocation>, ExecutionError> {
         {
             let pending = self.pending.lock();
             if sequence < pending.floor.kept {
                 return Ok(None);
             }
             if let Some(block) = pending.blocks.get(&sequence) {
-                return Ok(Some(Kept::Waiting(Arc::clone(block))));
+                return Ok(Some(BlockLocation::Waiting(Arc::clone(block))));
             }
         }
-        Ok(rows::read(&*self.store.snapshot()?, sequence)?.map(Kept::Stored))
+        Ok(rows::read(&*self.store.snapshot()?, sequence)?.map(BlockLocation::Stored))
     }
 
     /// Returns the sequence number at which the block with this ID was archived. A different block
@@ -266,7 +266,7 @@ impl Archive {
         };
         let at = match waiting {
             Some(at) => Some(at),
-            None => ended::find(&*self.store, session, nonce)?,
+            None => finished::find(&*self.store, session, nonce)?,
         };
         // An index row is only deleted with its last block, so it may still point to a pruned
         // block.

@@ -2,8 +2,8 @@
 
 use super::block::ArchivedBlock;
 use super::commit::ArchiveCommit;
-use super::ended::EndedRequests;
-use super::retention::{Floor, sweep};
+use super::finished::FinishedRequests;
+use super::retention::{PruneBounds, sweep};
 use super::{ArchiveStore, Row};
 use crate::error::ExecutionError;
 use outvote_types::{Certificate, Digest, Nonce, PublicKey, Sequence};
@@ -22,16 +22,16 @@ pub(super) struct Pending {
     pub(super) certificates: BTreeMap<Sequence, Certificate>,
     pub(super) ids: BTreeMap<Digest, Sequence>,
     /// The requests that finished in blocks which are not part of any commit yet.
-    ended: EndedRequests,
+    ended: FinishedRequests,
     /// The finished requests that are part of the commit in progress.
-    ended_under_way: Arc<EndedRequests>,
+    ended_under_way: Arc<FinishedRequests>,
     bytes: usize,
     /// The portion of `bytes` that belongs to the commit in progress.
     bytes_under_way: usize,
     /// Rows that the next commit deletes regardless of the floor.
     pub(super) dropped: Vec<Row>,
-    pub(super) floor: Floor,
-    stored_floor: Floor,
+    pub(super) floor: PruneBounds,
+    stored_floor: PruneBounds,
 }
 
 impl Pending {
@@ -59,7 +59,7 @@ impl Pending {
 
     /// Records that a database rollback restored the floor `stored`, which is no higher than the
     /// one in memory.
-    pub(super) const fn went_back(&mut self, stored: Floor) {
+    pub(super) const fn on_rolled_back(&mut self, stored: PruneBounds) {
         self.floor.swept = stored.swept;
         self.stored_floor = stored;
     }
@@ -73,7 +73,7 @@ impl Pending {
         // Blocks that this commit inserts may already be pruned. Keep `swept` from passing them, so
         // that a later commit deletes them.
         let swept = self.blocks.keys().next().map_or(swept, |first| swept.min(*first));
-        let floor = Floor { swept: self.floor.swept.max(swept), ..self.floor };
+        let floor = PruneBounds { swept: self.floor.swept.max(swept), ..self.floor };
         ArchiveCommit {
             deletions: std::mem::take(&mut self.dropped),
             blocks: self.blocks.values().cloned().collect(),

@@ -1,6 +1,6 @@
 //! Test-only access to the archive's rows for blocks and finished requests.
 
-use super::ended::{self, EndedRequests};
+use super::finished::{self, FinishedRequests};
 use super::{ArchiveStore, Row, rows};
 use crate::error::ExecutionError;
 use outvote_types::{Nonce, PublicKey, Sequence};
@@ -40,7 +40,7 @@ pub fn read_rows(store: &dyn ArchiveStore, sequence: Sequence) -> Result<Option<
 /// block order.
 #[must_use]
 pub fn ended_rows(requests: impl IntoIterator<Item = (PublicKey, Nonce, Sequence)>) -> Vec<Row> {
-    let (mut ended, mut changes) = (EndedRequests::default(), Vec::new());
+    let (mut ended, mut changes) = (FinishedRequests::default(), Vec::new());
     for (session, nonce, at) in requests {
         ended.add(session, nonce, at);
     }
@@ -57,5 +57,5 @@ pub fn ended_at(
     session: &PublicKey,
     nonce: Nonce,
 ) -> Result<Option<Sequence>, ExecutionError> {
-    ended::find(store, session, nonce)
+    finished::find(store, session, nonce)
 }

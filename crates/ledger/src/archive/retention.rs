@@ -2,7 +2,7 @@
 
 use super::block::ArchivedBlock;
 use super::{
-    ArchiveSnapshot, ArchiveStore, BLOCKS, CERTIFICATES, IDS, PAGE_ROWS, REQUESTS, Row, ended, key, place,
+    ArchiveSnapshot, ArchiveStore, BLOCKS, CERTIFICATES, IDS, PAGE_ROWS, REQUESTS, Row, finished, key, place,
     rows,
 };
 use crate::error::ExecutionError;
@@ -20,7 +20,7 @@ const SWEEP_BYTES_MAX: usize = 64 << 20;
 
 /// The lower bounds of the archive. Each bound only increases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub(super) struct Floor {
+pub(super) struct PruneBounds {
     /// The archive has no gaps from this block up to the last executed one. This is the value
     /// reported to peers and clients.
     pub(super) oldest: Sequence,
@@ -30,7 +30,7 @@ pub(super) struct Floor {
     pub(super) swept: Sequence,
 }
 
-impl Default for Floor {
+impl Default for PruneBounds {
     fn default() -> Self {
         Self { oldest: Sequence(1), kept: Sequence(1), swept: Sequence(1) }
     }
@@ -38,7 +38,10 @@ impl Default for Floor {
 
 /// Returns the deletions for one commit, and the sequence number below which everything is then
 /// deleted.
-pub(super) fn sweep(store: &dyn ArchiveStore, floor: Floor) -> Result<(Vec<Row>, Sequence), ExecutionError> {
+pub(super) fn sweep(
+    store: &dyn ArchiveStore,
+    floor: PruneBounds,
+) -> Result<(Vec<Row>, Sequence), ExecutionError> {
     let (mut changes, mut swept, mut bytes) = (Vec::new(), floor.swept, 0);
     if swept >= floor.kept {
         return Ok((changes, swept));
@@ -93,7 +96,7 @@ fn forget(
     }
     // Delete the index rows whose latest block is this one, since their other entries point to
     // earlier blocks. Deduplicate them, because many requests may share a row.
-    let ended = block.ended_requests().map(|(session, nonce)| ended::row_until(&session, nonce, sequence));
+    let ended = block.ended_requests().map(|(session, nonce)| finished::row_until(&session, nonce, sequence));
     for row in ended.collect::<BTreeSet<_>>() {
         if now.get(REQUESTS, &row)?.is_some() {
             changes.push((REQUESTS, row, None));

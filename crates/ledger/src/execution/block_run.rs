@@ -3,11 +3,11 @@
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::application::{Application, Context};
-use crate::execution::session::{HeldRequest, Session, SessionError, Sessions, Turn};
+use crate::execution::session::{Disposition, HeldRequest, Session, SessionError, Sessions};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
 use crate::state::{
-    Authorship, BackendError, FaultCell, Reading, StateReader, StateWriter, Store, Undo, Writes,
+    Authorship, BackendError, FaultCell, MeteredState, StateReader, StateWriter, Store, UndoLog, Writes,
 };
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
@@ -40,7 +40,7 @@ pub(crate) struct BlockRun<'a> {
     pub(crate) time: WallTime,
     pub(crate) room: AnswerBudget,
     /// The current operation's undo log. It is empty between operations.
-    pub(crate) undo: &'a mut Undo,
+    pub(crate) undo: &'a mut UndoLog,
     pub(crate) results: Vec<ExecutedOperation>,
     /// The digest of each result's leaf.
     pub(crate) leaves: Vec<Digest>,
@@ -58,7 +58,7 @@ impl BlockRun<'_> {
         self.room.next();
         let is_new = cached.is_new();
         match planted_turn(cached.session.turn(body.nonce, &request)) {
-            Turn::Apply => {
+            Disposition::Apply => {
                 if is_new && !Sessions(self.store).admit(self.time)? {
                     self.refuse_new_session(body, request);
                     return Ok(());
@@ -66,14 +66,14 @@ impl BlockRun<'_> {
                 self.apply_in_turn(&mut cached.session, body, request)?;
                 cached.mark_changed();
             }
-            Turn::Ahead => self.hold(cached, body, request)?,
-            Turn::Duplicate => {
+            Disposition::Ahead => self.hold(cached, body, request)?,
+            Disposition::Duplicate => {
                 let answer = Answer::refused("duplicate", "this request was executed before");
                 self.answer_all(body, request, ResultKind::Duplicate, &answer);
             }
-            Turn::NonceReused => self.nonce_reused(body, request),
-            Turn::TooFar => self.too_far(body, request),
-            Turn::BadNonce => {
+            Disposition::NonceReused => self.nonce_reused(body, request),
+            Disposition::TooFar => self.too_far(body, request),
+            Disposition::BadNonce => {
                 let answer = Answer::refused("bad-nonce", "nonces are 1 to 2^64 - 2");
                 self.answer_all(body, request, ResultKind::Refused, &answer);
             }
@@ -300,7 +300,7 @@ pub(crate) fn attempt(
     application: &dyn Application,
     store: &mut Store,
     call: Call<'_>,
-    undo: &mut Undo,
+    undo: &mut UndoLog,
     room: AnswerBudget,
 ) -> Result<Attempt, BackendError> {
     let Call { context, operation, authorship } = call;
@@ -311,7 +311,7 @@ pub(crate) fn attempt(
         if operation.query {
             // E12: limit the reads of an ordered query, because a request can contain a thousand of
             // them and every replica must answer each before continuing.
-            let state = Reading::new(&*store, &faults, room.for_reading(), &entries);
+            let state = MeteredState::new(&*store, &faults, room.for_reading(), &entries);
             return application.query(&operation.payload, &StateReader::new(&state, &faults));
         }
         application.apply(
@@ -321,7 +321,7 @@ pub(crate) fn attempt(
         )
     }));
     let mut done = judge(outcome, faults)?;
-    done.reading = Reading::room_of(entries.get());
+    done.reading = MeteredState::room_of(entries.get());
     done.is_concealed = is_concealed.get();
     // E12: reject the operation if its result exceeds the budget, before its writes take effect.
     done.answer = room.fit(done.answer);
@@ -337,7 +337,7 @@ pub(crate) fn attempt_twice(
     application: &dyn Application,
     store: &mut Store,
     call: Call<'_>,
-    undo: &mut Undo,
+    undo: &mut UndoLog,
     room: AnswerBudget,
 ) -> Result<Attempt, BackendError> {
     let first = attempt(application, store, call, undo, room)?;
@@ -355,10 +355,10 @@ pub(crate) fn attempt_twice(
 }
 
 /// Returns the first key that two runs wrote differently, or that only one of them wrote.
-fn first_difference<'a>(one: &'a Writes, other: &'a Writes) -> Option<&'a [u8]> {
-    let (mut one, mut other) = (one.rows(), other.rows());
+fn first_difference<'a>(item: &'a Writes, other: &'a Writes) -> Option<&'a [u8]> {
+    let (mut item, mut other) = (item.rows(), other.rows());
     loop {
-        match (one.next(), other.next()) {
+        match (item.next(), other.next()) {
             (Some(ours), Some(theirs)) if ours == theirs => {}
             (ours, theirs) => return ours.into_iter().chain(theirs).map(|(key, _)| key).min(),
         }
@@ -406,11 +406,11 @@ fn message_of(panic: &(dyn Any + Send)) -> String {
 }
 
 /// Returns `turn` unchanged, unless an injected bug is enabled.
-fn planted_turn(turn: Turn) -> Turn {
+fn planted_turn(turn: Disposition) -> Disposition {
     use outvote_types::planted::{Bug, is_on};
     match turn {
-        Turn::Duplicate if is_on(Bug::DuplicateExecuted) => Turn::Apply,
-        Turn::Ahead if is_on(Bug::HeldOutOfOrder) => Turn::Apply,
+        Disposition::Duplicate if is_on(Bug::DuplicateExecuted) => Disposition::Apply,
+        Disposition::Ahead if is_on(Bug::HeldOutOfOrder) => Disposition::Apply,
         turn => turn,
     }
 }

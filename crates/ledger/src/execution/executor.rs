@@ -10,10 +10,10 @@ use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::application::Application;
 use crate::execution::block_run::{BlockRun, ask};
-use crate::execution::session::SessionStanding;
+use crate::execution::session::SessionState;
 use crate::execution::session_cache::SessionCache;
 use crate::result::BlockResult;
-use crate::state::{Backend, CheckpointState, Checkpoints, Due, Store, Undo};
+use crate::state::{Backend, CheckpointState, Checkpoints, PendingCheckpoint, Store, UndoLog};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::merkle::Tree;
 use outvote_types::planted::{self, Bug};
@@ -40,7 +40,7 @@ pub struct ExecutorConfig {
     pub restarts_at_checkpoint: bool,
     /// Whether nothing else in the replica directory is tied to a cluster yet. If so, a state that
     /// has executed no blocks may be reassigned to a different cluster.
-    pub is_home_blank: bool,
+    pub is_directory_blank: bool,
     /// The offset of the application's block numbers, which is non-zero if the cluster was started
     /// from a snapshot.
     pub origin: Origin,
@@ -55,7 +55,7 @@ impl ExecutorConfig {
             parameters: committee.parameters,
             execute_twice: cfg!(debug_assertions),
             restarts_at_checkpoint: false,
-            is_home_blank: false,
+            is_directory_blank: false,
             origin: Origin::default(),
         }
     }
@@ -114,24 +114,24 @@ pub struct Executor {
     /// The last block included in the flush in progress, and whether that block is a checkpoint.
     pub(crate) flushing: Option<(Sequence, bool)>,
     /// The checkpoint that is being flushed, whose snapshot has not been taken yet.
-    pub(crate) due: Option<Due>,
+    pub(crate) due: Option<PendingCheckpoint>,
     /// Checkpoints whose snapshots are durable but that `new_checkpoints` has not reported yet.
     /// Only the latest `MAX_SNAPSHOTS` are kept.
-    pub(crate) untold: Vec<(Sequence, Digest)>,
+    pub(crate) unreported_checkpoints: Vec<(Sequence, Digest)>,
     pub(crate) checkpoints: Checkpoints,
     /// The target checkpoint of an unfinished state transfer.
     pub(crate) installing: Option<CheckpointCertificate>,
     /// Whether this process has recomputed the bucket hashes from the database's actual contents
     /// for that state transfer.
     pub(crate) is_counted: bool,
-    /// Whether the backend has a savepoint (a "mark"). During a state transfer it holds the
+    /// Whether the backend has a savepoint. During a state transfer it holds the
     /// previous state, so that the transfer can be undone. Otherwise it holds the last stable
     /// checkpoint.
-    pub(crate) is_marked: bool,
+    pub(crate) has_savepoint: bool,
     /// The checkpoint that the savepoint holds, when no state transfer is in progress.
-    pub(crate) marked_at: Option<Sequence>,
+    pub(crate) savepoint_at: Option<Sequence>,
     /// The number of checkpoints flushed since the savepoint was set.
-    pub(crate) marked_age: u32,
+    pub(crate) savepoint_age: u32,
     /// Whether the durable state is exactly at a checkpoint.
     pub(crate) is_flushed_checkpoint: bool,
     /// Whether a state transfer has just finished. The next commit removes the record of it.
@@ -144,7 +144,7 @@ pub struct Executor {
     committees: Vec<(Sequence, Committee)>,
     is_stopped: bool,
     /// The undo log for operations, kept here so that its allocation is reused.
-    undo: Undo,
+    undo: UndoLog,
 }
 
 impl Executor {
@@ -168,7 +168,7 @@ impl Executor {
     /// [`begin_checkpoint`](Self::begin_checkpoint).
     pub(crate) fn execute_block(&mut self, id: Digest, block: &Block) -> Result<BlockResult, ExecutionError> {
         self.check_next(block)?;
-        self.is_settled()?;
+        self.is_flush_done()?;
         // Mark the executor as stopped until the block completes, because an early return would
         // leave a partial block in the overlay.
         self.is_stopped = true;
@@ -200,7 +200,7 @@ impl Executor {
         self.executed = executed;
         self.store.end_block();
         if header.is_change() {
-            self.show_members();
+            self.update_members();
         }
         self.undo.end_block();
         self.is_stopped = false;
@@ -249,7 +249,7 @@ impl Executor {
         self.flushed = executed.sequence;
         self.is_flushed_checkpoint = executed.is_checkpoint();
         self.executed = executed;
-        self.show_members();
+        self.update_members();
     }
 
     /// Returns the sequence number of the last executed block, or 0 at genesis.
@@ -277,7 +277,7 @@ impl Executor {
     pub fn outvoted(&self) -> Option<Sequence> {
         // C11: a state that is merely outdated gets a savepoint so that it can be restored. No
         // savepoint therefore means that the state is wrong.
-        let is_wrong = self.installing.is_some() && !self.is_marked;
+        let is_wrong = self.installing.is_some() && !self.has_savepoint;
         if is_wrong { Some(self.executed.sequence) } else { self.outvoted }
     }
 
@@ -294,7 +294,7 @@ impl Executor {
     ///
     /// # Errors
     /// Fails if a state transfer is in progress, or if the database fails or has failed before.
-    pub fn session(&self, key: &PublicKey) -> Result<SessionStanding, ExecutionError> {
+    pub fn session(&self, key: &PublicKey) -> Result<SessionState, ExecutionError> {
         self.refuse_if_unreadable()?;
         Ok(self.sessions.look(&self.store, key)?.standing())
     }

@@ -9,11 +9,11 @@ use outvote_types::{Sequence, encode};
 
 /// The number of checkpoints after which the savepoint moves to a checkpoint that is not stable, if
 /// the savepoint's own checkpoint is not stable either.
-const MARK_AGE_MAX: u32 = 2;
+const SAVEPOINT_AGE_MAX: u32 = 2;
 /// The same limit if the savepoint is at or below the stable checkpoint. It is higher because only
 /// such a savepoint can recreate the stable checkpoint's snapshot for lagging peers, and without
 /// those peers no later checkpoint may become stable.
-const MARK_AGE_MAX_BELOW_STABLE: u32 = 8;
+const SAVEPOINT_AGE_MAX_BELOW_STABLE: u32 = 8;
 
 impl Executor {
     /// Writes the state and the execution progress in one atomic commit, and waits until it is
@@ -36,9 +36,9 @@ impl Executor {
     }
 
     /// Like [`flush`](Self::flush), but returns while the database is still writing.
-    /// [`flushed`](Self::flushed) advances once [`is_settled`](Self::is_settled) or the next block
-    /// detects that the write is complete. This first waits for any earlier flush, so at most one
-    /// is in progress.
+    /// [`flushed`](Self::flushed) advances once [`is_flush_done`](Self::is_flush_done) or the next
+    /// block detects that the write is complete. This first waits for any earlier flush, so at most
+    /// one is in progress.
     ///
     /// # Errors
     /// Fails in the same cases as [`flush`](Self::flush).
@@ -54,7 +54,7 @@ impl Executor {
 
     /// Does part of the hashing for the next flush in advance, so that the flush pauses execution
     /// for less time. Returns true if little hashing remains.
-    pub fn sum_up_some(&mut self) -> bool {
+    pub fn hash_ahead(&mut self) -> bool {
         self.store.fold_some()
     }
 
@@ -65,7 +65,7 @@ impl Executor {
     /// Fails in the same cases as [`flush`](Self::flush).
     pub fn begin_side_commit(&mut self) -> Result<(), ExecutionError> {
         self.refuse_if_stopped()?;
-        self.settle()?;
+        self.wait_for_flush()?;
         if self.installing.is_none() {
             let begun = self.store.begin_side_commit();
             self.stop_on_error(begun)?;
@@ -77,13 +77,13 @@ impl Executor {
     ///
     /// # Errors
     /// Fails if a flush has failed. The node must then stop.
-    pub fn is_settled(&mut self) -> Result<bool, ExecutionError> {
+    pub fn is_flush_done(&mut self) -> Result<bool, ExecutionError> {
         self.refuse_if_stopped()?;
-        let settled = self.store.is_settled();
+        let settled = self.store.is_flush_done();
         if !self.stop_on_error(settled)? {
             return Ok(false);
         }
-        self.on_settled()?;
+        self.on_flush_done()?;
         Ok(true)
     }
 
@@ -91,15 +91,15 @@ impl Executor {
     ///
     /// # Errors
     /// Fails if a flush has failed. The node must then stop.
-    pub fn settle(&mut self) -> Result<(), ExecutionError> {
-        let settled = self.store.settle();
+    pub fn wait_for_flush(&mut self) -> Result<(), ExecutionError> {
+        let settled = self.store.wait_for_flush();
         self.stop_on_error(settled)?;
-        self.on_settled()
+        self.on_flush_done()
     }
 
     /// D5, C3: records a completed flush. Only now may the log be truncated or the checkpoint be
     /// voted for.
-    fn on_settled(&mut self) -> Result<(), ExecutionError> {
+    fn on_flush_done(&mut self) -> Result<(), ExecutionError> {
         let Some((sequence, is_checkpoint)) = self.flushing.take() else { return Ok(()) };
         self.on_flushed(sequence, is_checkpoint);
         self.take_due_snapshot()
@@ -108,20 +108,20 @@ impl Executor {
     fn on_flushed(&mut self, sequence: Sequence, is_checkpoint: bool) {
         self.flushed = sequence;
         self.is_flushed_checkpoint = is_checkpoint;
-        self.marked_age = self.marked_age.saturating_add(u32::from(is_checkpoint));
+        self.savepoint_age = self.savepoint_age.saturating_add(u32::from(is_checkpoint));
     }
 
     /// Prepares a flush and returns the metadata rows to write with the state, or `None` if there
     /// is nothing to flush.
     fn prepare_flush(&mut self) -> Result<Option<Vec<Row>>, ExecutionError> {
         self.refuse_if_stopped()?;
-        self.settle()?;
+        self.wait_for_flush()?;
         if self.installing.is_some() || self.flushed == self.executed.sequence {
             return Ok(None);
         }
         // H13: a restart must not roll back past the end of an epoch, because the next epoch's log
         // does not contain the earlier blocks.
-        let marked = if self.is_at_border() { self.forget_mark() } else { self.mark_checkpoint() };
+        let marked = if self.is_at_epoch_end() { self.drop_savepoint() } else { self.move_savepoint() };
         self.stop_on_error(marked)?;
         self.sessions.write_back(&mut self.store);
         let mut facts = vec![(Key::of(&[layout::EXECUTED]), Some(encode(&self.executed).into()))];
@@ -137,7 +137,7 @@ impl Executor {
 
     /// Returns true if the durable state is a checkpoint that a restart may need and that has no
     /// savepoint yet. The next flush would overwrite it.
-    fn is_to_be_marked(&self) -> bool {
+    fn needs_savepoint(&self) -> bool {
         let is_wanted = self.config.restarts_at_checkpoint && !planted::is_on(Bug::SnapshotDiesWithProcess);
         // After a state transfer, wait for the next checkpoint before setting a savepoint, because
         // the archive's floor is only written with the next commit.
@@ -145,35 +145,35 @@ impl Executor {
             && self.is_flushed_checkpoint
             && !self.is_installed
             && self.installing.is_none()
-            && self.marked_at != Some(self.flushed)
+            && self.savepoint_at != Some(self.flushed)
     }
 
     /// Returns true if a flush should be delayed, because it would overwrite a checkpoint that may
     /// soon become stable and then get the savepoint.
     #[must_use]
     pub fn awaits_stability(&self) -> bool {
-        self.is_to_be_marked() && !self.checkpoints.is_stable(self.flushed)
+        self.needs_savepoint() && !self.checkpoints.is_stable(self.flushed)
     }
 
     /// Moves the savepoint to the durable state if that is a checkpoint and is about to be
     /// overwritten. A checkpoint that is not yet stable only replaces a savepoint that has reached
     /// its maximum age. That limit keeps the log and the database from growing while no checkpoint
     /// becomes stable.
-    fn mark_checkpoint(&mut self) -> Result<(), BackendError> {
-        if !self.is_to_be_marked() {
+    fn move_savepoint(&mut self) -> Result<(), BackendError> {
+        if !self.needs_savepoint() {
             return Ok(());
         }
-        let is_below_stable = self.marked_at.is_some_and(|marked| self.checkpoints.is_stable(marked));
-        let age_max = if is_below_stable { MARK_AGE_MAX_BELOW_STABLE } else { MARK_AGE_MAX };
-        let is_due = self.marked_at.is_none()
-            || self.marked_age >= age_max
+        let is_below_stable = self.savepoint_at.is_some_and(|marked| self.checkpoints.is_stable(marked));
+        let age_max = if is_below_stable { SAVEPOINT_AGE_MAX_BELOW_STABLE } else { SAVEPOINT_AGE_MAX };
+        let is_due = self.savepoint_at.is_none()
+            || self.savepoint_age >= age_max
             || self.checkpoints.is_stable(self.flushed);
         // C4: never set a savepoint at a state that a quorum has contradicted.
         if is_due && !self.checkpoints.is_contradicted(self.flushed) {
-            self.store.backend_mut().mark()?;
-            self.is_marked = true;
-            self.marked_at = Some(self.flushed);
-            self.marked_age = 0;
+            self.store.backend_mut().set_savepoint()?;
+            self.has_savepoint = true;
+            self.savepoint_at = Some(self.flushed);
+            self.savepoint_age = 0;
         }
         Ok(())
     }
@@ -187,7 +187,7 @@ impl Executor {
     /// Returns the block from which a restart would resume. The log must keep all later blocks.
     #[must_use]
     pub fn restarts_at(&self) -> Sequence {
-        self.marked_at.unwrap_or(self.flushed)
+        self.savepoint_at.unwrap_or(self.flushed)
     }
 
     /// Returns the approximate number of bytes waiting to be flushed.

@@ -17,6 +17,6 @@ mod session_cache;
 pub use application::{Application, Context};
 pub use executor::{Executor, ExecutorConfig};
 pub use sandbox::Sandbox;
-pub use session::SessionStanding;
+pub use session::SessionState;
 
 pub(crate) use executor::{Executed, FORMAT};

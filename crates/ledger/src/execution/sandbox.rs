@@ -4,7 +4,7 @@ use crate::execution::answer_budget::AnswerBudget;
 use crate::execution::application::{Application, Context};
 use crate::execution::block_run::{Call, ask, attempt_twice};
 use crate::memory::MemoryBackend;
-use crate::state::{Authorship, HashMemo, Members, Store, Undo};
+use crate::state::{Authorship, HashMemo, Members, Store, UndoLog};
 use outvote_types::{Answer, Blob, Nonce, Operation, PublicKey, Sequence, WallTime};
 
 /// Runs an application against an in-memory state, for unit tests. Each operation is applied in its
@@ -111,7 +111,7 @@ impl<A: Application> Sandbox<A> {
         self.context.time = WallTime(context.time.0 + 1);
         self.context.sequence = context.sequence.next();
         let call = Call { context: &context, operation, authorship };
-        let (undo, room) = (&mut Undo::default(), AnswerBudget::of_block(1));
+        let (undo, room) = (&mut UndoLog::default(), AnswerBudget::of_block(1));
         match attempt_twice(&self.application, &mut self.store, call, undo, room) {
             Ok(done) => {
                 if let Some(message) = done.panic {

@@ -35,7 +35,7 @@ fn shorten(digest: &Digest) -> ShortDigest {
 
 /// The state of a client session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SessionStanding {
+pub struct SessionState {
     /// The next nonce that will be executed; 1 for a new session.
     pub next: Nonce,
     /// The digest of the last executed request, or zero for a new session.
@@ -131,7 +131,7 @@ impl HeldRequest {
 
 /// How a request must be handled, given the state of its session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Turn {
+pub(crate) enum Disposition {
     Apply,
     Ahead,
     Duplicate,
@@ -153,26 +153,30 @@ impl Session {
     }
 
     /// Classifies a request using only its nonce and digest.
-    pub(crate) fn turn(&self, nonce: Nonce, request: &Digest) -> Turn {
+    pub(crate) fn turn(&self, nonce: Nonce, request: &Digest) -> Disposition {
         // Nonces start at 1. The maximum nonce is also invalid, because it has no successor and so
         // could be executed twice.
         if nonce.0 == 0 || nonce.0 == u64::MAX {
-            return Turn::BadNonce;
+            return Disposition::BadNonce;
         }
         if nonce == self.next {
             // E2: requests are applied strictly in nonce order.
-            return Turn::Apply;
+            return Disposition::Apply;
         }
         if nonce > self.next {
             // E3, E6: hold an early request if its nonce is within the window.
-            return if nonce.since(self.next) <= NONCE_WINDOW { Turn::Ahead } else { Turn::TooFar };
+            return if nonce.since(self.next) <= NONCE_WINDOW {
+                Disposition::Ahead
+            } else {
+                Disposition::TooFar
+            };
         }
         let age = usize::try_from(self.next.since(nonce)).unwrap_or(usize::MAX);
         match self.executed.len().checked_sub(age).and_then(|at| self.executed.get(at)) {
             // E5: a different request with a used nonce must never get the first request's result.
-            Some(executed) if *executed != shorten(request) => Turn::NonceReused,
+            Some(executed) if *executed != shorten(request) => Disposition::NonceReused,
             // E4: the request is a duplicate, or too old to compare. Either way it has no effect.
-            _ => Turn::Duplicate,
+            _ => Disposition::Duplicate,
         }
     }
 
@@ -188,8 +192,8 @@ impl Session {
         }
     }
 
-    pub(crate) fn standing(&self) -> SessionStanding {
-        SessionStanding {
+    pub(crate) fn standing(&self) -> SessionState {
+        SessionState {
             next: self.next,
             last_request: self.last_request,
             last_result: self.last_result.root(),

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
 
 /// A version number: the number of commits so far.
-pub(super) type Moment = u64;
+pub(super) type Version = u64;
 
 /// Pairs in ascending order of their keys.
 pub(super) type Pairs = Vec<(Vec<u8>, Value)>;
@@ -15,15 +15,15 @@ pub(super) type Pairs = Vec<(Vec<u8>, Value)>;
 #[derive(Clone)]
 struct Written {
     value: Option<Value>,
-    since: Moment,
+    since: Version,
 }
 
 /// An old value, and the version that overwrote it.
 #[derive(Clone)]
-struct Former {
+struct OldValue {
     key: Key,
     written: Written,
-    until: Moment,
+    until: Version,
 }
 
 /// All key-value pairs, at the latest version and at each pinned version. Snapshots are taken every
@@ -32,12 +32,12 @@ struct Former {
 pub(super) struct Contents {
     /// The latest value of each key. A deleted key stays as a tombstone.
     newest: KeyMap<Written>,
-    now: Moment,
+    now: Version,
     /// The pinned versions, each with its reference count.
-    held: BTreeMap<Moment, usize>,
+    held: BTreeMap<Version, usize>,
     /// The old values, in the order in which they were overwritten.
-    former: VecDeque<Former>,
-    marked: Option<Moment>,
+    former: VecDeque<OldValue>,
+    marked: Option<Version>,
 }
 
 impl Contents {
@@ -75,17 +75,17 @@ impl Contents {
             // Keep the old value only if a pinned version might see it. One that was written after
             // the last pinned version is never needed.
             if last_held.is_some_and(|held| written.since <= held) {
-                self.former.push_back(Former { key, written, until: since });
+                self.former.push_back(OldValue { key, written, until: since });
             }
         }
     }
 
     /// Returns each key, its value at the pinned version `moment`, and whether that value is still
     /// the latest.
-    fn then(&self, moment: Moment) -> impl Iterator<Item = (&Key, Option<&Value>, bool)> {
-        let was_there = move |former: &&Former| former.written.since <= moment && moment < former.until;
+    fn then(&self, moment: Version) -> impl Iterator<Item = (&Key, Option<&Value>, bool)> {
+        let was_there = move |former: &&OldValue| former.written.since <= moment && moment < former.until;
         let former = self.former.iter().filter(was_there);
-        let former: BTreeMap<_, _> = former.map(|one| (&one.key, one.written.value.as_ref())).collect();
+        let former: BTreeMap<_, _> = former.map(|item| (&item.key, item.written.value.as_ref())).collect();
         self.newest.iter().map(move |(key, written)| {
             let is_still = written.since <= moment;
             let value = if is_still { written.value.as_ref() } else { former.get(key).copied().flatten() };
@@ -94,17 +94,17 @@ impl Contents {
     }
 
     /// Returns all pairs as they were at the pinned version `moment`.
-    pub(super) fn pairs_at(&self, moment: Moment) -> Pairs {
+    pub(super) fn pairs_at(&self, moment: Version) -> Pairs {
         self.then(moment).filter_map(|(key, value, _)| Some((key.to_vec(), value?.clone()))).collect()
     }
 
-    /// Pins the current version, so that it stays readable until it is [released](Self::let_go).
-    pub(super) fn hold(&mut self) -> Moment {
+    /// Pins the current version, so that it stays readable until it is [released](Self::unpin).
+    pub(super) fn hold(&mut self) -> Version {
         *self.held.entry(self.now).or_default() += 1;
         self.now
     }
 
-    pub(super) fn let_go(&mut self, moment: Moment) {
+    pub(super) fn unpin(&mut self, moment: Version) {
         if let Some(holders) = self.held.get_mut(&moment) {
             *holders -= 1;
             if *holders == 0 {
@@ -116,7 +116,7 @@ impl Contents {
 
     /// Drops the values that were overwritten before the oldest pinned version.
     fn forget(&mut self) {
-        let first_held = self.held.first_key_value().map_or(Moment::MAX, |(moment, _)| *moment);
+        let first_held = self.held.first_key_value().map_or(Version::MAX, |(moment, _)| *moment);
         while self.former.pop_front_if(|former| former.until <= first_held).is_some() {}
     }
 
@@ -128,28 +128,28 @@ impl Contents {
         copy
     }
 
-    pub(super) fn mark(&mut self) {
-        self.unmark();
+    pub(super) fn set_savepoint(&mut self) {
+        self.delete_savepoint();
         self.marked = Some(self.hold());
     }
 
-    pub(super) fn unmark(&mut self) {
+    pub(super) fn delete_savepoint(&mut self) {
         if let Some(moment) = self.marked.take() {
-            self.let_go(moment);
+            self.unpin(moment);
         }
     }
 
-    pub(super) const fn is_marked(&self) -> bool {
+    pub(super) const fn has_savepoint(&self) -> bool {
         self.marked.is_some()
     }
 
     /// Rolls back to the savepoint. Returns false if there is none.
-    pub(super) fn go_back(&mut self) -> bool {
+    pub(super) fn restore_savepoint(&mut self) -> bool {
         let Some(moment) = self.marked else { return false };
         let changed = self.then(moment).filter(|(.., is_still)| !is_still);
         let before = changed.map(|(key, value, _)| (key.clone(), value.cloned())).collect();
         self.commit(before);
-        self.unmark();
+        self.delete_savepoint();
         true
     }
 }

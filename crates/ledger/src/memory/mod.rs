@@ -6,7 +6,7 @@ mod contents;
 use crate::archive::{ArchiveCommit, ArchiveStore, PendingBlocks};
 use crate::state::{Backend, BackendError, BackendSnapshot, Value, Writes};
 use archive::MemoryArchive;
-use contents::{Contents, Moment, Pairs};
+use contents::{Contents, Pairs, Version};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 /// A backend that keeps everything in memory.
@@ -20,9 +20,10 @@ pub struct MemoryBackend {
     inner: Arc<Mutex<Database>>,
     /// The archived blocks that each commit includes.
     pending: PendingBlocks,
-    /// The number of times that `is_settled` returns false before a background commit completes.
+    /// The number of times that `is_flush_done` returns false before a background commit completes.
     settles_after: u32,
-    /// The remaining number of times that `is_settled` returns false, if a commit is in progress.
+    /// The remaining number of times that `is_flush_done` returns false, if a commit is in
+    /// progress.
     asks_left: Option<u32>,
 }
 
@@ -32,11 +33,11 @@ struct Database {
     state: Contents,
     tables: Contents,
     /// The commit in progress, started through one of the handles.
-    begun: Option<Begun>,
+    begun: Option<PendingCommit>,
 }
 
 /// A commit that is not durable yet.
-struct Begun {
+struct PendingCommit {
     writes: Arc<Writes>,
     archive: ArchiveCommit,
     /// The block buffer to notify when the commit completes.
@@ -44,7 +45,7 @@ struct Begun {
 }
 
 impl Database {
-    fn commit(&mut self, Begun { writes, archive, pending }: Begun) {
+    fn commit(&mut self, PendingCommit { writes, archive, pending }: PendingCommit) {
         self.state.commit(Arc::unwrap_or_clone(writes).into_rows());
         self.tables.commit(archive::rows_of(&archive));
         pending.end_commit(&archive);
@@ -66,10 +67,10 @@ impl MemoryBackend {
         Self::default()
     }
 
-    /// Creates an empty backend that simulates slow commits: `is_settled` returns false `asks`
+    /// Creates an empty backend that simulates slow commits: `is_flush_done` returns false `asks`
     /// times before each one completes.
     #[must_use]
-    pub fn that_settles_after(asks: u32) -> Self {
+    pub fn with_commit_delay(asks: u32) -> Self {
         Self { settles_after: asks, ..Self::default() }
     }
 
@@ -99,11 +100,11 @@ impl MemoryBackend {
     }
 
     /// Assembles a commit from `writes` and the pending archive changes.
-    fn begin(&self, writes: Arc<Writes>) -> Result<Begun, BackendError> {
+    fn begin(&self, writes: Arc<Writes>) -> Result<PendingCommit, BackendError> {
         self.refuse_during_commit()?;
         let archive = self.pending.begin_commit(&MemoryArchive(Arc::clone(&self.inner)));
         let archive = archive.map_err(|error| BackendError(error.to_string()))?;
-        Ok(Begun { writes, archive, pending: self.pending.clone() })
+        Ok(PendingCommit { writes, archive, pending: self.pending.clone() })
     }
 
     /// Simulates a power failure just after the commit in progress became durable, but before its
@@ -128,8 +129,8 @@ impl MemoryBackend {
         }
     }
 
-    /// Fails if a commit is in progress. Guards the operations that require `settle` to be called
-    /// first.
+    /// Fails if a commit is in progress. Guards the operations that require `wait_for_flush` to be
+    /// called first.
     fn refuse_during_commit(&self) -> Result<(), BackendError> {
         if self.asks_left.is_some() {
             return Err(BackendError("only reads are allowed during a commit".into()));
@@ -161,7 +162,7 @@ impl Backend for MemoryBackend {
         Ok(self.lock().state.range_rev(from, to, limit))
     }
 
-    fn sums_per_row(&self) -> u8 {
+    fn hashes_per_row(&self) -> u8 {
         1
     }
 
@@ -180,7 +181,7 @@ impl Backend for MemoryBackend {
         Ok(())
     }
 
-    fn is_settled(&mut self) -> Result<bool, BackendError> {
+    fn is_flush_done(&mut self) -> Result<bool, BackendError> {
         if let Some(asks_left @ 1..) = &mut self.asks_left {
             *asks_left -= 1;
             return Ok(false);
@@ -189,7 +190,7 @@ impl Backend for MemoryBackend {
         Ok(true)
     }
 
-    fn settle(&mut self) -> Result<(), BackendError> {
+    fn wait_for_flush(&mut self) -> Result<(), BackendError> {
         self.end_commit();
         Ok(())
     }
@@ -200,38 +201,38 @@ impl Backend for MemoryBackend {
         Ok(Box::new(MemorySnapshot { inner: Arc::clone(&self.inner), moment, pairs: OnceLock::new() }))
     }
 
-    fn mark(&mut self) -> Result<(), BackendError> {
+    fn set_savepoint(&mut self) -> Result<(), BackendError> {
         self.refuse_during_commit()?;
         let mut database = self.lock();
-        database.state.mark();
-        database.tables.mark();
+        database.state.set_savepoint();
+        database.tables.set_savepoint();
         Ok(())
     }
 
-    fn unmark(&mut self) -> Result<(), BackendError> {
+    fn delete_savepoint(&mut self) -> Result<(), BackendError> {
         self.refuse_during_commit()?;
         let mut database = self.lock();
-        database.state.unmark();
-        database.tables.unmark();
+        database.state.delete_savepoint();
+        database.tables.delete_savepoint();
         Ok(())
     }
 
-    fn is_marked(&self) -> Result<bool, BackendError> {
+    fn has_savepoint(&self) -> Result<bool, BackendError> {
         self.refuse_during_commit()?;
-        Ok(self.lock().state.is_marked())
+        Ok(self.lock().state.has_savepoint())
     }
 
-    fn go_back(&mut self) -> Result<bool, BackendError> {
+    fn restore_savepoint(&mut self) -> Result<bool, BackendError> {
         self.refuse_during_commit()?;
         let mut database = self.lock();
-        database.tables.go_back();
-        Ok(database.state.go_back())
+        database.tables.restore_savepoint();
+        Ok(database.state.restore_savepoint())
     }
 }
 
 struct MemorySnapshot {
     inner: Arc<Mutex<Database>>,
-    moment: Moment,
+    moment: Version,
     /// Loaded lazily, because most snapshots are never read.
     pairs: OnceLock<Pairs>,
 }
@@ -244,7 +245,7 @@ impl MemorySnapshot {
 
 impl Drop for MemorySnapshot {
     fn drop(&mut self) {
-        lock(&self.inner).state.let_go(self.moment);
+        lock(&self.inner).state.unpin(self.moment);
     }
 }
 

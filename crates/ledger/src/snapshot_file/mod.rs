@@ -4,11 +4,11 @@
 //! `docs/reference/snapshot.md` specifies the format. Both the writer and the reader stream the
 //! file in parts, so neither holds the whole state in memory.
 
-mod found;
+mod import;
 mod reader;
 mod writer;
 
-pub use found::found_state;
+pub use import::import_state;
 pub use reader::SnapshotReader;
 pub use writer::write_snapshot;
 

@@ -7,7 +7,7 @@ use crate::state::members::Members;
 use crate::state::merge::Extent;
 use crate::state::state_source::StateSource;
 use crate::state::store::Store;
-use crate::state::undo::Undo;
+use crate::state::undo::UndoLog;
 use outvote_types::Answer;
 use outvote_types::limits::MAX_VALUE_BYTES;
 use std::cell::{Cell, RefCell};
@@ -167,7 +167,7 @@ fn behind_prefix(prefix: &[u8]) -> Vec<u8> {
 /// limit is rejected and rolled back, whatever result it returns.
 pub struct StateWriter<'a> {
     store: &'a mut Store,
-    undo: &'a mut Undo,
+    undo: &'a mut UndoLog,
     faults: &'a FaultCell,
     is_concealed: &'a Cell<bool>,
     authorship: Option<Authorship>,
@@ -177,7 +177,7 @@ pub struct StateWriter<'a> {
 impl<'a> StateWriter<'a> {
     pub(crate) fn new(
         store: &'a mut Store,
-        undo: &'a mut Undo,
+        undo: &'a mut UndoLog,
         faults: &'a FaultCell,
         is_concealed: &'a Cell<bool>,
         authorship: Option<Authorship>,

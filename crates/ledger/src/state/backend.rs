@@ -9,7 +9,7 @@ pub type Value = Arc<[u8]>;
 /// The number of bucket hashes stored per row on disk. In a busy cluster all of them change between
 /// two flushes, and separate rows would cost one database page each. More than 15 would not fit in
 /// 32 KiB together with the row's key.
-pub const SUMS_PER_DISK_ROW: u8 = 15;
+pub const HASHES_PER_DISK_ROW: u8 = 15;
 
 /// One change in a commit: a key and its new value, or `None` for a deletion.
 pub(crate) type Row = (Key, Option<Value>);
@@ -22,7 +22,7 @@ pub struct Writes(Vec<Row>);
 impl Writes {
     pub(crate) fn of(mut rows: Vec<Row>) -> Self {
         // The sort is stable, so changes to the same key keep their order.
-        rows.sort_by(|(one, _), (other, _)| one.cmp(other));
+        rows.sort_by(|(item, _), (other, _)| item.cmp(other));
         rows.dedup_by(|(key, later), (before, value)| {
             let is_same = key == before;
             if is_same {
@@ -101,9 +101,9 @@ pub trait Backend: Send {
     fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<(Vec<u8>, Value)>, BackendError>;
 
     /// Returns the number of bucket hashes to store per row, which must never change for a given
-    /// database. Use [`SUMS_PER_DISK_ROW`] for a page-based database, and 1 if writing a row has no
-    /// fixed cost.
-    fn sums_per_row(&self) -> u8;
+    /// database. Use [`HASHES_PER_DISK_ROW`] for a page-based database, and 1 if writing a row has
+    /// no fixed cost.
+    fn hashes_per_row(&self) -> u8;
 
     /// Applies `writes` atomically: after a failure or a power loss, either all or none of them are
     /// applied. They are durable when this returns.
@@ -114,10 +114,10 @@ pub trait Backend: Send {
 
     /// Like [`commit`](Self::commit), but may return before the write is complete.
     ///
-    /// Until [`is_settled`](Self::is_settled) returns true, a read may see either the old or the
-    /// new value of each key, and a power loss may undo the whole commit. Call
-    /// [`settle`](Self::settle) before using any other method except [`get`](Self::get),
-    /// [`range`](Self::range) and [`range_rev`](Self::range_rev).
+    /// Until [`is_flush_done`](Self::is_flush_done) returns true, a read may see either the old or
+    /// the new value of each key, and a power loss may undo the whole commit. Call
+    /// [`wait_for_flush`](Self::wait_for_flush) before using any other method except
+    /// [`get`](Self::get), [`range`](Self::range) and [`range_rev`](Self::range_rev).
     ///
     /// # Errors
     /// Fails if the database cannot be written.
@@ -139,7 +139,7 @@ pub trait Backend: Send {
     ///
     /// # Errors
     /// Fails if one of those commits failed.
-    fn is_settled(&mut self) -> Result<bool, BackendError> {
+    fn is_flush_done(&mut self) -> Result<bool, BackendError> {
         Ok(true)
     }
 
@@ -147,7 +147,7 @@ pub trait Backend: Send {
     ///
     /// # Errors
     /// Fails if one of those commits failed.
-    fn settle(&mut self) -> Result<(), BackendError> {
+    fn wait_for_flush(&mut self) -> Result<(), BackendError> {
         Ok(())
     }
 
@@ -157,31 +157,31 @@ pub trait Backend: Send {
     /// Fails if the database cannot be read.
     fn snapshot(&self) -> Result<Box<dyn BackendSnapshot>, BackendError>;
 
-    /// Sets a durable savepoint (a "mark") at the current contents, replacing any previous
+    /// Sets a durable savepoint at the current contents, replacing any previous
     /// savepoint.
     ///
     /// # Errors
     /// Fails if the database cannot be written.
-    fn mark(&mut self) -> Result<(), BackendError>;
+    fn set_savepoint(&mut self) -> Result<(), BackendError>;
 
     /// Deletes the savepoint, if there is one.
     ///
     /// # Errors
     /// Fails if the database cannot be written.
-    fn unmark(&mut self) -> Result<(), BackendError>;
+    fn delete_savepoint(&mut self) -> Result<(), BackendError>;
 
     /// Returns true if a savepoint exists.
     ///
     /// # Errors
     /// Fails if the database cannot be read.
-    fn is_marked(&self) -> Result<bool, BackendError>;
+    fn has_savepoint(&self) -> Result<bool, BackendError>;
 
     /// Rolls back to the savepoint and deletes it. This is atomic, even across a failure or a power
     /// loss. Returns false if there was no savepoint.
     ///
     /// # Errors
     /// Fails if the database cannot be written.
-    fn go_back(&mut self) -> Result<bool, BackendError>;
+    fn restore_savepoint(&mut self) -> Result<bool, BackendError>;
 }
 
 /// A point-in-time view of a [`Backend`], which may be read from any thread.

@@ -25,13 +25,13 @@ const MAX_CHECKPOINTS_READ: u32 = 64;
 const KEYS_PER_READ: usize = 256;
 
 /// A checkpoint whose flush is in progress.
-pub(crate) struct Due {
+pub(crate) struct PendingCheckpoint {
     pub(crate) header: SignedHeader,
     pub(crate) buckets: Arc<Vec<Digest>>,
     pub(crate) state_root: Digest,
 }
 
-impl Due {
+impl PendingCheckpoint {
     pub(crate) const fn sequence(&self) -> Sequence {
         self.header.body.sequence
     }

@@ -48,7 +48,7 @@ impl CommitRows {
         self.rows.push((key.clone(), entry.current.clone()));
     }
 
-    /// Adds every row that holds the hash of a bucket in `changed`. Each row holds `sums_per_row`
+    /// Adds every row that holds the hash of a bucket in `changed`. Each row holds `hashes_per_row`
     /// hashes.
     pub(crate) fn add_sums(&mut self, changed: BucketSet, buckets: &Buckets, sums_per_row: u8) {
         let mut last = None;

@@ -6,7 +6,7 @@ use crate::state::merge::{Extent, Page, Pairs};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-/// Key ranges that contain no values ("voids").
+/// Key ranges that contain no values.
 ///
 /// Recently deleted keys remain in the overlay as tombstones, and in the backend until the next
 /// flush, so a range read has to step over all of them. The first read that does so records the
@@ -41,7 +41,7 @@ impl DeletedRanges {
                 start = std::mem::replace(&mut lower, end.clone());
             }
             if is_void {
-                page.pass_void();
+                page.skip_empty_range();
             } else {
                 read(&start, &end, &mut page)?;
             }

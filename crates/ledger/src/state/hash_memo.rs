@@ -34,7 +34,7 @@ const NAMING_WORDS: usize = 8;
 /// this work. A cached result is always identical to a freshly computed one, and equal states end
 /// up sharing memory. Clones share one cache. The default value caches nothing.
 #[derive(Clone, Default)]
-pub struct HashMemo(Option<Arc<Mutex<Remembered>>>);
+pub struct HashMemo(Option<Arc<Mutex<CacheEntries>>>);
 
 /// A pair's contribution to its bucket's hash, or `None` if the key has no value.
 pub(crate) type Element = Option<Arc<Lanes>>;
@@ -56,7 +56,7 @@ impl<T, const COUNT: usize> DirectMapped<T, COUNT> {
 }
 
 #[derive(Default)]
-struct Remembered {
+struct CacheEntries {
     pairs: DirectMapped<Pair, PLACES>,
     /// The digests of bucket hashes, indexed by the hash's first bytes, which are effectively
     /// random.
@@ -107,7 +107,7 @@ impl HashMemo {
         Self(Some(Arc::default()))
     }
 
-    fn with<T>(memo: &Mutex<Remembered>, look: impl FnOnce(&mut Remembered) -> T) -> T {
+    fn with<T>(memo: &Mutex<CacheEntries>, look: impl FnOnce(&mut CacheEntries) -> T) -> T {
         // Ignore poisoning, because a panic cannot leave a partial entry.
         look(&mut memo.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -189,7 +189,7 @@ impl HashMemo {
     }
 }
 
-impl Remembered {
+impl CacheEntries {
     /// Returns the cache entry for this pair, computing it on a miss.
     fn pair(&mut self, key: &Key, value: &Value) -> &mut Pair {
         let place = self.pairs.at(name(key, value));
@@ -205,10 +205,10 @@ impl Remembered {
         let before = summary.root();
         // Replicas that made the same updates share these hashes' memory, so the comparison is
         // usually just a pointer check.
-        let is_same = |one: &&Replaced| {
-            let mut pairs = stale.iter().zip(&one.sums);
-            one.before == before
-                && one.stale == stale
+        let is_same = |item: &&Replaced| {
+            let mut pairs = stale.iter().zip(&item.sums);
+            item.before == before
+                && item.stale == stale
                 && pairs.all(|(bucket, known)| sums[usize::from(bucket)] == *known)
         };
         // Search newest first, because most replicas are at most a checkpoint or two behind the

@@ -17,12 +17,12 @@ const MIXER: u64 = 0x9e37_79b9_7f4a_7c15;
 #[derive(Clone)]
 pub(crate) struct Key {
     head: [u8; HEAD_BYTES],
-    whole: Whole,
+    whole: KeyStorage,
 }
 
 /// The location of a key's full contents.
 #[derive(Clone)]
-enum Whole {
+enum KeyStorage {
     /// The key fits in the head and has this length.
     Head(usize),
     /// The key is longer than the head and is stored on the heap.
@@ -46,7 +46,7 @@ impl Key {
             end += part.len();
         }
         match room.first_chunk() {
-            Some(head) if end <= HEAD_BYTES => Self { head: *head, whole: Whole::Head(end) },
+            Some(head) if end <= HEAD_BYTES => Self { head: *head, whole: KeyStorage::Head(end) },
             _ => Self::apart(Arc::from(&room[..end])),
         }
     }
@@ -54,7 +54,7 @@ impl Key {
     /// Creates a key that is longer than the inline head.
     fn apart(bytes: Arc<[u8]>) -> Self {
         let head = bytes.first_chunk().copied().unwrap_or_default();
-        Self { head, whole: Whole::Apart(bytes) }
+        Self { head, whole: KeyStorage::Apart(bytes) }
     }
 
     /// Returns the head as an integer that orders the same way as its bytes.
@@ -82,8 +82,8 @@ impl Deref for Key {
     type Target = [u8];
     fn deref(&self) -> &[u8] {
         match &self.whole {
-            Whole::Head(length) => &self.head[..*length],
-            Whole::Apart(bytes) => bytes,
+            KeyStorage::Head(length) => &self.head[..*length],
+            KeyStorage::Apart(bytes) => bytes,
         }
     }
 }
@@ -93,7 +93,7 @@ impl Ord for Key {
         self.number().cmp(&other.number()).then_with(|| match (&self.whole, &other.whole) {
             // Both keys are inline and their padded heads are equal, so they differ only in
             // trailing zeros and the length decides.
-            (Whole::Head(ours), Whole::Head(others)) => ours.cmp(others),
+            (KeyStorage::Head(ours), KeyStorage::Head(others)) => ours.cmp(others),
             _ => self[..].cmp(&other[..]),
         })
     }
@@ -108,10 +108,12 @@ impl PartialOrd for Key {
 impl PartialEq for Key {
     fn eq(&self, other: &Self) -> bool {
         let is_rest_equal = || match (&self.whole, &other.whole) {
-            (Whole::Head(ours), Whole::Head(others)) => ours == others,
+            (KeyStorage::Head(ours), KeyStorage::Head(others)) => ours == others,
             // The overlay and the in-memory backend share key allocations, so try pointer equality
             // first.
-            (Whole::Apart(ours), Whole::Apart(others)) => Arc::ptr_eq(ours, others) || ours == others,
+            (KeyStorage::Apart(ours), KeyStorage::Apart(others)) => {
+                Arc::ptr_eq(ours, others) || ours == others
+            }
             // One key is inline and the other is not, so their lengths differ.
             _ => false,
         };

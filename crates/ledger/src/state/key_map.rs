@@ -7,14 +7,14 @@ use std::ops::Bound;
 
 /// The minimum number of hash index entries per value. With fewer, more keys would find their slot
 /// full.
-const NOTES_PER_VALUE: usize = 2;
+const INDEX_ENTRIES_PER_VALUE: usize = 2;
 /// The number of entries in one slot of the hash index, which fills half a cache line.
-const NOTES: usize = 4;
+const ENTRIES_PER_SLOT: usize = 4;
 
 /// An entry of the hash index: a value's position, and a tag that rules out most other keys without
 /// loading the key from cold memory.
 #[derive(Clone, Copy, Default)]
-struct Note {
+struct IndexEntry {
     mark: u32,
     at: u32,
 }
@@ -32,7 +32,7 @@ pub(crate) struct KeyMap<T> {
     /// The position of each key in `values`, in key order.
     order: BTreeMap<Key, usize>,
     /// The hash index. Its length is zero or a power of two.
-    places: Vec<[Note; NOTES]>,
+    places: Vec<[IndexEntry; ENTRIES_PER_SLOT]>,
 }
 
 impl<T> Default for KeyMap<T> {
@@ -101,7 +101,7 @@ impl<T> KeyMap<T> {
         self.values.retain(|(_, value)| is_kept(value));
         self.values.shrink_to_fit();
         self.order = self.values.iter().zip(0..).map(|((key, _), at)| (key.clone(), at)).collect();
-        self.note_all();
+        self.rebuild_index();
         moved
     }
 
@@ -122,8 +122,8 @@ impl<T> KeyMap<T> {
                 *slot.insert(self.values.len() - 1)
             }
         };
-        if self.places.len() * NOTES < self.values.len() * NOTES_PER_VALUE {
-            self.note_all();
+        if self.places.len() * ENTRIES_PER_SLOT < self.values.len() * INDEX_ENTRIES_PER_VALUE {
+            self.rebuild_index();
         } else {
             note(&mut self.places, key, at);
         }
@@ -131,9 +131,10 @@ impl<T> KeyMap<T> {
     }
 
     /// Rebuilds the hash index, sized for the current number of entries.
-    fn note_all(&mut self) {
-        let places = (self.values.len() * NOTES_PER_VALUE).div_ceil(NOTES).next_power_of_two();
-        self.places = vec![[Note::default(); NOTES]; places];
+    fn rebuild_index(&mut self) {
+        let places =
+            (self.values.len() * INDEX_ENTRIES_PER_VALUE).div_ceil(ENTRIES_PER_SLOT).next_power_of_two();
+        self.places = vec![[IndexEntry::default(); ENTRIES_PER_SLOT]; places];
         for ((key, _), at) in self.values.iter().zip(0..) {
             note(&mut self.places, key, at);
         }
@@ -146,11 +147,11 @@ fn place(key: &Key, places: usize) -> (usize, u32) {
     (mixed as usize & places.wrapping_sub(1), (mixed >> 32) as u32)
 }
 
-fn note(places: &mut [[Note; NOTES]], key: &Key, at: usize) {
+fn note(places: &mut [[IndexEntry; ENTRIES_PER_SLOT]], key: &Key, at: usize) {
     let (place, mark) = place(key, places.len());
     if let Some((notes, at)) = places.get_mut(place).zip(u32::try_from(at).ok()) {
         // Evict the slot's oldest entry.
         notes.rotate_right(1);
-        notes[0] = Note { mark, at };
+        notes[0] = IndexEntry { mark, at };
     }
 }

@@ -39,7 +39,7 @@ static EMPTY: Lanes = [0; BUCKET_BYTES];
 
 impl PartialEq for LtHash {
     fn eq(&self, other: &Self) -> bool {
-        self.lies_with(other) || self.bytes() == other.bytes()
+        self.shares_memory_with(other) || self.bytes() == other.bytes()
     }
 }
 
@@ -69,14 +69,14 @@ impl LtHash {
     }
 
     /// Returns true if both hashes share the same memory.
-    fn lies_with(&self, other: &Self) -> bool {
+    fn shares_memory_with(&self, other: &Self) -> bool {
         std::ptr::eq(self.bytes(), other.bytes())
     }
 
     /// Shares the memory of the equal hash `equal`, so that the hash cache recognises later updates
     /// of both as identical.
     pub(crate) fn join(&mut self, equal: &Self) {
-        if !self.lies_with(equal) {
+        if !self.shares_memory_with(equal) {
             *self = equal.clone();
         }
     }

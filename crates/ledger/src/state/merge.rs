@@ -39,12 +39,12 @@ pub(crate) struct Page<'a> {
     /// The number of deleted keys seen since the last pair.
     run: usize,
     /// The empty ranges discovered so far, each as a start and an exclusive end.
-    voids: Vec<(Key, Key)>,
+    empty_ranges: Vec<(Key, Key)>,
 }
 
 impl<'a> Page<'a> {
     pub(crate) const fn new(from: &'a [u8], to: &'a [u8], extent: Extent) -> Self {
-        Self { pairs: Pairs::new(), from, to, extent, bytes: 0, run: 0, voids: Vec::new() }
+        Self { pairs: Pairs::new(), from, to, extent, bytes: 0, run: 0, empty_ranges: Vec::new() }
     }
 
     /// Adds a pair, or counts a deleted key if `value` is `None`.
@@ -60,7 +60,7 @@ impl<'a> Page<'a> {
 
     /// Skips a range that is known to be empty. Adjacent deleted keys are merged with it, however
     /// few they are.
-    pub(crate) const fn pass_void(&mut self) {
+    pub(crate) const fn skip_empty_range(&mut self) {
         self.run += RUN_MIN;
     }
 
@@ -71,7 +71,7 @@ impl<'a> Page<'a> {
             let previous = self.pairs.last().map(|(key, _)| &key[..]);
             let (lower, upper) = if self.extent.is_descending { (next, previous) } else { (previous, next) };
             let start = lower.map_or_else(|| self.from.to_vec(), layout::just_above);
-            self.voids.push((Key::of(&[&start]), Key::of(&[upper.unwrap_or(self.to)])));
+            self.empty_ranges.push((Key::of(&[&start]), Key::of(&[upper.unwrap_or(self.to)])));
         }
     }
 
@@ -83,7 +83,7 @@ impl<'a> Page<'a> {
     /// ranges that were discovered.
     pub(crate) fn end(mut self) -> (Pairs, Vec<(Key, Key)>) {
         self.end_run(None);
-        (self.pairs, self.voids)
+        (self.pairs, self.empty_ranges)
     }
 }
 
@@ -100,7 +100,7 @@ pub(crate) fn merge<'w>(
     let mut written = written.peekable();
     let mut next = from.to_vec();
     let is_descending = page.extent.is_descending;
-    let comes_first = |one: &[u8], other: &[u8]| if is_descending { one > other } else { one < other };
+    let comes_first = |item: &[u8], other: &[u8]| if is_descending { item > other } else { item < other };
     let first = if page.extent.bytes_max < FEW_BYTES { 1 } else { PAGE_PAIRS };
     let mut wanted = (page.extent.limit - page.pairs.len()).min(first);
     loop {

@@ -64,7 +64,7 @@ pub(crate) struct Change {
     /// The number of writes since the last flush.
     pub(crate) writes: u64,
     /// The key ranges that are known to be empty. They remain valid across flushes.
-    pub(crate) voids: DeletedRanges,
+    pub(crate) empty_ranges: DeletedRanges,
 }
 
 impl Change {
@@ -76,7 +76,7 @@ impl Change {
         value: Option<Value>,
     ) -> Option<Value> {
         if value.is_some() && entry.current.is_none() {
-            self.voids.fill(key);
+            self.empty_ranges.fill(key);
         }
         self.writes += 1;
         entry.is_busy = entry.is_listed;
@@ -99,7 +99,7 @@ impl Change {
     /// positions to new ones. Also clears the empty ranges, because keys deleted before the last
     /// flush are now gone entirely.
     pub(crate) fn follow(&mut self, moved: &[usize]) {
-        self.voids.clear();
+        self.empty_ranges.clear();
         let listed = self.unfolded.iter_mut().map(|(_, at)| at);
         for at in listed.chain(&mut self.written) {
             *at = moved.get(*at).copied().unwrap_or(*at);

@@ -15,7 +15,7 @@ use crate::state::members::Members;
 use crate::state::merge::{Extent, Pairs, merge};
 use crate::state::overlay_entry::{Change, OverlayEntry};
 use crate::state::state_source::StateSource;
-use crate::state::undo::Undo;
+use crate::state::undo::UndoLog;
 use outvote_types::Digest;
 use outvote_types::planted::{self, Bug};
 use std::convert::Infallible;
@@ -72,8 +72,8 @@ impl Store {
 
     /// Rolls back to the backend's savepoint and discards all later writes. Returns false if there
     /// is no savepoint or its bucket hashes are corrupt.
-    pub(crate) fn go_back(&mut self) -> Result<bool, BackendError> {
-        if !self.backend.go_back()? {
+    pub(crate) fn restore_savepoint(&mut self) -> Result<bool, BackendError> {
+        if !self.backend.restore_savepoint()? {
             return Ok(false);
         }
         let Some(buckets) = read_sums(&*self.backend)? else { return Ok(false) };
@@ -131,7 +131,7 @@ impl Store {
         &mut self,
         key: &Key,
         value: Option<Value>,
-        undo: Option<&mut Undo>,
+        undo: Option<&mut UndoLog>,
     ) -> Result<(), BackendError> {
         // Look the key up only once, because this is the hottest path in execution.
         let make = || self.backend.get(key).map(|stored| OverlayEntry::of(key, stored));
@@ -158,14 +158,14 @@ impl Store {
     }
 
     /// Rolls back the writes recorded in `undo`.
-    pub(crate) fn roll_back(&mut self, undo: &mut Undo) {
+    pub(crate) fn roll_back(&mut self, undo: &mut UndoLog) {
         while let Some((at, before)) = undo.writes.pop() {
             self.set(at, before);
         }
     }
 
     /// Returns the net effect of the writes recorded in `undo`.
-    pub(crate) fn effect(&mut self, undo: &Undo) -> Writes {
+    pub(crate) fn effect(&mut self, undo: &UndoLog) -> Writes {
         let written = undo.writes.iter().filter_map(|(at, _)| {
             let (key, entry) = self.overlay.at(*at)?;
             Some((key.clone(), entry.current.clone()))
@@ -238,12 +238,12 @@ impl Store {
     pub(crate) fn flush(&mut self, local: Vec<Row>) -> Result<(), BackendError> {
         let writes = self.take_writes(local)?;
         self.backend.commit(writes)?;
-        self.on_settled();
+        self.on_flush_done();
         Ok(())
     }
 
     /// Like [`flush`](Self::flush), but returns while the backend is still writing.
-    /// [`is_settled`](Self::is_settled) reports completion.
+    /// [`is_flush_done`](Self::is_flush_done) reports completion.
     pub(crate) fn begin_flush(&mut self, local: Vec<Row>, is_checkpoint: bool) -> Result<(), BackendError> {
         let writes = Arc::new(self.take_writes(local)?);
         self.is_under_way = true;
@@ -252,31 +252,31 @@ impl Store {
 
     /// Like [`begin_flush`](Self::begin_flush), but the commit contains no state changes.
     pub(crate) fn begin_side_commit(&mut self) -> Result<(), BackendError> {
-        self.settle()?;
+        self.wait_for_flush()?;
         self.is_under_way = true;
         self.backend.begin_commit(Arc::default())
     }
 
     /// Returns true if every flush that has been started is durable.
-    pub(crate) fn is_settled(&mut self) -> Result<bool, BackendError> {
-        if self.is_under_way && self.backend.is_settled()? {
-            self.on_settled();
+    pub(crate) fn is_flush_done(&mut self) -> Result<bool, BackendError> {
+        if self.is_under_way && self.backend.is_flush_done()? {
+            self.on_flush_done();
         }
         Ok(!self.is_under_way)
     }
 
     /// Waits until every flush that has been started is durable.
-    pub(crate) fn settle(&mut self) -> Result<(), BackendError> {
+    pub(crate) fn wait_for_flush(&mut self) -> Result<(), BackendError> {
         if self.is_under_way {
-            self.backend.settle()?;
-            self.on_settled();
+            self.backend.wait_for_flush()?;
+            self.on_flush_done();
         }
         Ok(())
     }
 
     /// Handles a completed flush. If the overlay is large, evicts the entries that have not been
     /// written since.
-    fn on_settled(&mut self) {
+    fn on_flush_done(&mut self) {
         self.is_under_way = false;
         if self.kept_bytes > KEPT_BYTES_MAX {
             self.kept_bytes = 0;
@@ -290,10 +290,10 @@ impl Store {
 
     /// Collects everything written since the last flush into one commit.
     fn take_writes(&mut self, local: Vec<Row>) -> Result<Writes, BackendError> {
-        self.settle()?;
+        self.wait_for_flush()?;
         self.fold();
         let mut rows = CommitRows::new(local, self.change.written.len());
-        rows.add_sums(std::mem::take(&mut self.changed), &self.buckets, self.backend.sums_per_row());
+        rows.add_sums(std::mem::take(&mut self.changed), &self.buckets, self.backend.hashes_per_row());
         // This overestimates, because a key is counted again in each flush that writes it. The
         // exact size is recomputed below once the estimate exceeds the limit.
         self.kept_bytes += self.change.bytes;
@@ -322,7 +322,7 @@ fn read_sums(backend: &dyn Backend) -> Result<Option<Buckets>, BackendError> {
     // is small.
     let (from, to) = layout::SUMS;
     let mut stored = backend.range(from, Some(to), usize::MAX)?.into_iter().peekable();
-    for (row, members) in layout::sum_rows(backend.sums_per_row()) {
+    for (row, members) in layout::sum_rows(backend.hashes_per_row()) {
         let found = from_fn(|| stored.next_if(|(key, _)| key[..] <= row[..])).last();
         let Some((_, value)) = found.filter(|(key, _)| key[..] == row[..]) else { continue };
         if value.len() != members.len() * BUCKET_BYTES {
@@ -353,7 +353,7 @@ impl StateSource for Store {
     }
 
     fn range(&self, from: &Key, to: &Key, extent: Extent) -> Result<Pairs, BackendError> {
-        self.change.voids.read_around(from, to, extent, |from, to, page| {
+        self.change.empty_ranges.read_around(from, to, extent, |from, to, page| {
             let written = self.overlay.range(from, Some(to));
             let written = written.map(|(key, entry)| (&key[..], entry.current.as_ref()));
             if extent.is_descending {

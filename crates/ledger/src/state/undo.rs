@@ -15,14 +15,14 @@ const FETCHED_LINES_MAX: usize = 16;
 
 /// The undo log of one operation.
 #[derive(Default)]
-pub(crate) struct Undo {
+pub(crate) struct UndoLog {
     /// The overlay position and previous value for each write, in the order of the writes.
     pub(crate) writes: Vec<(usize, Option<Value>)>,
     /// An overwritten value whose allocation can be reused if nothing else references it.
     spare: Option<Value>,
 }
 
-impl Undo {
+impl UndoLog {
     /// Discards the log, which makes the operation's writes final. The next operation reuses the
     /// allocation.
     pub(crate) fn clear(&mut self) {
@@ -56,7 +56,7 @@ impl Undo {
 
 /// Prefetches a value by reading one byte from each cache line. The value was written long ago, and
 /// the CPU can load it while doing other work. Otherwise the reference count check and the
-/// overwrite in `Undo::value` would stall.
+/// overwrite in `UndoLog::value` would stall.
 fn fetch(value: &Value) {
     let lines = value.iter().step_by(LINE_BYTES).take(FETCHED_LINES_MAX);
     black_box((Arc::strong_count(value), lines.fold(0, |all, byte| all ^ byte)));

@@ -40,14 +40,14 @@ impl DigestSchedule {
     }
 
     /// Records that the digest of the current state has been reported.
-    pub(super) const fn on_shown(&mut self, sequence: Sequence) {
+    pub(super) const fn on_reported(&mut self, sequence: Sequence) {
         (self.due, self.shown) = (None, sequence);
     }
 
     pub(super) fn is_due(&self, now: Instant, executor: &mut Executor) -> bool {
         // Under continuous load, do the hashing in small portions so that blocks are only delayed
         // briefly.
-        self.due.is_some_and(|(at, latest)| at <= now || (latest <= now && executor.sum_up_some()))
+        self.due.is_some_and(|(at, latest)| at <= now || (latest <= now && executor.hash_ahead()))
     }
 
     pub(super) fn wake_at(&self) -> Option<Instant> {

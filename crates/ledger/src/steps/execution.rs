@@ -3,7 +3,7 @@
 use super::{Ledger, LongWork, Output};
 use crate::archive::ArchivedBlock;
 use crate::error::ExecutionError;
-use outvote_types::{Epoch, FromLedger, Nonce, Ordered, PublicKey, Sequence};
+use outvote_types::{Epoch, FromLedger, Nonce, OrderedBlock, PublicKey, Sequence};
 use std::sync::Arc;
 
 /// The report to consensus about an executed block. It is held back until the checkpoint's flush
@@ -16,7 +16,7 @@ pub(super) struct Unreported {
 }
 
 impl<T> Ledger<T> {
-    pub(super) fn execute(&mut self, ordered: Arc<Ordered>) -> Result<(), ExecutionError> {
+    pub(super) fn execute(&mut self, ordered: Arc<OrderedBlock>) -> Result<(), ExecutionError> {
         let (sequence, executed) = (ordered.sequence(), self.executor.executed());
         if self.executor.interrupted_transfer().is_some() {
             // Drop the block during a state transfer. Consensus delivers it again once the state is
@@ -24,7 +24,7 @@ impl<T> Ledger<T> {
             return Ok(());
         }
         if sequence <= executed {
-            return self.tell_again(&ordered);
+            return self.report_again(&ordered);
         }
         if sequence > executed.next() && self.resumes_at == Some(executed) {
             // Consensus sent this block before it learned where the state transfer ended. It will
@@ -58,27 +58,27 @@ impl<T> Ledger<T> {
         };
         let state_root = self.executor.begin_checkpoint()?;
         self.flushes.on_executed(bytes, state_root.is_some());
-        self.tell(FromLedger::Executed { epoch, sequence, state_root });
+        self.send_to_consensus(FromLedger::Executed { epoch, sequence, state_root });
         if !put_off.is_empty() {
-            self.tell(FromLedger::PutOff { sequence, requests: put_off });
+            self.send_to_consensus(FromLedger::PutOff { sequence, requests: put_off });
         }
         Ok(())
     }
 
     /// Reports an already executed block again. Consensus redelivers such blocks after it learns of
     /// a state transfer's outcome.
-    fn tell_again(&mut self, ordered: &Ordered) -> Result<(), ExecutionError> {
+    fn report_again(&mut self, ordered: &OrderedBlock) -> Result<(), ExecutionError> {
         let (epoch, sequence) = (ordered.epoch(), ordered.sequence());
         let Some(block) = self.archive.block(sequence)?.filter(|block| block.id() == ordered.id) else {
             return Ok(());
         };
         let taken = self.snapshot(sequence).map(|state| state.state_root());
-        let state_root = taken.or_else(|| self.executor.root_under_way(sequence));
+        let state_root = taken.or_else(|| self.executor.flushing_root(sequence));
         // Consensus may not have allowed replies to clients when the block was first executed.
         self.out.push(Output::ExecutedBefore(block));
-        self.tell(FromLedger::Executed { epoch, sequence, state_root });
+        self.send_to_consensus(FromLedger::Executed { epoch, sequence, state_root });
         if let Some(state_root) = taken {
-            self.tell(FromLedger::CheckpointTaken { sequence, state_root });
+            self.send_to_consensus(FromLedger::CheckpointTaken { sequence, state_root });
         }
         Ok(())
     }

@@ -44,7 +44,9 @@ impl<T> Ledger<T> {
     fn on_transfer(&mut self, outputs: Vec<TransferOutput>) -> Result<(), ExecutionError> {
         for output in outputs {
             match output {
-                TransferOutput::Fetch { to, fetch } => self.tell(FromLedger::FetchState { to, fetch }),
+                TransferOutput::Fetch { to, fetch } => {
+                    self.send_to_consensus(FromLedger::FetchState { to, fetch })
+                }
                 TransferOutput::Blame { from, why } => self.out.push(Output::Blame { from, why }),
                 TransferOutput::Done { certificate, header } => {
                     let (installed, outvoted) = (self.executor.executed(), self.executor.outvoted());
@@ -53,7 +55,7 @@ impl<T> Ledger<T> {
                 }
                 TransferOutput::GivenUp => {
                     // C11: restore the state from before the transfer.
-                    self.executor.give_up_transfer()?;
+                    self.executor.abort_transfer()?;
                     self.archive.on_state_kept()?;
                     let header = self.executor.executed_header().cloned().map(Box::new);
                     self.end_transfer(FromLedger::StateKept { header });
@@ -63,12 +65,12 @@ impl<T> Ledger<T> {
         Ok(())
     }
 
-    fn end_transfer(&mut self, told: FromLedger) {
+    fn end_transfer(&mut self, message: FromLedger) {
         self.transfer = None;
         self.resumes_at = Some(self.executor.executed());
         // C4: notify consensus only now. It then resumes serving clients from the archive, which
         // held the wrong results until this point.
-        self.tell(told);
-        self.show_digest();
+        self.send_to_consensus(message);
+        self.report_digest();
     }
 }

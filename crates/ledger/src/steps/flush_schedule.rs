@@ -32,15 +32,15 @@ const SUMMED_BLOCKS: u64 = 64;
 
 /// The thresholds at which a flush starts.
 #[derive(Clone, Copy)]
-struct FlushAt {
+struct FlushThresholds {
     bytes: usize,
     blocks: u64,
 }
 
-impl FlushAt {
+impl FlushThresholds {
     /// The thresholds while the previous flush is in progress. They are reached only when execution
     /// must wait for that flush.
-    const UNDER_WAY: Self = Self { bytes: WAIT_BYTES, blocks: u64::MAX };
+    const WHILE_FLUSHING: Self = Self { bytes: WAIT_BYTES, blocks: u64::MAX };
 
     /// Returns the thresholds that apply while the durable checkpoint is waiting to become stable,
     /// because a flush would overwrite it permanently. They allow at least one more regular flush
@@ -53,7 +53,7 @@ impl FlushAt {
 
 /// A count of executed blocks and their total size.
 #[derive(Clone, Copy, Default)]
-struct Done {
+struct ExecutedAmount {
     blocks: u64,
     bytes: u64,
 }
@@ -68,19 +68,19 @@ pub(super) struct FlushSchedule {
     /// The last durable block at the previous check. `at` holds the thresholds that apply from
     /// there.
     flushed: Sequence,
-    at: FlushAt,
+    at: FlushThresholds,
     /// The number of buffered bytes of archived blocks that triggers a write.
     archive_at: usize,
     /// The amount that was unflushed at the time when `flushed` became durable.
-    gathered: FlushAt,
+    gathered: FlushThresholds,
     /// The last block in the most recent flush that was not for a checkpoint.
     began: Sequence,
     /// The totals executed since startup. `done_before` holds their values when the last flush
     /// started.
-    done: Done,
-    done_before: Done,
+    done: ExecutedAmount,
+    done_before: ExecutedAmount,
     /// The amount executed during the most recent flush that was not for a checkpoint.
-    lasted: Done,
+    lasted: ExecutedAmount,
 }
 
 impl FlushSchedule {
@@ -93,30 +93,30 @@ impl FlushSchedule {
             turns,
             flush_blocks,
             flushed: Sequence(0),
-            at: FlushAt::UNDER_WAY,
+            at: FlushThresholds::WHILE_FLUSHING,
             archive_at: 0,
-            gathered: FlushAt { bytes: 0, blocks: 0 },
+            gathered: FlushThresholds { bytes: 0, blocks: 0 },
             began: Sequence(0),
-            done: Done::default(),
-            done_before: Done::default(),
-            lasted: Done::default(),
+            done: ExecutedAmount::default(),
+            done_before: ExecutedAmount::default(),
+            lasted: ExecutedAmount::default(),
         };
-        schedule.begin_anew();
+        schedule.reset_thresholds();
         schedule
     }
 
     /// Resets the thresholds after a checkpoint, scaled by this replica's position so that the
     /// replicas' first flushes are staggered.
-    fn begin_anew(&mut self) {
+    fn reset_thresholds(&mut self) {
         let (turn, turns) = self.turns;
         let blocks = self.flush_blocks / turns as u64 * turn as u64;
-        self.at = FlushAt { bytes: FLUSH_BYTES / turns * turn, blocks: blocks.max(1) };
+        self.at = FlushThresholds { bytes: FLUSH_BYTES / turns * turn, blocks: blocks.max(1) };
         self.archive_at = self.at.bytes;
     }
 
     /// Records an executed block of size `bytes`. At a checkpoint, a flush has started with it.
     pub(super) const fn on_executed(&mut self, bytes: u64, is_checkpoint: bool) {
-        self.done = Done { blocks: self.done.blocks + 1, bytes: self.done.bytes + bytes };
+        self.done = ExecutedAmount { blocks: self.done.blocks + 1, bytes: self.done.bytes + bytes };
         if is_checkpoint {
             self.done_before = self.done;
         }
@@ -132,15 +132,15 @@ impl FlushSchedule {
         executor: &mut Executor,
         archived_bytes: usize,
     ) -> Result<bool, ExecutionError> {
-        let is_settled = executor.is_settled()?;
+        let is_settled = executor.is_flush_done()?;
         let replayed = self.since_flush().bytes / REPLAYED_SHARE;
         let bytes = executor.unflushed_bytes().max(usize::try_from(replayed).unwrap_or(usize::MAX));
         let blocks = executor.executed().since(executor.flushed());
         if executor.flushed() != self.flushed {
-            self.on_flushed(executor.flushed(), FlushAt { bytes, blocks });
+            self.on_flushed(executor.flushed(), FlushThresholds { bytes, blocks });
         }
         let at = if !is_settled {
-            FlushAt::UNDER_WAY
+            FlushThresholds::WHILE_FLUSHING
         } else if executor.awaits_stability() {
             self.gathered.until_stable(self.flush_blocks)
         } else {
@@ -149,7 +149,7 @@ impl FlushSchedule {
         let is_due = bytes >= at.bytes || blocks >= at.blocks;
         // A flush pauses execution while it hashes the remaining changes, so do part of that
         // hashing after each of the preceding blocks.
-        let is_summed = !(is_due || is_soon(executor.until_checkpoint())) || executor.sum_up_some();
+        let is_summed = !(is_due || is_soon(executor.until_checkpoint())) || executor.hash_ahead();
         let archive_at = if is_settled { self.archive_at } else { WAIT_BYTES };
         let is_archive_due = archived_bytes >= archive_at;
         let has_room = bytes.max(archived_bytes) < WAIT_BYTES;
@@ -157,10 +157,10 @@ impl FlushSchedule {
         if may_wait || !(is_due || is_archive_due) {
             return Ok(!is_settled);
         }
-        if executor.is_checkpoint_under_way() {
+        if executor.is_checkpoint_flushing() {
             // C6: finish the checkpoint first, so that peers get our vote for it before another
             // flush overwrites it.
-            executor.settle()?;
+            executor.wait_for_flush()?;
             return Ok(false);
         }
         self.archive_at = FLUSH_BYTES;
@@ -171,27 +171,27 @@ impl FlushSchedule {
         self.began = executor.executed();
         self.done_before = self.done;
         executor.begin_flush()?;
-        self.at = FlushAt { bytes: FLUSH_BYTES, blocks: self.flush_blocks };
+        self.at = FlushThresholds { bytes: FLUSH_BYTES, blocks: self.flush_blocks };
         Ok(true)
     }
 
     /// Records that the state is durable up to `flushed`, and that `gathered` has accumulated
     /// since.
-    fn on_flushed(&mut self, flushed: Sequence, gathered: FlushAt) {
+    fn on_flushed(&mut self, flushed: Sequence, gathered: FlushThresholds) {
         (self.flushed, self.gathered) = (flushed, gathered);
         if self.flushed.0 == self.began.0 {
             self.lasted = self.since_flush();
         } else {
             // This was a checkpoint's flush, which may have waited for its turn. Its duration does
             // not predict the next flush's.
-            self.begin_anew();
+            self.reset_thresholds();
         }
     }
 
     /// Returns the amount executed since the last flush started.
-    const fn since_flush(&self) -> Done {
+    const fn since_flush(&self) -> ExecutedAmount {
         let (now, before) = (self.done, self.done_before);
-        Done { blocks: now.blocks - before.blocks, bytes: now.bytes - before.bytes }
+        ExecutedAmount { blocks: now.blocks - before.blocks, bytes: now.bytes - before.bytes }
     }
 
     /// Returns true if a flush started now might still be running at the next checkpoint. The

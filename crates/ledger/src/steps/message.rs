@@ -1,7 +1,7 @@
 //! The inputs and outputs of a `Ledger`.
 
 use crate::archive::ArchivedBlock;
-use crate::execution::SessionStanding;
+use crate::execution::SessionState;
 use crate::result::Alarm;
 use crate::state::CheckpointState;
 use outvote_types::limits::MAX_KEY_BYTES;
@@ -38,18 +38,18 @@ pub enum Input<T> {
 }
 
 impl<T> From<ToLedger> for Input<T> {
-    fn from(told: ToLedger) -> Self {
-        Self::FromOrdering(told)
+    fn from(message: ToLedger) -> Self {
+        Self::FromOrdering(message)
     }
 }
 
 /// The response to a query or a session lookup.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Found {
+pub enum LookupResult {
     /// The application's response to a query.
     Answer(Answer),
     /// The state of the requested session.
-    Session(SessionStanding),
+    Session(SessionState),
 }
 
 /// An action that a `Ledger` requests, or an event that it reports.
@@ -67,7 +67,7 @@ pub enum Output<T> {
         /// The last executed block at the time of the response.
         sequence: Sequence,
         /// The response, read from the state after that block.
-        found: Found,
+        found: LookupResult,
     },
     /// A message for consensus.
     ToOrdering(FromLedger),

@@ -6,11 +6,10 @@
 //! diagram and the identifiers, "ordering" means the consensus layer.
 //!
 //! ```text
-//! ordering --- Ordered, Certified, Stable, FetchState, StateData ---> +--------+ --- ToOrdering ---> ordering
-//! clients  --- Query, Session -------------------------------------> | Ledger | --- Executed, Answer ---> clients
-//! a clock  --- Tick, Answer: when due, and after each other step --> +--------+ --- ReleaseLog ---> the log
-//!                                                                        |
-//!                                    Backend: state and archive, in common commits
+//! ordering --- Ordered, Certified, Stable, FetchState, StateData ---> +--------+ --- ToOrdering
+//! ---> ordering clients  --- Query, Session -------------------------------------> | Ledger | ---
+//! Executed, Answer ---> clients a clock  --- Tick, Answer: when due, and after each other step -->
+//! +--------+ --- ReleaseLog ---> the log | Backend: state and archive, in common commits
 //! ```
 //!
 //! A step that executes a block returns before a checkpoint's flush starts, so that clients get
@@ -22,11 +21,11 @@ mod execution;
 mod fetching;
 mod flush_schedule;
 mod message;
-mod questions;
+mod queries;
 
 pub use flush_schedule::FLUSH_BLOCKS;
-pub use message::{Found, Input, Output};
-pub use questions::WaitingQuestions;
+pub use message::{Input, LookupResult, Output};
+pub use queries::QueryQueue;
 
 use crate::archive::Archive;
 use crate::error::ExecutionError;
@@ -44,7 +43,7 @@ use std::sync::Arc;
 
 /// The interval in microseconds at which a flush in progress is polled, so that a failure stops the
 /// replica promptly even when it is idle (D20).
-const FLUSH_LOOKED_AT_US: u64 = 50_000;
+const FLUSH_POLL_US: u64 = 50_000;
 /// How many microseconds after its last block a replica still counts as busy executing blocks.
 const AT_WORK_US: u64 = 100_000;
 
@@ -87,7 +86,7 @@ pub struct Ledger<T> {
     archive: Archive,
     config: LedgerConfig,
     transfer: Option<Transfer>,
-    questions: WaitingQuestions<T>,
+    questions: QueryQueue<T>,
     flushes: FlushSchedule,
     digests: DigestSchedule,
     /// The last executed block, if it has not been reported to consensus yet.
@@ -127,13 +126,13 @@ impl<T> Ledger<T> {
         if archive.drop_above(executor.executed())? {
             // E11: delete the blocks above the durable state now, before anything can read them.
             executor.begin_side_commit()?;
-            executor.settle()?;
+            executor.wait_for_flush()?;
         }
         Ok(Self {
             executor,
             archive,
             transfer: None,
-            questions: WaitingQuestions::default(),
+            questions: QueryQueue::default(),
             flushes: FlushSchedule::new(turns_of(&config), config.flush_blocks),
             config,
             digests: DigestSchedule::default(),
@@ -164,10 +163,10 @@ impl<T> Ledger<T> {
         if let Some(certificate) = self.executor.interrupted_transfer().cloned() {
             self.fetch_state(certificate, false)?;
         }
-        self.show_digest();
+        self.report_digest();
         // Report the checkpoint at which the state was opened, because a process that exited while
         // writing it could not vote for it.
-        self.tell_checkpoints();
+        self.report_checkpoints();
         Ok(std::mem::take(&mut self.out))
     }
 
@@ -192,7 +191,7 @@ impl<T> Ledger<T> {
         // instance could not vote for it.
         if let Some(state) = self.snapshot(self.executor.executed()) {
             let (sequence, state_root) = (state.sequence(), state.state_root());
-            self.tell(FromLedger::CheckpointTaken { sequence, state_root });
+            self.send_to_consensus(FromLedger::CheckpointTaken { sequence, state_root });
         }
         self.start(self.now)
     }
@@ -210,7 +209,7 @@ impl<T> Ledger<T> {
             self.end_block()?;
         }
         match input {
-            Input::FromOrdering(told) => self.on_ordering(told)?,
+            Input::FromOrdering(message) => self.on_ordering(message)?,
             Input::Query { asker, question, min_sequence, to } => {
                 let at = min_sequence.max(self.executor.executed());
                 self.questions.add(now, asker, at, question, to);
@@ -223,14 +222,14 @@ impl<T> Ledger<T> {
         Ok(std::mem::take(&mut self.out))
     }
 
-    fn on_ordering(&mut self, told: ToLedger) -> Result<(), ExecutionError> {
-        match told {
+    fn on_ordering(&mut self, message: ToLedger) -> Result<(), ExecutionError> {
+        match message {
             ToLedger::Ordered(block) => self.execute(block)?,
             ToLedger::Certified(certificate) => self.archive.certify(certificate),
             ToLedger::Stable { certificate, retain_from } => {
                 self.executor.on_stable(&certificate);
                 self.retain_from = self.retain_from.max(retain_from);
-                self.give_up_old_blocks();
+                self.prune_old_blocks();
             }
             ToLedger::Serve { to, fetch } => self.serve(to, &fetch)?,
             ToLedger::FetchState { certificate, repair } => self.fetch_state(certificate, repair)?,
@@ -251,7 +250,7 @@ impl<T> Ledger<T> {
             // does not excuse silent peers.
             Some(LongWork::StateData) => {
                 if let Some(transfer) = &mut self.transfer {
-                    transfer.was_away(took_us);
+                    transfer.exclude_local_time(took_us);
                 }
             }
             None => {}
@@ -269,12 +268,12 @@ impl<T> Ledger<T> {
     /// Handles expired timers and the follow-up work from the previous step.
     fn tick(&mut self) -> Result<(), ExecutionError> {
         if self.digests.is_due(self.now, &mut self.executor) {
-            self.show_digest();
+            self.report_digest();
         }
         self.questions.expire(self.now);
         self.wake_transfer()?;
         self.is_flushing = self.flushes.take_turn(&mut self.executor, self.archive.pending_bytes())?;
-        self.tell_checkpoints();
+        self.report_checkpoints();
         self.release_log();
         Ok(())
     }
@@ -283,7 +282,7 @@ impl<T> Ledger<T> {
     /// query [is ready](Self::may_answer). A time in the past means immediately.
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
-        let flush = self.is_flushing.then(|| self.now.plus(FLUSH_LOOKED_AT_US));
+        let flush = self.is_flushing.then(|| self.now.plus(FLUSH_POLL_US));
         let block = self.unreported.as_ref().map(|_| self.now);
         let question = self.questions.next_turn(self.executor.executed());
         let transfer = self.transfer.as_ref().and_then(Transfer::wake_at);
@@ -299,18 +298,18 @@ impl<T> Ledger<T> {
 
     /// D5: reports checkpoints to consensus once their snapshots are durable. Execution continues
     /// in the meantime.
-    fn tell_checkpoints(&mut self) {
+    fn report_checkpoints(&mut self) {
         for (sequence, state_root) in self.executor.new_checkpoints() {
             if self.digests.on_checkpoint(self.now, sequence) {
                 self.out.push(Output::Digest { sequence, digest: state_root });
             }
-            self.tell(FromLedger::CheckpointTaken { sequence, state_root });
+            self.send_to_consensus(FromLedger::CheckpointTaken { sequence, state_root });
         }
     }
 
-    fn show_digest(&mut self) {
+    fn report_digest(&mut self) {
         let (sequence, digest) = (self.executor.executed(), self.executor.state_digest());
-        self.digests.on_shown(sequence);
+        self.digests.on_reported(sequence);
         self.out.push(Output::Digest { sequence, digest });
     }
 
@@ -325,7 +324,7 @@ impl<T> Ledger<T> {
 
     /// Prunes archived blocks that are beyond the configured retention and that no peer still
     /// needs.
-    fn give_up_old_blocks(&self) {
+    fn prune_old_blocks(&self) {
         if self.config.retain_blocks > 0 {
             let below = Sequence((self.executor.executed().0 + 1).saturating_sub(self.config.retain_blocks));
             self.archive.give_up(below.min(self.retain_from));
@@ -344,7 +343,7 @@ impl<T> Ledger<T> {
             return Ok(());
         }
         let data = self.executor.serve(fetch, self.archive.oldest())?;
-        self.tell(FromLedger::Served { to, data });
+        self.send_to_consensus(FromLedger::Served { to, data });
         Ok(())
     }
 
@@ -356,9 +355,9 @@ impl<T> Ledger<T> {
     fn answer_next(&mut self) -> Result<(), ExecutionError> {
         let sequence = self.executor.executed();
         let (to, found) = if let Some((key, to)) = self.questions.take_session(self.now) {
-            (to, self.executor.session(&key).map(Found::Session))
+            (to, self.executor.session(&key).map(LookupResult::Session))
         } else if let Some((question, to)) = self.questions.take(self.now, sequence) {
-            (to, self.executor.query(&question).map(Found::Answer))
+            (to, self.executor.query(&question).map(LookupResult::Answer))
         } else {
             return Ok(());
         };
@@ -376,8 +375,8 @@ impl<T> Ledger<T> {
         Ok(())
     }
 
-    fn tell(&mut self, told: FromLedger) {
-        self.out.push(Output::ToOrdering(told));
+    fn send_to_consensus(&mut self, message: FromLedger) {
+        self.out.push(Output::ToOrdering(message));
     }
 
     /// Returns the last executed block and the state digest after it, or `None` during a state

@@ -6,7 +6,7 @@
 //! so nothing is fetched twice. The execution progress only advances with the final commit.
 //!
 //! Unless the old state is known to be wrong, the database keeps a savepoint of it, which
-//! [`Executor::give_up_transfer`] restores.
+//! [`Executor::abort_transfer`] restores.
 
 use crate::error::ExecutionError;
 use crate::execution::{Executed, Executor};
@@ -78,18 +78,18 @@ impl Executor {
             // C11: the current state is outdated but correct, so set a savepoint. A restarted
             // transfer keeps its original savepoint.
             Purpose::CatchUp if self.installing.is_none() => {
-                self.store.backend_mut().mark()?;
-                self.is_marked = true;
-                self.marked_at = None;
+                self.store.backend_mut().set_savepoint()?;
+                self.has_savepoint = true;
+                self.savepoint_at = None;
             }
             Purpose::CatchUp => {}
-            Purpose::Repair => self.forget_mark()?,
+            Purpose::Repair => self.drop_savepoint()?,
         }
         let mark = (layout::INSTALLING.to_vec(), Some(encode(certificate).into()));
         self.store.backend_mut().commit(Writes::from([mark]))?;
         let is_counted = self.installing.replace(certificate.clone()).is_some() && self.is_counted;
         self.checkpoints.clear();
-        self.untold.clear();
+        self.unreported_checkpoints.clear();
         self.store.drop_overlay();
         self.sessions.clear();
         if !is_counted {
@@ -178,16 +178,16 @@ impl Executor {
         self.set_executed(executed);
         self.installing = None;
         (self.is_installed, self.outvoted) = (true, outvoted);
-        self.forget_mark()?;
+        self.drop_savepoint()?;
         self.take_snapshot()?;
         self.on_stable(certificate);
         Ok(())
     }
 
-    pub(crate) fn forget_mark(&mut self) -> Result<(), BackendError> {
-        self.marked_at = None;
-        if std::mem::take(&mut self.is_marked) {
-            self.store.backend_mut().unmark()?;
+    pub(crate) fn drop_savepoint(&mut self) -> Result<(), BackendError> {
+        self.savepoint_at = None;
+        if std::mem::take(&mut self.has_savepoint) {
+            self.store.backend_mut().delete_savepoint()?;
         }
         Ok(())
     }
@@ -198,19 +198,19 @@ impl Executor {
     ///
     /// # Errors
     /// Fails if the database fails. The node must then stop.
-    pub fn give_up_transfer(&mut self) -> Result<bool, ExecutionError> {
+    pub fn abort_transfer(&mut self) -> Result<bool, ExecutionError> {
         self.refuse_if_stopped()?;
-        if self.installing.is_none() || !self.is_marked {
+        if self.installing.is_none() || !self.has_savepoint {
             return Ok(false);
         }
-        let restored = self.try_give_up();
+        let restored = self.try_abort();
         self.stop_on_error(restored)?;
         Ok(true)
     }
 
-    fn try_give_up(&mut self) -> Result<(), ExecutionError> {
-        self.is_marked = false;
-        if !self.store.go_back()? {
+    fn try_abort(&mut self) -> Result<(), ExecutionError> {
+        self.has_savepoint = false;
+        if !self.store.restore_savepoint()? {
             return Err(ExecutionError::Damaged { what: "the state before a transfer" });
         }
         self.sessions.clear();

@@ -6,7 +6,7 @@ use outvote_types::{CheckpointCertificate, Snapshot};
 
 /// C6, C8: checks a manifest against its certificate and against `required`, the oldest acceptable
 /// checkpoint. Returns a description of the problem, or `None` if the manifest is valid.
-pub(crate) fn fault_of(manifest: &Snapshot, required: &CheckpointCertificate) -> Option<&'static str> {
+pub(crate) fn manifest_error(manifest: &Snapshot, required: &CheckpointCertificate) -> Option<&'static str> {
     let certificate = &manifest.certificate;
     let header = &manifest.header.body;
     if header.sequence != certificate.sequence || header.id() != certificate.id {

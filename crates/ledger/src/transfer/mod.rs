@@ -6,28 +6,28 @@
 //! ones, from several peers in parallel. Each bucket is verified and installed as it arrives. A
 //! peer that sends a wrong bucket is reported and not asked again.
 
-mod asking;
 mod bucket;
+mod deadline;
 mod install;
 mod manifest;
-mod patience;
 mod peer;
+mod scheduling;
 
 use crate::error::ExecutionError;
 use crate::execution::Executor;
 use crate::state::LtHash;
 use bucket::{Assembly, Chunk, Piece};
+use deadline::ProgressDeadline;
 use outvote_types::fetch::Pair;
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{
     CheckpointCertificate, Data, Fetch, Instant, Quorum, ReplicaId, Sequence, SignedHeader, Snapshot,
 };
-use patience::Patience;
 use peer::{Peer, Task};
 use std::collections::BTreeSet;
 
 pub use bucket::MAX_BUCKET_BYTES;
-pub use peer::{CHUNK_TIMEOUT_US, REST_US};
+pub use peer::{CHUNK_TIMEOUT_US, RETRY_AFTER_US};
 
 pub(crate) use install::rows_of;
 
@@ -70,7 +70,7 @@ pub enum TransferOutput {
         header: Box<SignedHeader>,
     },
     /// The transfer was abandoned, because no peer can help or the local state has caught up by
-    /// itself. Call [`Executor::give_up_transfer`] and continue from the resulting state.
+    /// itself. Call [`Executor::abort_transfer`] and continue from the resulting state.
     GivenUp,
 }
 
@@ -94,7 +94,7 @@ pub struct Transfer {
     /// `f + 1`, the maximum number of peers asked for the same bucket at once. That many peers
     /// include an honest one.
     weak: usize,
-    patience: Patience,
+    deadline: ProgressDeadline,
     purpose: Purpose,
     /// Whether installation has started modifying the state, in this process or an earlier one.
     is_begun: bool,
@@ -118,7 +118,7 @@ impl Transfer {
         // If an earlier transfer has started replacing the state, the old state can only be
         // restored from a savepoint. Without one, treat this as a repair.
         let is_begun = executor.installing.is_some();
-        let is_lost = is_begun && !executor.is_marked;
+        let is_lost = is_begun && !executor.has_savepoint;
         Self {
             me,
             required: certificate,
@@ -126,7 +126,7 @@ impl Transfer {
             wanted: BTreeSet::new(),
             peers: quorum.members().filter(|id| *id != me).map(Peer::new).collect(),
             weak: quorum.weak(),
-            patience: Patience::default(),
+            deadline: ProgressDeadline::default(),
             purpose: if repair || is_lost { Purpose::Repair } else { Purpose::CatchUp },
             is_begun,
             is_done: false,
@@ -136,11 +136,12 @@ impl Transfer {
 
     /// Reports that `us` microseconds were spent hashing or installing state. That time does not
     /// count towards the peers' timeouts, because their responses may have been waiting.
-    pub fn was_away(&mut self, us: u64) {
+    pub fn exclude_local_time(&mut self, us: u64) {
         self.away_us = self.away_us.saturating_add(us);
     }
 
-    /// Converts `now` to the transfer's own clock, which excludes the time reported by `was_away`.
+    /// Converts `now` to the transfer's own clock, which excludes the time reported by
+    /// `exclude_local_time`.
     const fn own(&self, now: Instant) -> Instant {
         Instant(now.0.saturating_sub(self.away_us))
     }
@@ -174,7 +175,7 @@ impl Transfer {
         }
         let now = self.own(now);
         for peer in &mut self.peers {
-            peer.give_up_if_late(now);
+            peer.check_timeout(now);
         }
         self.ask(now)
     }
@@ -233,16 +234,16 @@ impl Transfer {
         if !self.peers[at].shows_manifest() || self.target.is_some() {
             return Ok(());
         }
-        if let Some(why) = manifest::fault_of(&manifest, &self.required) {
-            self.blame(at, why, out);
+        if let Some(reason) = manifest::manifest_error(&manifest, &self.required) {
+            self.blame(at, reason, out);
             return Ok(());
         }
         // C11: if this peer's manifests have repeatedly led nowhere, accept another only if no
         // other peer can help.
-        let is_in_vain = self.peers[at].leads_nowhere() && !self.peers.iter().all(Peer::is_no_help);
+        let is_in_vain = self.peers[at].leads_nowhere() && !self.peers.iter().all(Peer::is_unhelpful);
         // C8: a peer with an older checkpoint is not lying. It just cannot help yet.
         if manifest::is_too_old(&manifest, &self.required) || is_in_vain {
-            self.peers[at].has_too_little(now);
+            self.peers[at].on_manifest_too_old(now);
             return Ok(());
         }
         let is_needless = executor.executed() >= manifest.certificate.sequence;
@@ -253,7 +254,7 @@ impl Transfer {
             let wanted = executor.begin_install(&manifest.certificate, &manifest.buckets, self.purpose)?;
             let whole = |bucket: u8| Piece::whole(bucket, manifest.buckets[usize::from(bucket)]);
             self.wanted = wanted.into_iter().map(whole).collect();
-            self.patience = Patience::begin(now);
+            self.deadline = ProgressDeadline::begin(now);
             self.peers[at].offers = self.peers[at].offers.saturating_add(1);
             self.is_begun = true;
             self.required = manifest.certificate.clone();
@@ -279,7 +280,7 @@ impl Transfer {
         let before = assembly.kept_bytes();
         match assembly.take(pairs, is_last) {
             Chunk::More => {
-                self.patience.on_bytes(now, assembly.kept_bytes() - before);
+                self.deadline.on_bytes(now, assembly.kept_bytes() - before);
                 let fetch = self.bucket_fetch(at, checkpoint);
                 self.peers[at].on_progress(now);
                 out.extend(fetch);
@@ -289,7 +290,7 @@ impl Transfer {
                     return Ok(());
                 };
                 self.peers[at].misses = 0;
-                self.patience.on_piece(now);
+                self.deadline.on_piece(now);
                 // Cancel the other peers' downloads of the same piece.
                 self.peers
                     .iter_mut()
@@ -298,7 +299,7 @@ impl Transfer {
                 self.put_in_place(executor, *assembly)?;
                 self.finish_if_complete(executor, out)?;
             }
-            Chunk::Lie(why) => self.blame(at, why, out),
+            Chunk::Lie(reason) => self.blame(at, reason, out),
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ pub const CHUNK_TIMEOUT_US: u64 = 2_000_000;
 /// slow, or several peers may be sharing ours.
 const SLOW_CHUNK_TIMEOUT_US: u64 = 8 * CHUNK_TIMEOUT_US;
 /// How long to wait before asking a peer again after it could not help, in microseconds.
-pub const REST_US: u64 = 1_000_000;
+pub const RETRY_AFTER_US: u64 = 1_000_000;
 /// The time allowed for a bucket in addition to the time granted for its bytes, in microseconds.
 const BUCKET_GRACE_US: u64 = 30_000_000;
 /// The minimum average rate in bytes per second after the grace period, so that a peer cannot stall
@@ -120,10 +120,10 @@ impl Peer {
 
     pub(crate) fn rest(&mut self, now: Instant) {
         self.task = None;
-        self.rest_until = Some(now.plus(REST_US));
+        self.rest_until = Some(now.plus(RETRY_AFTER_US));
     }
 
-    pub(crate) fn give_up_if_late(&mut self, now: Instant) {
+    pub(crate) fn check_timeout(&mut self, now: Instant) {
         let is_late = self.task.as_ref().is_some_and(|task| task.deadline() <= now);
         if is_late {
             self.strikes = self.strikes.saturating_add(1);
@@ -185,7 +185,7 @@ impl Peer {
     }
 
     /// Records that the peer's manifest is not acceptable, and backs off from the peer.
-    pub(crate) fn has_too_little(&mut self, now: Instant) {
+    pub(crate) fn on_manifest_too_old(&mut self, now: Instant) {
         self.has_none = true;
         self.rest(now);
     }
@@ -197,7 +197,7 @@ impl Peer {
     }
 
     /// Returns true if the peer is unlikely to help with any checkpoint.
-    pub(crate) fn is_no_help(&self) -> bool {
+    pub(crate) fn is_unhelpful(&self) -> bool {
         self.has_none || self.is_liar || self.misses >= MISSES_MAX || self.leads_nowhere()
     }
 

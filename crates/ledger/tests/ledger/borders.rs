@@ -6,8 +6,8 @@ use outvote_ledger::{
     Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
 };
 use outvote_types::{
-    Block, BoundedVec, Change, Committee, Control, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId,
-    Sequence, Signature, WallTime,
+    Block, BoundedVec, Change, Committee, Epoch, Member, Mode, Parameters, PublicKey, ReplicaId, Sequence,
+    Signature, SignedChange, WallTime,
 };
 
 /// Tells how many members it is shown.
@@ -36,7 +36,7 @@ fn border(chain: &mut Chain) -> Block {
     let consents = BoundedVec::truncated(vec![Signature::default(); 2]);
     let mut block = chain.block(Vec::new());
     (block.batches, block.header.body.batches) = Default::default();
-    block.header.body.control = Control { change, approvals, consents }.to_blob();
+    block.header.body.control = SignedChange { change, approvals, consents }.to_blob();
     chain.parent = block.header.body.id();
     block
 }
@@ -63,7 +63,7 @@ fn a_checkpoint_follows_the_border_and_no_restart_goes_back_before_it() {
     assert_eq!((executor.restarts_at(), executor.query(&[]).unwrap()), (Sequence(4), Answer::done(vec![1])));
 
     let root = executor.execute(&border(&mut chain)).unwrap().state_root.unwrap();
-    executor.settle().unwrap();
+    executor.wait_for_flush().unwrap();
     for mut executor in [executor, open()] {
         assert_eq!(executor.new_checkpoints().last(), Some(&(Sequence(6), root)));
         assert_eq!(

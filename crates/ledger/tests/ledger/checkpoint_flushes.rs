@@ -13,7 +13,7 @@ use outvote_types::{Blob, BoundedVec, CheckpointCertificate, Data, Digest, Seque
 fn a_checkpoint_that_may_become_stable_yet_is_waited_for_and_marked() {
     let blocks = blocks(7);
     let config = ExecutorConfig { restarts_at_checkpoint: true, ..config(4) };
-    let backend = MemoryBackend::that_settles_after(1);
+    let backend = MemoryBackend::with_commit_delay(1);
     let mut executor = open(&backend, config);
     blocks[..4].iter().for_each(|block| drop(executor.execute(block).unwrap()));
     let (sequence, id, state_root) = (executor.executed(), executor.executed_id(), executor.state_digest());
@@ -75,7 +75,7 @@ fn a_checkpoint_holds_up_no_later_block_and_is_told_of_once_it_is_durable() {
     let told = |at: usize| (Sequence(at as u64), roots[at - 1].unwrap());
     assert_eq!(straight.executor.new_checkpoints(), [told(4), told(8)]);
     assert_eq!(straight.executor.new_checkpoints(), []);
-    let backend = MemoryBackend::that_settles_after(3);
+    let backend = MemoryBackend::with_commit_delay(3);
     let mut executor = open(&backend, config(4));
     for (block, at) in blocks.iter().zip(1..) {
         assert_eq!(executor.execute(block).unwrap().state_root, roots[at - 1], "block {at}");
@@ -86,7 +86,7 @@ fn a_checkpoint_holds_up_no_later_block_and_is_told_of_once_it_is_durable() {
             11 => (false, vec![told(8)]),
             _ => (false, vec![]),
         };
-        assert_eq!(executor.is_checkpoint_under_way(), is_under_way, "block {at}");
+        assert_eq!(executor.is_checkpoint_flushing(), is_under_way, "block {at}");
         assert_eq!(executor.new_checkpoints(), expected, "block {at}");
     }
     assert_eq!(executor.flushed(), Sequence(8));
@@ -102,7 +102,7 @@ fn a_checkpoint_holds_up_no_later_block_and_is_told_of_once_it_is_durable() {
 #[test]
 fn a_checkpoint_waits_for_the_flush_that_is_under_way() {
     let blocks = blocks(8);
-    let backend = MemoryBackend::that_settles_after(100);
+    let backend = MemoryBackend::with_commit_delay(100);
     let mut executor = open(&backend, config(4));
     blocks[..2].iter().for_each(|block| drop(executor.execute(block).unwrap()));
     executor.begin_flush().unwrap();

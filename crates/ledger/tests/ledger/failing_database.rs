@@ -26,8 +26,8 @@ impl Failing {
 }
 
 impl Backend for Failing {
-    fn sums_per_row(&self) -> u8 {
-        self.inner.sums_per_row()
+    fn hashes_per_row(&self) -> u8 {
+        self.inner.hashes_per_row()
     }
     fn get(&self, key: &[u8]) -> Result<Option<Value>, BackendError> {
         self.spend()?;
@@ -54,21 +54,21 @@ impl Backend for Failing {
         self.spend()?;
         self.inner.snapshot()
     }
-    fn mark(&mut self) -> Result<(), BackendError> {
+    fn set_savepoint(&mut self) -> Result<(), BackendError> {
         self.spend()?;
-        self.inner.mark()
+        self.inner.set_savepoint()
     }
-    fn unmark(&mut self) -> Result<(), BackendError> {
+    fn delete_savepoint(&mut self) -> Result<(), BackendError> {
         self.spend()?;
-        self.inner.unmark()
+        self.inner.delete_savepoint()
     }
-    fn is_marked(&self) -> Result<bool, BackendError> {
+    fn has_savepoint(&self) -> Result<bool, BackendError> {
         self.spend()?;
-        self.inner.is_marked()
+        self.inner.has_savepoint()
     }
-    fn go_back(&mut self) -> Result<bool, BackendError> {
+    fn restore_savepoint(&mut self) -> Result<bool, BackendError> {
         self.spend()?;
-        self.inner.go_back()
+        self.inner.restore_savepoint()
     }
 }
 

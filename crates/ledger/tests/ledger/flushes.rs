@@ -69,7 +69,7 @@ fn what_was_deleted_leaves_the_memory_also_where_it_was_not_long() {
 #[test]
 fn a_flush_that_is_under_way_counts_for_nothing() {
     let blocks = blocks(8);
-    let backend = MemoryBackend::that_settles_after(2);
+    let backend = MemoryBackend::with_commit_delay(2);
     let mut executor = open(&backend, config(NEVER));
     blocks[..3].iter().for_each(|block| drop(executor.execute(block).unwrap()));
     executor.begin_flush().unwrap();
@@ -80,7 +80,7 @@ fn a_flush_that_is_under_way_counts_for_nothing() {
     assert_eq!(executor.executed(), Sequence(0));
     blocks[..3].iter().for_each(|block| drop(executor.execute(block).unwrap()));
     executor.begin_flush().unwrap();
-    assert!(!executor.is_settled().unwrap());
+    assert!(!executor.is_flush_done().unwrap());
     executor.execute(&blocks[3]).unwrap();
     assert_eq!(executor.flushed(), Sequence(0));
     executor.execute(&blocks[4]).unwrap();
@@ -106,10 +106,10 @@ fn what_is_summed_up_before_a_flush_is_not_left_to_it() {
         sooner.run(vec![request(1, at, &texts)]);
         later.run(vec![request(1, at, &texts)]);
         if at == 25 {
-            assert!(sooner.executor.sum_up_some(), "few keys wait yet");
+            assert!(sooner.executor.hash_ahead(), "few keys wait yet");
         }
     }
-    while !sooner.executor.sum_up_some() {
+    while !sooner.executor.hash_ahead() {
         parts += 1;
     }
     assert!(parts > 0, "one at a time");
@@ -122,7 +122,7 @@ fn what_is_summed_up_before_a_flush_is_not_left_to_it() {
 // database has then goes from memory.
 #[test]
 fn what_waits_for_the_sums_still_does_when_a_flush_ends() {
-    let backend = MemoryBackend::that_settles_after(1_000);
+    let backend = MemoryBackend::with_commit_delay(1_000);
     let mut executor = open(&backend, config(NEVER));
     let mut straight = Bench::with(config(NEVER));
     for at in 1..=24u64 {
@@ -139,9 +139,9 @@ fn what_waits_for_the_sums_still_does_when_a_flush_ends() {
             executor.begin_flush().unwrap();
         }
     }
-    executor.settle().unwrap();
+    executor.wait_for_flush().unwrap();
     assert_eq!(executor.flushed(), Sequence(1));
-    assert!(!executor.sum_up_some(), "all of it was summed up at once");
+    assert!(!executor.hash_ahead(), "all of it was summed up at once");
     assert_eq!(executor.state_digest(), straight.executor.state_digest());
     executor.flush().unwrap();
     crate::common::assert_index_is_exact(&backend);
@@ -153,7 +153,7 @@ fn what_waits_for_the_sums_still_does_when_a_flush_ends() {
 #[test]
 fn a_commit_beside_the_state_counts_for_nothing() {
     let blocks = blocks(10);
-    let backend = MemoryBackend::that_settles_after(100);
+    let backend = MemoryBackend::with_commit_delay(100);
     let (mut executor, mut straight) = (open(&backend, config(4)), Bench::with(config(4)));
     for (block, at) in blocks.iter().zip(1..) {
         let expected = straight.executor.execute(block).unwrap();
@@ -172,7 +172,7 @@ fn a_commit_beside_the_state_counts_for_nothing() {
 fn what_is_under_way_is_read_like_anything_else() {
     let blocks = blocks(40);
     for (lasts, every) in [(0, 1), (1, 1), (3, 2), (5, 3), (100, 7)] {
-        let backend = MemoryBackend::that_settles_after(lasts);
+        let backend = MemoryBackend::with_commit_delay(lasts);
         let mut executor = open(&backend, config(NEVER));
         let mut straight = Bench::with(config(NEVER));
         for (block, at) in blocks.iter().zip(1..) {
@@ -201,7 +201,7 @@ fn what_is_under_way_is_read_like_anything_else() {
 // and counted like anything else.
 #[test]
 fn what_a_flush_lets_go_of_is_read_again() {
-    let backend = MemoryBackend::that_settles_after(1);
+    let backend = MemoryBackend::with_commit_delay(1);
     let mut executor = open(&backend, config(NEVER));
     // It never flushes, so it has everything in memory.
     let mut straight = Bench::with(config(NEVER));
@@ -233,7 +233,7 @@ fn a_flush_that_landed_unnoticed_is_gone_on_from() {
         let mut straight = Bench::with(config);
         blocks.iter().for_each(|block| drop(straight.executor.execute(block).unwrap()));
         for stop in 1..12 {
-            let backend = MemoryBackend::that_settles_after(100);
+            let backend = MemoryBackend::with_commit_delay(100);
             let mut executor = open(&backend, config);
             blocks[..stop].iter().for_each(|block| drop(executor.execute(block).unwrap()));
             executor.begin_flush().unwrap();
@@ -264,8 +264,8 @@ impl FailsLater {
 }
 
 impl Backend for FailsLater {
-    fn sums_per_row(&self) -> u8 {
-        self.inner.sums_per_row()
+    fn hashes_per_row(&self) -> u8 {
+        self.inner.hashes_per_row()
     }
     fn get(&self, key: &[u8]) -> Result<Option<Value>, BackendError> {
         self.inner.get(key)
@@ -288,26 +288,26 @@ impl Backend for FailsLater {
         self.has_begun = true;
         Ok(())
     }
-    fn is_settled(&mut self) -> Result<bool, BackendError> {
+    fn is_flush_done(&mut self) -> Result<bool, BackendError> {
         self.verdict().map(|()| true)
     }
-    fn settle(&mut self) -> Result<(), BackendError> {
+    fn wait_for_flush(&mut self) -> Result<(), BackendError> {
         self.verdict()
     }
     fn snapshot(&self) -> Result<Box<dyn BackendSnapshot>, BackendError> {
         self.inner.snapshot()
     }
-    fn mark(&mut self) -> Result<(), BackendError> {
-        self.inner.mark()
+    fn set_savepoint(&mut self) -> Result<(), BackendError> {
+        self.inner.set_savepoint()
     }
-    fn unmark(&mut self) -> Result<(), BackendError> {
-        self.inner.unmark()
+    fn delete_savepoint(&mut self) -> Result<(), BackendError> {
+        self.inner.delete_savepoint()
     }
-    fn is_marked(&self) -> Result<bool, BackendError> {
-        self.inner.is_marked()
+    fn has_savepoint(&self) -> Result<bool, BackendError> {
+        self.inner.has_savepoint()
     }
-    fn go_back(&mut self) -> Result<bool, BackendError> {
-        self.inner.go_back()
+    fn restore_savepoint(&mut self) -> Result<bool, BackendError> {
+        self.inner.restore_savepoint()
     }
 }
 
@@ -320,7 +320,7 @@ fn a_flush_that_fails_later_stops_the_executor() {
         |executor, block| executor.execute(block).map(drop),
         |executor, _| executor.flush(),
         |executor, _| executor.begin_flush(),
-        |executor, _| executor.is_settled().map(drop),
+        |executor, _| executor.is_flush_done().map(drop),
     ];
     for way in ways {
         let inner = MemoryBackend::new();

@@ -53,7 +53,7 @@ fn a_liar_that_sends_nothing_but_manifests_is_waited_for_in_vain_and_not_for_lon
     let mut transfer = transfer(&laggard.executor, &certificate);
     assert_eq!(network.run(&mut transfer, &mut laggard.executor, STEPS_MAX), None);
     assert!(network.now.0 <= 30_000_000, "{:?}", network.now);
-    assert!(laggard.executor.give_up_transfer().unwrap());
+    assert!(laggard.executor.abort_transfer().unwrap());
     assert_eq!(laggard.executor.executed(), Sequence(4));
 }
 
@@ -80,7 +80,7 @@ fn one_peer_alone_must_keep_a_pace() {
         let ended = network.run(&mut transfer, &mut laggard.executor, STEPS_MAX);
         assert_eq!(ended, (!is_liar).then_some(Sequence(16)));
         assert!(network.now.0 <= 90_000_000, "{:?}", network.now);
-        assert_eq!(laggard.executor.give_up_transfer().unwrap(), is_liar);
+        assert_eq!(laggard.executor.abort_transfer().unwrap(), is_liar);
     }
 }
 
@@ -124,8 +124,8 @@ impl Backend for Watched {
         Ok(pairs)
     }
 
-    fn sums_per_row(&self) -> u8 {
-        self.0.sums_per_row()
+    fn hashes_per_row(&self) -> u8 {
+        self.0.hashes_per_row()
     }
 
     fn commit(&mut self, writes: Writes) -> Result<(), BackendError> {
@@ -138,20 +138,20 @@ impl Backend for Watched {
         self.0.snapshot()
     }
 
-    fn mark(&mut self) -> Result<(), BackendError> {
-        self.0.mark()
+    fn set_savepoint(&mut self) -> Result<(), BackendError> {
+        self.0.set_savepoint()
     }
 
-    fn unmark(&mut self) -> Result<(), BackendError> {
-        self.0.unmark()
+    fn delete_savepoint(&mut self) -> Result<(), BackendError> {
+        self.0.delete_savepoint()
     }
 
-    fn is_marked(&self) -> Result<bool, BackendError> {
-        self.0.is_marked()
+    fn has_savepoint(&self) -> Result<bool, BackendError> {
+        self.0.has_savepoint()
     }
 
-    fn go_back(&mut self) -> Result<bool, BackendError> {
-        self.0.go_back()
+    fn restore_savepoint(&mut self) -> Result<bool, BackendError> {
+        self.0.restore_savepoint()
     }
 }
 
@@ -216,7 +216,7 @@ fn who_answers_while_nobody_listens_is_not_late() {
     let asked = fetched.on_tick(Instant(1));
     let asked = answer(&mut fetched, &asked[0], 1);
     assert_eq!(asked.len(), 3);
-    fetched.was_away(60_000_000);
+    fetched.exclude_local_time(60_000_000);
     let now = 60_000_001;
     assert!(fetched.wake_at().unwrap() > Instant(now));
     assert!(fetched.on_tick(Instant(now)).is_empty());

@@ -58,7 +58,7 @@ fn snapshots_marks_and_copies_stay_as_they_were() {
         }
         let pairs: Pairs = model.clone().into_iter().collect();
         if at == 5 || at == 17 {
-            backend.mark().unwrap();
+            backend.set_savepoint().unwrap();
             marked.clone_from(&pairs);
         }
         kept.insert(at, (backend.snapshot().unwrap(), backend.copy(), pairs));
@@ -72,9 +72,9 @@ fn snapshots_marks_and_copies_stay_as_they_were() {
     }
     // A copy has the mark, too.
     for mut backend in [backend.copy(), backend] {
-        assert!(backend.go_back().unwrap());
+        assert!(backend.restore_savepoint().unwrap());
         assert_eq!(backend.range(&[], None, usize::MAX).unwrap(), marked);
-        assert!(!backend.go_back().unwrap());
+        assert!(!backend.restore_savepoint().unwrap());
         backend.commit(Writes::from([(vec![3], None), (vec![12], Some(Value::from(&[1][..])))])).unwrap();
     }
     // Some are read only now.

@@ -135,7 +135,7 @@ proptest! {
             1..60,
         ),
     ) {
-        let backend = MemoryBackend::that_settles_after(2);
+        let backend = MemoryBackend::with_commit_delay(2);
         let mut executor = Executor::open(Box::new(backend), Box::new(Bytes), config(1_000)).unwrap();
         let (mut chain, mut model) = (Chain::new(), BTreeMap::new());
         let all: Vec<(u8, u8)> = (0..KEYS).map(|key| (key, 1)).collect();

@@ -77,7 +77,7 @@ fn a_transfer_that_nobody_can_finish_is_given_up_and_the_own_state_comes_back() 
         }
         let mut again = transfer(&laggard.executor, &certificate);
         assert_eq!(network.run(&mut again, &mut laggard.executor, usize::MAX), None);
-        assert!(laggard.executor.give_up_transfer().unwrap());
+        assert!(laggard.executor.abort_transfer().unwrap());
         assert!(laggard.executor.interrupted_transfer().is_none());
         // E11: nothing that was executed before is lost, flushed or not, and nothing of the other
         // state is left.
@@ -85,7 +85,7 @@ fn a_transfer_that_nobody_can_finish_is_given_up_and_the_own_state_comes_back() 
         plain.executor.flush().unwrap();
         assert_eq!(agreed(&laggard.backend), agreed(&plain.backend));
         assert_same(&mut plain, &laggard.backend, &mut laggard.executor);
-        assert!(!laggard.executor.give_up_transfer().unwrap(), "there is nothing to give up any more");
+        assert!(!laggard.executor.abort_transfer().unwrap(), "there is nothing to give up any more");
     }
 }
 
@@ -97,9 +97,9 @@ fn a_wrong_state_never_comes_back() {
     let mut network = Network::new(&source.executor);
     let begun = network.run(&mut repair(&laggard.executor, &certificate), &mut laggard.executor, 100);
     assert_eq!(begun, None);
-    assert!(!laggard.executor.give_up_transfer().unwrap());
+    assert!(!laggard.executor.abort_transfer().unwrap());
     laggard.executor = open(&laggard.backend, config(INTERVAL));
-    assert!(!laggard.executor.give_up_transfer().unwrap(), "after a restart neither");
+    assert!(!laggard.executor.abort_transfer().unwrap(), "after a restart neither");
     let mut last = transfer(&laggard.executor, &certificate);
     let mut network = Network::new(&source.executor);
     assert_eq!(network.run(&mut last, &mut laggard.executor, usize::MAX), Some(Sequence(16)));

@@ -6,7 +6,7 @@ use outvote_ledger::execution::session::{
     MAX_HELD_BYTES_PER_SESSION, NEW_SESSIONS_BURST, NEW_SESSIONS_PER_SECOND,
 };
 use outvote_types::ResultKind::{Applied, Duplicate, Held, NonceReused, Refused, TooFar};
-use outvote_types::{Author, BoundedVec, Nonce, PublicKey, RequestBody, Sealed, Sequence, Signature, merkle};
+use outvote_types::{Author, BoundedVec, Hashed, Nonce, PublicKey, RequestBody, Sequence, Signature, merkle};
 
 #[test]
 fn requests_in_order_are_applied() {
@@ -71,7 +71,7 @@ fn an_operation_is_its_authors_and_not_its_sessions() {
     let mut operations = body.operations.into_inner();
     operations[1].author = Some(Box::new(Author { key: client(2), signature: Signature::default() }));
     body.operations = BoundedVec::truncated(operations);
-    request.body = Sealed::new(body);
+    request.body = Hashed::new(body);
     let authors: Vec<_> =
         Bench::new().run(vec![request]).results.iter().map(|result| result.author).collect();
     assert_eq!(authors, [client(1), client(2)]);

@@ -5,7 +5,7 @@ use crate::common::{Bench, GENESIS, Words, config, kinds, request};
 use outvote_ledger::snapshot_file::SNAPSHOT_FORMAT;
 use outvote_ledger::{
     Answer, BlockResult, ExecutionError, Executor, ExecutorConfig, MemoryBackend, SnapshotError,
-    SnapshotReader, found_state, write_snapshot,
+    SnapshotReader, import_state, write_snapshot,
 };
 use outvote_types::{
     Blob, BoundedVec, CheckpointCertificate, Committee, Digest, Epoch, HandoverRecord, Handovers, Mode,
@@ -65,7 +65,7 @@ fn successor(file: &[u8]) -> Bench {
     let snapshot = SnapshotReader::open(file).unwrap();
     let origin = snapshot.head().record.origin;
     let mut backend = MemoryBackend::new();
-    found_state(snapshot, &mut backend, (SUCCESSOR, origin), |_| {}).unwrap();
+    import_state(snapshot, &mut backend, (SUCCESSOR, origin), |_| {}).unwrap();
     let config = ExecutorConfig { genesis: SUCCESSOR, origin, ..config(1_000) };
     let executor = Executor::open(Box::new(backend.clone()), Box::new(Words), config).unwrap();
     let mut bench = Bench::with(config);

@@ -5,10 +5,10 @@ use crate::common::{Chain, Words, config, request};
 use crate::network::honest;
 use outvote_ledger::steps::FLUSH_BLOCKS;
 use outvote_ledger::{
-    Answer, Archive, Executor, Found, Input, Ledger, LedgerConfig, MemoryBackend, Output, Transfer,
+    Answer, Archive, Executor, Input, Ledger, LedgerConfig, LookupResult, MemoryBackend, Output, Transfer,
 };
 use outvote_types::{
-    CheckpointCertificate, Data, Digest, Fetch, FromLedger, Instant, Mode, Ordered, Quorum, ReplicaId,
+    CheckpointCertificate, Data, Digest, Fetch, FromLedger, Instant, Mode, OrderedBlock, Quorum, ReplicaId,
     Request, Sequence, ToLedger,
 };
 use std::rc::Rc;
@@ -72,10 +72,10 @@ fn put(nonce: u64) -> Vec<Request> {
     vec![request(1, nonce, &[format!("put key {nonce}")])]
 }
 
-fn blocks(chain: &mut Chain, nonces: std::ops::RangeInclusive<u64>) -> Vec<Arc<Ordered>> {
+fn blocks(chain: &mut Chain, nonces: std::ops::RangeInclusive<u64>) -> Vec<Arc<OrderedBlock>> {
     let ordered = |nonce| {
         let block = chain.block(put(nonce));
-        Arc::new(Ordered { id: block.header.body.id(), block: block.into(), certificate: None })
+        Arc::new(OrderedBlock { id: block.header.body.id(), block: block.into(), certificate: None })
     };
     nonces.map(ordered).collect()
 }
@@ -103,7 +103,7 @@ fn reported(outputs: &Outputs) -> Vec<(u64, bool)> {
 // D6: the flush of a checkpoint waits for the one before, and no client does. R1
 #[test]
 fn clients_are_told_of_a_block_before_the_flush_that_follows_it() {
-    let mut node = Node::on(MemoryBackend::that_settles_after(u32::MAX));
+    let mut node = Node::on(MemoryBackend::with_commit_delay(u32::MAX));
     let mut chain = Chain::new();
     for block in blocks(&mut chain, 1..=3) {
         let outputs = node.step(ToLedger::Ordered(block));
@@ -112,10 +112,10 @@ fn clients_are_told_of_a_block_before_the_flush_that_follows_it() {
     let outputs = node.step(ToLedger::Ordered(blocks(&mut chain, 4..=4).remove(0)));
     assert_eq!((told(&outputs).len(), reported(&outputs)), (1, Vec::new()), "the flush has not begun");
     assert!(node.ledger.wake_at().unwrap() <= node.now, "and is due at once");
-    assert!(!node.ledger.executor().is_checkpoint_under_way());
+    assert!(!node.ledger.executor().is_checkpoint_flushing());
     let outputs = node.step(Input::Tick);
     assert_eq!(reported(&outputs), [(4, true)]);
-    assert!(node.ledger.executor().is_checkpoint_under_way());
+    assert!(node.ledger.executor().is_checkpoint_flushing());
 }
 
 // C1: a driver owes the ledger a tick, and a checkpoint does not rest on it.
@@ -141,7 +141,7 @@ fn a_checkpoint_is_taken_although_the_next_block_comes_first() {
 fn a_crash_between_word_and_flush_changes_nothing_of_what_was_said() {
     let all = blocks(&mut Chain::new(), 1..=10);
     for (dies_after, ticks) in (1..=10).flat_map(|at| [(at, false), (at, true)]) {
-        let mut node = Node::on(MemoryBackend::that_settles_after(3));
+        let mut node = Node::on(MemoryBackend::with_commit_delay(3));
         let mut said = Vec::new();
         for block in &all[..dies_after] {
             said.extend(told(&node.step(ToLedger::Ordered(Arc::clone(block)))));
@@ -256,7 +256,7 @@ fn each_question_has_one_answer_or_none() {
     node.step(ToLedger::Ordered(blocks(&mut Chain::new(), 1..=1).remove(0)));
     assert!(node.ledger.may_answer(node.now));
     let outputs = node.step(Input::Answer);
-    let [Output::Answer { to, sequence: Sequence(1), found: Found::Answer(Answer::Done(value)) }] =
+    let [Output::Answer { to, sequence: Sequence(1), found: LookupResult::Answer(Answer::Done(value)) }] =
         &outputs[..]
     else {
         panic!("one answer")
@@ -312,7 +312,7 @@ fn only_what_peers_send_gives_them_more_time() {
 // C1, D5: ordering may have forgotten what it was told, and the disk may take its time.
 #[test]
 fn a_checkpoint_that_is_handed_over_again_is_one_while_it_is_written() {
-    let mut node = Node::on(MemoryBackend::that_settles_after(u32::MAX));
+    let mut node = Node::on(MemoryBackend::with_commit_delay(u32::MAX));
     let all = blocks(&mut Chain::new(), 1..=INTERVAL);
     for block in &all {
         node.step(ToLedger::Ordered(Arc::clone(block)));

@@ -5,7 +5,7 @@ use crate::common::{Bench, Words, config, keys_in, open, request};
 use crate::network::{
     INTERVAL, ME, Network, agreed, assert_same, bend, certificate, certificate_of, honest, repair, transfer,
 };
-use outvote_ledger::transfer::{CHUNK_TIMEOUT_US, REST_US};
+use outvote_ledger::transfer::{CHUNK_TIMEOUT_US, RETRY_AFTER_US};
 use outvote_ledger::{ExecutionError, Executor, ExecutorConfig, MemoryBackend};
 use outvote_types::{Blob, BoundedVec, Data, Digest, Fetch, Instant, ReplicaId, Sequence};
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ fn an_empty_replica_fetches_different_buckets_from_all_peers() {
 fn a_transfer_begun_during_a_flush_replaces_what_that_writes() {
     let (mut source, certificate) = honest(8);
     for lasts in [1, 100] {
-        let backend = MemoryBackend::that_settles_after(lasts);
+        let backend = MemoryBackend::with_commit_delay(lasts);
         let mut executor = open(&backend, config(INTERVAL));
         let mut own = Bench::with(config(INTERVAL));
         for nonce in 1..=3 {
@@ -45,7 +45,7 @@ fn a_transfer_begun_during_a_flush_replaces_what_that_writes() {
         let mut fetched = repair(&executor, &certificate);
         assert_eq!(network.run(&mut fetched, &mut executor, usize::MAX), Some(Sequence(8)));
         assert_eq!((executor.flushed(), executor.restarts_at()), (Sequence(8), Sequence(8)));
-        assert!(executor.is_settled().unwrap());
+        assert!(executor.is_flush_done().unwrap());
         assert_same(&mut source, &backend, &mut executor);
         // The source went on by a block.
         (source, _) = honest(8);
@@ -185,7 +185,7 @@ fn silent_and_trickling_peers_do_not_stop_a_transfer() {
     let mut network = Network::new(&source.executor).with(0, |_, _| None).with(1, trickle);
     network.run(&mut transfer(&executor, &certificate), &mut executor, usize::MAX).unwrap();
     assert!(network.blamed.is_empty());
-    assert!(network.now.0 <= CHUNK_TIMEOUT_US + REST_US + 1, "{:?}", network.now);
+    assert!(network.now.0 <= CHUNK_TIMEOUT_US + RETRY_AFTER_US + 1, "{:?}", network.now);
     assert_same(&mut source, &backend, &mut executor);
 }
 
@@ -217,7 +217,7 @@ fn a_crash_in_the_middle_continues_without_fetching_anything_twice() {
     let mut network = Network::new(&source.executor);
     assert_eq!(network.run(&mut transfer(&executor, &certificate), &mut executor, 150), None);
     drop(executor);
-    let other = ExecutorConfig { genesis: Digest([8; 32]), is_home_blank: true, ..config(INTERVAL) };
+    let other = ExecutorConfig { genesis: Digest([8; 32]), is_directory_blank: true, ..config(INTERVAL) };
     let error = Executor::open(Box::new(backend.clone()), Box::new(Words), other).err().unwrap();
     assert!(
         matches!(error, ExecutionError::OtherCluster { .. }),

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_ledger::steps::WaitingQuestions;
+use outvote_ledger::steps::QueryQueue;
 use outvote_types::{Instant, PublicKey, Sequence};
 use std::rc::Rc;
 
@@ -11,7 +11,7 @@ const BEGUN: Instant = Instant(1_000_000);
 const MS: u64 = 1_000;
 const NOW: Sequence = Sequence(7);
 
-type Questions = WaitingQuestions<()>;
+type Questions = QueryQueue<()>;
 
 fn ask(questions: &mut Questions, at: Sequence, text: &str) {
     questions.add(BEGUN, None, at, text.into(), ());
@@ -91,7 +91,7 @@ fn who_asks_much_keeps_nobody_elses_questions_waiting() {
 // B1: each asker holds something that is free again once it is let go of.
 #[test]
 fn questions_that_find_no_room_or_wait_too_long_are_let_go() {
-    let (mut questions, asker) = (WaitingQuestions::default(), Rc::new(()));
+    let (mut questions, asker) = (QueryQueue::default(), Rc::new(()));
     (0..5_000).for_each(|_| questions.add(BEGUN, None, NOW, vec![0; 100], Rc::clone(&asker)));
     let waiting = Rc::strong_count(&asker) - 1;
     assert!((1..5_000).contains(&waiting), "{waiting}");

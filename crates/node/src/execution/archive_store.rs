@@ -16,8 +16,8 @@ pub(crate) struct DatabaseArchive {
 }
 
 impl DatabaseArchive {
-    pub(crate) const fn new(reader: StateReader, folder: Option<Arc<DataLock>>) -> Self {
-        Self { reader, _folder: folder }
+    pub(crate) const fn new(reader: StateReader, directory: Option<Arc<DataLock>>) -> Self {
+        Self { reader, _folder: directory }
     }
 }
 

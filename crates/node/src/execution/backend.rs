@@ -7,7 +7,7 @@ use super::committer::{Commit, Committer, Outcome};
 use crate::process::{DiskWatch, Writer};
 use outvote_ledger::archive::ArchiveCommit;
 use outvote_ledger::{
-    Backend, BackendError, BackendSnapshot, PendingBlocks, SUMS_PER_DISK_ROW, Value, Writes,
+    Backend, BackendError, BackendSnapshot, HASHES_PER_DISK_ROW, PendingBlocks, Value, Writes,
 };
 use outvote_storage::{Batch, Change, Snapshot, StateReader, StateStore, StorageError};
 use outvote_types::ReplicaId;
@@ -81,7 +81,7 @@ impl Drop for RedbBackend {
     /// Waits for the last commit, because another process may lock the directory only after all
     /// writes have finished. The writer is dropped afterwards.
     fn drop(&mut self) {
-        if let Err(error) = self.settle() {
+        if let Err(error) = self.wait_for_flush() {
             tracing::error!(%error, "the last commit of the state failed");
         }
     }
@@ -105,13 +105,13 @@ impl RedbBackend {
         &mut self,
         work: impl FnOnce(&mut StateStore) -> Result<T, StorageError>,
     ) -> Result<T, BackendError> {
-        self.settle()?;
+        self.wait_for_flush()?;
         let store = self.store.writer_mut().ok_or_else(|| failed(LOST))?;
         self.watch.during(Writer::State, || work(store)).map_err(failed)
     }
 
     /// Handles the result of a finished commit.
-    fn was_settled(&mut self, done: Outcome<StorageError>) -> Result<(), BackendError> {
+    fn on_flush_done(&mut self, done: Outcome<StorageError>) -> Result<(), BackendError> {
         // Discard the cached snapshot, so that the next read sees the committed changes.
         *self.current.get_mut() = None;
         done.map_err(failed)
@@ -167,8 +167,8 @@ impl Commit<StateStore> for Changes {
 }
 
 impl Backend for RedbBackend {
-    fn sums_per_row(&self) -> u8 {
-        SUMS_PER_DISK_ROW
+    fn hashes_per_row(&self) -> u8 {
+        HASHES_PER_DISK_ROW
     }
 
     fn get(&self, key: &[u8]) -> Result<Option<Value>, BackendError> {
@@ -189,13 +189,13 @@ impl Backend for RedbBackend {
     }
 
     fn commit(&mut self, writes: Writes) -> Result<(), BackendError> {
-        self.settle()?;
+        self.wait_for_flush()?;
         let changes = self.changes(Arc::new(writes))?;
         self.write(|store| changes.commit(store))
     }
 
     fn begin_commit(&mut self, writes: Arc<Writes>) -> Result<(), BackendError> {
-        self.settle()?;
+        self.wait_for_flush()?;
         // Collect the changes on this thread, because the archive matches this state only until the
         // next block is executed.
         let changes = self.changes(writes)?;
@@ -203,7 +203,7 @@ impl Backend for RedbBackend {
     }
 
     fn begin_checkpoint(&mut self, writes: Arc<Writes>) -> Result<(), BackendError> {
-        self.settle()?;
+        self.wait_for_flush()?;
         let mut changes = self.changes(writes)?;
         if changes.writes.len() + changes.archived.bytes() / 1024 >= LONG_ROWS {
             let (leisure, ends) = channel();
@@ -213,46 +213,46 @@ impl Backend for RedbBackend {
         self.store.begin(changes).map_err(failed)
     }
 
-    fn is_settled(&mut self) -> Result<bool, BackendError> {
-        match self.store.try_settle() {
-            Some(done) => self.was_settled(done).map(|()| true),
+    fn is_flush_done(&mut self) -> Result<bool, BackendError> {
+        match self.store.poll_flush() {
+            Some(done) => self.on_flush_done(done).map(|()| true),
             None if self.store.is_lost() => Err(failed(LOST)),
             None => Ok(!self.store.is_away()),
         }
     }
 
-    fn settle(&mut self) -> Result<(), BackendError> {
-        if self.is_settled()? {
+    fn wait_for_flush(&mut self) -> Result<(), BackendError> {
+        if self.is_flush_done()? {
             return Ok(());
         }
         self.leisure = None;
         // D28: a background commit counts as stuck only from the moment that the executor waits for
         // it.
-        let done = self.watch.during(Writer::State, || self.store.settle());
-        done.map_or(Ok(()), |done| self.was_settled(done))
+        let done = self.watch.during(Writer::State, || self.store.wait_for_flush());
+        done.map_or(Ok(()), |done| self.on_flush_done(done))
     }
 
     fn snapshot(&self) -> Result<Box<dyn BackendSnapshot>, BackendError> {
         Ok(Box::new(RedbSnapshot(self.reader.snapshot().map_err(failed)?)))
     }
 
-    fn mark(&mut self) -> Result<(), BackendError> {
-        self.write(StateStore::mark)
+    fn set_savepoint(&mut self) -> Result<(), BackendError> {
+        self.write(StateStore::set_savepoint)
     }
 
-    fn unmark(&mut self) -> Result<(), BackendError> {
-        self.write(StateStore::unmark)
+    fn delete_savepoint(&mut self) -> Result<(), BackendError> {
+        self.write(StateStore::delete_savepoint)
     }
 
-    fn is_marked(&self) -> Result<bool, BackendError> {
+    fn has_savepoint(&self) -> Result<bool, BackendError> {
         let store =
             self.store.writer().ok_or_else(|| failed("the state marker cannot be read during a commit"))?;
-        store.is_marked().map_err(failed)
+        store.has_savepoint().map_err(failed)
     }
 
-    fn go_back(&mut self) -> Result<bool, BackendError> {
+    fn restore_savepoint(&mut self) -> Result<bool, BackendError> {
         *self.current.get_mut() = None;
-        self.write(StateStore::go_back)
+        self.write(StateStore::restore_savepoint)
     }
 }
 

@@ -49,7 +49,7 @@ enum WriterLocation<W> {
 pub(crate) struct Committer<W: Send + 'static, C: Commit<W>> {
     place: WriterLocation<W>,
     /// `None` only during `drop`.
-    lender: Option<Lender<W, C>>,
+    lender: Option<CommitThread<W, C>>,
 }
 
 impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
@@ -58,7 +58,7 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
     /// # Errors
     /// Fails if the operating system cannot create a thread.
     pub(crate) fn start(writer: W) -> io::Result<Self> {
-        Ok(Self { place: WriterLocation::Here(writer), lender: Some(Lender::start()?) })
+        Ok(Self { place: WriterLocation::Here(writer), lender: Some(CommitThread::start()?) })
     }
 
     /// Returns the writer, or `None` if a commit is in progress or the writer is lost.
@@ -104,7 +104,7 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
     }
 
     /// Returns the result of the current commit if it has finished, without blocking.
-    pub(crate) fn try_settle(&mut self) -> Option<Outcome<C::Error>> {
+    pub(crate) fn poll_flush(&mut self) -> Option<Outcome<C::Error>> {
         let lender = self.lender.as_ref().filter(|_| self.is_away())?;
         match lender.done.try_recv() {
             Err(TryRecvError::Empty) => None,
@@ -115,7 +115,7 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
 
     /// Waits for the current commit and returns its result. Returns `None` immediately if no commit
     /// is in progress.
-    pub(crate) fn settle(&mut self) -> Option<Outcome<C::Error>> {
+    pub(crate) fn wait_for_flush(&mut self) -> Option<Outcome<C::Error>> {
         let lender = self.lender.as_ref().filter(|_| self.is_away())?;
         let done = lender.done.recv().ok();
         Some(self.take_back(done))
@@ -134,7 +134,7 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
 impl<W: Send + 'static, C: Commit<W>> Drop for Committer<W, C> {
     /// Joins the commit thread, so that no write happens after the `Committer` is dropped.
     fn drop(&mut self) {
-        if let Some(Lender { jobs, thread, .. }) = self.lender.take() {
+        if let Some(CommitThread { jobs, thread, .. }) = self.lender.take() {
             drop(jobs);
             // The thread exits after any commit in progress. A panic in it counts as that commit's
             // error, so the join result is ignored.
@@ -146,13 +146,13 @@ impl<W: Send + 'static, C: Commit<W>> Drop for Committer<W, C> {
 }
 
 /// The handle and channels of the commit thread.
-struct Lender<W, C: Commit<W>> {
+struct CommitThread<W, C: Commit<W>> {
     jobs: Sender<(W, C)>,
     done: Receiver<Done<W, C>>,
     thread: thread::JoinHandle<()>,
 }
 
-impl<W: Send + 'static, C: Commit<W>> Lender<W, C> {
+impl<W: Send + 'static, C: Commit<W>> CommitThread<W, C> {
     fn start() -> io::Result<Self> {
         let (jobs, work) = channel::<(W, C)>();
         let (finished, done) = channel();

@@ -1,11 +1,11 @@
 //! The execution thread, which drives the ledger. It feeds in committed blocks and clients'
 //! queries, and routes the ledger's output to its recipients.
 
-use super::leading_questions::{LeadingQuestion, LeadingQuestions};
-use super::questions::{Question, Questions};
-use super::{Outlets, alarms};
-use crate::process::{Activity, Clock, NodeError, ReplyPolicy, StatusBoard};
-use outvote_ledger::{ArchivedBlock, ExecutionError, Found, Input, Ledger, Output, SessionStanding};
+use super::fetch_queues::{FetchQueues, PeerFetch};
+use super::scheduled_queries::{ScheduledQueries, ScheduledQuery};
+use super::{ExecutionOutputs, alarms};
+use crate::process::{Activity, Clock, NodeError, ReplyPolicy, SharedStatus};
+use outvote_ledger::{ArchivedBlock, ExecutionError, Input, Ledger, LookupResult, Output, SessionState};
 use outvote_types::{Answer, Committee, FromLedger, PublicKey, Quorum, ReplicaId, Sequence, ToLedger};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
@@ -16,31 +16,31 @@ const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
 /// A callback that receives a lookup's result and the last executed sequence number. It is dropped
 /// without being called if there is no response.
-pub(crate) type Asker = Box<dyn FnOnce(Sequence, Found) + Send>;
+pub(crate) type LookupCallback = Box<dyn FnOnce(Sequence, LookupResult) + Send>;
 
 /// A job for the execution thread. The queue is unbounded, because the core must never block. Rule
 /// E10 limits the queued blocks instead: with more than `E` unexecuted blocks, no leader proposes
 /// and every replica responds "busy". The protocol delivers at most `E + K` blocks and 96 MiB.
 pub(crate) enum ExecutionJob {
     /// An input for the ledger.
-    Step(Input<Asker>),
+    Step(Input<LookupCallback>),
     /// A query that is to be answered at a future block.
-    Leading(LeadingQuestion),
+    Leading(ScheduledQuery),
     /// A closure to run on the ledger between two steps.
     With(LedgerWork),
     /// Switch to a new epoch's replica, or to a period without a consensus core.
-    Begin(Box<Run>),
+    Begin(Box<EpochContext>),
     /// Exit the thread. Any unflushed state can be recovered from the log.
     Stop,
 }
 
-type LedgerWork = Box<dyn FnOnce(&mut Ledger<Asker>) -> Result<(), ExecutionError> + Send>;
+type LedgerWork = Box<dyn FnOnce(&mut Ledger<LookupCallback>) -> Result<(), ExecutionError> + Send>;
 
 /// The ledger's context for one epoch. The ledger itself outlives epochs, because it owns the
 /// application.
-pub(crate) struct Run {
-    pub(crate) outlets: Box<dyn Outlets>,
-    pub(crate) questions: Arc<Questions>,
+pub(crate) struct EpochContext {
+    pub(crate) sinks: Box<dyn ExecutionOutputs>,
+    pub(crate) questions: Arc<FetchQueues>,
     pub(crate) me: ReplicaId,
     pub(crate) quorum: Quorum,
     /// All committees so far, each with the block at which it began.
@@ -51,7 +51,7 @@ pub(crate) struct Run {
 /// is stopping. An error from `work` also stops the node.
 pub(crate) async fn with_ledger<T: Send + 'static>(
     execution: &Sender<ExecutionJob>,
-    work: impl FnOnce(&mut Ledger<Asker>) -> Result<T, ExecutionError> + Send + 'static,
+    work: impl FnOnce(&mut Ledger<LookupCallback>) -> Result<T, ExecutionError> + Send + 'static,
 ) -> Option<T> {
     let (done, outcome) = tokio::sync::oneshot::channel();
     // The caller may have stopped waiting.
@@ -69,8 +69,8 @@ impl ExecutionJob {
         min_sequence: Sequence,
         tell: impl FnOnce(Sequence, Answer) + Send + 'static,
     ) -> Self {
-        let to: Asker = Box::new(move |sequence, found| {
-            if let Found::Answer(answer) = found {
+        let to: LookupCallback = Box::new(move |sequence, found| {
+            if let LookupResult::Answer(answer) = found {
                 tell(sequence, answer);
             }
         });
@@ -79,11 +79,11 @@ impl ExecutionJob {
 
     /// R11: makes this query run exactly `lead` blocks after its minimum sequence number, provided
     /// that those blocks arrive soon.
-    pub(crate) fn leading_by(self, lead: u16) -> Self {
+    pub(crate) fn scheduled_after(self, lead: u16) -> Self {
         match self {
             Self::Step(Input::Query { asker, question, min_sequence, to }) if lead > 0 => {
                 let at = Sequence(min_sequence.0.saturating_add(lead.into()));
-                Self::Leading(LeadingQuestion { asker, question, min_sequence, at, to })
+                Self::Leading(ScheduledQuery { asker, question, min_sequence, at, to })
             }
             other => other,
         }
@@ -92,10 +92,10 @@ impl ExecutionJob {
     /// Creates a job that looks up a session's current state, such as its next nonce.
     pub(crate) fn session(
         key: PublicKey,
-        tell: impl FnOnce(Sequence, SessionStanding) + Send + 'static,
+        tell: impl FnOnce(Sequence, SessionState) + Send + 'static,
     ) -> Self {
-        let to: Asker = Box::new(move |sequence, found| {
-            if let Found::Session(standing) = found {
+        let to: LookupCallback = Box::new(move |sequence, found| {
+            if let LookupResult::Session(standing) = found {
                 tell(sequence, standing);
             }
         });
@@ -105,14 +105,14 @@ impl ExecutionJob {
 
 /// The ledger and the destinations of its output.
 pub(crate) struct ExecutionThread {
-    pub(crate) ledger: Ledger<Asker>,
+    pub(crate) ledger: Ledger<LookupCallback>,
     pub(crate) clock: Clock,
-    pub(crate) status: Arc<StatusBoard>,
+    pub(crate) status: Arc<SharedStatus>,
     pub(crate) policy: Arc<ReplyPolicy>,
     pub(crate) activity: Arc<Activity>,
-    pub(crate) outlets: Box<dyn Outlets>,
-    pub(crate) questions: Arc<Questions>,
-    pub(crate) leading: LeadingQuestions,
+    pub(crate) sinks: Box<dyn ExecutionOutputs>,
+    pub(crate) questions: Arc<FetchQueues>,
+    pub(crate) leading: ScheduledQueries,
     /// Notifies in-process subscribers of each executed block, across all epochs.
     pub(crate) on_executed: OnExecuted,
 }
@@ -120,11 +120,11 @@ pub(crate) struct ExecutionThread {
 type OnExecuted = Box<dyn FnMut(&Arc<ArchivedBlock>) + Send>;
 
 impl ExecutionThread {
-    fn begin(&mut self, run: Run) -> Result<(), NodeError> {
-        let Run { outlets, questions, me, quorum, committees } = run;
-        (self.outlets, self.questions) = (outlets, questions);
+    fn begin(&mut self, run: EpochContext) -> Result<(), NodeError> {
+        let EpochContext { sinks, questions, me, quorum, committees } = run;
+        (self.sinks, self.questions) = (sinks, questions);
         let entered = self.ledger.enter(me, quorum, committees)?;
-        self.carry_out(entered);
+        self.route_outputs(entered);
         Ok(())
     }
 
@@ -136,7 +136,7 @@ impl ExecutionThread {
                 Ok(ExecutionJob::Step(input @ Input::FromOrdering(ToLedger::Ordered(_)))) => {
                     self.step(input)?;
                     self.leading.on_block(self.clock.now());
-                    self.answer_leading()?;
+                    self.answer_scheduled()?;
                     // Answer queries after every block until their time budget is used, even if
                     // more blocks are queued. With only one query per block, a few heavy clients
                     // could delay all others for too long. Do this before the tick, which may block
@@ -147,25 +147,25 @@ impl ExecutionThread {
                     self.step(Input::Tick)?;
                 }
                 Ok(ExecutionJob::Step(input)) => {
-                    self.outlets.tell_untold();
+                    self.sinks.flush_to_consensus();
                     self.step(input)?;
                     self.step(Input::Tick)?;
                 }
                 Ok(ExecutionJob::Leading(question)) => {
-                    self.outlets.tell_untold();
+                    self.sinks.flush_to_consensus();
                     self.leading.add(self.clock.now(), question);
-                    self.answer_leading()?;
+                    self.answer_scheduled()?;
                     self.step(Input::Tick)?;
                 }
                 Ok(ExecutionJob::With(work)) => {
-                    self.outlets.tell_untold();
+                    self.sinks.flush_to_consensus();
                     work(&mut self.ledger)?;
                     self.step(Input::Tick)?;
                 }
                 Ok(ExecutionJob::Begin(run)) => self.begin(*run)?,
                 Err(RecvTimeoutError::Timeout) => {
-                    self.outlets.tell_untold();
-                    self.answer_leading()?;
+                    self.sinks.flush_to_consensus();
+                    self.answer_scheduled()?;
                     self.step(Input::Answer)?;
                     self.step(Input::Tick)?;
                 }
@@ -176,16 +176,20 @@ impl ExecutionThread {
     /// R11: answers the queries that target the block just executed, before the next block runs.
     /// Queries that have stopped waiting, or that exceed the time budget, join the ordinary query
     /// queue.
-    fn answer_leading(&mut self) -> Result<(), NodeError> {
+    fn answer_scheduled(&mut self) -> Result<(), NodeError> {
         let sequence = self.ledger.executor().executed();
         for asked in self.leading.take_due(self.clock.now(), sequence) {
-            let LeadingQuestion { asker, question, min_sequence, at, to } = asked;
+            let ScheduledQuery { asker, question, min_sequence, at, to } = asked;
             let begun = self.clock.now();
             if at == sequence
                 && self.leading.has_time(begun)
                 && let Ok(answer) = self.ledger.executor().query(&question)
             {
-                self.carry_out(vec![Output::Answer { to, sequence, found: Found::Answer(answer) }]);
+                self.route_outputs(vec![Output::Answer {
+                    to,
+                    sequence,
+                    found: LookupResult::Answer(answer),
+                }]);
                 self.leading.answered(begun, self.clock.now());
             } else {
                 self.step(Input::Query { asker, question, min_sequence, to })?;
@@ -196,28 +200,28 @@ impl ExecutionThread {
 
     fn sleep(&self) -> Duration {
         let due = [self.ledger.wake_at(), self.leading.wake_at()].into_iter().flatten();
-        due.map(|at| self.clock.until(at)).chain(self.outlets.patience()).min().unwrap_or(LONGEST_SLEEP)
+        due.map(|at| self.clock.until(at)).chain(self.sinks.buffer_timeout()).min().unwrap_or(LONGEST_SLEEP)
     }
 
-    fn step(&mut self, input: Input<Asker>) -> Result<(), NodeError> {
+    fn step(&mut self, input: Input<LookupCallback>) -> Result<(), NodeError> {
         let outputs = self.ledger.step(self.clock.now(), input)?;
-        self.carry_out(outputs);
+        self.route_outputs(outputs);
         self.ledger.ended(self.clock.now());
         Ok(())
     }
 
     /// Routes the ledger's outputs. Send errors are ignored, because a closed queue means that the
     /// node is stopping.
-    fn carry_out(&mut self, outputs: Vec<Output<Asker>>) {
+    fn route_outputs(&mut self, outputs: Vec<Output<LookupCallback>>) {
         self.status.set_executed(self.ledger.executor().executed());
         for output in outputs {
             match output {
                 Output::Executed(block) => {
                     self.activity.note_work();
-                    self.outlets.executed(&block);
+                    self.sinks.executed(&block);
                     (self.on_executed)(&block);
                 }
-                Output::ExecutedBefore(block) => self.outlets.executed_before(&block),
+                Output::ExecutedBefore(block) => self.sinks.executed_before(&block),
                 Output::Answer { to, sequence, found } => {
                     // C4: a replica whose state has diverged from the quorum's does not answer
                     // queries.
@@ -225,10 +229,10 @@ impl ExecutionThread {
                         to(sequence, found);
                     }
                 }
-                Output::ToOrdering(told) => self.tell_ordering(told),
-                Output::ReleaseLog { below } => self.outlets.release_log(below),
+                Output::ToOrdering(message) => self.send_to_consensus(message),
+                Output::ReleaseLog { below } => self.sinks.release_log(below),
                 Output::ReadState { to, state, bucket, after } => {
-                    self.questions.ask(to, Question::State { state, bucket, after });
+                    self.questions.ask(to, PeerFetch::State { state, bucket, after });
                 }
                 Output::Digest { sequence, digest } => self.status.set_digest(sequence, digest),
                 Output::FetchBegins { checkpoint: Sequence(0), .. } => {
@@ -252,8 +256,8 @@ impl ExecutionThread {
         }
     }
 
-    fn tell_ordering(&mut self, told: FromLedger) {
-        match &told {
+    fn send_to_consensus(&mut self, message: FromLedger) {
+        match &message {
             FromLedger::StateInstalled { certificate, .. } => {
                 tracing::info!(checkpoint = certificate.sequence.0, "installed the fetched state");
                 self.status.set_repairing(false);
@@ -265,6 +269,6 @@ impl ExecutionThread {
             }
             _ => {}
         }
-        self.outlets.tell_ordering(told);
+        self.sinks.send_to_consensus(message);
     }
 }

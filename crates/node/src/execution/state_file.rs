@@ -1,7 +1,7 @@
 //! Opens the state database, and replaces it with a new one if it is corrupt.
 
 use crate::process::NodeError;
-use outvote_storage::{DataFolder, StateOptions, StateStore, StorageError};
+use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
 
 /// Opens the state database. A corrupt file is moved aside unchanged. This is safe because its
 /// contents derive from the log and can be fetched from peers (E11, C6), and it holds no voting
@@ -13,11 +13,11 @@ use outvote_storage::{DataFolder, StateOptions, StateStore, StorageError};
 /// Fails if the database cannot be opened, if it is corrupt and an earlier corrupt file is still
 /// present, or if `may_begin_anew` reports that its contents cannot be recovered.
 pub(crate) fn open_state(
-    folder: &DataFolder,
+    directory: &DataDir,
     options: StateOptions,
     may_begin_anew: impl FnOnce(&str) -> Result<(), NodeError>,
 ) -> Result<StateStore, NodeError> {
-    let path = folder.state_path();
+    let path = directory.state_path();
     if !path.try_exists().unwrap_or(true) {
         may_begin_anew("is missing")?;
         return Ok(StateStore::open(path, options)?);
@@ -29,7 +29,7 @@ pub(crate) fn open_state(
     if let StorageError::Damaged { what, .. } = &error {
         may_begin_anew(&format!("is damaged ({what})"))?;
     }
-    let Some(aside) = folder.set_state_aside()? else {
+    let Some(aside) = directory.set_state_aside()? else {
         tracing::error!(
             "the state database is damaged again, and state.redb.damaged from last time still exists: \
                 check the disk"

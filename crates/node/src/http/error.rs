@@ -77,7 +77,7 @@ pub(crate) fn method_not_allowed() -> ApiError {
 }
 
 /// Converts plain-text errors from the inner middleware into the standard JSON error format.
-pub(crate) async fn in_our_shape(response: Response) -> Response {
+pub(crate) async fn to_api_error(response: Response) -> Response {
     let status = response.status();
     let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| {
         kind.to_str().is_ok_and(|kind| kind.starts_with("application/") && kind.contains("json"))

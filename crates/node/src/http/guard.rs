@@ -116,7 +116,9 @@ impl Guard {
         }
         // Apply rule 2 from the module documentation.
         let host = host(request);
-        if !health::is_asked_for(request) && !host.as_ref().is_some_and(|host| self.is_served(host.host())) {
+        if !health::is_health_request(request)
+            && !host.as_ref().is_some_and(|host| self.is_served(host.host()))
+        {
             return Some(foreign_host(host.as_ref()));
         }
         let is_allowed = match &origin {

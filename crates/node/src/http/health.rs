@@ -2,7 +2,7 @@
 //! send me work".
 
 use super::PROGRESS_WINDOW;
-use super::connection_places::Caller;
+use super::connection_permits::Caller;
 use super::error::{self, ApiError};
 use super::openapi::Route;
 use crate::process::Report;
@@ -48,7 +48,7 @@ fn own(report: &Report) -> (u64, usize) {
 }
 
 /// Returns true if the request is for `/livez` or `/readyz`.
-pub(crate) fn is_asked_for(request: &Request) -> bool {
+pub(crate) fn is_health_request(request: &Request) -> bool {
     let is_read = request.method() == Method::GET || request.method() == Method::HEAD;
     is_read && matches!(request.uri().path(), "/livez" | "/readyz")
 }
@@ -56,8 +56,8 @@ pub(crate) fn is_asked_for(request: &Request) -> bool {
 /// Middleware that allows only health checks on the connection slots reserved for them. These slots
 /// keep the health checks working under overload, so that a busy replica is not restarted.
 pub(crate) async fn first(request: Request, next: Next) -> Response {
-    let is_for_health = request.extensions().get::<Caller>().is_some_and(|caller| caller.is_for_health);
-    if is_for_health && !is_asked_for(&request) {
+    let is_health_only = request.extensions().get::<Caller>().is_some_and(|caller| caller.is_health_only);
+    if is_health_only && !is_health_request(&request) {
         return error::busy(
             "the connection limit of this replica, or the limit for your address, is reached",
         );
@@ -102,9 +102,9 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
             report.quorum,
             away.join(" and ")
         );
-        let cure = "start the other replicas, or run `outvote doctor`; if this replica's address has changed, \
+        let remedy = "start the other replicas, or run `outvote doctor`; if this replica's address has changed, \
                 announce it with `outvote committee address HOST:PORT`";
-        return Err(ApiError::unavailable(message, cure));
+        return Err(ApiError::unavailable(message, remedy));
     }
     if me.repairing {
         return Err(ApiError::unavailable(

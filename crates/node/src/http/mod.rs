@@ -1,7 +1,8 @@
 //! A replica's HTTP server, which serves health checks, status, metrics and the application's own
 //! routes.
 
-mod connection_places;
+mod body_budget;
+mod connection_permits;
 mod error;
 mod guard;
 mod health;
@@ -11,14 +12,13 @@ mod open_connections;
 mod openapi;
 mod report_schema;
 mod request_target;
+mod response_budget;
 mod routes;
 mod runtime;
 pub mod schema;
 mod serve;
-mod unread_answers;
-mod whole_body;
 
-pub(crate) use connection_places::Caller;
+pub(crate) use connection_permits::Caller;
 pub use error::ApiError;
 pub(crate) use host::named as host_in_setting;
 pub use openapi::Route;
@@ -55,7 +55,7 @@ pub(crate) fn router(
     handle: &NodeHandle,
     application: AppRoutes,
     hosts: &[String],
-    patience: Duration,
+    time_limit: Duration,
 ) -> Router {
     let guard = Arc::new(Guards::new(handle, hosts));
     // The OpenAPI document is filled in once all routes are known, including its own.
@@ -67,11 +67,14 @@ pub(crate) fn router(
     router
         .method_not_allowed_fallback(|| async { error::method_not_allowed() })
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .layer(middleware::from_fn_with_state(whole_body::Room::default(), whole_body::take))
-        .layer(middleware::from_fn_with_state(unread_answers::Room::default(), unread_answers::hold))
+        .layer(middleware::from_fn_with_state(body_budget::BodyBudget::default(), body_budget::take))
+        .layer(middleware::from_fn_with_state(
+            response_budget::ResponseBudget::default(),
+            response_budget::hold,
+        ))
         .layer(RequestBodyLimitLayer::new(BODY_BYTES_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, patience))
-        .layer(middleware::map_response(error::in_our_shape))
+        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, time_limit))
+        .layer(middleware::map_response(error::to_api_error))
         .layer(middleware::from_fn(health::first))
         .layer(middleware::from_fn_with_state(guard, guard::check))
 }

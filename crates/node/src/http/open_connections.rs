@@ -90,8 +90,8 @@ impl OpenConnections {
     /// request. Returns false if no connection is idle.
     pub(crate) fn dismiss_idle(&mut self) -> bool {
         self.count();
-        let idle = self.0.iter().enumerate().filter_map(|(at, one)| Some((one.activity.idle_since()?, at)));
+        let idle = self.0.iter().enumerate().filter_map(|(at, item)| Some((item.activity.idle_since()?, at)));
         let longest = idle.min().map(|(_, at)| self.0.remove(at));
-        longest.inspect(|one| one.task.abort()).is_some()
+        longest.inspect(|item| item.task.abort()).is_some()
     }
 }

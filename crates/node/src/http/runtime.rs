@@ -1,6 +1,6 @@
 //! The HTTP server's dedicated Tokio runtime.
 
-use crate::process::{NodeError, give_way};
+use crate::process::{NodeError, lower_priority};
 use std::thread;
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Handle, Runtime};
@@ -19,7 +19,7 @@ impl HttpRuntime {
         let runtime = Builder::new_multi_thread()
             .worker_threads(threads)
             .thread_name("http")
-            .on_thread_start(give_way)
+            .on_thread_start(lower_priority)
             .enable_all()
             .build();
         Ok(Self(Some(runtime.map_err(NodeError::Thread)?)))

@@ -3,7 +3,7 @@
 //! body, to start the response and to read it. A client that sends a byte per minute is
 //! disconnected, and an idle client is evicted when its slot is needed.
 
-use super::connection_places::{Caller, ConnectionPermits};
+use super::connection_permits::{Caller, ConnectionPermits};
 use super::open_connections::RequestActivity;
 use super::request_target;
 use axum::Router;
@@ -14,8 +14,8 @@ use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use outvote_transport::failure_log::FailureLog;
 use outvote_transport::limits::MAX_UNAUTHENTICATED_BYTES;
-use outvote_transport::refusals::Refusals;
 use outvote_transport::socket::ListenerGuard;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -46,8 +46,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// Serves connections until this task is aborted, which also closes all of them.
 pub(crate) async fn serve(listener: TcpListener, router: Router) {
     let listener = ListenerGuard::from(listener);
-    tell_of_plain_http(&listener);
-    let (mut places, failures) = (ConnectionPermits::default(), Refusals::default());
+    warn_of_plain_http(&listener);
+    let (mut places, failures) = (ConnectionPermits::default(), FailureLog::default());
     let mut connections = JoinSet::new();
     loop {
         match listener.accept().await {
@@ -75,7 +75,7 @@ pub(crate) async fn serve(listener: TcpListener, router: Router) {
 
 /// Logs a notice if plain HTTP is served beyond loopback. An attacker on the network path could
 /// modify the web app, and browsers do not protect keys for such a page.
-fn tell_of_plain_http(listener: &TcpListener) {
+fn warn_of_plain_http(listener: &TcpListener) {
     if let Ok(address) = listener.local_addr()
         && !address.ip().is_loopback()
     {
@@ -96,7 +96,7 @@ async fn connection(stream: TcpStream, router: Router, caller: Caller) {
     let _ = socket2::SockRef::from(&stream).set_tcp_user_timeout(Some(UNREAD_TIMEOUT));
     // Limit the lifetime of connections in health check slots, because the accept loop waits for
     // these slots.
-    let longest = if caller.is_for_health { HEAD_TIMEOUT } else { Duration::MAX };
+    let longest = if caller.is_health_only { HEAD_TIMEOUT } else { Duration::MAX };
     let _ = tokio::time::timeout(longest, serve_stream(stream, router, caller)).await;
 }
 
@@ -107,7 +107,7 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
     caller: Caller,
 ) {
     let routes = TowerToHyperService::new(router);
-    let (is_kept_open, gives_way) = (!caller.is_for_health, Arc::clone(&caller.gives_way));
+    let (is_kept_open, evict_signal) = (!caller.is_health_only, Arc::clone(&caller.evict_signal));
     let activity = Arc::clone(&caller.activity);
     let service = service_fn(move |mut request: Request<Incoming>| {
         let under_way = caller.activity.begin();
@@ -135,14 +135,14 @@ pub(crate) async fn serve_stream<S: AsyncRead + AsyncWrite + Unpin + Send + 'sta
             tracing::debug!(%error, "an HTTP connection ended");
         },
         // B1: other clients need the budget that this connection's unread responses hold.
-        () = gives_way.notified() => {}
-        () = nothing_is_asked(&activity) => {}
+        () = evict_signal.notified() => {}
+        () = first_request_timeout(&activity) => {}
     }
 }
 
 /// Completes if the connection's first request has not arrived within `HEAD_TIMEOUT`, and otherwise
 /// never completes.
-async fn nothing_is_asked(activity: &RequestActivity) {
+async fn first_request_timeout(activity: &RequestActivity) {
     tokio::time::sleep(HEAD_TIMEOUT).await;
     if activity.has_begun() {
         std::future::pending().await

@@ -2,7 +2,7 @@
 //! clients.
 
 use super::reachability::Reachability;
-use crate::process::{Clock, EvidenceReport, Identity, ReplicaReport, ReplyPolicy, Report, StatusBoard};
+use crate::process::{Clock, EvidenceReport, Identity, ReplicaReport, ReplyPolicy, Report, SharedStatus};
 use crate::serving::QueueLatency;
 use outvote_replica::{Record, Replica, Status};
 use outvote_types::evidence::Charge;
@@ -22,7 +22,7 @@ const DATED_AHEAD_MIN_US: u64 = 1_000_000;
 /// The shared state that the core updates for other threads to read.
 pub(crate) struct CoreReport {
     pub(crate) identity: Arc<Identity>,
-    pub(crate) status: Arc<StatusBoard>,
+    pub(crate) status: Arc<SharedStatus>,
     pub(crate) policy: Arc<ReplyPolicy>,
     /// The recent queueing delay of client requests on their way to the core.
     pub(crate) latency: Arc<QueueLatency>,

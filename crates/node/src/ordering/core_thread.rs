@@ -3,13 +3,13 @@
 
 use super::EpochEvent;
 use super::core_report::CoreReport;
-use super::frame_queue::Heard;
+use super::frame_queue::PeerFeedback;
 use super::inbox::{CoreEvent, CoreSender, Inbox, Round};
 use super::log_queue::LogQueue;
 use super::operator_log;
 use super::reachability::Reachability;
-use crate::execution::{ExecutionJob, Question, Questions};
-use crate::process::{Clock, DiskWatch, Lies, NodeError, RetentionHold, Workers};
+use crate::execution::{ExecutionJob, FetchQueues, PeerFetch};
+use crate::process::{Clock, DemoBehaviour, DiskWatch, NodeError, RetentionHold, Workers};
 use crate::serving::{GatewayJob, GatewaySender, Recorder};
 use outvote_crypto::Scheme;
 use outvote_ledger::Input;
@@ -35,10 +35,10 @@ const TURN_US: u64 = 1_000;
 const ROUND_US: u64 = 2_000;
 
 /// The channels through which the core performs the replica's actions.
-pub(crate) struct CoreOutlets {
+pub(crate) struct CoreOutputs {
     pub(crate) log: LogQueue,
     pub(crate) execution: Sender<ExecutionJob>,
-    pub(crate) questions: Arc<Questions>,
+    pub(crate) questions: Arc<FetchQueues>,
     pub(crate) gateway: GatewaySender,
     pub(crate) links: PeerSender,
     /// True if an urgent frame was queued and the connection tasks have not run since.
@@ -50,22 +50,22 @@ pub(crate) struct CoreOutlets {
     pub(crate) retention: Arc<RetentionHold>,
 }
 
-impl CoreOutlets {
-    fn tell_ledger(&self, mut told: ToLedger) {
-        if let ToLedger::Stable { certificate, retain_from } = &mut told {
+impl CoreOutputs {
+    fn send_to_ledger(&self, mut message: ToLedger) {
+        if let ToLedger::Stable { certificate, retain_from } = &mut message {
             *retain_from = self.retention.on_stable(*retain_from);
             drop(self.epoch.send(EpochEvent::Stable(certificate.clone())));
         }
-        match told {
+        match message {
             // B3: peers' block requests go to the answer thread, so that they and block execution
             // do not delay each other. State requests go to the executor, which knows the available
             // checkpoints.
             ToLedger::Serve { to, fetch }
                 if !matches!(fetch, Fetch::Manifest { .. } | Fetch::Bucket { .. }) =>
             {
-                self.questions.ask(to, Question::Blocks(fetch));
+                self.questions.ask(to, PeerFetch::Blocks(fetch));
             }
-            told => drop(self.execution.send(ExecutionJob::Step(Input::FromOrdering(told)))),
+            message => drop(self.execution.send(ExecutionJob::Step(Input::FromOrdering(message)))),
         }
     }
 }
@@ -73,8 +73,8 @@ impl CoreOutlets {
 /// The replica's state machine and the resources needed to perform its actions.
 pub(crate) struct CoreThread {
     replica: Replica,
-    lies: Lies,
-    outlets: CoreOutlets,
+    lies: DemoBehaviour,
+    sinks: CoreOutputs,
     report: CoreReport,
     /// In a demo cluster, records the messages that this replica receives.
     recorder: Option<Arc<Recorder>>,
@@ -89,7 +89,7 @@ pub(crate) struct CoreThread {
 
 /// The dependencies of a `CoreThread`, apart from the replica itself.
 pub(crate) struct CoreParts {
-    pub(crate) outlets: CoreOutlets,
+    pub(crate) sinks: CoreOutputs,
     pub(crate) report: CoreReport,
     pub(crate) recorder: Option<Arc<Recorder>>,
     pub(crate) disk: Arc<DiskWatch>,
@@ -104,7 +104,7 @@ impl CoreThread {
         scheme: &Arc<dyn Scheme>,
         parts: CoreParts,
     ) -> (Self, Vec<Action>) {
-        let CoreParts { outlets, report, recorder, disk, clock } = parts;
+        let CoreParts { sinks, report, recorder, disk, clock } = parts;
         report.show_proofs(&recovered.records);
         let (committee, me) = (report.identity.committee.committee.clone(), report.identity.me);
         let reachability = Reachability::new(me, committee.members.len());
@@ -114,11 +114,11 @@ impl CoreThread {
         // Set the reply policy now, because the lookup thread may start before the core and is not
         // notified later that it may reply.
         report.policy.update_from(&replica);
-        let lies = Lies::new(&report.identity, scheme);
+        let lies = DemoBehaviour::new(&report.identity, scheme);
         let core = Self {
             replica,
             lies,
-            outlets,
+            sinks,
             report,
             recorder,
             disk,
@@ -159,14 +159,14 @@ impl CoreThread {
             let has_news = std::mem::take(&mut self.has_news_for_clients);
             if has_news || now.since(reported_at) >= REPORT_EVERY_US {
                 reported_at = now;
-                self.look_at_disk();
+                self.check_disk();
                 for (peer, presence) in self.reachability.look(now) {
-                    operator_log::tell_of_member(peer, presence);
+                    operator_log::log_reachability(peer, presence);
                 }
                 self.renew_report();
             }
             if has_news {
-                let _ = self.outlets.gateway.send(GatewayJob::Entered);
+                let _ = self.sinks.gateway.send(GatewayJob::Entered);
             }
             // Yield to the connection tasks on this thread. If the loop is about to wait for input,
             // they will run anyway.
@@ -177,8 +177,7 @@ impl CoreThread {
     }
 
     fn sleep(&self, inbox: &Inbox) -> Duration {
-        let due =
-            [self.replica.wake_at(), self.lies.wake_at(), self.outlets.log.due(), inbox.frames.wake_at()];
+        let due = [self.replica.wake_at(), self.lies.wake_at(), self.sinks.log.due(), inbox.frames.wake_at()];
         let due = due.into_iter().flatten().min();
         due.map_or(LONGEST_SLEEP, |at| self.clock.until(at).min(LONGEST_SLEEP))
     }
@@ -196,7 +195,7 @@ impl CoreThread {
                     self.step(*event);
                 }
                 CoreEvent::Frames { peer, frames, hold } => {
-                    self.reachability.on_word(peer);
+                    self.reachability.on_message(peer);
                     inbox.frames.push(peer, frames, hold);
                 }
                 CoreEvent::Link { peer, up } => {
@@ -214,16 +213,16 @@ impl CoreThread {
                 CoreEvent::Behave { behaviour, answer } => {
                     let verdict = self.lies.switch(&behaviour);
                     if verdict.is_ok() {
-                        let _ = self.outlets.gateway.send(GatewayJob::Behave(behaviour.clone()));
+                        let _ = self.sinks.gateway.send(GatewayJob::Behave(behaviour.clone()));
                         tracing::warn!(behaviour, "this replica's demo behaviour was changed");
                         self.renew_report();
                     }
                     answer(verdict);
                 }
-                CoreEvent::Leave(said) => {
+                CoreEvent::Leave(result) => {
                     self.step(Event::Stopping);
                     // The caller may have stopped waiting.
-                    let _ = said.send(());
+                    let _ = result.send(());
                 }
                 CoreEvent::Stop => return Ok(false),
             }
@@ -236,7 +235,7 @@ impl CoreThread {
         if inbox.frames.has_turns() {
             self.yield_now().await;
         }
-        self.hear_members(inbox);
+        self.process_peer_frames(inbox);
         if !round.requests.is_empty() {
             self.yield_now().await;
             // Submit the requests together, so that they share one proposal and one pass through
@@ -250,32 +249,32 @@ impl CoreThread {
         {
             self.step(Event::Tick);
         }
-        if self.outlets.log.due().is_some_and(|at| at <= now) {
-            self.outlets.log.hand_over();
+        if self.sinks.log.due().is_some_and(|at| at <= now) {
+            self.sinks.log.hand_over();
         }
-        if !self.outlets.has_urgent {
+        if !self.sinks.has_urgent {
             self.replica.sign_ahead();
         }
         // All queued frames are transmitted before the next round starts.
-        self.outlets.has_urgent = false;
+        self.sinks.has_urgent = false;
     }
 
     /// If an urgent frame is queued, yields so that it is transmitted before more input is
     /// processed. A vote can reach a peer in less time than one signature check takes here.
     async fn yield_now(&mut self) {
-        if std::mem::take(&mut self.outlets.has_urgent) {
+        if std::mem::take(&mut self.sinks.has_urgent) {
             tokio::task::yield_now().await;
         }
     }
 
     /// B3: processes peers' frames round-robin within a time budget, so that no peer can delay
     /// other work for long.
-    fn hear_members(&mut self, inbox: &mut Inbox) {
+    fn process_peer_frames(&mut self, inbox: &mut Inbox) {
         let began = self.clock.now();
         inbox.frames.wake(began);
         loop {
             let now = self.clock.now();
-            if self.outlets.has_urgent
+            if self.sinks.has_urgent
                 || now.since(began) >= ROUND_US
                 || !inbox.frames.serve(now, |from, frames| self.hear(now, from, frames))
             {
@@ -286,22 +285,22 @@ impl CoreThread {
 
     /// Processes one peer's frames for one time slice. With no frames, it only returns the peer's
     /// status.
-    fn hear(&mut self, began: Instant, from: ReplicaId, frames: &mut IntoIter<Vec<u8>>) -> Heard {
+    fn hear(&mut self, began: Instant, from: ReplicaId, frames: &mut IntoIter<Vec<u8>>) -> PeerFeedback {
         let mut now = began;
-        while !self.outlets.has_urgent
+        while !self.sinks.has_urgent
             && now.since(began) < TURN_US
-            && self.replica.looks_at_more(from)
+            && self.replica.accepts_more(from)
             && let Some(bytes) = frames.next()
         {
             now = self.step(Event::Frame { from, bytes });
         }
-        let (bad, is_full) = (self.replica.bad_signatures(from), !self.replica.looks_at_more(from));
-        Heard { bad, is_full }
+        let (bad, is_full) = (self.replica.bad_signatures(from), !self.replica.accepts_more(from));
+        PeerFeedback { bad, is_full }
     }
 
     /// D28: reports when the disk becomes stuck or recovers. A leader with a stuck disk hands over
     /// to the next leader.
-    fn look_at_disk(&mut self) {
+    fn check_disk(&mut self) {
         let stuck = self.disk.stuck();
         if stuck.is_some() == self.is_disk_stuck {
             return;
@@ -346,12 +345,12 @@ impl CoreThread {
         // The replica is withholding messages until a write is durable, and that write may still be
         // buffered in the log queue.
         if self.replica.withheld() > 0 {
-            self.outlets.log.hand_over();
+            self.sinks.log.hand_over();
         }
     }
 
     fn perform(&mut self, now: Instant, action: Action) {
-        let out = &mut self.outlets;
+        let out = &mut self.sinks;
         // Send errors are ignored, because a closed channel means that the node is stopping.
         match action {
             Action::Write { ticket, records } => out.log.write(now, ticket, records),
@@ -370,7 +369,7 @@ impl CoreThread {
                 };
                 out.workers.verify_of_members(from, checks, Box::new(on_verdicts));
             }
-            Action::ToLedger(told) => out.tell_ledger(told),
+            Action::ToLedger(message) => out.send_to_ledger(message),
             Action::Ended(proof) => drop(out.epoch.send(EpochEvent::Ended(proof))),
             Action::Refuse { session, nonce, busy } => {
                 drop(out.gateway.send(GatewayJob::Refuse { session, nonce, busy }));
@@ -391,7 +390,7 @@ impl CoreThread {
                 let committee = &self.report.identity.committee.committee;
                 self.has_news_for_clients |= matches!(note, Note::Entered { .. })
                     && committee.quorum().is_ok_and(Quorum::one_answer_suffices);
-                operator_log::tell(&note);
+                operator_log::log_note(&note);
                 if let Some(recorder) = &self.recorder {
                     recorder.note(Clock::wall(), self.report.identity.me, &note);
                 }

@@ -9,9 +9,9 @@ use std::vec::IntoIter;
 /// How long a peer's queue is paused for each invalid signature, in microseconds. This is about a
 /// hundred times the cost of detecting one. An honest peer only forwards verified messages, so it
 /// is never paused.
-const REST_US: u64 = 10_000;
+const PAUSE_US: u64 = 10_000;
 /// The maximum length of one pause, so that a peer that has been fixed is eventually served again.
-const REST_MAX_US: u64 = 60_000_000;
+const PAUSE_MAX_US: u64 = 60_000_000;
 /// How long a peer's queue is paused while too many of its earlier frames await verification, in
 /// microseconds.
 const FULL_US: u64 = 1_000;
@@ -25,7 +25,7 @@ struct Bundle<H> {
 
 /// The replica's feedback on a peer.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Heard {
+pub(crate) struct PeerFeedback {
     /// The number of invalid signatures that the peer has sent since startup.
     pub(crate) bad: u64,
     /// True if so many of the peer's messages await verification that further frames would not be
@@ -64,12 +64,12 @@ impl<H> FrameQueue<H> {
     pub(crate) fn serve(
         &mut self,
         now: Instant,
-        mut hear: impl FnMut(ReplicaId, &mut IntoIter<Vec<u8>>) -> Heard,
+        mut hear: impl FnMut(ReplicaId, &mut IntoIter<Vec<u8>>) -> PeerFeedback,
     ) -> bool {
         let Some((line, mut bundle)) = self.waiting.pop() else { return false };
         let mut rest = self.owes(line, hear(bundle.from, &mut Vec::new().into_iter()).bad);
         if rest == 0 {
-            let Heard { bad, is_full } = hear(bundle.from, &mut bundle.frames);
+            let PeerFeedback { bad, is_full } = hear(bundle.from, &mut bundle.frames);
             rest = self.owes(line, bad).max(if is_full { FULL_US } else { 0 });
         }
         if !bundle.frames.as_slice().is_empty() {
@@ -86,7 +86,7 @@ impl<H> FrameQueue<H> {
     /// in microseconds.
     fn owes(&mut self, line: ReplicaId, bad: u64) -> u64 {
         let before = std::mem::replace(self.bad.entry(line).or_default(), bad);
-        bad.saturating_sub(before).saturating_mul(REST_US).min(REST_MAX_US)
+        bad.saturating_sub(before).saturating_mul(PAUSE_US).min(PAUSE_MAX_US)
     }
 
     /// Resumes the peers whose pause has ended.

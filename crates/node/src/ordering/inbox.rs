@@ -5,7 +5,7 @@ use super::frame_queue::FrameQueue;
 use crate::process::OnBehaved;
 use crate::serving::Orderer;
 use outvote_replica::Event;
-use outvote_transport::FrameHold;
+use outvote_transport::FramePermit;
 use outvote_types::{ReplicaId, Request, Verified};
 use std::collections::VecDeque;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -25,7 +25,7 @@ pub(crate) enum CoreEvent {
     /// An event for the replica's state machine.
     Replica(Box<Event>),
     /// Frames from a peer. `hold` is released once they have been processed.
-    Frames { peer: ReplicaId, frames: Vec<Vec<u8>>, hold: FrameHold },
+    Frames { peer: ReplicaId, frames: Vec<Vec<u8>>, hold: FramePermit },
     /// A peer connection opened or closed.
     Link { peer: ReplicaId, up: bool },
     /// Two processes with this member's keys were detected.
@@ -50,7 +50,7 @@ impl CoreEvent {
 
 /// Verified client requests, with the queue budget that they hold until the last of them is
 /// processed.
-struct Portion {
+struct RequestChunk {
     requests: VecDeque<Verified<Request>>,
     room: Box<dyn Send>,
 }
@@ -60,7 +60,7 @@ struct Portion {
 #[derive(Clone)]
 pub(crate) struct CoreSender {
     events: UnboundedSender<CoreEvent>,
-    portions: UnboundedSender<Portion>,
+    portions: UnboundedSender<RequestChunk>,
 }
 
 impl CoreSender {
@@ -74,7 +74,7 @@ impl Orderer for CoreSender {
     /// The budget in `room` is released after the round that processes the last of the requests.
     fn submit(&self, requests: Vec<Verified<Request>>, room: Box<dyn Send>) {
         // Sending fails only if the core has stopped.
-        let _ = self.portions.send(Portion { requests: requests.into(), room });
+        let _ = self.portions.send(RequestChunk { requests: requests.into(), room });
     }
 
     fn behave(&self, behaviour: String, answer: OnBehaved) {
@@ -86,11 +86,11 @@ impl Orderer for CoreSender {
 /// The receiving end of the core's queues.
 pub(crate) struct Inbox {
     events: UnboundedReceiver<CoreEvent>,
-    portions: UnboundedReceiver<Portion>,
+    portions: UnboundedReceiver<RequestChunk>,
     /// Peers' frames that have been received from `events` but not yet processed.
-    pub(crate) frames: FrameQueue<FrameHold>,
+    pub(crate) frames: FrameQueue<FramePermit>,
     /// The remainder of a partly processed portion.
-    begun: Option<Portion>,
+    begun: Option<RequestChunk>,
 }
 
 /// The input for one round of the core's loop.
@@ -104,10 +104,10 @@ pub(crate) struct Round {
 
 /// Creates the core's queues and returns both ends.
 pub(crate) fn inbox() -> (CoreSender, Inbox) {
-    let (events, told) = unbounded_channel();
+    let (events, receiver) = unbounded_channel();
     let (portions, asked) = unbounded_channel();
     let frames = FrameQueue::new();
-    (CoreSender { events, portions }, Inbox { events: told, portions: asked, frames, begun: None })
+    (CoreSender { events, portions }, Inbox { events: receiver, portions: asked, frames, begun: None })
 }
 
 impl Inbox {

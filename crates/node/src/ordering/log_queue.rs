@@ -2,8 +2,8 @@
 //! an urgent record arrives, and are then written with it. The log thread therefore wakes once per
 //! block instead of three times.
 
-use super::log_thread::{Group, LogJob, is_patient};
-use outvote_replica::{Record, Ticket};
+use super::log_thread::{Group, LogJob, can_wait};
+use outvote_replica::{Record, WriteId};
 use outvote_types::Instant;
 use std::mem::take;
 use std::sync::mpsc::Sender;
@@ -28,11 +28,11 @@ impl LogQueue {
     }
 
     /// Queues a group of records. Groups must be passed in ticket order.
-    pub(crate) fn write(&mut self, now: Instant, ticket: Ticket, records: Vec<Record>) {
+    pub(crate) fn write(&mut self, now: Instant, ticket: WriteId, records: Vec<Record>) {
         if self.held.is_empty() {
             self.since = now;
         }
-        let may_wait = records.iter().all(|record| is_patient(record) && !is_large(record));
+        let may_wait = records.iter().all(|record| can_wait(record) && !is_large(record));
         self.held.push(Group { ticket, records });
         if !may_wait {
             self.hand_over();

@@ -4,7 +4,7 @@
 
 use super::{CoreEvent, CoreSender};
 use crate::process::{DiskWatch, NodeError, Writer};
-use outvote_replica::{Event, Record, Ticket};
+use outvote_replica::{Event, Record, WriteId};
 use outvote_storage::RealDisk;
 use outvote_types::{Phase, Sequence};
 use outvote_wal::{LoggedBlocks, ReplicaLog};
@@ -13,9 +13,9 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 /// The maximum delay before an fsync for records that no message is waiting for.
-const PATIENCE: Duration = Duration::from_millis(20);
+const SYNC_DELAY_MAX: Duration = Duration::from_millis(20);
 /// The maximum number of buffered bytes before an fsync.
-const PATIENT_BYTES_MAX: usize = 4 << 20;
+const UNSYNCED_BYTES_MAX: usize = 4 << 20;
 /// How long the thread sleeps when nothing is pending.
 const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 
@@ -23,7 +23,7 @@ const LONGEST_SLEEP: Duration = Duration::from_secs(5);
 /// A block is fsynced together with its PREPARE certificate and the voting state. A COMMIT
 /// certificate is already backed by its voters' disks. Committing a block therefore takes one fsync
 /// instead of three.
-pub(crate) fn is_patient(record: &Record) -> bool {
+pub(crate) fn can_wait(record: &Record) -> bool {
     match record {
         Record::Block(_) => true,
         Record::Certificate(certificate) => certificate.phase == Phase::Commit,
@@ -34,7 +34,7 @@ pub(crate) fn is_patient(record: &Record) -> bool {
 /// Records that become durable together.
 pub(crate) struct Group {
     /// Identifies the group in the notification to the core.
-    pub(crate) ticket: Ticket,
+    pub(crate) ticket: WriteId,
     pub(crate) records: Vec<Record>,
 }
 
@@ -60,7 +60,7 @@ pub(crate) struct LogThread {
     watch: Arc<DiskWatch>,
     /// The last group that was appended but not fsynced, and the time when the oldest such group
     /// was appended.
-    unsynced: Option<(Ticket, Instant)>,
+    unsynced: Option<(WriteId, Instant)>,
 }
 
 impl LogThread {
@@ -101,7 +101,7 @@ impl LogThread {
                 LogJob::Write(groups) => {
                     for Group { ticket, records } in groups {
                         records.iter().try_for_each(|record| self.log.append(record))?;
-                        must_sync |= !records.iter().all(is_patient);
+                        must_sync |= !records.iter().all(can_wait);
                         let since = self.unsynced.map_or_else(Instant::now, |(_, since)| since);
                         self.unsynced = Some((ticket, since));
                     }
@@ -110,7 +110,7 @@ impl LogThread {
                 LogJob::Stop => is_stopping = true,
             }
         }
-        if must_sync || is_stopping || self.log.pending_bytes() >= PATIENT_BYTES_MAX {
+        if must_sync || is_stopping || self.log.pending_bytes() >= UNSYNCED_BYTES_MAX {
             self.sync()?;
         }
         if let Some(below) = released {
@@ -127,7 +127,7 @@ impl LogThread {
     }
 
     fn sleep(&self) -> Duration {
-        self.unsynced.map_or(LONGEST_SLEEP, |(_, since)| PATIENCE.saturating_sub(since.elapsed()))
+        self.unsynced.map_or(LONGEST_SLEEP, |(_, since)| SYNC_DELAY_MAX.saturating_sub(since.elapsed()))
     }
 
     /// D6, D20: one fsync covers all appended groups. Tickets increase, so acknowledging the last

@@ -1,7 +1,7 @@
 //! Runs consensus: the core thread that owns the replica, its peer connections, and its write-ahead
 //! log.
 //!
-//! The ledger's output returns to the core through [`LedgerOutlets`], after the waiting clients
+//! The ledger's output returns to the core through [`LedgerOutputs`], after the waiting clients
 //! have been notified.
 
 mod core_report;
@@ -10,7 +10,7 @@ mod core_thread;
 mod epoch_event;
 mod frame_queue;
 mod inbox;
-mod ledger_outlets;
+mod ledger_outputs;
 mod links;
 mod log_queue;
 mod log_thread;
@@ -19,10 +19,10 @@ mod reachability;
 
 pub(crate) use core_report::CoreReport;
 pub(crate) use core_runtime::CoreRuntime;
-pub(crate) use core_thread::{CoreOutlets, CoreParts, CoreThread};
+pub(crate) use core_thread::{CoreOutputs, CoreParts, CoreThread};
 pub(crate) use epoch_event::EpochEvent;
 pub(crate) use inbox::{CoreEvent, CoreSender, Inbox, inbox};
-pub(crate) use ledger_outlets::{LedgerOutlets, tell_core};
+pub(crate) use ledger_outputs::{LedgerOutputs, send_to_core};
 pub(crate) use links::start_links;
 pub(crate) use log_queue::LogQueue;
 pub(crate) use log_thread::{LogJob, LogThread};

@@ -1,24 +1,24 @@
 //! Turns the replica's notable events into log messages for the operator.
 
-use super::reachability::Presence;
+use super::reachability::ReachabilityChange;
 use outvote_replica::Note;
 use outvote_types::ReplicaId;
 
 /// Logs that a member has become unreachable, or reachable again.
-pub(crate) fn tell_of_member(peer: ReplicaId, presence: Presence) {
+pub(crate) fn log_reachability(peer: ReplicaId, presence: ReachabilityChange) {
     match presence {
-        Presence::Unlinked => {
+        ReachabilityChange::Unlinked => {
             tracing::warn!(%peer, "a replica is offline: it has stopped or cannot be reached; run `outvote doctor`");
         }
-        Presence::Silent => {
+        ReachabilityChange::Silent => {
             tracing::warn!(%peer, "a replica is unresponsive: it is connected but sends nothing, so its machine may be frozen");
         }
-        Presence::Back => tracing::info!(%peer, "the replica is back online"),
+        ReachabilityChange::Back => tracing::info!(%peer, "the replica is back online"),
     }
 }
 
 /// Logs a `Note` from the consensus core.
-pub(crate) fn tell(note: &Note) {
+pub(crate) fn log_note(note: &Note) {
     match note {
         Note::Ignored { from, why } => tracing::debug!(from = from.0, why, "message ignored"),
         Note::Suspected { view, reason } => {

@@ -9,14 +9,14 @@ use outvote_types::{Instant, ReplicaId};
 const SILENT_US: u64 = 10_000_000;
 /// The maximum time that is counted between two checks, in microseconds. If this replica was itself
 /// suspended or not scheduled, it has not yet read the messages that arrived meanwhile.
-const LOOK_US: u64 = 1_000_000;
+const STEP_MAX_US: u64 = 1_000_000;
 /// A member is logged as unreachable only after this many microseconds. A quick reconnection
 /// therefore logs nothing, and a liar cannot flood the log by reconnecting.
-const AWAY_US: u64 = 3_000_000;
+const OFFLINE_US: u64 = 3_000_000;
 
 /// A change in a member's reachability that is reported to the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Presence {
+pub(crate) enum ReachabilityChange {
     /// There is no connection to the member.
     Unlinked,
     /// The connection is open, but the member sends nothing.
@@ -42,16 +42,16 @@ impl Member {
     }
 
     /// Advances the timers. Reports each outage once when it begins and once when it ends.
-    fn pass(&mut self, passed_us: u64) -> Option<Presence> {
+    fn pass(&mut self, passed_us: u64) -> Option<ReachabilityChange> {
         self.silent_us = self.silent_us.saturating_add(passed_us);
-        let was_told = self.away_us >= AWAY_US;
+        let was_told = self.away_us >= OFFLINE_US;
         if self.is_reached() {
             self.away_us = 0;
-            return was_told.then_some(Presence::Back);
+            return was_told.then_some(ReachabilityChange::Back);
         }
         self.away_us = self.away_us.saturating_add(passed_us);
-        let presence = if self.up { Presence::Silent } else { Presence::Unlinked };
-        (!was_told && self.away_us >= AWAY_US).then_some(presence)
+        let presence = if self.up { ReachabilityChange::Silent } else { ReachabilityChange::Unlinked };
+        (!was_told && self.away_us >= OFFLINE_US).then_some(presence)
     }
 }
 
@@ -77,7 +77,7 @@ impl Reachability {
     }
 
     /// Records that any message arrived from `peer`.
-    pub(crate) fn on_word(&mut self, peer: ReplicaId) {
+    pub(crate) fn on_message(&mut self, peer: ReplicaId) {
         if let Some(member) = self.members.get_mut(peer.index()) {
             member.silent_us = 0;
         }
@@ -85,8 +85,8 @@ impl Reachability {
 
     /// Advances the timers, and returns the members whose reachability should be reported. Must be
     /// called more than once per second.
-    pub(crate) fn look(&mut self, now: Instant) -> Vec<(ReplicaId, Presence)> {
-        let passed = now.since(self.looked_at).min(LOOK_US);
+    pub(crate) fn look(&mut self, now: Instant) -> Vec<(ReplicaId, ReachabilityChange)> {
+        let passed = now.since(self.looked_at).min(STEP_MAX_US);
         self.looked_at = now;
         let others = (0..).map(ReplicaId).zip(&mut self.members).filter(|(id, _)| *id != self.me);
         others.filter_map(|(id, member)| Some((id, member.pass(passed)?))).collect()

@@ -5,7 +5,7 @@ use crate::execution::ExecutionJob;
 use crate::http::{ANSWER_TIMEOUT, AppRoutes, Caller, router, serve_stream};
 use crate::serving::{ExecutedSender, NodeHandle};
 use axum::Router;
-use outvote_ledger::{Executor, Found, Input};
+use outvote_ledger::{Executor, Input, LookupResult};
 use outvote_session::CommitteeFile;
 use outvote_types::Origin;
 use std::net::{IpAddr, Ipv4Addr};
@@ -39,20 +39,21 @@ impl HttpSide {
         Self::with(committee, executor, routes, &[], ANSWER_TIMEOUT)
     }
 
-    /// Like `new`, with `hosts` as the `http_hosts` setting and `patience` as the response timeout.
+    /// Like `new`, with `hosts` as the `http_hosts` setting and `time_limit` as the response
+    /// timeout.
     pub fn with(
         committee: CommitteeFile,
         executor: Executor,
         routes: impl FnOnce(&NodeHandle) -> AppRoutes,
         hosts: &[String],
-        patience: Duration,
+        time_limit: Duration,
     ) -> Self {
         let (execution, jobs) = channel();
         let state = first_member(committee, PathBuf::new());
         let executed = ExecutedSender::new(1, Origin::default());
         let handle = NodeHandle::new(state, execution, &executed);
         let routes = routes(&handle);
-        Self { router: router(&handle, routes, hosts, patience), jobs, executor, _executed: executed }
+        Self { router: router(&handle, routes, hosts, time_limit), jobs, executor, _executed: executed }
     }
 
     /// Serves one connection as if it came from localhost, until the connection closes.
@@ -80,10 +81,10 @@ impl HttpSide {
             was_asked = true;
             let (to, found) = match job {
                 ExecutionJob::Step(Input::Query { question, to, .. }) => {
-                    (to, self.executor.query(&question).map(Found::Answer))
+                    (to, self.executor.query(&question).map(LookupResult::Answer))
                 }
                 ExecutionJob::Step(Input::Session { key, to }) => {
-                    (to, self.executor.session(&key).map(Found::Session))
+                    (to, self.executor.session(&key).map(LookupResult::Session))
                 }
                 _ => continue,
             };

@@ -6,12 +6,12 @@ mod http_side;
 pub use http_side::HttpSide;
 
 use crate::execution::{
-    DatabaseArchive, ExecutionJob, ExecutionThread, LeadingQuestions, Opening, RedbBackend,
+    DatabaseArchive, ExecutionJob, ExecutionThread, LedgerSettings, RedbBackend, ScheduledQueries,
 };
-use crate::ordering::LedgerOutlets;
+use crate::ordering::LedgerOutputs;
 pub use crate::process::RetentionHold;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
-use crate::serving::{AddressBook, Board, GatewayJob, Listening, Replies, ServingState};
+use crate::serving::{AddressBook, GatewayJob, Replies, ServingState, SharedMembership, SubscriberGuard};
 use crate::start::{Ports, queues};
 use outvote_crypto::{Ed25519, KeyPair, Lineage, Scheme};
 use outvote_ledger::archive::ArchiveStore;
@@ -23,8 +23,8 @@ use outvote_session::CommitteeFile;
 use outvote_storage::{StateReader, StateStore};
 use outvote_types::merkle::Tree;
 use outvote_types::{
-    Block, Certificate, Digest, Handovers, Ordered, Origin, PublicKey, ReplicaId, Sequence, ToLedger, decode,
-    encode,
+    Block, Certificate, Digest, Handovers, OrderedBlock, Origin, PublicKey, ReplicaId, Sequence, ToLedger,
+    decode, encode,
 };
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -38,9 +38,9 @@ fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
     let Ok(lineage) = Lineage::new(committee.committee.clone()).map(Arc::new) else {
         unreachable!("tests provide a valid committee of the first epoch");
     };
-    let board = Board::new(Arc::clone(&lineage), AddressBook::default());
+    let membership = SharedMembership::new(Arc::clone(&lineage), AddressBook::default());
     let identity = Identity { me: ReplicaId(0), committee, lineage, handovers: Handovers::default(), home };
-    Arc::new(ServingState::new(&Arc::new(identity), board))
+    Arc::new(ServingState::new(&Arc::new(identity), membership))
 }
 
 /// Decodes an archived block and encodes it again.
@@ -116,7 +116,7 @@ impl TestArchive {
             state_root: None,
             alarms: Vec::new(),
         };
-        let ordered = Arc::new(Ordered { id, block: block.into(), certificate });
+        let ordered = Arc::new(OrderedBlock { id, block: block.into(), certificate });
         self.archive.add(Arc::new(ArchivedBlock::new(ordered, result)));
     }
 
@@ -133,9 +133,9 @@ impl TestArchive {
 pub struct TestExecution {
     jobs: Sender<ExecutionJob>,
     thread: JoinHandle<Result<(), NodeError>>,
-    told: UnboundedReceiver<GatewayJob>,
+    gateway_jobs: UnboundedReceiver<GatewayJob>,
     /// Simulates a connected client, so that replies are produced.
-    _listening: Listening,
+    _listening: SubscriberGuard,
 }
 
 impl std::fmt::Debug for TestExecution {
@@ -156,20 +156,20 @@ impl TestExecution {
         committee: CommitteeFile,
         application: impl Application,
     ) -> Result<Self, NodeError> {
-        let (folder, clock) = (Arc::new(DataLock::open(home)?.0), Clock::start());
+        let (directory, clock) = (Arc::new(DataLock::open(home)?.0), Clock::start());
         let watch = Arc::new(DiskWatch::new(clock));
         let quorum = committee.committee.quorum().map_err(NodeError::Size)?;
         let state = first_member(committee, home.into());
-        let opening = Opening {
+        let opening = LedgerSettings {
             lineage: &state.identity().lineage,
             quorum,
             me: ReplicaId(0),
             retain_blocks: 0,
-            is_home_blank: false,
+            is_directory_blank: false,
             origin: Origin::default(),
         };
-        let (ledger, ()) = opening.open(store, Box::new(application), &folder, &watch, |_| Ok(()))?;
-        state.policy.let_reply(true);
+        let (ledger, ()) = opening.open(store, Box::new(application), &directory, &watch, |_| Ok(()))?;
+        state.policy.set_may_reply(true);
         let listening = state.listeners.join();
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(KeyPair::from_seed([1; 32])));
         let (Ports { core, log, gateway, questions, .. }, receivers) = queues();
@@ -179,21 +179,21 @@ impl TestExecution {
             status: Arc::clone(&state.status),
             policy: Arc::clone(&state.policy),
             activity: Arc::clone(&state.activity),
-            outlets: Box::new(LedgerOutlets::new(Replies::new(&state, &scheme, gateway), core, log)),
+            sinks: Box::new(LedgerOutputs::new(Replies::new(&state, &scheme, gateway), core, log)),
             questions,
-            leading: LeadingQuestions::default(),
+            leading: ScheduledQueries::default(),
             on_executed: Box::new(|_| ()),
         };
         let (execution, jobs) = channel();
         let thread = std::thread::Builder::new().spawn(move || thread.run(&jobs));
         let thread = thread.map_err(NodeError::Thread)?;
-        Ok(Self { jobs: execution, thread, told: receivers.gateway, _listening: listening })
+        Ok(Self { jobs: execution, thread, gateway_jobs: receivers.gateway, _listening: listening })
     }
 
     /// Queues the next block for execution.
     pub fn execute(&self, block: Block) {
         let id = block.header.body.id();
-        let ordered = Ordered { id, block: block.into(), certificate: None };
+        let ordered = OrderedBlock { id, block: block.into(), certificate: None };
         // If the thread has failed, `stop` returns the error.
         let _ = self.jobs.send(ExecutionJob::Step(Input::FromOrdering(ToLedger::Ordered(Arc::new(ordered)))));
     }
@@ -207,9 +207,9 @@ impl TestExecution {
     /// Looks up a session and waits for the response. Returns false if there was none.
     #[must_use]
     pub fn ask_session(&self, key: PublicKey) -> bool {
-        let (told, heard) = channel();
+        let (gateway_jobs, heard) = channel();
         let job = ExecutionJob::session(key, move |_, _| {
-            let _ = told.send(());
+            let _ = gateway_jobs.send(());
         });
         let _ = self.jobs.send(job);
         heard.recv().is_ok()
@@ -217,8 +217,8 @@ impl TestExecution {
 
     /// Returns the number of blocks for which the replica has produced replies to clients.
     #[must_use]
-    pub fn told(&self) -> usize {
-        self.told.len()
+    pub fn replied_blocks(&self) -> usize {
+        self.gateway_jobs.len()
     }
 
     /// Stops the thread and waits for it to exit.

@@ -1,16 +1,16 @@
 //! A hook between a replica and the network that makes the replica lie on request. Works only in
 //! demo clusters.
 //!
-//! The core and both parts of the gateway each have their own `Lies`, and all three are switched
-//! together.
+//! The core and both parts of the gateway each have their own `DemoBehaviour`, and all three are
+//! switched together.
 
 /// A callback that receives the result of a request to switch behaviour. It must not block.
 pub(crate) type OnBehaved = Box<dyn FnOnce(Result<(), String>) + Send>;
 
 #[cfg(not(feature = "demo"))]
-pub(crate) use honest::Lies;
+pub(crate) use honest::DemoBehaviour;
 #[cfg(feature = "demo")]
-pub(crate) use liar::Lies;
+pub(crate) use liar::DemoBehaviour;
 
 /// The implementation without the `demo` feature, which passes every message through unchanged.
 #[cfg(not(feature = "demo"))]
@@ -24,10 +24,10 @@ mod honest {
     const IMPOSSIBLE: &str =
         "this program was built without the feature `demo`: rebuild with it to make replicas lie";
 
-    pub(crate) struct Lies;
+    pub(crate) struct DemoBehaviour;
 
     #[allow(clippy::unused_self, reason = "matches the signature used with the demo feature")]
-    impl Lies {
+    impl DemoBehaviour {
         pub(crate) fn new(_: &Identity, _: &Arc<dyn Scheme>) -> Self {
             Self
         }
@@ -69,13 +69,13 @@ mod liar {
 
     const IMPOSSIBLE: &str = "this cluster is not a demo, so its replicas cannot be made to lie";
 
-    pub(crate) struct Lies {
+    pub(crate) struct DemoBehaviour {
         /// `None` unless the genesis enables demo mode, so that other clusters' replicas can never
         /// be made to lie.
         adversary: Option<Adversary>,
     }
 
-    impl Lies {
+    impl DemoBehaviour {
         pub(crate) fn new(identity: &Identity, scheme: &Arc<dyn Scheme>) -> Self {
             let (committee, me) = (&identity.committee.committee, identity.me);
             let seed = u64::from(me.0) + 1;

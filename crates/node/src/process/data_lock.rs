@@ -1,6 +1,6 @@
 //! The lock on the data directory, shared by everything that has a file open in it.
 
-use outvote_storage::{DataFolder, StorageError};
+use outvote_storage::{DataDir, StorageError};
 use std::ops::Deref;
 use std::path::Path;
 use tokio::sync::oneshot;
@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 /// stopping node waits for that, so the next node, in this process or another, finds no files open.
 #[derive(Debug)]
 pub(crate) struct DataLock {
-    folder: DataFolder,
+    data_dir: DataDir,
     /// Signals `Released`. Declared last, so that it is dropped after the lock.
     _held: oneshot::Sender<()>,
 }
@@ -19,16 +19,16 @@ pub(crate) type Released = oneshot::Receiver<()>;
 
 impl DataLock {
     pub(crate) fn open(home: &Path) -> Result<(Self, Released), StorageError> {
-        let folder = DataFolder::open(home)?;
+        let data_dir = DataDir::open(home)?;
         let (held, released) = oneshot::channel();
-        Ok((Self { folder, _held: held }, released))
+        Ok((Self { data_dir, _held: held }, released))
     }
 }
 
 impl Deref for DataLock {
-    type Target = DataFolder;
+    type Target = DataDir;
 
-    fn deref(&self) -> &DataFolder {
-        &self.folder
+    fn deref(&self) -> &DataDir {
+        &self.data_dir
     }
 }

@@ -9,12 +9,12 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 /// The index of a node that is not a member. No committee is large enough to use it.
-pub(crate) const NO_PLACE: ReplicaId = ReplicaId(u16::MAX);
+pub(crate) const NOT_A_MEMBER: ReplicaId = ReplicaId(u16::MAX);
 
 /// A node's identity in one epoch.
 #[derive(Clone, Debug)]
 pub(crate) struct Identity {
-    /// The node's index in the committee, or [`NO_PLACE`].
+    /// The node's index in the committee, or [`NOT_A_MEMBER`].
     pub(crate) me: ReplicaId,
     /// The committee and the members' addresses.
     pub(crate) committee: CommitteeFile,
@@ -33,7 +33,7 @@ impl Identity {
     }
 
     /// Returns the signer for this replica's replies to clients.
-    pub(crate) fn word(&self, scheme: &Arc<dyn Scheme>) -> ReplySigner {
+    pub(crate) fn reply_signer(&self, scheme: &Arc<dyn Scheme>) -> ReplySigner {
         ReplySigner::new(Arc::clone(scheme), &self.committee.committee, self.me)
     }
 

@@ -47,13 +47,13 @@ impl ReplyPolicy {
         if self.is_diverged() != replica.is_diverged() {
             self.is_diverged.store(replica.is_diverged(), Ordering::Release);
         }
-        self.let_reply(replica.may_reply());
+        self.set_may_reply(replica.may_reply());
     }
 
     /// Disables replies at the end of an epoch, until the next epoch's core enables them. `locked`
     /// is kept, because it remains valid.
     pub(crate) fn rest(&self) {
-        self.let_reply(false);
+        self.set_may_reply(false);
         self.is_diverged.store(false, Ordering::Release);
         self.set_hint(View(0), 0, false);
     }
@@ -65,7 +65,7 @@ impl ReplyPolicy {
     }
 
     /// Enables or disables signed replies to clients.
-    pub(crate) fn let_reply(&self, may: bool) {
+    pub(crate) fn set_may_reply(&self, may: bool) {
         // Write only on a change, to avoid invalidating a cache line that other threads read
         // constantly.
         if self.may_reply() != may {

@@ -5,7 +5,7 @@ use super::{NodeHandle, ServingState};
 use crate::execution::ExecutionJob;
 use crate::process::Clock;
 use outvote_crypto::Scheme;
-use outvote_types::news::Tidings;
+use outvote_types::news::MembershipGossip;
 use outvote_types::{Digest, Domain, Epoch, Kind, PublicKey};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -125,7 +125,7 @@ pub(super) async fn attest(
         Subject::Profile => attester.profile(state),
         Subject::NextNonce(session) => {
             // B1: the budget is held until the query is answered, even if the caller hangs up.
-            let budget = state.question_budget.take_session()?;
+            let budget = state.query_budget.take_session()?;
             let (sender, receiver) = oneshot::channel();
             let job = ExecutionJob::session(session, move |sequence, standing| {
                 let _ = sender.send((sequence, standing.next));
@@ -150,7 +150,7 @@ impl NodeHandle {
     #[must_use]
     // Only the chat's routes need this, and its types are not part of the public API.
     #[doc(hidden)]
-    pub fn signed_changes(&self) -> Tidings {
-        self.state.changes.known().tidings(Epoch(u64::MAX))
+    pub fn signed_changes(&self) -> MembershipGossip {
+        self.state.changes.known().gossip(Epoch(u64::MAX))
     }
 }

@@ -31,7 +31,7 @@ impl ClockReading {
 
 /// How one clock compares with the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ClockFound {
+pub struct ClockOffset {
     /// How far the clock is ahead of the median clock, in microseconds. 0 if the difference is
     /// within the measurement's uncertainty.
     pub ahead_us: i64,
@@ -41,10 +41,10 @@ pub struct ClockFound {
 
 /// The result of comparing the replicas' clocks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Compared {
+pub struct ClockComparison {
     /// The result for each clock, in the order of the readings. `None` if the clock was not
     /// measured, or if there are too few readings to judge.
-    pub clocks: Vec<Option<ClockFound>>,
+    pub clocks: Vec<Option<ClockOffset>>,
     /// True if a majority agrees on the time. Otherwise, the offsets are still relative to the
     /// median clock, but no clock can be considered correct.
     pub has_majority: bool,
@@ -53,31 +53,31 @@ pub struct Compared {
 /// Compares all replicas' clocks with the median clock. If most clocks are correct, the median lies
 /// between two correct ones, regardless of what `f` liars report.
 #[must_use]
-pub fn compare(readings: &[Option<ClockReading>], f: usize) -> Compared {
+pub fn compare(readings: &[Option<ClockReading>], f: usize) -> ClockComparison {
     let mut read: Vec<ClockReading> = readings.iter().flatten().copied().collect();
     read.sort_unstable_by_key(|reading| reading.ahead_us);
     let Some(middle) = read.get(read.len().saturating_sub(1) / 2).filter(|_| read.len() > f) else {
-        return Compared { clocks: vec![None; readings.len()], has_majority: true };
+        return ClockComparison { clocks: vec![None; readings.len()], has_majority: true };
     };
     let find = |reading: &ClockReading| {
         let ahead_us = reading.ahead_us.saturating_sub(middle.ahead_us);
         let error_us = reading.error_us.saturating_add(middle.error_us);
         let apart_us = ahead_us.unsigned_abs().saturating_sub(error_us);
         // W2: replicas do not vote for a leader whose clock is further ahead than this.
-        ClockFound {
+        ClockOffset {
             ahead_us: if apart_us == 0 { 0 } else { ahead_us },
             is_off: apart_us > Tunables::default().time_ahead_us,
         }
     };
     let right = read.iter().filter(|reading| !find(reading).is_off).count();
     let clocks = readings.iter().map(|reading| reading.as_ref().map(find)).collect();
-    Compared { clocks, has_majority: right > f && right * 2 > read.len() }
+    ClockComparison { clocks, has_majority: right > f && right * 2 > read.len() }
 }
 
 /// Returns true if a replica whose clock has this offset rejects the timestamps of leaders with
 /// correct clocks, and therefore votes for none of their blocks (W2).
 #[must_use]
-pub fn costs_the_vote(ahead_us: i64) -> bool {
+pub fn prevents_voting(ahead_us: i64) -> bool {
     let Tunables { time_ahead_us, time_behind_us, .. } = Tunables::default();
     let most_us = if ahead_us < 0 { time_ahead_us } else { time_behind_us.saturating_add(time_ahead_us) };
     ahead_us.unsigned_abs() > most_us

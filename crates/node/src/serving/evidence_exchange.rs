@@ -44,7 +44,7 @@ impl Examined {
         let verify = move || {
             let evidence = new.iter().filter_map(|offer| read_evidence(&offer.proof).ok());
             let proofs =
-                evidence.filter_map(|one| PastProof::verify(&state.identity().lineage, &scheme, one));
+                evidence.filter_map(|item| PastProof::verify(&state.identity().lineage, &scheme, item));
             // X4: the accused replica is not given the evidence against it.
             for proof in proofs.filter(|proof| proof.accused_key != scheme.public_key()) {
                 state.past_evidence.add_fetched(proof);

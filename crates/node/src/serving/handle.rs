@@ -4,12 +4,12 @@
 use super::executed_blocks::ExecutedSource;
 use super::{ChangeRefusal, ExecutedBlocks, ExecutedSender, ServingState, Wish, status_statement};
 use crate::execution::ExecutionJob;
-use crate::process::{ChangeReport, Clock, Identity, Lies, NO_PLACE, Report};
+use crate::process::{ChangeReport, Clock, DemoBehaviour, Identity, NOT_A_MEMBER, Report};
 use outvote_crypto::{Lineage, Scheme, sign_body};
 use outvote_session::{Answered, CommitteeFile, SignedStatement};
 use outvote_types::{
-    Answer, Approval, Challenge, Digest, Epoch, Handover, Origin, Outcome, PublicKey, ReplicaId, Sequence,
-    Signed, ToClient,
+    Answer, Approval, Challenge, Digest, Epoch, Handover, Origin, PublicKey, QueryResponse, ReplicaId,
+    Sequence, Signed, ToClient,
 };
 use std::path::Path;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use tokio::sync::{Semaphore, broadcast, oneshot, watch};
 
 /// The maximum number of concurrent queries from the application's routes. Each response can be 1
 /// MiB, and waits for a low-priority HTTP thread.
-const QUESTIONS_MAX: usize = 64;
+const QUERIES_MAX: usize = 64;
 
 /// A cloneable handle to a running node.
 #[derive(Clone)]
@@ -44,7 +44,7 @@ impl NodeHandle {
         execution: Sender<ExecutionJob>,
         executed: &ExecutedSender,
     ) -> Self {
-        let questions = Arc::new(Semaphore::new(QUESTIONS_MAX));
+        let questions = Arc::new(Semaphore::new(QUERIES_MAX));
         Self { state, execution, executed: executed.source(), questions, scheme: None }
     }
 
@@ -64,7 +64,7 @@ impl NodeHandle {
 
     /// Returns this node's identity, or `None` if it is not a member.
     fn member(&self) -> Option<&Arc<Identity>> {
-        Some(self.state.identity()).filter(|identity| identity.me != NO_PLACE)
+        Some(self.state.identity()).filter(|identity| identity.me != NOT_A_MEMBER)
     }
 
     fn key(&self) -> Result<&dyn Scheme, ChangeRefusal> {
@@ -216,8 +216,8 @@ impl NodeHandle {
     /// a member.
     #[must_use]
     pub fn statement(&self, challenge: Challenge) -> Option<SignedStatement> {
-        let signer = self.member()?.word(self.scheme.as_ref()?);
-        Some((&signer.on_itself(status_statement(&self.state, challenge))).into())
+        let signer = self.member()?.reply_signer(self.scheme.as_ref()?);
+        Some((&signer.sign_status(status_statement(&self.state, challenge))).into())
     }
 
     /// Returns a receiver that tracks this replica's last executed block. Blocks are numbered as in
@@ -233,18 +233,18 @@ impl NodeHandle {
     /// replicas' signatures, which no longer match. Returns `None` on every other replica.
     #[must_use]
     pub fn falsified(&self, answered: &Answered) -> Option<Answered> {
-        Lies::are_possible(self.state.identity()).ok()?;
+        DemoBehaviour::are_possible(self.state.identity()).ok()?;
         let me = self.me();
         let behaviour = self.state.status.read(|report| {
             let own = report.replicas.get(me.index()).filter(|own| own.behaviour != "honest");
             own.map(|own| own.behaviour.clone())
         })?;
-        let mut lies = Lies::new(self.state.identity(), self.scheme.as_ref()?);
+        let mut lies = DemoBehaviour::new(self.state.identity(), self.scheme.as_ref()?);
         lies.switch(&behaviour).ok()?;
         let mut proof = answered.proof.clone();
         let place = proof.iter().position(|outcome| outcome.body.replica == me).unwrap_or(0);
         let own = proof.get_mut(place)?;
-        own.body = Outcome { replica: me, ..own.body };
+        own.body = QueryResponse { replica: me, ..own.body };
         let truth = ToClient::Answer { id: 0, outcome: own.clone(), answer: answered.answer.clone() };
         let ToClient::Answer { outcome, answer, .. } = lies.answer(truth)? else { return None };
         *own = outcome;
@@ -254,7 +254,7 @@ impl NodeHandle {
     /// Returns the next nonce that this replica will execute for a session.
     pub async fn next_nonce(&self, session: PublicKey) -> Option<outvote_types::Nonce> {
         // B1: the budget travels with the lookup, as in `query`.
-        let room = self.state.question_budget.take_session()?;
+        let room = self.state.query_budget.take_session()?;
         let (sender, receiver) = oneshot::channel();
         let job = ExecutionJob::session(session, move |_, standing| {
             let _ = sender.send(standing.next);

@@ -4,7 +4,7 @@
 //! client protocol, which older versions also support.
 
 use super::ServingState;
-use super::clocks::{ClockReading, Compared, compare};
+use super::clocks::{ClockComparison, ClockReading, compare};
 use super::evidence_exchange::{Examined, OfferedProof};
 use crate::process::{Clock, Identity, Report};
 use outvote_crypto::Scheme;
@@ -16,15 +16,15 @@ use std::time::{Duration, Instant};
 
 /// The interval between polls. Members are polled in turn, so the total rate is one request per
 /// second regardless of the cluster's size.
-const ASK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The timeout for a member's response.
-const PATIENCE: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The maximum size of a response: a report of 1 MiB plus framing.
 const ANSWER_BYTES_MAX: usize = (1 << 20) + 1024;
 
 /// The fields of a member's status report that are used here. All other fields are ignored.
 #[derive(Deserialize)]
-struct Said {
+struct PeerStatus {
     /// The member's wall clock. Older versions omit it.
     #[serde(default)]
     now_us: Option<u64>,
@@ -58,7 +58,7 @@ struct Connection {
 }
 
 /// Polls all members in turn until the epoch ends.
-pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
+pub(crate) async fn poll_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme>) {
     let (identity, status) = (state.identity(), &state.status);
     let committee = &identity.committee.committee;
     let (n, f) = (committee.members.len(), committee.quorum().map_or(0, outvote_types::Quorum::f));
@@ -70,14 +70,14 @@ pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme
         // This replica's own turn also sleeps, so that the loop does not spin in a single-replica
         // cluster.
         for id in (0..).map(ReplicaId).take(n) {
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             if id == identity.me {
                 continue;
             }
             let (member, connection) = (&mut members[id.index()], &mut connections[id.index()]);
             let mut answer = None;
             if status.reaches(id) {
-                answer = tokio::time::timeout(PATIENCE, asked(state.identity(), id, connection))
+                answer = tokio::time::timeout(RESPONSE_TIMEOUT, asked(state.identity(), id, connection))
                     .await
                     .ok()
                     .flatten();
@@ -101,7 +101,7 @@ pub(crate) async fn ask_members(state: Arc<ServingState>, scheme: Arc<dyn Scheme
 
 /// Updates the report with the members' self-reported status and the clock comparison. Returns true
 /// if the report changed.
-fn note(report: &mut Report, members: &[Member], clocks: &Compared) -> bool {
+fn note(report: &mut Report, members: &[Member], clocks: &ClockComparison) -> bool {
     let me = report.me;
     let mut changed = std::mem::replace(&mut report.clocks_agree, clocks.has_majority) != clocks.has_majority;
     for ((id, member), clock) in (0..).map(ReplicaId).zip(members).zip(&clocks.clocks) {
@@ -146,11 +146,15 @@ async fn asked(
         let frame = reader.next().await.ok()??;
         let took = asked_at.elapsed();
         if let ToClient::Report { json, .. } = decode(&frame).ok()? {
-            let said: Said = serde_json::from_slice(&json).ok()?;
-            let own = said.replicas.iter().find(|entry| entry.id == id.0)?;
-            let clock = said.now_us.map(|told_us| ClockReading::new(told_us, asked_us, took));
+            let status: PeerStatus = serde_json::from_slice(&json).ok()?;
+            let own = status.replicas.iter().find(|entry| entry.id == id.0)?;
+            let clock = status.now_us.map(|told_us| ClockReading::new(told_us, asked_us, took));
             let may_vote = !own.observer;
-            return Some((may_vote, clock, said.evidence.into_iter().chain(said.former_evidence).collect()));
+            return Some((
+                may_vote,
+                clock,
+                status.evidence.into_iter().chain(status.former_evidence).collect(),
+            ));
         }
     }
 }

@@ -2,7 +2,7 @@
 //! the format of the simulator's traces. Without a viewer, no message is decoded and nothing is
 //! recorded.
 
-use outvote_replica::{Note, in_words};
+use outvote_replica::{Note, describe_message};
 use outvote_types::{Message, ReplicaId, Reply, Sequence, WallTime, decode};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::broadcast;
@@ -17,7 +17,7 @@ const LINES_A_SECOND: u32 = 1000;
 #[derive(Debug)]
 pub struct Recorder {
     lines: broadcast::Sender<Arc<str>>,
-    pace: Mutex<Pace>,
+    pace: Mutex<RateLimit>,
 }
 
 impl Default for Recorder {
@@ -28,7 +28,7 @@ impl Default for Recorder {
 
 /// The rate limiting state for the current second.
 #[derive(Debug, Default)]
-struct Pace {
+struct RateLimit {
     steps: u64,
     second: u64,
     /// The number of lines in the current second, including omitted ones.
@@ -50,7 +50,7 @@ impl Recorder {
         if self.lines.receiver_count() > 0
             && let Ok(message) = decode::<Message>(bytes)
         {
-            self.write(now, from, me, place(&message), &in_words(&message));
+            self.write(now, from, me, place(&message), &describe_message(&message));
         }
     }
 
@@ -81,7 +81,7 @@ impl Recorder {
     }
 }
 
-impl Pace {
+impl RateLimit {
     /// Returns the number of the next line, or `None` if the rate limit omits it.
     fn take(&mut self, second: u64, place: Option<Sequence>) -> Option<u64> {
         if second != self.second {

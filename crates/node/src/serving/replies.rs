@@ -11,13 +11,13 @@ use std::sync::Arc;
 /// The execution thread's channel for sending blocks' results to clients.
 pub(crate) struct Replies {
     state: Arc<ServingState>,
-    word: ReplySigner,
+    reply_signer: ReplySigner,
     gateway: GatewaySender,
 }
 
 impl Replies {
     pub(crate) fn new(state: &Arc<ServingState>, scheme: &Arc<dyn Scheme>, gateway: GatewaySender) -> Self {
-        Self { state: Arc::clone(state), word: state.identity().word(scheme), gateway }
+        Self { state: Arc::clone(state), reply_signer: state.identity().reply_signer(scheme), gateway }
     }
 
     /// Records a newly archived block's requests as executed, and sends the signed reply.
@@ -34,8 +34,8 @@ impl Replies {
     /// R1: signs and sends the reply for a block, if this replica may reply (C4, D17) and any
     /// client is subscribed.
     pub(crate) fn reply(&self, block: &Arc<ArchivedBlock>) {
-        if self.state.policy.may_reply() && self.state.listeners.is_anybody_there() {
-            let reply = reply_on(block, &self.word);
+        if self.state.policy.may_reply() && self.state.listeners.has_subscribers() {
+            let reply = reply_on(block, &self.reply_signer);
             self.state.pending_replies.put(reply.body, block.bytes(), Arc::clone(block));
             // Sending fails only if the node is stopping.
             let _ = self.gateway.send(GatewayJob::Reply(reply));
@@ -44,6 +44,6 @@ impl Replies {
 }
 
 /// R1: signs this replica's reply for an executed block.
-pub(crate) fn reply_on(block: &ArchivedBlock, word: &ReplySigner) -> Signed<Reply> {
-    word.on_block(block.sequence(), block.id(), block.result_root)
+pub(crate) fn reply_on(block: &ArchivedBlock, reply_signer: &ReplySigner) -> Signed<Reply> {
+    reply_signer.on_block(block.sequence(), block.id(), block.result_root)
 }

@@ -1,12 +1,12 @@
 //! The state shared by all threads and tasks that serve clients.
 
 use super::gateway::{
-    Listeners, PendingReplies, QuestionBudget, QueueLatency, RecentRequests, SessionOwners,
+    PendingReplies, QueryBudget, QueueLatency, RecentRequests, SessionOwners, SubscriberCount,
 };
-use super::{Attester, Board, Recorder};
+use super::{Attester, Recorder, SharedMembership};
 use crate::process::{
     Activity, FormerEvidence, Identities, Identity, PastEvidence, ReplyPolicy, Report, RetentionHold,
-    StatusBoard,
+    SharedStatus,
 };
 use outvote_ledger::ArchivedBlock;
 use serde::Serialize;
@@ -26,12 +26,12 @@ pub(crate) struct FullReport {
 pub(crate) struct ServingState {
     pub(crate) identities: Identities,
     /// The node's knowledge of membership changes.
-    pub(crate) changes: Board,
+    pub(crate) changes: SharedMembership,
     pub(crate) past_evidence: PastEvidence,
     pub(crate) retention: Arc<RetentionHold>,
     /// The ID for the next client connection. IDs are never reused, even across epochs.
     pub(crate) next_connection: AtomicU64,
-    pub(crate) status: Arc<StatusBoard>,
+    pub(crate) status: Arc<SharedStatus>,
     pub(crate) policy: Arc<ReplyPolicy>,
     pub(crate) activity: Arc<Activity>,
     /// The recently executed requests.
@@ -39,11 +39,11 @@ pub(crate) struct ServingState {
     /// The connection that submits each session's requests.
     pub(crate) session_owners: SessionOwners,
     /// The number of clients that want to be notified of new blocks.
-    pub(crate) listeners: Listeners,
+    pub(crate) listeners: SubscriberCount,
     /// Executed blocks whose results have not been sent yet.
     pub(crate) pending_replies: PendingReplies<Arc<ArchivedBlock>>,
     /// The memory budget for unanswered queries.
-    pub(crate) question_budget: QuestionBudget,
+    pub(crate) query_budget: QueryBudget,
     /// The recent queueing delay of client requests on their way to the core.
     pub(crate) queue_latency: Arc<QueueLatency>,
     /// Signs attestations. It is set when the node starts.
@@ -53,21 +53,21 @@ pub(crate) struct ServingState {
 }
 
 impl ServingState {
-    pub(crate) fn new(identity: &Arc<Identity>, changes: Board) -> Self {
+    pub(crate) fn new(identity: &Arc<Identity>, changes: SharedMembership) -> Self {
         Self {
             identities: Identities::new(Arc::clone(identity)),
             changes,
             past_evidence: PastEvidence::default(),
             retention: Arc::default(),
             next_connection: AtomicU64::new(1),
-            status: Arc::new(StatusBoard::new(identity)),
+            status: Arc::new(SharedStatus::new(identity)),
             policy: Arc::default(),
             activity: Arc::default(),
             recent_requests: RecentRequests::default(),
             session_owners: SessionOwners::default(),
-            listeners: Listeners::default(),
+            listeners: SubscriberCount::default(),
             pending_replies: PendingReplies::default(),
-            question_budget: QuestionBudget::default(),
+            query_budget: QueryBudget::default(),
             queue_latency: Arc::default(),
             attester: OnceLock::new(),
             recorder: identity.committee.committee.demo.then(Arc::default),

@@ -5,16 +5,18 @@
 //! Blocks are copied from as far back as any member has them. The archive, from which receipts are
 //! built, therefore survives even if all original members are replaced.
 
-use super::copied::Judge;
+use super::copy_source::{CopySource, Fetched, Position};
+use super::copy_verifier::CopyVerifier;
+use super::epoch_runtime::NodeResources;
 use super::epochs::ledger;
-use super::source::{Fetched, Position, Source};
-use super::stint::Seat;
-use crate::execution::{Asker, ExecutionJob};
+use crate::execution::{ExecutionJob, LookupCallback};
 use crate::ordering::EpochEvent;
-use crate::process::NO_PLACE;
+use crate::process::NOT_A_MEMBER;
 use crate::serving::CopyProgress;
 use outvote_ledger::{ExecutionError, Ledger, Transfer};
-use outvote_types::{Base, Data, Digest, FromLedger, Member, Ordered, PublicKey, Quorum, Sequence, ToLedger};
+use outvote_types::{
+    Data, Digest, EpochBase, FromLedger, Member, OrderedBlock, PublicKey, Quorum, Sequence, ToLedger,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +40,10 @@ const STATES_EXPECTED_MAX: usize = 3;
 /// H13: returns the block up to which the state is durable, first flushing the state if it is
 /// exactly at the epoch boundary `base`. Returns 0 if a state transfer is incomplete, or if the
 /// state is at a different block with the same sequence number.
-pub(super) fn durable_state(ledger: &mut Ledger<Asker>, base: &Base) -> Result<Sequence, ExecutionError> {
+pub(super) fn durable_state(
+    ledger: &mut Ledger<LookupCallback>,
+    base: &EpochBase,
+) -> Result<Sequence, ExecutionError> {
     let executor = ledger.executor();
     let is_at_border = executor.executed() == base.sequence;
     if executor.interrupted_transfer().is_some() || (is_at_border && executor.executed_id() != base.id) {
@@ -51,7 +56,7 @@ pub(super) fn durable_state(ledger: &mut Ledger<Asker>, base: &Base) -> Result<S
 }
 
 /// Writes the executed state to disk. Returns false if a transfer has left it incomplete.
-fn flush_state(ledger: &mut Ledger<Asker>) -> Result<bool, ExecutionError> {
+fn flush_state(ledger: &mut Ledger<LookupCallback>) -> Result<bool, ExecutionError> {
     let is_complete = ledger.executor().interrupted_transfer().is_none();
     if is_complete {
         ledger.freeze()?;
@@ -61,7 +66,7 @@ fn flush_state(ledger: &mut Ledger<Asker>) -> Result<bool, ExecutionError> {
 
 /// H3: the result of comparing a member's state digest with this node's.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Shown {
+enum DigestComparison {
     /// The member reported its digest at a block that this node has not executed yet.
     At(Sequence, Digest),
     Equal,
@@ -69,7 +74,7 @@ enum Shown {
 }
 
 /// One member's response.
-struct Visit {
+struct MemberResponse {
     member: PublicKey,
     /// The local ledger's position when the member was asked.
     at: Position,
@@ -78,14 +83,14 @@ struct Visit {
 }
 
 pub(super) struct Copier {
-    seat: Arc<Seat>,
-    judge: Arc<Judge>,
+    resources: Arc<NodeResources>,
+    judge: Arc<CopyVerifier>,
     /// For a member, the epoch boundary at which copying stops. `None` for a new machine.
-    goal: Option<Base>,
+    goal: Option<EpochBase>,
     /// The ledger's state transfer messages.
-    told: mpsc::UnboundedReceiver<FromLedger>,
-    sources: BTreeMap<PublicKey, Source>,
-    visits: JoinSet<Visit>,
+    from_ledger: mpsc::UnboundedReceiver<FromLedger>,
+    sources: BTreeMap<PublicKey, CopySource>,
+    visits: JoinSet<MemberResponse>,
     /// The members with a request in flight.
     visited: BTreeSet<PublicKey>,
     /// The round-robin position among the members.
@@ -94,7 +99,7 @@ pub(super) struct Copier {
     misses: usize,
     /// A checkpoint that a member has offered since blocks last arrived.
     offer: Option<ToLedger>,
-    shown: BTreeMap<PublicKey, Shown>,
+    shown: BTreeMap<PublicKey, DigestComparison>,
     /// The members whose digests have been requested, each with its last known executed block.
     comparing: BTreeMap<PublicKey, Sequence>,
     /// This node's state digests from the lowest block in `comparing` onwards. Without them, the
@@ -109,19 +114,22 @@ pub(super) struct Copier {
 }
 
 impl Copier {
-    pub(super) fn new(seat: Arc<Seat>, told: mpsc::UnboundedReceiver<FromLedger>) -> Self {
-        let identity = seat.state.identity();
-        let judge = Arc::new(Judge::new(Arc::clone(&identity.lineage)));
-        let goal = (identity.me != NO_PLACE).then(|| identity.lineage.base());
+    pub(super) fn new(
+        resources: Arc<NodeResources>,
+        from_ledger: mpsc::UnboundedReceiver<FromLedger>,
+    ) -> Self {
+        let identity = resources.state.identity();
+        let judge = Arc::new(CopyVerifier::new(Arc::clone(&identity.lineage)));
+        let goal = (identity.me != NOT_A_MEMBER).then(|| identity.lineage.base());
         let (sources, visits, visited, shown) = Default::default();
         Self {
             states_fetched: 0,
             comparing: BTreeMap::new(),
             digests: BTreeMap::new(),
-            seat,
+            resources,
             judge,
             goal,
-            told,
+            from_ledger,
             sources,
             visits,
             visited,
@@ -138,7 +146,7 @@ impl Copier {
     pub(super) async fn run(mut self, events: mpsc::UnboundedSender<EpochEvent>) {
         loop {
             let (goal, judge) = (self.goal.clone(), Arc::clone(&self.judge));
-            let (at, is_at_end, fetching, is_done) = ledger(&self.seat, move |ledger| {
+            let (at, is_at_end, fetching, is_done) = ledger(&self.resources, move |ledger| {
                 let is_done = match &goal {
                     Some(base) => durable_state(ledger, base)? >= base.sequence,
                     None => false,
@@ -159,7 +167,7 @@ impl Copier {
             } else if is_at_end {
                 tokio::time::sleep(PAUSE_LONG).await;
             } else {
-                self.go_on(at).await;
+                self.advance(at).await;
             }
         }
     }
@@ -167,7 +175,7 @@ impl Copier {
     /// Returns the members to copy from, which are those that have responded recently. The list is
     /// empty for a non-member that has not been proposed.
     fn members(&self) -> Vec<Member> {
-        let (known, own) = (self.seat.state.changes.known(), self.seat.own());
+        let (known, own) = (self.resources.state.changes.known(), self.resources.own());
         let is_newcomer = |member: &Member| known.newcomers().any(|newcomer| newcomer == member);
         if self.goal.is_none() && !is_newcomer(&own) {
             return Vec::new();
@@ -177,13 +185,13 @@ impl Copier {
         known.peers().into_values().filter(is_source).collect()
     }
 
-    fn source(&mut self, member: Member) -> Source {
-        let new = || Source::new(&self.seat, &self.judge, member);
+    fn source(&mut self, member: Member) -> CopySource {
+        let new = || CopySource::new(&self.resources, &self.judge, member);
         self.sources.entry(member.consensus_key).or_insert_with(new).clone()
     }
 
     /// Asks the next member, and processes a response if one arrives within `ASK_NEXT_AFTER`.
-    async fn go_on(&mut self, at: Position) {
+    async fn advance(&mut self, at: Position) {
         let members = self.members();
         self.turn = self.turn.wrapping_add(1);
         let in_turn = members.iter().cycle().skip(self.turn % members.len().max(1)).take(members.len());
@@ -201,56 +209,58 @@ impl Copier {
         if self.misses >= members.len().max(1) {
             self.misses = 0;
             if let Some(offer) = self.offer.take() {
-                return self.tell(offer);
+                return self.send_to_ledger(offer);
             }
-            let is_near = self.goal.is_some() || self.seat.state.changes.known().has_agreed_change();
+            let is_near = self.goal.is_some() || self.resources.state.changes.known().has_agreed_change();
             tokio::time::sleep(if is_near { PAUSE_SHORT } else { PAUSE_LONG }).await;
         }
     }
 
     fn visit(&mut self, member: Member, at: Position) {
         let (source, key) = (self.source(member), member.consensus_key);
-        let is_present = self.seat.state.identity().place_of(&key).is_some();
+        let is_present = self.resources.state.identity().place_of(&key).is_some();
         let wants_digest = self.goal.is_none()
             && is_present
             && !self.shown.contains_key(&key)
-            && !self.is_shown(Shown::Equal);
-        let repair = !self.has_repaired && self.is_shown(Shown::Different) && !self.is_shown(Shown::Equal);
+            && !self.is_shown(DigestComparison::Equal);
+        let repair = !self.has_repaired
+            && self.is_shown(DigestComparison::Different)
+            && !self.is_shown(DigestComparison::Equal);
         // Skip blocks that this node would not retain anyway, by fetching a checkpoint. Do this
         // only at the start, because the members advance during a transfer, and the node could be
         // just as far behind after each one.
-        let retained = self.seat.config.limits.retain_blocks;
-        let stable = self.seat.state.changes.known().stable.as_ref().map(|stable| stable.sequence);
+        let retained = self.resources.config.limits.retain_blocks;
+        let stable = self.resources.state.changes.known().stable.as_ref().map(|stable| stable.sequence);
         let is_far = retained > 0
             && at.sequence == Sequence(0)
             && stable.is_some_and(|stable| stable.since(at.sequence) > retained);
         let last = self.goal.as_ref().map_or(Sequence(u64::MAX), |base| base.sequence);
         self.visited.insert(key);
-        if wants_digest && let Some(heard) = self.seat.state.changes.known().heard(&member) {
+        if wants_digest && let Some(heard) = self.resources.state.changes.known().heard(&member) {
             self.comparing.insert(key, heard.executed);
         }
         self.visits.spawn(async move {
             let digest = if wants_digest { source.digest().await } else { None };
             let state = if repair || is_far { source.state(at, repair).await } else { None };
             let fetched = if state.is_some() { state } else { source.blocks(at, last).await };
-            Visit { member: key, at, digest, fetched }
+            MemberResponse { member: key, at, digest, fetched }
         });
     }
 
     /// Processes a member's response. `at` is the ledger's current position, which other members'
     /// responses may have advanced since the request.
-    async fn take(&mut self, visit: Visit, at: Position) {
+    async fn take(&mut self, visit: MemberResponse, at: Position) {
         self.visited.remove(&visit.member);
         self.comparing.remove(&visit.member);
         self.misses += 1;
         if let Some((sequence, digest)) = visit.digest {
-            self.shown.insert(visit.member, Shown::At(sequence, digest));
-            self.judge_digests().await;
+            self.shown.insert(visit.member, DigestComparison::At(sequence, digest));
+            self.compare_digests().await;
         }
         match visit.fetched {
             Some(Fetched::Blocks(mut blocks)) => {
                 blocks.retain(|block| block.sequence() > at.sequence);
-                let goes_on = |first: &Ordered| {
+                let goes_on = |first: &OrderedBlock| {
                     (first.sequence(), first.header().parent) == (at.sequence.next(), at.id)
                 };
                 if blocks.first().is_some_and(goes_on) {
@@ -265,36 +275,39 @@ impl Copier {
         }
     }
 
-    async fn execute(&mut self, blocks: Vec<Ordered>) {
-        self.judge_digests().await;
+    async fn execute(&mut self, blocks: Vec<OrderedBlock>) {
+        self.compare_digests().await;
         for block in blocks {
             let sequence = block.sequence();
-            self.tell(ToLedger::Ordered(Arc::new(block)));
+            self.send_to_ledger(ToLedger::Ordered(Arc::new(block)));
             if self.comparing.values().any(|from| *from <= sequence)
-                || self.shown.values().any(|shown| matches!(shown, Shown::At(at, _) if *at == sequence))
+                || self
+                    .shown
+                    .values()
+                    .any(|shown| matches!(shown, DigestComparison::At(at, _) if *at == sequence))
             {
-                self.judge_digests().await;
+                self.compare_digests().await;
             }
         }
     }
 
-    fn tell(&self, told: ToLedger) {
+    fn send_to_ledger(&self, from_ledger: ToLedger) {
         // Sending fails only if the node is stopping.
-        let _ = self.seat.execution.send(ExecutionJob::Step(told.into()));
+        let _ = self.resources.execution.send(ExecutionJob::Step(from_ledger.into()));
     }
 
     /// C6: relays the ledger's state transfer requests to the members, and their responses to the
     /// ledger, until the transfer ends.
     async fn fetch_state(&mut self) {
-        self.has_repaired |= self.is_shown(Shown::Different);
+        self.has_repaired |= self.is_shown(DigestComparison::Different);
         self.states_fetched += 1;
         (self.visits, self.visited, self.shown, self.comparing, self.digests) = Default::default();
         let (mut asked, mut awaited) = (JoinSet::new(), BTreeMap::new());
         loop {
             tokio::select! {
-                told = self.told.recv() => {
-                    let Some(FromLedger::FetchState { to, fetch }) = told else { return };
-                    if let Some(member) = self.seat.state.identity().committee.committee.member(to).copied() {
+                from_ledger = self.from_ledger.recv() => {
+                    let Some(FromLedger::FetchState { to, fetch }) = from_ledger else { return };
+                    if let Some(member) = self.resources.state.identity().committee.committee.member(to).copied() {
                         let source = self.source(member);
                         // B1: abort the previous request to this member, which the ledger has
                         // abandoned.
@@ -303,7 +316,7 @@ impl Copier {
                     }
                 }
                 Some(answer) = asked.join_next() => if let Ok((from, data)) = answer {
-                    self.tell(ToLedger::StateData { from, data: data.unwrap_or(Data::Gone { oldest: Sequence(0) }) });
+                    self.send_to_ledger(ToLedger::StateData { from, data: data.unwrap_or(Data::Gone { oldest: Sequence(0) }) });
                 },
             }
         }
@@ -311,63 +324,64 @@ impl Copier {
 
     /// Returns true if a weak quorum of members, and therefore at least one honest member, has this
     /// comparison result.
-    fn is_shown(&self, verdict: Shown) -> bool {
-        let weak = self.seat.state.identity().committee.committee.quorum().map_or(usize::MAX, Quorum::weak);
+    fn is_shown(&self, verdict: DigestComparison) -> bool {
+        let weak =
+            self.resources.state.identity().committee.committee.quorum().map_or(usize::MAX, Quorum::weak);
         self.shown.values().filter(|shown| **shown == verdict).count() >= weak
     }
 
     fn show_progress(&self, lacks_first_state: bool) {
         let progress = if lacks_first_state {
             CopyProgress::LacksFirstState
-        } else if self.is_shown(Shown::Equal) {
+        } else if self.is_shown(DigestComparison::Equal) {
             CopyProgress::Verified
-        } else if self.is_shown(Shown::Different) {
+        } else if self.is_shown(DigestComparison::Different) {
             CopyProgress::Different
         } else if self.states_fetched >= STATES_EXPECTED_MAX {
             CopyProgress::Repeating
         } else {
             CopyProgress::Copying
         };
-        self.seat.state.changes.known().copy = progress;
+        self.resources.state.changes.known().copy = progress;
     }
 
     /// H3: a new machine consents once `f + 1` members have shown the same state digest, a quorum
     /// has reached it at its address, and its state is durable. Under load each member is at a
     /// different block, so each digest is compared at its own block.
     async fn consent(&mut self) {
-        self.judge_digests().await;
+        self.compare_digests().await;
         self.show_progress(false);
-        if !self.is_shown(Shown::Equal) {
+        if !self.is_shown(DigestComparison::Equal) {
             return;
         }
         self.states_fetched = 0;
-        let (board, own) = (&self.seat.state.changes, self.seat.own());
+        let (membership, own) = (&self.resources.state.changes, self.resources.own());
         let is_due = {
-            let (known, key) = (board.known(), &own.consensus_key);
+            let (known, key) = (membership.known(), &own.consensus_key);
             // H14: without its voting state it would become a member that can never vote.
             known.own.may_vote && known.awaits_consent_of(&own) && known.is_reached_by_quorum(key)
         };
-        if is_due && ledger(&self.seat, flush_state).await {
-            board.consent(&*self.seat.scheme, own);
+        if is_due && ledger(&self.resources, flush_state).await {
+            membership.consent(&*self.resources.scheme, own);
         }
     }
 
     /// Compares the members' digests for blocks that this node has executed, and discards those
     /// that can no longer be compared.
-    async fn judge_digests(&mut self) {
+    async fn compare_digests(&mut self) {
         let wanted: Vec<Sequence> = self
             .shown
             .values()
-            .filter_map(|shown| if let Shown::At(at, _) = shown { Some(*at) } else { None })
+            .filter_map(|shown| if let DigestComparison::At(at, _) = shown { Some(*at) } else { None })
             .collect();
-        if self.is_shown(Shown::Equal) {
+        if self.is_shown(DigestComparison::Equal) {
             self.comparing.clear();
         }
         let from = self.comparing.values().min().copied();
         if wanted.is_empty() && from.is_none() {
             return;
         }
-        let (executed, own) = ledger(&self.seat, move |ledger| {
+        let (executed, own) = ledger(&self.resources, move |ledger| {
             let executed = ledger.executor().executed();
             let is_wanted = wanted.contains(&executed) || from.is_some_and(|from| from <= executed);
             Ok((executed, is_wanted.then(|| ledger.state_digest()).flatten()))
@@ -377,16 +391,16 @@ impl Copier {
         if self.digests.len() > DIGESTS_MAX {
             self.digests.pop_first();
         }
-        let was_different = self.is_shown(Shown::Different);
+        let was_different = self.is_shown(DigestComparison::Different);
         self.shown.retain(|_, shown| {
-            if let Shown::At(at, digest) = *shown
+            if let DigestComparison::At(at, digest) = *shown
                 && let Some(own) = self.digests.get(&at)
             {
-                *shown = if digest == *own { Shown::Equal } else { Shown::Different };
+                *shown = if digest == *own { DigestComparison::Equal } else { DigestComparison::Different };
             }
-            !matches!(shown, Shown::At(at, _) if *at <= executed)
+            !matches!(shown, DigestComparison::At(at, _) if *at <= executed)
         });
-        if !was_different && self.is_shown(Shown::Different) {
+        if !was_different && self.is_shown(DigestComparison::Different) {
             tracing::error!(
                 "executing the fetched blocks produced a different state than on the members, so this \
                  node does not consent to joining. Check that it runs the same version as the \

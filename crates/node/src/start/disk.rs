@@ -3,13 +3,13 @@
 use super::config::NodeConfig;
 use super::home::{Home, HomeKeys};
 use super::logs::{Logs, OpenLog, executed_in};
-use super::{new_folder, only_copy};
-use crate::execution::{Asker, Opening, open_state};
+use super::{new_folder, single_replica};
+use crate::execution::{LedgerSettings, LookupCallback, open_state};
 use crate::process::{DataLock, DiskWatch, Identity, NodeError, Released};
 use outvote_ledger::{Application, Ledger};
 use outvote_replica::Record;
 use outvote_session::CommitteeFileError;
-use outvote_storage::{DataFolder, StateOptions};
+use outvote_storage::{DataDir, StateOptions};
 use outvote_types::{Committee, Epoch, Sequence};
 use outvote_wal::{Executed, ReplicaLog, is_blank};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub(super) struct Disk {
     pub(super) logs: Logs,
     /// The log of the newest epoch.
     pub(super) log: OpenLog,
-    pub(super) ledger: Ledger<Asker>,
+    pub(super) ledger: Ledger<LookupCallback>,
 }
 
 impl Disk {
@@ -35,39 +35,40 @@ impl Disk {
         let (committee, lineage) = (&identity.committee.committee, &*identity.lineage);
         let quorum = committee.quorum().map_err(NodeError::Size)?;
         check_rules(home, committee, application.as_ref())?;
-        let (folder, released) = DataLock::open(home.root())?;
-        let folder = Arc::new(folder);
+        let (directory, released) = DataLock::open(home.root())?;
+        let directory = Arc::new(directory);
         home.claim(application.application_name())?;
-        let logs = Logs::new(&folder, keys.consensus.public_key(), config);
+        let logs = Logs::new(&directory, keys.consensus.public_key(), config);
         let epoch = logs.newest()?;
         let log = logs.open(epoch)?;
         let owner = Owner {
             cluster: committee.cluster_id().to_hex(),
             is_blank: epoch == Epoch(0) && is_blank(&log)?,
         };
-        owner.check(&folder)?;
+        owner.check(&directory)?;
         let cache_bytes = config.limits.database_cache_mib << 20;
         let options = StateOptions { cache_bytes, ..StateOptions::default() };
         let (origin, me) = (identity.origin(), identity.me);
         let is_alone = quorum.n() == 1 && quorum.has(me) && epoch == committee.epoch();
-        let store = open_state(&folder, options, |what| {
+        let store = open_state(&directory, options, |what| {
             if !is_alone {
                 return Ok(());
             }
             let genesis = Executed { sequence: Sequence(0), id: committee.genesis_id(), header: None };
             let (_, from_nothing, _) = ReplicaLog::recover(logs.open(epoch)?, genesis)?;
-            Ok(only_copy::check_log(&folder, &from_nothing, origin, what)?)
+            Ok(single_replica::check_log(&directory, &from_nothing, origin, what)?)
         })?;
         let retain_blocks = config.limits.retain_blocks;
-        let opening = Opening { lineage, quorum, me, retain_blocks, is_home_blank: owner.is_blank, origin };
-        let (mut ledger, log) = opening.open(store, application, &folder, watch, |state| {
+        let opening =
+            LedgerSettings { lineage, quorum, me, retain_blocks, is_directory_blank: owner.is_blank, origin };
+        let (mut ledger, log) = opening.open(store, application, &directory, watch, |state| {
             let mut log = OpenLog::recover(epoch, log, executed_in(state))?;
             if is_alone {
                 let is_first_state_lost = state.interrupted_transfer().is_some();
-                only_copy::check_state(&folder, epoch, &log.recovered, is_first_state_lost)?;
+                single_replica::check_state(&directory, epoch, &log.recovered, is_first_state_lost)?;
                 // H15: the previous epoch's final block was certified by that epoch's committee, so
                 // do not sign a certificate for it.
-                let proof = only_copy::lost_proof(&log.recovered, committee, &keys.consensus);
+                let proof = single_replica::lost_proof(&log.recovered, committee, &keys.consensus);
                 let proof = proof.filter(|proof| proof.sequence > lineage.base().sequence);
                 log.recovered.records.extend(proof.map(Record::Certificate));
             }
@@ -75,7 +76,7 @@ impl Disk {
         })?;
         // Record the cluster ID only after recovery has succeeded, so that an unlabelled directory
         // is never labelled with a cluster whose state it does not hold.
-        owner.note(&folder)?;
+        owner.note(&directory)?;
         // The process that created this directory may have been killed just before it removed the
         // "unfinished" marker.
         new_folder::confirm(home.root());
@@ -97,18 +98,18 @@ struct Owner {
 }
 
 impl Owner {
-    fn check(&self, folder: &DataFolder) -> Result<(), NodeError> {
+    fn check(&self, directory: &DataDir) -> Result<(), NodeError> {
         if !self.is_blank {
-            folder.check_owner(&self.cluster)?;
+            directory.check_owner(&self.cluster)?;
         }
         Ok(())
     }
 
-    fn note(&self, folder: &DataFolder) -> Result<(), NodeError> {
+    fn note(&self, directory: &DataDir) -> Result<(), NodeError> {
         if self.is_blank {
-            folder.claim_anew(&self.cluster)?;
+            directory.reclaim(&self.cluster)?;
         } else {
-            folder.claim(&self.cluster)?;
+            directory.claim(&self.cluster)?;
         }
         Ok(())
     }

@@ -1,9 +1,9 @@
 //! Stores the evidence of earlier epochs in `data/evidence-EPOCH-ID.json`, because the log that
 //! held it is deleted after a membership change (H17).
 
+use super::epoch_runtime::NodeResources;
 use super::logs::OpenLog;
-use super::roster::replace;
-use super::stint::Seat;
+use super::membership_files::replace;
 use crate::process::{NodeError, PastProof};
 use outvote_crypto::Lineage;
 use outvote_replica::Record;
@@ -26,28 +26,28 @@ pub(super) fn of_ended_log(log: &OpenLog, lineage: &Lineage) -> Vec<(Epoch, Evid
 }
 
 /// Writes one proof durably, in the format that `outvote evidence verify` reads.
-pub(super) fn save(seat: &Seat, epoch: Epoch, evidence: &Evidence) -> Result<(), NodeError> {
+pub(super) fn save(resources: &NodeResources, epoch: Epoch, evidence: &Evidence) -> Result<(), NodeError> {
     let (epoch, id) = (epoch.0, evidence.id().to_hex());
     let text = serde_json::json!({ "id": id, "epoch": epoch, "proof": hex::encode(encode(evidence)) });
     let name = format!("evidence-{epoch}-{id:.8}.json");
-    replace(&seat.logs.folder.path().join(name), format!("{text}\n").as_bytes())
+    replace(&resources.logs.data_dir.path().join(name), format!("{text}\n").as_bytes())
 }
 
 /// Saves the evidence of a log whose epoch has ended, then verifies and loads all saved proofs.
 pub(super) fn carry_over(
-    seat: &Seat,
+    resources: &NodeResources,
     lineage: &Lineage,
     ended: &[(Epoch, Evidence)],
 ) -> Result<(), NodeError> {
-    ended.iter().try_for_each(|(epoch, evidence)| save(seat, *epoch, evidence))?;
-    let entries = fs::read_dir(seat.logs.folder.path()).into_iter().flatten().flatten();
+    ended.iter().try_for_each(|(epoch, evidence)| save(resources, *epoch, evidence))?;
+    let entries = fs::read_dir(resources.logs.data_dir.path()).into_iter().flatten().flatten();
     let mut paths: Vec<_> = entries.map(|entry| entry.path()).filter(|path| is_evidence_file(path)).collect();
     paths.sort();
     for path in paths {
         let text = super::text_file::read(&path, FILE_BYTES_MAX).ok();
         let evidence = text.and_then(|text| read_evidence(&text).ok());
-        match evidence.and_then(|evidence| PastProof::verify(lineage, &seat.scheme, evidence)) {
-            Some(proof) => seat.state.past_evidence.add_saved(proof),
+        match evidence.and_then(|evidence| PastProof::verify(lineage, &resources.scheme, evidence)) {
+            Some(proof) => resources.state.past_evidence.add_saved(proof),
             None => tracing::warn!(
                 file = %path.display(),
                 "ignoring an evidence file that is unreadable or does not match an earlier committee"

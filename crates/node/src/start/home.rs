@@ -2,17 +2,17 @@
 
 use super::atomic_file;
 use super::config::NodeConfig;
-use super::new_folder::NewFolder;
-use super::roster::Roster;
+use super::membership_files::LoadedMembership;
+use super::new_folder::NewDirectory;
 use super::text_file::{self, read_of_home};
 use crate::process::{Clock, NodeError};
-use crate::serving::{NotedPlace, Place};
+use crate::serving::{NodeAddress, SavedAddress};
 use outvote_crypto::{KeyFile, KeyFileError, KeyPair, KeyRole, Lineage};
-use outvote_replica::Promise;
+use outvote_replica::VotingState;
 use outvote_session::CommitteeFile;
 use outvote_session::borders::{self, lineage_in, with_lineage};
 use outvote_session::handovers::{handovers_in, with_handovers};
-use outvote_storage::{DataFolder, Log, LogOptions};
+use outvote_storage::{DataDir, Log, LogOptions};
 use outvote_types::{Digest, Epoch, Handovers, PublicKey, Rank, Sequence, View, WallTime, encode};
 use std::fs;
 use std::io;
@@ -55,7 +55,7 @@ impl Home {
     /// have changed.
     #[must_use]
     pub fn present_committee(&self) -> PathBuf {
-        Roster::load(self).map_or_else(|_| self.committee(), |roster| roster.path)
+        LoadedMembership::load(self).map_or_else(|_| self.committee(), |roster| roster.path)
     }
 
     /// Returns the cluster's first committee and the proofs that lead from it to the current one.
@@ -63,7 +63,7 @@ impl Home {
     /// # Errors
     /// Fails if the committee file is missing or invalid.
     pub fn lineage(&self) -> Result<Arc<Lineage>, NodeError> {
-        Ok(Arc::clone(&Roster::load(self)?.board.known().lineage))
+        Ok(Arc::clone(&LoadedMembership::load(self)?.membership.known().lineage))
     }
 
     fn address_file(&self) -> PathBuf {
@@ -92,13 +92,16 @@ impl Home {
         self.address_file().exists()
     }
 
-    pub(super) fn own_place(&self) -> Option<NotedPlace> {
+    pub(super) fn own_place(&self) -> Option<SavedAddress> {
         let text = text_file::read_small(&self.address_file()).ok()?;
         let mut lines = text.lines().map(String::from);
         let (address, http) = (lines.next()?, lines.next().unwrap_or_default());
         let age = fs::metadata(self.address_file()).ok()?.modified().ok()?.elapsed().unwrap_or_default();
         let written = WallTime(Clock::wall().0.saturating_sub(u64::try_from(age.as_micros()).ok()?));
-        Some(NotedPlace { place: Place { address, http, name: lines.next().unwrap_or_default() }, written })
+        Some(SavedAddress {
+            place: NodeAddress { address, http, name: lines.next().unwrap_or_default() },
+            written,
+        })
     }
 
     /// Returns the path of `keys/consensus.key`.
@@ -124,13 +127,13 @@ impl Home {
         listen: SocketAddr,
         http: SocketAddr,
     ) -> Result<(Self, HomeKeys), NodeError> {
-        let (home, keys, folder) = Self::make(root, listen, http)?;
-        folder.keep();
+        let (home, keys, directory) = Self::make(root, listen, http)?;
+        directory.keep();
         Ok((home, keys))
     }
 
     /// Like [`Home::init`], but the directory is deleted again unless the caller keeps the returned
-    /// `NewFolder`.
+    /// `NewDirectory`.
     ///
     /// # Errors
     /// See [`Home::init`].
@@ -139,7 +142,7 @@ impl Home {
         root: impl Into<PathBuf>,
         listen: SocketAddr,
         http: SocketAddr,
-    ) -> Result<(Self, HomeKeys, NewFolder), NodeError> {
+    ) -> Result<(Self, HomeKeys, NewDirectory), NodeError> {
         Self::make_with(root, listen, http, |_, _| Ok(()))
     }
 
@@ -154,20 +157,20 @@ impl Home {
         listen: SocketAddr,
         http: SocketAddr,
         more: impl FnOnce(&Self, &HomeKeys) -> Result<(), E>,
-    ) -> Result<(Self, HomeKeys, NewFolder), E> {
-        let (home, keys, mut folder) = Self::begin(root.into(), listen, http)?;
+    ) -> Result<(Self, HomeKeys, NewDirectory), E> {
+        let (home, keys, mut directory) = Self::begin(root.into(), listen, http)?;
         more(&home, &keys)?;
-        folder.finish()?;
-        Ok((home, keys, folder))
+        directory.finish()?;
+        Ok((home, keys, directory))
     }
 
     fn begin(
         root: PathBuf,
         listen: SocketAddr,
         http: SocketAddr,
-    ) -> Result<(Self, HomeKeys, NewFolder), NodeError> {
+    ) -> Result<(Self, HomeKeys, NewDirectory), NodeError> {
         let home = Self::new(root);
-        let folder = NewFolder::begin(&home.root, |name| ["config", "keys", "data"].contains(&name))?;
+        let directory = NewDirectory::begin(&home.root, |name| ["config", "keys", "data"].contains(&name))?;
         let keys = HomeKeys { consensus: generate()?, link: generate()? };
         write(&home.config(), &NodeConfig::commented(listen, http))?;
         create_folder_of(&home.link_key())?;
@@ -178,7 +181,7 @@ impl Home {
         home.write_first_promise(&keys.consensus.public_key())?;
         KeyFile::save(&home.consensus_key(), KeyRole::Consensus, &keys.consensus)?;
         home.check_disk()?;
-        Ok((home, keys, folder))
+        Ok((home, keys, directory))
     }
 
     /// Checks that the key files kept their owner and permissions. FAT and some network file
@@ -186,18 +189,18 @@ impl Home {
     fn check_disk(&self) -> Result<(), NodeError> {
         match self.keys() {
             Err(NodeError::Key(KeyFileError::TooOpen { .. } | KeyFileError::Foreign { .. })) => {
-                let why = "this file system does not support file owners and permissions, so it cannot protect \
+                let reason = "this file system does not support file owners and permissions, so it cannot protect \
                         secret keys: choose a directory on another disk";
-                Err(NodeError::Write { path: self.root.clone(), source: io::Error::other(why) })
+                Err(NodeError::Write { path: self.root.clone(), source: io::Error::other(reason) })
             }
             read => read.map(drop),
         }
     }
 
     fn write_first_promise(&self, key: &PublicKey) -> Result<(), NodeError> {
-        let folder = DataFolder::open(&self.root)?;
-        let (mut log, _) = Log::open(folder.log_disk()?, key.0, LogOptions::default())?;
-        let promise = Promise {
+        let directory = DataDir::open(&self.root)?;
+        let (mut log, _) = Log::open(directory.log_disk()?, key.0, LogOptions::default())?;
+        let promise = VotingState {
             counter: 1,
             epoch: Epoch(0),
             view: View(0),
@@ -205,7 +208,7 @@ impl Home {
             high_rank: Rank::default(),
             high_id: Digest::ZERO,
         };
-        log.init_promise(&encode(&promise))?;
+        log.init_voting_state(&encode(&promise))?;
         log.sync()?;
         Ok(())
     }
@@ -217,9 +220,9 @@ impl Home {
     pub fn load_committee(&self) -> Result<CommitteeFile, NodeError> {
         load_committee(&self.committee()).map_err(|error| match error {
             NodeError::NoCommittee { path, source } if self.root.join("committee.toml").is_file() => {
-                let why =
+                let reason =
                     format!("{source}; there is a committee.toml in the parent directory, so move it here");
-                NodeError::NoCommittee { path, source: io::Error::new(source.kind(), why) }
+                NodeError::NoCommittee { path, source: io::Error::new(source.kind(), reason) }
             }
             other => other,
         })
@@ -310,6 +313,6 @@ fn write(path: &Path, text: &str) -> Result<(), NodeError> {
 }
 
 fn create_folder_of(path: &Path) -> Result<(), NodeError> {
-    let folder = path.parent().unwrap_or(path);
-    fs::create_dir_all(folder).map_err(|source| NodeError::Write { path: folder.into(), source })
+    let directory = path.parent().unwrap_or(path);
+    fs::create_dir_all(directory).map_err(|source| NodeError::Write { path: directory.into(), source })
 }

@@ -6,23 +6,23 @@ use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// How long to wait for the lock in `liar_turn`. A browser times out after five seconds, and
-/// polling unresponsive replicas can take three of them.
-const TURN_PATIENCE: Duration = Duration::from_secs(1);
-const TURN_TRIED_EVERY: Duration = Duration::from_millis(20);
+/// How long to wait for the lock in `lock_liar_changes`. A browser times out after five seconds,
+/// and polling unresponsive replicas can take three of them.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
+const LOCK_RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The reason for refusing to make a replica lie, with advice for the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LiarRefusal {
     /// The reason for the refusal.
-    pub why: String,
+    pub reason: String,
     /// A sentence that tells the user what to do instead.
-    pub cure: String,
+    pub remedy: String,
 }
 
 /// The status of one of the other replicas.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Other {
+enum ReplicaCondition {
     Honest,
     Lies,
     Away,
@@ -32,9 +32,9 @@ enum Other {
 /// Returns the directory to delete in order to reset a demo. This is the directory that contains
 /// all replicas, even if `home` is the directory of a single replica.
 #[must_use]
-pub fn demo_folder(home: &Path) -> PathBuf {
+pub fn demo_directory(home: &Path) -> PathBuf {
     let home = std::path::absolute(home).unwrap_or_else(|_| home.into());
-    let of_all = home.ancestors().take(2).find(|folder| folder.join("committee.toml").is_file());
+    let of_all = home.ancestors().take(2).find(|directory| directory.join("committee.toml").is_file());
     of_all.map_or_else(|| home.clone(), PathBuf::from)
 }
 
@@ -44,17 +44,17 @@ pub fn demo_folder(home: &Path) -> PathBuf {
 ///
 /// # Errors
 /// Fails if another caller holds the lock for too long.
-pub async fn liar_turn(home: &Path) -> Result<Option<File>, LiarRefusal> {
+pub async fn lock_liar_changes(home: &Path) -> Result<Option<File>, LiarRefusal> {
     // Lock the committee file, because the running demo holds the lock on the directory itself.
-    let Ok(file) = File::open(demo_folder(home).join("committee.toml")) else { return Ok(None) };
-    let until = Instant::now() + TURN_PATIENCE;
+    let Ok(file) = File::open(demo_directory(home).join("committee.toml")) else { return Ok(None) };
+    let until = Instant::now() + LOCK_TIMEOUT;
     // If the file system does not support locks, concurrent callers are not serialised.
     while matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
         if Instant::now() >= until {
-            let why = "another request to make a replica lie is in progress".into();
-            return Err(LiarRefusal { why, cure: "try again in a few seconds".into() });
+            let reason = "another request to make a replica lie is in progress".into();
+            return Err(LiarRefusal { reason, remedy: "try again in a few seconds".into() });
         }
-        tokio::time::sleep(TURN_TRIED_EVERY).await;
+        tokio::time::sleep(LOCK_RETRY_INTERVAL).await;
     }
     Ok(Some(file))
 }
@@ -70,28 +70,29 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     let needed = if is_believed { quorum - 1 } else { quorum };
     let list = |name: &str| report[name].as_array().into_iter().flatten();
     let others = list("replicas").filter(|other| other["id"] != liar.0);
-    let others: Vec<(String, Other)> = others
+    let others: Vec<(String, ReplicaCondition)> = others
         .map(|other| {
             let is_caught = || list("evidence").any(|evidence| evidence["accused"] == other["id"]);
             let standing = match &other["behaviour"] {
-                _ if other["reachable"] != true => Other::Away,
+                _ if other["reachable"] != true => ReplicaCondition::Away,
                 // A replica whose lies were proven loses its vote as soon as it follows the
                 // protocol again.
-                _ if other["observer"] == true || is_caught() => Other::Voteless,
-                behaviour if behaviour == "honest" => Other::Honest,
-                _ => Other::Lies,
+                _ if other["observer"] == true || is_caught() => ReplicaCondition::Voteless,
+                behaviour if behaviour == "honest" => ReplicaCondition::Honest,
+                _ => ReplicaCondition::Lies,
             };
             (other["id"].to_string(), standing)
         })
         .collect();
-    let those = |standing: Other| -> Vec<&str> {
+    let those = |standing: ReplicaCondition| -> Vec<&str> {
         others.iter().filter(|(_, other)| *other == standing).map(|(id, _)| id.as_str()).collect()
     };
-    let honest = those(Other::Honest).len();
+    let honest = those(ReplicaCondition::Honest).len();
     if honest >= needed {
         return None;
     }
-    let (lying, away, voteless) = (those(Other::Lies), those(Other::Away), those(Other::Voteless));
+    let (lying, away, voteless) =
+        (those(ReplicaCondition::Lies), those(ReplicaCondition::Away), those(ReplicaCondition::Voteless));
     let named =
         [(&lying, "already lying"), (&away, "not answering"), (&voteless, "permanently unable to vote")];
     let named = named.iter().filter(|(ids, _)| !ids.is_empty());
@@ -99,16 +100,16 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
         named.map(|(ids, what)| format!("{what}: replica {}", ids.join(" and "))).collect();
     let votes = if needed == 1 { "vote" } else { "votes" };
     let beside = if is_believed { " besides its own" } else { "" };
-    let why = format!(
+    let reason = format!(
         "replica {liar} would be one liar too many: the cluster needs {needed} honest {votes}{beside} to \
          agree, but the other replicas have only {honest} ({})",
         named.join("; ")
     );
-    let cure = if others.len() - voteless.len() < needed {
+    let remedy = if others.len() - voteless.len() < needed {
         format!(
             "those replicas can never vote again: to try another liar, stop the demo, delete its \
              directory {} and start it again. This deletes all of its messages, names and keys",
-            demo_folder(home).display()
+            demo_directory(home).display()
         )
     } else if let Some(id) = lying.first() {
         format!("run `outvote traitor {id} honest` first")
@@ -118,5 +119,5 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
             "wait until replica {id} answers; if you made it mute, run `outvote traitor {id} honest` first"
         )
     };
-    Some(LiarRefusal { why, cure })
+    Some(LiarRefusal { reason, remedy })
 }

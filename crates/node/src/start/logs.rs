@@ -3,9 +3,11 @@
 
 use super::config::NodeConfig;
 use crate::process::{DataLock, NodeError};
-use outvote_replica::{Promise, Record, Recovered, closing, may_vote};
-use outvote_storage::{Log, LogOptions, Promises, RealDisk};
-use outvote_types::{BorderProof, Certificate, Digest, Epoch, Ordered, Phase, PublicKey, Sequence, encode};
+use outvote_replica::{Record, Recovered, VotingState, closing, may_vote};
+use outvote_storage::{Log, LogOptions, RealDisk, VotingStatus};
+use outvote_types::{
+    Certificate, Digest, Epoch, EpochChangeProof, OrderedBlock, Phase, PublicKey, Sequence, encode,
+};
 use outvote_wal::{Executed, ReplicaLog};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +15,7 @@ use std::sync::Arc;
 /// The directory, owner key and options needed to open a replica's logs.
 #[derive(Clone)]
 pub(super) struct Logs {
-    pub(super) folder: Arc<DataLock>,
+    pub(super) data_dir: Arc<DataLock>,
     key: PublicKey,
     options: LogOptions,
 }
@@ -28,20 +30,20 @@ pub(super) struct OpenLog {
 }
 
 impl Logs {
-    pub(super) fn new(folder: &Arc<DataLock>, key: PublicKey, config: &NodeConfig) -> Self {
+    pub(super) fn new(data_dir: &Arc<DataLock>, key: PublicKey, config: &NodeConfig) -> Self {
         let options =
             LogOptions { segment_bytes: config.limits.log_segment_mib << 20, ..LogOptions::default() };
-        Self { folder: Arc::clone(folder), key, options }
+        Self { data_dir: Arc::clone(data_dir), key, options }
     }
 
     /// Returns the epoch of the newest log. If no log exists, returns epoch 0, for which an empty
     /// log is then created.
     pub(super) fn newest(&self) -> Result<Epoch, NodeError> {
-        Ok(Epoch(self.folder.log_epochs()?.last().copied().unwrap_or(0)))
+        Ok(Epoch(self.data_dir.log_epochs()?.last().copied().unwrap_or(0)))
     }
 
     pub(super) fn open(&self, epoch: Epoch) -> Result<Log<RealDisk>, NodeError> {
-        let (log, recovery) = Log::open(self.folder.log_disk_of(epoch.0)?, self.key.0, self.options)?;
+        let (log, recovery) = Log::open(self.data_dir.log_disk_of(epoch.0)?, self.key.0, self.options)?;
         if let Some(tail) = &recovery.torn_tail {
             tracing::info!(
                 file = tail.file,
@@ -56,15 +58,15 @@ impl Logs {
     pub(super) fn enter(
         &self,
         old: OpenLog,
-        (epoch, promise): (Epoch, Option<Promise>),
+        (epoch, promise): (Epoch, Option<VotingState>),
         executed: Executed,
     ) -> Result<OpenLog, NodeError> {
         // Raise the data format version here too, because the proofs may have come from an
         // installed committee file.
-        self.folder.raise_version()?;
-        self.folder.begin_log(epoch.0, |disk| {
+        self.data_dir.raise_version()?;
+        self.data_dir.begin_log(epoch.0, |disk| {
             let (mut log, _) = Log::open(disk, self.key.0, self.options)?;
-            promise.map_or(Ok(()), |promise| log.init_promise(&encode(&promise)).map(drop))
+            promise.map_or(Ok(()), |promise| log.init_voting_state(&encode(&promise)).map(drop))
         })?;
         old.close()?;
         OpenLog::recover(epoch, self.open(epoch)?, executed)
@@ -92,18 +94,18 @@ impl Logs {
     /// H17: deletes all logs before `epoch`. Call this only once the new committee has the state
     /// that they produced.
     pub(super) fn delete_before(&self, epoch: Epoch) -> Result<(), NodeError> {
-        self.before(epoch)?.into_iter().try_for_each(|old| Ok(self.folder.delete_log(old.0)?))
+        self.before(epoch)?.into_iter().try_for_each(|old| Ok(self.data_dir.delete_log(old.0)?))
     }
 
     fn before(&self, epoch: Epoch) -> Result<Vec<Epoch>, NodeError> {
-        Ok(self.folder.log_epochs()?.into_iter().map(Epoch).filter(|old| *old < epoch).collect())
+        Ok(self.data_dir.log_epochs()?.into_iter().map(Epoch).filter(|old| *old < epoch).collect())
     }
 }
 
 impl OpenLog {
     /// Recovers the records that go beyond the executed state, and logs any damage or loss.
     pub(super) fn recover(epoch: Epoch, log: Log<RealDisk>, executed: Executed) -> Result<Self, NodeError> {
-        if let Promises::Lost(reason) = log.promises() {
+        if let VotingStatus::Lost(reason) = log.promises() {
             tracing::error!(%reason, "the persisted voting state for this key is lost, so this replica follows the cluster \
                     but never votes");
         }
@@ -127,7 +129,11 @@ impl OpenLog {
     /// Returns the blocks after `executed`, up to the epoch's final block, or `None` if any is
     /// missing. Each block contains its parent's ID, so `proof` authenticates all of them. This log
     /// may hold their only copy.
-    pub(super) fn blocks_to(&self, proof: &BorderProof, executed: Digest) -> Option<Vec<Arc<Ordered>>> {
+    pub(super) fn blocks_to(
+        &self,
+        proof: &EpochChangeProof,
+        executed: Digest,
+    ) -> Option<Vec<Arc<OrderedBlock>>> {
         let own = self.recovered.records.iter().filter_map(|record| match record {
             Record::Certificate(certificate) if certificate.phase == Phase::Commit => Some(certificate),
             _ => None,
@@ -138,7 +144,7 @@ impl OpenLog {
         while id != executed {
             let (block, certificate) = (logged.block(&id)?, commits.get(&id).copied().cloned());
             let parent = block.header.body.parent;
-            path.push(Arc::new(Ordered { id, block: block.into(), certificate }));
+            path.push(Arc::new(OrderedBlock { id, block: block.into(), certificate }));
             id = parent;
         }
         path.reverse();

@@ -17,7 +17,7 @@ const IGNORE_FILE: &str = ".gitignore";
 const IGNORE_ALL: &[u8] = b"# Secret keys and a replica's data: not for git.\n*\n";
 /// Entries that operating systems create automatically. A directory that contains only these and
 /// hidden files counts as empty.
-const OF_SYSTEMS: [&str; 4] = ["lost+found", "System Volume Information", "$RECYCLE.BIN", "@eaDir"];
+const SYSTEM_ENTRIES: [&str; 4] = ["lost+found", "System Volume Information", "$RECYCLE.BIN", "@eaDir"];
 
 /// Marks a directory's contents as incomplete, so that the next attempt to populate it deletes them
 /// first.
@@ -41,15 +41,15 @@ pub fn confirm(root: &Path) {
 ///
 /// # Errors
 /// Fails if the directory cannot be read.
-pub fn stranger_in(root: &Path, is_part: fn(&str) -> bool) -> Result<Option<PathBuf>, NodeError> {
+pub fn unexpected_entry(root: &Path, is_part: fn(&str) -> bool) -> Result<Option<PathBuf>, NodeError> {
     let names = names_in(root).map_err(|source| NodeError::Read { path: root.into(), source })?;
-    Ok(names.into_iter().find(|name| !is_nobodys(name) && !is_part(name)).map(|name| root.join(name)))
+    Ok(names.into_iter().find(|name| !is_ignorable(name) && !is_part(name)).map(|name| root.join(name)))
 }
 
 /// A directory that this process is populating exclusively. Dropping it without calling `keep`
 /// deletes everything that was added.
 #[derive(Debug)]
-pub struct NewFolder {
+pub struct NewDirectory {
     root: PathBuf,
     is_part: fn(&str) -> bool,
     /// The directories that had to be created, innermost first.
@@ -61,7 +61,7 @@ pub struct NewFolder {
     lock: Option<File>,
 }
 
-impl NewFolder {
+impl NewDirectory {
     /// Starts populating `root`, and creates it if necessary. `is_part` recognises the names of the
     /// entries that the caller will create.
     ///
@@ -82,19 +82,20 @@ impl NewFolder {
         let is_left_over = names.iter().any(|name| name == MARK);
         // An expected entry may already exist if it is empty, such as the mount point of a
         // dedicated disk.
-        let is_free =
-            |name: &String| is_nobodys(name) || is_part(name) && (is_left_over || is_empty(&root.join(name)));
+        let is_free = |name: &String| {
+            is_ignorable(name) || is_part(name) && (is_left_over || is_empty(&root.join(name)))
+        };
         if !names.iter().all(is_free) {
             return Err(NodeError::HomeExists { path: root.into() });
         }
         let (is_kept, was_empty) = (false, !is_left_over);
-        let mut folder = Self { root: root.into(), is_part, made, is_kept, was_empty, lock: Some(lock) };
+        let mut directory = Self { root: root.into(), is_part, made, is_kept, was_empty, lock: Some(lock) };
         if is_left_over {
-            folder.clear().map_err(failed)?;
-            folder.was_empty = true;
+            directory.clear().map_err(failed)?;
+            directory.was_empty = true;
         }
         File::create(root.join(MARK)).map_err(failed)?;
-        Ok(folder)
+        Ok(directory)
     }
 
     /// Marks the directory as complete, so that it survives even if this process is killed.
@@ -130,7 +131,7 @@ impl NewFolder {
     }
 }
 
-impl Drop for NewFolder {
+impl Drop for NewDirectory {
     fn drop(&mut self) {
         if self.is_kept {
             return;
@@ -139,8 +140,8 @@ impl Drop for NewFolder {
         if self.clear().is_ok() {
             let _ = fs::remove_file(self.root.join(MARK));
         }
-        for folder in &self.made {
-            let _ = fs::remove_dir(folder);
+        for directory in &self.made {
+            let _ = fs::remove_dir(directory);
         }
     }
 }
@@ -172,7 +173,7 @@ fn remove(part: &Path, follows_links: bool) -> io::Result<()> {
     let is_ours = |name: &str| match name {
         IGNORE_FILE => super::text_file::read_bytes(&part.join(name), IGNORE_ALL.len() as u64)
             .is_ok_and(|content| content == IGNORE_ALL),
-        _ => name.starts_with(MARK_PREFIX) || !is_nobodys(name),
+        _ => name.starts_with(MARK_PREFIX) || !is_ignorable(name),
     };
     for name in names_in(part)?.iter().filter(|name| is_ours(name)) {
         let path = part.join(name);
@@ -182,14 +183,14 @@ fn remove(part: &Path, follows_links: bool) -> io::Result<()> {
     fs::remove_dir(part).or_else(|error| if is_empty(part) { Ok(()) } else { Err(error) })
 }
 
-fn names_in(folder: &Path) -> io::Result<Vec<String>> {
-    fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+fn names_in(directory: &Path) -> io::Result<Vec<String>> {
+    fs::read_dir(directory)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
 }
 
-fn is_empty(folder: &Path) -> bool {
-    names_in(folder).is_ok_and(|names| names.iter().all(|name| is_nobodys(name)))
+fn is_empty(directory: &Path) -> bool {
+    names_in(directory).is_ok_and(|names| names.iter().all(|name| is_ignorable(name)))
 }
 
-fn is_nobodys(name: &str) -> bool {
-    name.starts_with('.') || OF_SYSTEMS.contains(&name)
+fn is_ignorable(name: &str) -> bool {
+    name.starts_with('.') || SYSTEM_ENTRIES.contains(&name)
 }

@@ -2,15 +2,15 @@
 
 use super::config::NodeConfig;
 use super::disk::Disk;
+use super::epoch_runtime::NodeResources;
 use super::epochs::Epochs;
 use super::home::{Home, HomeKeys};
-use super::roster::Roster;
-use super::running::{EndOnDrop, Ends, RunningNode};
-use super::stint::Seat;
-use crate::execution::{Asker, ExecutionJob, ExecutionThread, LeadingQuestions, NoReplica};
+use super::membership_files::LoadedMembership;
+use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
+use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries};
 use crate::http::{self, AppRoutes};
-use crate::process::{Clock, DiskWatch, Identity, NO_PLACE, NodeError, Workers};
-use crate::serving::{Attester, Desk, ExecutedSender, NodeHandle, ServingState, keep_telling};
+use crate::process::{Clock, DiskWatch, Identity, NOT_A_MEMBER, NodeError, Workers};
+use crate::serving::{Attester, ExecutedSender, MembershipService, NodeHandle, ServingState, run_gossip};
 use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
 use outvote_ledger::{Application, Ledger};
 use outvote_transport::{LinkKey, bind};
@@ -128,7 +128,7 @@ impl Node {
     async fn begin(self) -> Result<RunningNode, NodeError> {
         let Self { home, config, application, routes, listeners } = self;
         check(&config)?;
-        let roster = Roster::load(&home)?;
+        let roster = LoadedMembership::load(&home)?;
         let keys = keys_of(&home, &roster)?;
         let identity = Arc::new(roster.identity(&home, &keys.consensus.public_key()));
         check_link_key(&home, &identity, &keys)?;
@@ -140,23 +140,23 @@ impl Node {
         let watch = Arc::new(DiskWatch::new(clock));
         let (Disk { logs, log, ledger }, released) =
             Disk::open(&home, &config, &identity, &keys, application, &watch)?;
-        let state = Arc::new(ServingState::new(&identity, roster.board));
+        let state = Arc::new(ServingState::new(&identity, roster.membership));
         let scheme: Arc<dyn Scheme> = Arc::new(Ed25519::new(keys.consensus));
         let (execution, jobs) = channel();
         let executed = ExecutedSender::new(EXECUTED_BLOCKS_KEPT, identity.origin());
         let handle = NodeHandle::new(Arc::clone(&state), execution.clone(), &executed).signing_with(&scheme);
-        let (ends, mut failures) = Ends::new(execution.clone(), sockets.links.into());
+        let (shutdown, mut failures) = Shutdown::new(execution.clone(), sockets.links.into());
         // The guard also stops the node if this future is cancelled or `routes` panics.
-        let guard = EndOnDrop(ends.clone());
+        let guard = ShutdownOnDrop(shutdown.clone());
         let (hosts, link) = (config.network.http_hosts.clone(), LinkKey::new(keys.link));
         let (archive, own) = (ledger.archive().clone(), member(&*scheme, &link));
         state.attester.get_or_init(|| attester(&scheme, &link, page, &hosts));
-        let desk = Arc::new(Desk::new(&state, execution.clone(), archive.clone(), link.public_key()));
+        let service = MembershipService::new(&state, execution.clone(), archive.clone(), link.public_key());
         let starting = async {
-            let (ends, state) = (ends.clone(), Arc::clone(&state));
-            let workers = Workers::start(&scheme, verify_threads(), &ends.supervisor())?;
-            ends.add_workers(workers.clone());
-            let seat = Seat {
+            let (shutdown, state) = (shutdown.clone(), Arc::clone(&state));
+            let workers = Workers::start(&scheme, verify_threads(), &shutdown.supervisor())?;
+            shutdown.add_workers(workers.clone());
+            let resources = NodeResources {
                 home,
                 config,
                 state,
@@ -165,14 +165,14 @@ impl Node {
                 logs,
                 execution,
                 archive,
-                desk,
+                service: Arc::new(service),
                 workers,
                 clock,
                 watch,
-                ends,
+                shutdown,
             };
-            start_execution(&seat, ledger, executed, jobs)?;
-            let mut epochs = Epochs::new(seat, log, roster.away);
+            start_execution(&resources, ledger, executed, jobs)?;
+            let mut epochs = Epochs::new(resources, log, roster.away);
             epochs.start().await.map(|()| epochs)
         };
         let started = tokio::select! {
@@ -181,18 +181,18 @@ impl Node {
             Some(error) = failures.recv() => Err(error),
         };
         match started {
-            Ok(epochs) => ends.add_task(epochs.run()),
+            Ok(epochs) => shutdown.add_task(epochs.run()),
             Err(error) => {
-                ends.stop().await;
+                shutdown.stop().await;
                 // Wait until the directory is unlocked, which closes this channel with an error.
                 let _ = released.await;
                 return Err(error);
             }
         }
-        ends.add_task(keep_telling(state, own));
+        shutdown.add_task(run_gossip(state, own));
         let node = RunningNode::new(handle, guard, (failures, released));
         let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
-        ends.add_http(http_runtime, http::serve(http_socket, router));
+        shutdown.add_http(http_runtime, http::serve(http_socket, router));
         Ok(node)
     }
 }
@@ -222,35 +222,37 @@ fn check(config: &NodeConfig) -> Result<(), NodeError> {
 
 /// Starts the execution thread, which owns the ledger and keeps running across epochs.
 fn start_execution(
-    seat: &Seat,
-    ledger: Ledger<Asker>,
+    resources: &NodeResources,
+    ledger: Ledger<LookupCallback>,
     mut executed: ExecutedSender,
     jobs: Receiver<ExecutionJob>,
 ) -> Result<(), NodeError> {
     let thread = ExecutionThread {
         ledger,
-        clock: seat.clock,
-        status: Arc::clone(&seat.state.status),
-        policy: Arc::clone(&seat.state.policy),
-        activity: Arc::clone(&seat.state.activity),
-        outlets: Box::new(NoReplica(None)),
+        clock: resources.clock,
+        status: Arc::clone(&resources.state.status),
+        policy: Arc::clone(&resources.state.policy),
+        activity: Arc::clone(&resources.state.activity),
+        sinks: Box::new(NoReplica(None)),
         questions: Arc::default(),
-        leading: LeadingQuestions::default(),
+        leading: ScheduledQueries::default(),
         on_executed: Box::new(move |block| executed.send(block)),
     };
     // The tuple's order releases the directory lock after the ledger has closed.
-    let own = (thread, Arc::clone(&seat.logs.folder));
-    seat.ends.add_execution(
-        seat.ends.supervisor().thread_of("execution", own, move |(thread, _)| thread.run(&jobs))?,
-    );
+    let own = (thread, Arc::clone(&resources.logs.data_dir));
+    resources.shutdown.add_execution(resources.shutdown.supervisor().thread_of(
+        "execution",
+        own,
+        move |(thread, _)| thread.run(&jobs),
+    )?);
     Ok(())
 }
 
 /// Loads the node's keys. Returns `NodeError::Left` if the consensus key was deleted because the
 /// node left the committee (H21).
-fn keys_of(home: &Home, roster: &Roster) -> Result<HomeKeys, NodeError> {
+fn keys_of(home: &Home, roster: &LoadedMembership) -> Result<HomeKeys, NodeError> {
     home.keys().map_err(|error| {
-        let lineage = Arc::clone(&roster.board.known().lineage);
+        let lineage = Arc::clone(&roster.membership.known().lineage);
         let link = KeyFile::load(&home.link_key(), KeyRole::Link).ok().map(|key| key.public_key());
         let has_left =
             |key| lineage.base().former_keys.contains(&key) && lineage.present().keys().all(|own| own != key);
@@ -280,7 +282,7 @@ pub(super) fn check_link_key(home: &Home, identity: &Identity, keys: &HomeKeys) 
 
 /// Fails unless the node is a member of the committee.
 pub(super) fn check_member(home: &Home, identity: &Identity, keys: &HomeKeys) -> Result<(), NodeError> {
-    if identity.me == NO_PLACE {
+    if identity.me == NOT_A_MEMBER {
         let key = keys.consensus.public_key().to_hex();
         return Err(NodeError::NotAMember { key, committee: home.present_committee() });
     }

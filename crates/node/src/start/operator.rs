@@ -2,20 +2,20 @@
 //! the members' client ports.
 
 use super::home::Home;
-use super::roster::Roster;
+use super::membership_files::LoadedMembership;
 use crate::process::NodeError;
-use crate::serving::{Board, ChangeRefusal, Proposal, Teller, Wish};
+use crate::serving::{ChangeRefusal, GossipPeer, Proposal, SharedMembership, Wish};
 use futures_util::future::join_all;
 use outvote_crypto::{Ed25519, Lineage};
 use outvote_session::CommitteeFile;
-use outvote_transport::{Limits, connect_anybody};
-use outvote_types::news::{News, OpenChange};
+use outvote_transport::{Limits, connect_unpinned};
+use outvote_types::news::{GossipResponse, OpenChange};
 use outvote_types::{Digest, PublicKey, ReplicaId, Signature};
 use std::sync::Arc;
 use std::time::Duration;
 
 /// The timeout for an exchange with one member.
-const PATIENCE: Duration = Duration::from_secs(5);
+const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to wait for the replica at an address to identify itself.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -23,7 +23,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// itself need not be running, and is contacted like any other member. Nothing is written to disk.
 #[derive(Debug)]
 pub struct Operator {
-    board: Board,
+    membership: SharedMembership,
     key: Ed25519,
 }
 
@@ -33,21 +33,24 @@ impl Operator {
     /// # Errors
     /// Fails if the keys or the committee file cannot be read.
     pub fn of(home: &Home) -> Result<Self, NodeError> {
-        Ok(Self { board: Roster::load(home)?.board, key: Ed25519::new(home.keys()?.consensus) })
+        Ok(Self {
+            membership: LoadedMembership::load(home)?.membership,
+            key: Ed25519::new(home.keys()?.consensus),
+        })
     }
 
     /// Returns the latest known committee: the one in the replica directory, or a later one that
     /// the members have proven.
     #[must_use]
     pub fn committee(&self) -> CommitteeFile {
-        let known = self.board.known();
+        let known = self.membership.known();
         known.addresses.file_of(known.lineage.present()).0
     }
 
     /// Returns the proofs that lead from the genesis to the latest known committee.
     #[must_use]
     pub fn lineage(&self) -> Arc<Lineage> {
-        Arc::clone(&self.board.known().lineage)
+        Arc::clone(&self.membership.known().lineage)
     }
 
     /// Asks all members for the pending membership changes, and returns them with their signatures
@@ -56,14 +59,14 @@ impl Operator {
     /// # Errors
     /// Fails if no member responds.
     pub async fn changes(&self) -> Result<Vec<OpenChange>, ChangeRefusal> {
-        self.tell_all(|_| true).await?;
-        Ok(self.board.known().open.wanted().map(|entry| entry.shown()).collect())
+        self.gossip_with_all(|_| true).await?;
+        Ok(self.membership.known().open.wanted().map(|entry| entry.shown()).collect())
     }
 
     /// Returns the known address, HTTP address and name of a member or of a proposed new member.
     #[must_use]
     pub fn place_of(&self, member: &outvote_types::Member) -> Option<crate::serving::Newcomer> {
-        let place = self.board.known().addresses.place(&member.consensus_key)?.clone();
+        let place = self.membership.known().addresses.place(&member.consensus_key)?.clone();
         Some(crate::serving::Newcomer {
             member: *member,
             address: place.address,
@@ -78,7 +81,7 @@ impl Operator {
     /// # Errors
     /// Fails if the membership rules do not allow the change.
     pub fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
-        self.board.draft(wish)
+        self.membership.draft(wish)
     }
 
     /// Proposes a change and approves it. Returns the number of members that accepted the proposal.
@@ -86,8 +89,8 @@ impl Operator {
     /// # Errors
     /// Fails if this replica is not a member, or if no member accepted the proposal.
     pub async fn propose(&self, proposal: &Proposal) -> Result<usize, ChangeRefusal> {
-        let id = self.board.propose(&self.key, proposal)?;
-        self.tell_signed(id, |change| &change.approvals).await
+        let id = self.membership.propose(&self.key, proposal)?;
+        self.publish_signed(id, |change| &change.approvals).await
     }
 
     /// Approves one of the changes from [`Operator::changes`]. Returns the number of members that
@@ -98,8 +101,8 @@ impl Operator {
     /// approval.
     pub async fn approve(&self, change: Digest) -> Result<usize, ChangeRefusal> {
         self.find(change).await?;
-        self.board.approve(&self.key, change)?;
-        self.tell_signed(change, |change| &change.approvals).await
+        self.membership.approve(&self.key, change)?;
+        self.publish_signed(change, |change| &change.approvals).await
     }
 
     /// Withdraws this replica's approval of a change. Returns the number of members that accepted
@@ -109,8 +112,8 @@ impl Operator {
     /// Fails if this replica has not approved the change, or if no member accepted the withdrawal.
     pub async fn withdraw(&self, change: Digest) -> Result<usize, ChangeRefusal> {
         self.changes().await?;
-        self.board.withdraw(&self.key, change)?;
-        self.tell_signed(change, |change| &change.withdrawals).await
+        self.membership.withdraw(&self.key, change)?;
+        self.publish_signed(change, |change| &change.withdrawals).await
     }
 
     /// Announces a new address for this replica. If `http` is `None`, its HTTP address is
@@ -120,48 +123,55 @@ impl Operator {
     /// When the address is invalid or belongs to another machine of the cluster, when this replica
     /// is neither a member nor proposed, or when no member has accepted the address.
     pub async fn announce(&self, address: &str, http: Option<&str>) -> Result<usize, ChangeRefusal> {
-        self.board.check_address(&self.key, address, Self::link_key_at(address).await)?;
-        let signed = self.board.announce(&self.key, address, http)?;
-        self.tell_all(|news| news.tidings.addresses.contains(&signed)).await
+        self.membership.check_address(&self.key, address, Self::link_key_at(address).await)?;
+        let signed = self.membership.announce(&self.key, address, http)?;
+        self.gossip_with_all(|news| news.gossip.addresses.contains(&signed)).await
     }
 
     /// Connects to an address and returns the link key of the replica that answers there.
     pub async fn link_key_at(address: &str) -> Option<PublicKey> {
         let limits = Limits { handshake_timeout: PROBE_TIMEOUT, ..Limits::default() };
-        let connected = tokio::time::timeout(PROBE_TIMEOUT, connect_anybody(address, &limits)).await;
+        let connected = tokio::time::timeout(PROBE_TIMEOUT, connect_unpinned(address, &limits)).await;
         Some(connected.ok()?.ok()?.2)
     }
 
     /// Fetches the pending changes unless `change` is already known, so that the operator signs
     /// exactly what was displayed.
     async fn find(&self, change: Digest) -> Result<(), ChangeRefusal> {
-        if self.board.known().open.get(&change).is_none() {
+        if self.membership.known().open.get(&change).is_none() {
             self.changes().await?;
         }
         Ok(())
     }
 
-    async fn tell_signed(
+    async fn publish_signed(
         &self,
         id: Digest,
         part: fn(&OpenChange) -> &[(ReplicaId, Signature)],
     ) -> Result<usize, ChangeRefusal> {
-        let (epoch, me) = (self.lineage().epoch(), self.board.place_of(&self.key)?);
+        let (epoch, me) = (self.lineage().epoch(), self.membership.place_of(&self.key)?);
         let has_it = |change: &OpenChange| {
             change.change.id() == id && part(change).iter().any(|(member, _)| *member == me)
         };
         // A later epoch also counts as success, because this may have been the last approval
         // needed.
-        self.tell_all(|news| news.epoch > epoch || news.tidings.changes.iter().any(has_it)).await
+        self.gossip_with_all(|news| news.epoch > epoch || news.gossip.changes.iter().any(has_it)).await
     }
 
     /// Exchanges membership gossip with all members, and returns the number whose response
     /// satisfies `has_taken`. Fails if that number is zero.
-    async fn tell_all(&self, has_taken: impl Fn(&News) -> bool) -> Result<usize, ChangeRefusal> {
+    async fn gossip_with_all(
+        &self,
+        has_taken: impl Fn(&GossipResponse) -> bool,
+    ) -> Result<usize, ChangeRefusal> {
         let file = self.committee();
         let tell = async |address: &String| {
-            let told = tokio::time::timeout(PATIENCE, Teller::default().exchange(&self.board, address)).await;
-            told.unwrap_or_else(|_| Err(format!("{address} does not answer")))
+            let response = tokio::time::timeout(
+                EXCHANGE_TIMEOUT,
+                GossipPeer::default().exchange(&self.membership, address),
+            )
+            .await;
+            response.unwrap_or_else(|_| Err(format!("{address} does not answer")))
         };
         let answers = join_all(file.addresses.iter().map(tell)).await;
         let is_member = |key| {
@@ -174,8 +184,8 @@ impl Operator {
         };
         match answers.iter().flatten().filter(|(news, key)| is_member(*key) && has_taken(news)).count() {
             0 => {
-                let why = answers.into_iter().find_map(Result::err);
-                Err(ChangeRefusal::Unheard(why.unwrap_or_else(|| "every member rejected it".into())))
+                let reason = answers.into_iter().find_map(Result::err);
+                Err(ChangeRefusal::Unheard(reason.unwrap_or_else(|| "every member rejected it".into())))
             }
             count => Ok(count),
         }

@@ -1,6 +1,6 @@
 //! A running node and its shutdown, either on request or after the first failure.
 
-use super::stint::Stint;
+use super::epoch_runtime::EpochRuntime;
 use crate::execution::ExecutionJob;
 use crate::http::HttpRuntime;
 use crate::ordering::{CoreEvent, CoreSender};
@@ -16,16 +16,16 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
 /// How long a busy core may take to send its shutdown notice to the peers.
-const FAREWELL_MAX: Duration = Duration::from_millis(500);
+const SHUTDOWN_NOTICE_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long to wait for the shutdown notice to be transmitted. A short time suffices, because the
 /// connections run on the core's thread, which is idle by then.
-const FAREWELL: Duration = Duration::from_millis(10);
+const SHUTDOWN_NOTICE_DELAY: Duration = Duration::from_millis(10);
 /// The timeout for switching a demo replica's behaviour.
 const BEHAVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A handle with which any thread can shut the node down.
 #[derive(Clone)]
-pub(super) struct Ends {
+pub(super) struct Shutdown {
     execution: Sender<ExecutionJob>,
     parts: Arc<Mutex<Parts>>,
     failure: mpsc::UnboundedSender<NodeError>,
@@ -36,14 +36,14 @@ pub(super) struct Ends {
 struct Parts {
     /// The listening port, or `None` once shutdown has begun.
     port: Option<Port>,
-    stint: Option<Stint>,
+    epoch_runtime: Option<EpochRuntime>,
     http: Option<HttpRuntime>,
     workers: Option<Workers>,
     tasks: Vec<tokio::task::JoinHandle<()>>,
     execution: Option<JoinHandle<()>>,
 }
 
-impl Ends {
+impl Shutdown {
     pub(super) fn new(
         execution: Sender<ExecutionJob>,
         port: Port,
@@ -56,8 +56,8 @@ impl Ends {
     /// Returns a supervisor for the replica's threads and tasks. If any of them fails or panics,
     /// the whole replica stops.
     pub(super) fn supervisor(&self) -> Supervisor {
-        let ends = self.clone();
-        Supervisor::new(move |error| ends.on_failure(error))
+        let shutdown = self.clone();
+        Supervisor::new(move |error| shutdown.on_failure(error))
     }
 
     fn on_failure(&self, error: NodeError) {
@@ -122,32 +122,32 @@ impl Ends {
 
     /// Registers the current epoch's runtime. If the node has begun to shut down, stops the runtime
     /// immediately.
-    pub(super) fn set_stint(&self, mut stint: Stint) {
+    pub(super) fn set_runtime(&self, mut epoch_runtime: EpochRuntime) {
         let mut parts = self.parts();
         if parts.port.is_none() {
-            stint.end();
+            epoch_runtime.end();
         }
-        parts.stint = Some(stint);
+        parts.epoch_runtime = Some(epoch_runtime);
     }
 
-    pub(super) fn take_stint(&self) -> Option<Stint> {
-        self.parts().stint.take()
+    pub(super) fn take_runtime(&self) -> Option<EpochRuntime> {
+        self.parts().epoch_runtime.take()
     }
 
     /// Returns the core's queue, or `None` if the consensus core is not running.
     pub(super) fn core(&self) -> Option<CoreSender> {
-        self.parts().stint.as_ref()?.core()
+        self.parts().epoch_runtime.as_ref()?.core()
     }
 
     pub(super) fn links(&self) -> Option<PeerSender> {
-        self.parts().stint.as_ref()?.links()
+        self.parts().epoch_runtime.as_ref()?.links()
     }
 
     /// Closes all connections and aborts all tasks, so that no further message is received or sent.
     /// The task handles are kept so that a caller can wait for them.
     fn close(&self) -> MutexGuard<'_, Parts> {
         let mut parts = self.parts();
-        parts.stint.iter_mut().for_each(Stint::close);
+        parts.epoch_runtime.iter_mut().for_each(EpochRuntime::close);
         drop(parts.port.take());
         if let Some(workers) = parts.workers.take() {
             workers.end();
@@ -161,7 +161,7 @@ impl Ends {
     /// crash. This is safe because no sent message depends on such data. A later call to `stop` can
     /// still wait for the sockets to close.
     pub(super) fn end(&self) {
-        self.close().stint.iter_mut().for_each(Stint::end);
+        self.close().epoch_runtime.iter_mut().for_each(EpochRuntime::end);
         // Sending fails only if the thread has already exited.
         let _ = self.execution.send(ExecutionJob::Stop);
     }
@@ -173,8 +173,8 @@ impl Ends {
             // The task was aborted, so its result does not matter.
             let _ = task.await;
         }
-        if let Some(stint) = self.take_stint() {
-            stint.stop().await;
+        if let Some(epoch_runtime) = self.take_runtime() {
+            epoch_runtime.stop().await;
         }
         let _ = self.execution.send(ExecutionJob::Stop);
         let thread = self.parts().execution.take();
@@ -184,9 +184,9 @@ impl Ends {
 }
 
 /// A guard that stops the node when it is dropped.
-pub(super) struct EndOnDrop(pub(super) Ends);
+pub(super) struct ShutdownOnDrop(pub(super) Shutdown);
 
-impl Drop for EndOnDrop {
+impl Drop for ShutdownOnDrop {
     fn drop(&mut self) {
         self.0.end();
     }
@@ -200,7 +200,7 @@ impl Drop for EndOnDrop {
 #[must_use = "the replica stops when this is dropped"]
 pub struct RunningNode {
     handle: NodeHandle,
-    ends: EndOnDrop,
+    shutdown: ShutdownOnDrop,
     failures: mpsc::UnboundedReceiver<NodeError>,
     released: Released,
 }
@@ -214,10 +214,10 @@ impl std::fmt::Debug for RunningNode {
 impl RunningNode {
     pub(super) fn new(
         handle: NodeHandle,
-        ends: EndOnDrop,
+        shutdown: ShutdownOnDrop,
         (failures, released): (mpsc::UnboundedReceiver<NodeError>, Released),
     ) -> Self {
-        Self { handle, ends, failures, released }
+        Self { handle, shutdown, failures, released }
     }
 
     /// Returns the handle through which HTTP routes and tests access the replica.
@@ -232,9 +232,9 @@ impl RunningNode {
     /// Returns the reason if the behaviour cannot be switched.
     pub fn behave(&self, behaviour: &str) -> Result<(), String> {
         let (sender, verdict) = channel();
-        let answer = Box::new(move |said: Result<(), String>| drop(sender.send(said)));
+        let answer = Box::new(move |result: Result<(), String>| drop(sender.send(result)));
         let core = self
-            .ends
+            .shutdown
             .0
             .core()
             .ok_or("no replica is running: this node is not a member, or is still catching up")?;
@@ -259,7 +259,7 @@ impl RunningNode {
     /// all data files are closed and the ports are free.
     pub async fn stop(mut self) {
         self.take_leave().await;
-        self.ends.0.stop().await;
+        self.shutdown.0.stop().await;
         // An aborted connection or a verification callback may still use the database for a moment.
         // Wait for the directory lock to be released, which closes this channel with an error.
         let _ = (&mut self.released).await;
@@ -268,7 +268,7 @@ impl RunningNode {
     /// Stops the replica abruptly, as dropping it does, and waits until its directory and ports are
     /// free. Intended for tests.
     pub async fn kill(self) {
-        self.ends.0.end();
+        self.shutdown.0.end();
         self.stop().await;
     }
 
@@ -276,10 +276,14 @@ impl RunningNode {
     /// leader hands over to the next one, and any other replica announces that it will abstain.
     /// Without this notice, the peers would see the connection close and wait a short time.
     async fn take_leave(&self) {
-        let (said, farewell) = oneshot::channel();
-        let sent = self.ends.0.core().is_some_and(|core| core.send(CoreEvent::Leave(said)));
-        if sent && tokio::time::timeout(FAREWELL_MAX, farewell).await.is_ok_and(|said| said.is_ok()) {
-            tokio::time::sleep(FAREWELL).await;
+        let (result, farewell) = oneshot::channel();
+        let sent = self.shutdown.0.core().is_some_and(|core| core.send(CoreEvent::Leave(result)));
+        if sent
+            && tokio::time::timeout(SHUTDOWN_NOTICE_TIMEOUT, farewell)
+                .await
+                .is_ok_and(|result| result.is_ok())
+        {
+            tokio::time::sleep(SHUTDOWN_NOTICE_DELAY).await;
         }
     }
 }

@@ -3,16 +3,16 @@
 use super::config::NodeConfig;
 use super::disk::Disk;
 use super::home::{Home, HomeKeys};
+use super::membership_files::LoadedMembership;
 use super::node::{check_link_key, check_member};
-use super::roster::Roster;
-use crate::execution::Asker;
+use crate::execution::LookupCallback;
 use crate::process::{Clock, DataLock, DiskWatch, Identity, NodeError};
 use outvote_crypto::{Keyring, Verifier, check_certificate, sign_body};
 use outvote_ledger::{Application, CheckpointState, ExecutionError, Input, Ledger};
-use outvote_replica::{Promise, Record, Recovered, Voting};
+use outvote_replica::{Record, Recovered, Voting, VotingState};
 use outvote_types::{
-    Block, Certificate, Committee, Digest, Epoch, Handovers, Ordered, Phase, ReplicaId, Sequence, Signable,
-    Signature, ToLedger,
+    Block, Certificate, Committee, Digest, Epoch, Handovers, OrderedBlock, Phase, ReplicaId, Sequence,
+    Signable, Signature, ToLedger,
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,9 +22,9 @@ use std::sync::Arc;
 pub struct StoppedReplica {
     identity: Identity,
     keys: HomeKeys,
-    found: Found,
+    found: UnexecutedLog,
     clock: Clock,
-    ledger: Ledger<Asker>,
+    ledger: Ledger<LookupCallback>,
     // Declared last, so that the lock is released after the other fields are dropped.
     _folder: Arc<DataLock>,
 }
@@ -42,22 +42,22 @@ impl StoppedReplica {
     /// Fails if the replica is running, or if it could not start from this directory.
     pub fn open(home: &Home, application: Box<dyn Application>) -> Result<Self, NodeError> {
         let config = NodeConfig::load_with(&home.config(), [])?;
-        let (roster, keys) = (Roster::load(home)?, home.keys()?);
+        let (roster, keys) = (LoadedMembership::load(home)?, home.keys()?);
         let identity = roster.identity(home, &keys.consensus.public_key());
         check_member(home, &identity, &keys)?;
         check_link_key(home, &identity, &keys)?;
         let clock = Clock::start();
         let watch = Arc::new(DiskWatch::new(clock));
         let (disk, _) = Disk::open(home, &config, &identity, &keys, application, &watch)?;
-        let (folder, ledger, recovered) = (disk.logs.folder, disk.ledger, disk.log.recovered);
-        let found = Found::of(&recovered, identity.committee.committee.epoch());
+        let (directory, ledger, recovered) = (disk.logs.data_dir, disk.ledger, disk.log.recovered);
+        let found = UnexecutedLog::of(&recovered, identity.committee.committee.epoch());
         let (keyring, verifier) = (Keyring::new(identity.committee.committee.clone()), Verifier::default());
-        let mut replica = Self { identity, keys, found, clock, ledger, _folder: folder };
+        let mut replica = Self { identity, keys, found, clock, ledger, _folder: directory };
         let commits: Vec<Certificate> = replica.found.commits.values().rev().cloned().collect();
         for commit in commits {
             // Verify the certificate, because the directory may contain forged data. Blocks above a
             // gap in the log must come from other replicas.
-            if check_certificate(&verifier, &keyring, &commit) && replica.go_on_to(commit.id)? {
+            if check_certificate(&verifier, &keyring, &commit) && replica.execute_up_to(commit.id)? {
                 replica.found.proven = Some(commit.id);
                 break;
             }
@@ -70,7 +70,7 @@ impl StoppedReplica {
     ///
     /// # Errors
     /// Fails if the state database fails.
-    pub fn go_on_to(&mut self, id: Digest) -> Result<bool, NodeError> {
+    pub fn execute_up_to(&mut self, id: Digest) -> Result<bool, NodeError> {
         let Some(path) = self.found.path(id, self.executed().1) else { return Ok(false) };
         for block in path {
             self.ledger.step(self.clock.now(), ToLedger::Ordered(block).into())?;
@@ -151,7 +151,7 @@ impl StoppedReplica {
     /// block is empty.
     #[must_use]
     pub fn is_idle_since(&self, block: Digest) -> bool {
-        let is_empty = |one: &Arc<Block>| one.batches.is_empty() && one.header.body.control.is_none();
+        let is_empty = |item: &Arc<Block>| item.batches.is_empty() && item.header.body.control.is_none();
         self.blocks(block, self.certified().1).is_some_and(|above| above.iter().all(is_empty))
     }
 
@@ -159,7 +159,7 @@ impl StoppedReplica {
     /// it may have reported an earlier lock to a new leader, which may have continued from that
     /// one.
     #[must_use]
-    pub const fn is_lock_told(&self) -> bool {
+    pub const fn is_lock_current(&self) -> bool {
         self.found.is_lock_told
     }
 
@@ -192,7 +192,7 @@ impl StoppedReplica {
 }
 
 /// The data in the log that goes beyond the executed state.
-struct Found {
+struct UnexecutedLog {
     blocks: BTreeMap<Digest, Arc<Block>>,
     /// COMMIT certificates from the executed block on.
     commits: BTreeMap<Sequence, Certificate>,
@@ -204,10 +204,10 @@ struct Found {
     votes: bool,
 }
 
-impl Found {
+impl UnexecutedLog {
     fn of(recovered: &Recovered, epoch: Epoch) -> Self {
         let (mut blocks, mut commits) = (BTreeMap::new(), BTreeMap::new());
-        let (mut latest, mut is_retired): (Option<Promise>, _) = (None, false);
+        let (mut latest, mut is_retired): (Option<VotingState>, _) = (None, false);
         for record in &recovered.records {
             match record {
                 Record::Block(block) => {
@@ -235,12 +235,12 @@ impl Found {
 
     /// Returns the blocks after `end`, up to and including `id`, or `None` if any of them is
     /// missing.
-    fn path(&self, mut id: Digest, end: Digest) -> Option<Vec<Arc<Ordered>>> {
+    fn path(&self, mut id: Digest, end: Digest) -> Option<Vec<Arc<OrderedBlock>>> {
         let mut path = Vec::new();
         while id != end {
             let block = self.blocks.get(&id)?;
             let own = self.commits.get(&block.header.body.sequence).filter(|commit| commit.id == id);
-            path.push(Arc::new(Ordered { id, block: Arc::clone(block), certificate: own.cloned() }));
+            path.push(Arc::new(OrderedBlock { id, block: Arc::clone(block), certificate: own.cloned() }));
             id = block.header.body.parent;
         }
         path.reverse();

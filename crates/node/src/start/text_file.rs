@@ -11,8 +11,8 @@ pub(crate) fn read_of_home(
     refused: impl FnOnce(io::Error) -> NodeError,
 ) -> Result<String, NodeError> {
     read(path, TEXT_BYTES_MAX).map_err(|error| match error {
-        Unread::System(source) => refused(source),
-        Unread::TooLong { bytes_max } => NodeError::TooLong { path: path.into(), bytes_max },
-        Unread::NotText { line } => NodeError::NotText { path: path.into(), line },
+        TextFileError::System(source) => refused(source),
+        TextFileError::TooLong { bytes_max } => NodeError::TooLong { path: path.into(), bytes_max },
+        TextFileError::NotText { line } => NodeError::NotText { path: path.into(), line },
     })
 }

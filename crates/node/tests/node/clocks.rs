@@ -1,6 +1,6 @@
 //! Whose clock is wrong: the majority says so, whatever one liar tells.
 
-use outvote_node::clocks::{ClockReading, Compared, compare, costs_the_vote};
+use outvote_node::clocks::{ClockComparison, ClockReading, compare, prevents_voting};
 use std::time::Duration;
 
 const MINUTE_US: i64 = 60_000_000;
@@ -8,7 +8,7 @@ const MINUTE_US: i64 = 60_000_000;
 const F: usize = 1;
 
 /// Clocks that were read within two milliseconds each.
-fn compared(ahead_us: &[Option<i64>]) -> Compared {
+fn compared(ahead_us: &[Option<i64>]) -> ClockComparison {
     let readings: Vec<_> = ahead_us
         .iter()
         .map(|ahead| ahead.map(|ahead_us| ClockReading { ahead_us, error_us: 1_000 }))
@@ -17,7 +17,7 @@ fn compared(ahead_us: &[Option<i64>]) -> Compared {
 }
 
 /// Whose clocks are off, by their places.
-fn off(compared: &Compared) -> Vec<usize> {
+fn off(compared: &ClockComparison) -> Vec<usize> {
     let is_off = |at: &usize| compared.clocks[*at].is_some_and(|clock| clock.is_off);
     (0..compared.clocks.len()).filter(is_off).collect()
 }
@@ -61,7 +61,7 @@ fn two_against_two_have_no_majority() {
 #[test]
 fn as_few_clocks_as_may_lie_tell_nothing() {
     let found = compared(&[Some(0), None, None, None]);
-    assert_eq!(found, Compared { clocks: vec![None; 4], has_majority: true });
+    assert_eq!(found, ClockComparison { clocks: vec![None; 4], has_majority: true });
 }
 
 #[test]
@@ -76,6 +76,6 @@ fn a_slow_answer_accuses_nobody() {
 // W2, W4
 #[test]
 fn a_clock_that_is_behind_costs_the_vote_sooner_than_one_that_is_ahead() {
-    assert!(costs_the_vote(-200_000) && !costs_the_vote(-50_000));
-    assert!(costs_the_vote(MINUTE_US) && !costs_the_vote(200_000));
+    assert!(prevents_voting(-200_000) && !prevents_voting(-50_000));
+    assert!(prevents_voting(MINUTE_US) && !prevents_voting(200_000));
 }

@@ -4,8 +4,8 @@
 #[path = "../../src/serving/gateway/client_queue.rs"]
 #[allow(dead_code, reason = "the streams of followers are tried under every order of turns")]
 mod client_queue;
-#[path = "../../src/serving/gateway/request_room.rs"]
-mod request_room;
+#[path = "../../src/serving/gateway/request_budget.rs"]
+mod request_budget;
 #[path = "../../src/serving/gateway/session_owners.rs"]
 mod session_owners;
 #[path = "../../src/serving/gateway/subscriptions.rs"]
@@ -14,7 +14,7 @@ mod subscriptions;
 use client_queue::{ClientQueue, largest_queue, queue};
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{Nonce, PublicKey};
-use request_room::RequestRoom;
+use request_budget::RequestBudget;
 use session_owners::SessionOwners;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,14 +33,14 @@ const CLIENTS: usize = 1_024;
 // as much once that was read.
 #[tokio::test]
 async fn long_messages_that_wait_for_their_turn_have_a_bound() {
-    let room = RequestRoom::default();
+    let room = RequestBudget::default();
     let mut here: Vec<_> = (0..CLIENTS).map_while(|_| room.place(MAX_MESSAGE_BYTES)).collect();
     assert!((16..=64).contains(&here.len()), "{}", here.len());
     // Short ones have a place in any case, and their turn: none of the long ones has begun.
     let short: Vec<_> = (0..CLIENTS).map_while(|_| room.place(64 << 10)).collect();
     assert_eq!(short.len(), CLIENTS);
     assert!(
-        timeout(Duration::from_secs(10), room.room(&RequestRoom::own(), 64 << 10)).await.unwrap().is_some()
+        timeout(Duration::from_secs(10), room.room(&RequestBudget::own(), 64 << 10)).await.unwrap().is_some()
     );
     here.pop();
     assert!(room.place(MAX_MESSAGE_BYTES).is_some(), "one that was dealt with leaves its place");
@@ -49,13 +49,13 @@ async fn long_messages_that_wait_for_their_turn_have_a_bound() {
 // B3: all connections together, and one alone.
 #[tokio::test]
 async fn a_connection_has_its_part_of_the_room_and_no_more() {
-    let (room, greedy) = (RequestRoom::default(), RequestRoom::own());
+    let (room, greedy) = (RequestBudget::default(), RequestBudget::own());
     let mut taken = Vec::new();
     while let Ok(room) = timeout(Duration::from_millis(20), room.room(&greedy, 1 << 20)).await {
         taken.push(room.unwrap());
     }
     assert_eq!(taken.len(), 16);
-    assert!(timeout(Duration::from_secs(10), room.room(&RequestRoom::own(), 1 << 20)).await.is_ok());
+    assert!(timeout(Duration::from_secs(10), room.room(&RequestBudget::own(), 1 << 20)).await.is_ok());
 }
 
 // B1, B3: three who read nothing could keep the room of all just short of full, and whoever was

@@ -12,8 +12,8 @@ mod inline_verify;
 mod new_block_signal;
 #[path = "../../src/serving/gateway/pending_replies.rs"]
 mod pending_replies;
-#[path = "../../src/serving/gateway/question_budget.rs"]
-mod question_budget;
+#[path = "../../src/serving/gateway/query_budget.rs"]
+mod query_budget;
 #[path = "../../src/serving/gateway/queue_latency.rs"]
 mod queue_latency;
 #[path = "../../src/serving/gateway/recent_requests.rs"]
@@ -31,7 +31,7 @@ use new_block_signal::NewBlockSignal;
 use outvote_types::limits::MAX_QUESTION_BYTES;
 use outvote_types::{Answer, Digest, Nonce, PublicKey, ReplicaId, Reply, ResultKind, ResultLeaf, Sequence};
 use pending_replies::PendingReplies;
-use question_budget::QuestionBudget;
+use query_budget::QueryBudget;
 use queue_latency::{QueueLatency, TimedRequests};
 use recent_requests::RecentRequests;
 use repeat_limit::{RepeatLimit, Repeated, Repeats};
@@ -151,7 +151,7 @@ async fn whoever_has_much_to_tell_lets_others_have_their_turn() {
 #[test]
 fn of_a_thousand_new_blocks_word_is_sent_once_until_it_is_heard() {
     let new_blocks = NewBlockSignal::default();
-    let told = || (0..1_000).filter(|_| new_blocks.clone().must_be_told()).count();
+    let told = || (0..1_000).filter(|_| new_blocks.clone().needs_notification()).count();
     assert_eq!(told(), 1);
     new_blocks.heard();
     assert_eq!(told(), 1, "those after it may not have been looked for");
@@ -324,7 +324,7 @@ fn what_is_earned_has_a_bound() {
 // Faults: F-X13
 #[test]
 fn questions_that_nobody_hears_of_have_a_bounded_room() {
-    let room = QuestionBudget::default();
+    let room = QueryBudget::default();
     let held: Vec<_> = (0..65_536).map_while(|_| room.take(MAX_QUESTION_BYTES)).collect();
     assert!((1_024..4_096).contains(&held.len()), "{}", held.len());
     // Where a session stands is another line, in which whoever asks and hangs up leaves its

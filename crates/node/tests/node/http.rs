@@ -2,14 +2,16 @@
 //! it does not read.
 
 // No part of the crate's face, and they know nothing of the rest of it.
-#[path = "../../src/http/connection_places.rs"]
+#[path = "../../src/http/connection_permits.rs"]
 #[allow(dead_code, reason = "what the server and the routes need")]
-mod connection_places;
+mod connection_permits;
 #[path = "../../src/http/open_connections.rs"]
 #[allow(dead_code, reason = "what the server needs")]
 mod open_connections;
 
-use connection_places::{CONNECTIONS_MAX, Caller, ConnectionPermit, ConnectionPermits, FROM_ONE_ADDRESS_MAX};
+use connection_permits::{
+    CONNECTIONS_MAX, Caller, ConnectionPermit, ConnectionPermits, FROM_ONE_ADDRESS_MAX,
+};
 use outvote_ledger::{
     Answer, Application, Context, Executor, ExecutorConfig, MemoryBackend, StateReader, StateWriter,
 };
@@ -60,14 +62,14 @@ async fn one_address_leaves_places_to_the_others() {
         let mut taken = Vec::new();
         for _ in 0..FROM_ONE_ADDRESS_MAX {
             let (place, caller) = take(&mut places, greedy).await;
-            assert!(!caller.is_for_health);
+            assert!(!caller.is_health_only);
             taken.push(place);
         }
-        assert!(take(&mut places, greedy).await.1.is_for_health, "{greedy} has all that it may have");
-        assert!(take(&mut places, neighbour).await.1.is_for_health, "{neighbour} is the same");
-        assert!(!take(&mut places, other).await.1.is_for_health, "{other} is somebody else");
+        assert!(take(&mut places, greedy).await.1.is_health_only, "{greedy} has all that it may have");
+        assert!(take(&mut places, neighbour).await.1.is_health_only, "{neighbour} is the same");
+        assert!(!take(&mut places, other).await.1.is_health_only, "{other} is somebody else");
         taken.pop();
-        assert!(!take(&mut places, greedy).await.1.is_for_health, "a place was given back");
+        assert!(!take(&mut places, greedy).await.1.is_health_only, "a place was given back");
     }
 }
 
@@ -79,13 +81,13 @@ async fn this_machine_may_have_all_places_but_those_for_health() {
         let mut taken = Vec::new();
         for _ in 0..CONNECTIONS_MAX {
             let (place, caller) = take(&mut places, local).await;
-            assert!(!caller.is_for_health, "{local} has {} places", taken.len());
+            assert!(!caller.is_health_only, "{local} has {} places", taken.len());
             taken.push(place);
         }
-        assert!(take(&mut places, local).await.1.is_for_health);
-        assert!(take(&mut places, "192.0.2.1").await.1.is_for_health);
+        assert!(take(&mut places, local).await.1.is_health_only);
+        assert!(take(&mut places, "192.0.2.1").await.1.is_health_only);
         taken.pop();
-        assert!(!take(&mut places, "192.0.2.1").await.1.is_for_health);
+        assert!(!take(&mut places, "192.0.2.1").await.1.is_health_only);
     }
 }
 
@@ -96,7 +98,7 @@ async fn who_says_nothing_gives_way_to_the_next_one_of_the_same_address() {
     let (mut places, mut silent) = (ConnectionPermits::default(), Vec::new());
     for number in 0..=CONNECTIONS_MAX {
         let (place, caller) = take(&mut places, "127.0.0.1").await;
-        assert!(!caller.is_for_health, "{number} others have said nothing");
+        assert!(!caller.is_health_only, "{number} others have said nothing");
         silent.push(stay(&mut places, place, &caller, None));
     }
     assert!(silent.swap_remove(0).await.unwrap_err().is_cancelled(), "the oldest one");
@@ -117,10 +119,10 @@ async fn where_nothing_has_been_asked_for_longest_gives_way_and_where_an_answer_
         for gone in [1, 2, 0] {
             assert!(!here[gone].is_finished(), "{from}: {gone} is not the next one");
             let (place, caller) = take(&mut places, from).await;
-            assert!(!caller.is_for_health && here[gone].is_finished(), "{from}: {gone}");
+            assert!(!caller.is_health_only && here[gone].is_finished(), "{from}: {gone}");
             stay(&mut places, place, &caller, Some(caller.activity.begin()));
         }
-        assert!(take(&mut places, from).await.1.is_for_health, "all others wait for an answer");
+        assert!(take(&mut places, from).await.1.is_health_only, "all others wait for an answer");
         assert_eq!(here.iter().filter(|one| one.is_finished()).count(), 3, "{from}");
     }
 }
@@ -135,10 +137,10 @@ async fn where_most_come_from_the_oldest_gives_way_to_somebody_from_elsewhere() 
         here.push(stay(&mut places, place, &caller, Some(caller.activity.begin())));
     }
     let newcomer = take(&mut places, "198.51.100.1").await;
-    assert!(!newcomer.1.is_for_health);
+    assert!(!newcomer.1.is_health_only);
     let ended: Vec<usize> = (0..here.len()).filter(|number| here[*number].is_finished()).collect();
     assert!(matches!(ended[..], [0..4]), "the first one of an address: {ended:?}");
-    assert!(take(&mut places, "192.0.2.1").await.1.is_for_health, "a crowd pushes nobody else out");
+    assert!(take(&mut places, "192.0.2.1").await.1.is_health_only, "a crowd pushes nobody else out");
 }
 
 // B3: a place is free a moment before its connection's task has ended. The listener waited for that
@@ -163,7 +165,7 @@ async fn nobody_waits_for_the_place_of_somebody_who_has_left() {
     let newcomer = "198.51.100.1";
     let first = take(&mut places, newcomer).await;
     let second = tokio::time::timeout(Duration::from_secs(10), take(&mut places, newcomer)).await.unwrap();
-    assert!(!first.1.is_for_health && !second.1.is_for_health);
+    assert!(!first.1.is_health_only && !second.1.is_health_only);
 }
 
 /// Says nothing to operations and questions, and counts these.

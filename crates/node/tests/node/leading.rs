@@ -1,32 +1,32 @@
 //! Questions that wait for a block which is still to come.
 
-#[path = "../../src/execution/leading_questions.rs"]
+#[path = "../../src/execution/scheduled_queries.rs"]
 #[allow(dead_code, reason = "the node reads the rest")]
-mod leading_questions;
+mod scheduled_queries;
 
-use leading_questions::{LeadingQuestion, LeadingQuestions};
 use outvote_types::{Instant, Sequence};
+use scheduled_queries::{ScheduledQueries, ScheduledQuery};
 
 /// Whom an answer goes to is not looked at.
-type Asker = ();
+type LookupCallback = ();
 
 fn ms(milliseconds: u64) -> Instant {
     Instant(milliseconds * 1000)
 }
 
 /// With a block executed at the start, and a question for each of these.
-fn waiting_for(blocks: impl IntoIterator<Item = u64>) -> LeadingQuestions {
-    let mut questions = LeadingQuestions::default();
+fn waiting_for(blocks: impl IntoIterator<Item = u64>) -> ScheduledQueries {
+    let mut questions = ScheduledQueries::default();
     questions.on_block(ms(0));
     for at in blocks.into_iter().map(Sequence) {
         let question =
-            LeadingQuestion { asker: None, question: Vec::new(), min_sequence: Sequence(0), at, to: () };
+            ScheduledQuery { asker: None, question: Vec::new(), min_sequence: Sequence(0), at, to: () };
         questions.add(ms(0), question);
     }
     questions
 }
 
-fn due(questions: &mut LeadingQuestions, now: Instant, executed: u64) -> Vec<u64> {
+fn due(questions: &mut ScheduledQueries, now: Instant, executed: u64) -> Vec<u64> {
     questions.take_due(now, Sequence(executed)).iter().map(|question| question.at.0).collect()
 }
 
@@ -57,7 +57,7 @@ fn no_question_waits_for_long_and_not_too_many() {
 // B3
 #[test]
 fn their_answers_take_an_eighth_of_the_time() {
-    let mut questions = LeadingQuestions::default();
+    let mut questions = ScheduledQueries::default();
     let mut worked = 0;
     for now in 0..8000 {
         if questions.has_time(ms(now)) {

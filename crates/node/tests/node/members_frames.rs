@@ -4,7 +4,7 @@
 #[path = "../../src/ordering/frame_queue.rs"]
 mod frame_queue;
 
-use frame_queue::{FrameQueue, Heard};
+use frame_queue::{FrameQueue, PeerFeedback};
 use outvote_types::{Instant, ReplicaId};
 use std::rc::Rc;
 
@@ -17,7 +17,7 @@ fn turn<H>(lines: &mut FrameQueue<H>, now: Instant, room: usize, bad: u64) -> Op
     let mut heard = None;
     lines.serve(now, |from, frames| {
         heard = Some((from, frames.by_ref().take(room).count()));
-        Heard { bad, is_full: false }
+        PeerFeedback { bad, is_full: false }
     });
     heard
 }
@@ -83,7 +83,7 @@ fn a_bad_signature_that_is_found_at_once_ends_the_turn_with_a_rest() {
     let (mut lines, now) = (FrameQueue::new(), Instant(0));
     lines.push(LIAR, vec![vec![7]], ());
     lines.push(LIAR, vec![vec![7]], ());
-    lines.serve(now, |_, frames| Heard { bad: frames.count() as u64, is_full: false });
+    lines.serve(now, |_, frames| PeerFeedback { bad: frames.count() as u64, is_full: false });
     assert!(!lines.has_turns());
     assert_eq!(lines.wake_at(), Some(Instant(10_000)));
 }
@@ -93,7 +93,7 @@ fn a_bad_signature_that_is_found_at_once_ends_the_turn_with_a_rest() {
 fn whoever_has_much_under_check_waits_a_moment_and_loses_nothing() {
     let (mut lines, now) = (FrameQueue::new(), Instant(0));
     lines.push(HONEST, vec![vec![7]], ());
-    lines.serve(now, |_, _| Heard { bad: 0, is_full: true });
+    lines.serve(now, |_, _| PeerFeedback { bad: 0, is_full: true });
     assert!(!lines.has_turns());
     lines.forget(HONEST);
     let until = lines.wake_at().unwrap();

@@ -1,7 +1,7 @@
 //! Folders that are filled whole or not at all, and files that are replaced so.
 
 use outvote_node::atomic_file::{self, Draft};
-use outvote_node::new_folder::NewFolder;
+use outvote_node::new_folder::NewDirectory;
 use std::fs;
 use std::io::Write as _;
 use std::os::unix::fs::{FileTypeExt as _, symlink};
@@ -14,7 +14,7 @@ fn what_was_there_before_stays_when_a_folder_is_given_up() {
     let letter = data.join(".Trash-1000/files/letter");
     fs::create_dir_all(letter.parent().unwrap()).unwrap();
     fs::write(&letter, "mine").unwrap();
-    let made = NewFolder::begin(folder.path(), |name| name == "data").unwrap();
+    let made = NewDirectory::begin(folder.path(), |name| name == "data").unwrap();
     fs::write(data.join("log"), "half of something").unwrap();
     drop(made);
     assert!(!data.join("log").exists());
@@ -26,7 +26,7 @@ fn a_link_to_another_disk_stays_and_what_was_behind_it_before_does_too() {
     let (folder, disk) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let link = folder.path().join("data");
     symlink(disk.path(), &link).unwrap();
-    let begin = || NewFolder::begin(folder.path(), |name| name == "data").unwrap();
+    let begin = || NewDirectory::begin(folder.path(), |name| name == "data").unwrap();
     let made = begin();
     fs::write(link.join("log"), "half of something").unwrap();
     drop(made);

@@ -1,12 +1,12 @@
 //! Whom a replica answers first of those that ask for what only its disk holds.
 
 // No part of the crate's face, and it knows nothing of the rest of it.
-#[path = "../../src/execution/questions.rs"]
+#[path = "../../src/execution/fetch_queues.rs"]
 #[allow(dead_code, reason = "parts of a state need one")]
-mod questions;
+mod fetch_queues;
 
+use fetch_queues::{FetchQueues, PeerFetch};
 use outvote_types::{Digest, Fetch, ReplicaId, Sequence};
-use questions::{Question, Questions};
 use std::sync::Arc;
 use std::sync::mpsc::channel;
 use std::thread;
@@ -15,20 +15,20 @@ use std::time::Duration;
 const GREEDY: ReplicaId = ReplicaId(3);
 const LAGGARD: ReplicaId = ReplicaId(2);
 
-fn block(number: u64) -> Question {
-    Question::Blocks(Fetch::Block { id: Digest::of(&number.to_le_bytes()), replica: GREEDY })
+fn block(number: u64) -> PeerFetch {
+    PeerFetch::Blocks(Fetch::Block { id: Digest::of(&number.to_le_bytes()), replica: GREEDY })
 }
 
-fn range(first: u64) -> Question {
-    Question::Blocks(Fetch::Range { first: Sequence(first), last: Sequence(first + 63), replica: LAGGARD })
+fn range(first: u64) -> PeerFetch {
+    PeerFetch::Blocks(Fetch::Range { first: Sequence(first), last: Sequence(first + 63), replica: LAGGARD })
 }
 
 /// The next question, answered at once.
-fn answer(questions: &Questions, rests: Duration) -> (ReplicaId, Option<Sequence>) {
+fn answer(questions: &FetchQueues, rests: Duration) -> (ReplicaId, Option<Sequence>) {
     let (peer, question) = questions.next().unwrap();
     questions.answered(peer, rests);
     match question {
-        Question::Blocks(Fetch::Range { first, .. }) => (peer, Some(first)),
+        PeerFetch::Blocks(Fetch::Range { first, .. }) => (peer, Some(first)),
         _ => (peer, None),
     }
 }
@@ -37,7 +37,7 @@ fn answer(questions: &Questions, rests: Duration) -> (ReplicaId, Option<Sequence
 // Faults: F-R18
 #[test]
 fn whoever_asks_without_end_is_answered_in_turn_with_the_others() {
-    let questions = Questions::default();
+    let questions = FetchQueues::default();
     (0..1_000).for_each(|number| questions.ask(GREEDY, block(number)));
     questions.ask(LAGGARD, range(1));
     let first = [answer(&questions, Duration::ZERO), answer(&questions, Duration::ZERO)];
@@ -53,7 +53,7 @@ fn whoever_asks_without_end_is_answered_in_turn_with_the_others() {
 // B1, C10: a peer that asks for a later range has given up waiting for the earlier one.
 #[test]
 fn a_peer_that_asks_again_is_answered_once() {
-    let questions = Questions::default();
+    let questions = FetchQueues::default();
     (1..=1_000).for_each(|first| questions.ask(LAGGARD, range(first)));
     questions.ask(LAGGARD, block(1));
     assert_eq!(answer(&questions, Duration::ZERO), (LAGGARD, Some(Sequence(1_000))));
@@ -62,7 +62,7 @@ fn a_peer_that_asks_again_is_answered_once() {
 
 #[test]
 fn whoever_waits_for_a_question_hears_of_it_and_of_the_end() {
-    let questions = Arc::new(Questions::default());
+    let questions = Arc::new(FetchQueues::default());
     let waiting = Arc::clone(&questions);
     let (answered, answers) = channel();
     let answering = thread::spawn(move || {

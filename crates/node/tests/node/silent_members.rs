@@ -6,7 +6,7 @@
 mod reachability;
 
 use outvote_types::{Instant, ReplicaId};
-use reachability::{Presence, Reachability};
+use reachability::{Reachability, ReachabilityChange};
 
 const IDLE: ReplicaId = ReplicaId(1);
 const FROZEN: ReplicaId = ReplicaId(2);
@@ -39,9 +39,9 @@ fn whoever_says_nothing_for_ten_seconds_is_away_though_its_link_stands() {
         now = pass(&mut members, now, 1);
         assert_eq!(members.reaches(FROZEN), second < 10, "after {second} s");
         assert!(members.reaches(IDLE) && !members.reaches(UNLINKED), "after {second} s");
-        members.on_word(IDLE);
+        members.on_message(IDLE);
     }
-    members.on_word(FROZEN);
+    members.on_message(FROZEN);
     assert!(members.reaches(FROZEN), "it goes on");
     members.on_link(FROZEN, false);
     assert!(!members.reaches(FROZEN), "a link that ended is noticed at once");
@@ -57,7 +57,7 @@ fn whoever_was_stopped_itself_takes_nobody_for_silent() {
     let now = now.plus(3_600 * SECOND_US);
     members.look(now);
     assert!(members.reaches(IDLE) && members.reaches(FROZEN), "what they said is still to be read");
-    members.on_word(IDLE);
+    members.on_message(IDLE);
     pass(&mut members, now, 9);
     assert!(members.reaches(IDLE) && !members.reaches(FROZEN));
 }
@@ -72,18 +72,18 @@ fn each_absence_is_told_once_and_so_is_its_end_but_a_link_that_flaps_is_not() {
         match second {
             20 => members.on_link(UNLINKED, true),
             25 => members.on_link(UNLINKED, false),
-            55 => members.on_word(FROZEN),
+            55 => members.on_message(FROZEN),
             _ => {}
         }
         let news = members.look(start.plus(second * SECOND_US));
         told.extend(news.into_iter().map(|(peer, presence)| (second, peer, presence)));
     }
     let expected = [
-        (2, UNLINKED, Presence::Unlinked),
-        (12, FROZEN, Presence::Silent),
-        (20, UNLINKED, Presence::Back),
-        (27, UNLINKED, Presence::Unlinked),
-        (55, FROZEN, Presence::Back),
+        (2, UNLINKED, ReachabilityChange::Unlinked),
+        (12, FROZEN, ReachabilityChange::Silent),
+        (20, UNLINKED, ReachabilityChange::Back),
+        (27, UNLINKED, ReachabilityChange::Unlinked),
+        (55, FROZEN, ReachabilityChange::Back),
     ];
     assert_eq!(told, expected);
 }

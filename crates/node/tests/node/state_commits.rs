@@ -100,14 +100,14 @@ fn a_commit_under_way_hinders_no_reader_and_is_there_once_it_is_settled() {
     file.syncs(Sync::Waits);
     state.begin_commit(Arc::new(writes(&[("a", "2"), ("c", "2")]))).unwrap();
     for _ in 0..100 {
-        assert!(!state.is_settled().unwrap());
+        assert!(!state.is_flush_done().unwrap());
         assert_eq!(state.get(b"b").unwrap(), Some(value("1")));
         let a = state.get(b"a").unwrap().unwrap();
         assert!(a == value("1") || a == value("2"), "as it was or as it will be");
     }
     file.syncs(Sync::Ends);
-    state.settle().unwrap();
-    assert!(state.is_settled().unwrap());
+    state.wait_for_flush().unwrap();
+    assert!(state.is_flush_done().unwrap());
     assert_eq!(state.get(b"a").unwrap(), Some(value("2")));
     assert_eq!(state.range(b"a", None, 9).unwrap().len(), 3);
 }
@@ -121,9 +121,9 @@ fn commits_follow_one_another() {
         let text = round.to_string();
         state.begin_commit(Arc::new(writes(&[("a", &text), (&format!("k{round}"), &text)]))).unwrap();
     }
-    state.mark().unwrap();
+    state.set_savepoint().unwrap();
     state.begin_commit(Arc::new(writes(&[("a", "last")]))).unwrap();
-    assert!(state.go_back().unwrap());
+    assert!(state.restore_savepoint().unwrap());
     assert_eq!(state.get(b"a").unwrap(), Some(value("49")));
     assert_eq!(state.range(b"k", Some(b"l"), 99).unwrap().len(), 50);
 }
@@ -154,16 +154,16 @@ fn a_long_checkpoint_is_written_in_its_turn_or_once_somebody_waits_for_it() {
     };
     state.begin_checkpoint(many("1")).unwrap();
     std::thread::sleep(Duration::from_millis(200));
-    assert!(!state.is_settled().unwrap(), "it is not its turn");
-    state.settle().unwrap();
+    assert!(!state.is_flush_done().unwrap(), "it is not its turn");
+    state.wait_for_flush().unwrap();
     assert_eq!(state.get(&[0; 4]).unwrap(), Some(value("1")));
     // A short one has no turn, and neither has what is no checkpoint.
     state.begin_checkpoint(Arc::new(writes(&[("a", "1")]))).unwrap();
-    while !state.is_settled().unwrap() {
+    while !state.is_flush_done().unwrap() {
         std::thread::yield_now();
     }
     state.begin_commit(many("2")).unwrap();
-    while !state.is_settled().unwrap() {
+    while !state.is_flush_done().unwrap() {
         std::thread::yield_now();
     }
     // The folder's lock is not kept for it.
@@ -218,10 +218,10 @@ fn clients_hear_of_a_block_while_its_checkpoint_waits_for_the_disk() {
         execution.execute(block);
     }
     let begun = Instant::now();
-    while execution.told() < 2 && begun.elapsed() < Duration::from_secs(10) {
+    while execution.replied_blocks() < 2 && begun.elapsed() < Duration::from_secs(10) {
         std::thread::sleep(Duration::from_millis(1));
     }
-    let told = execution.told();
+    let told = execution.replied_blocks();
     file.syncs(Sync::Ends);
     execution.stop().unwrap();
     assert_eq!(told, 2);
@@ -303,9 +303,9 @@ fn a_commit_that_fails_late_or_breaks_off_is_told_and_ends_it() {
     let ends = [Sync::Fails(io::ErrorKind::StorageFull), Sync::Fails(io::ErrorKind::Other), Sync::Panics];
     type Ask = fn(&mut dyn Backend) -> bool;
     let ways: [(&str, Ask); 4] = [
-        ("settle", |state| state.settle().is_err()),
+        ("settle", |state| state.wait_for_flush().is_err()),
         ("is_settled", |state| {
-            while let Ok(false) = state.is_settled() {
+            while let Ok(false) = state.is_flush_done() {
                 std::thread::yield_now();
             }
             true
@@ -324,7 +324,7 @@ fn a_commit_that_fails_late_or_breaks_off_is_told_and_ends_it() {
             file.syncs(Sync::Ends);
             assert!(state.commit(writes(&[("a", "3")])).is_err(), "nothing more after {end:?}, {name}");
             let begun = state.begin_commit(Arc::new(writes(&[("a", "3")])));
-            assert!(begun.and_then(|()| state.settle()).is_err());
+            assert!(begun.and_then(|()| state.wait_for_flush()).is_err());
             drop(state);
             let kept = file.open().get(b"a").unwrap();
             assert!(kept == Some(value("1")) || kept == Some(value("2")), "{kept:?}");

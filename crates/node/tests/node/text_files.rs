@@ -1,6 +1,6 @@
 //! Text files as editors and mail programs leave them.
 
-use outvote_node::text_file::{Unread, decode};
+use outvote_node::text_file::{TextFileError, decode};
 
 /// What people see, whatever the bytes are.
 const TEXT: &str = "# für alle\n[log]\nlevel = \"info\"\n";
@@ -30,7 +30,7 @@ fn a_text_is_the_same_in_every_form_in_which_it_is_saved() {
 #[test]
 fn bytes_that_are_no_text_are_named_with_their_line() {
     let line = |bytes: Vec<u8>| match decode(bytes) {
-        Err(Unread::NotText { line }) => line,
+        Err(TextFileError::NotText { line }) => line,
         other => panic!("{other:?}"),
     };
     assert_eq!(line(b"one\ntwo\nf\xfcr\n".to_vec()), 3, "Latin-1");

@@ -10,7 +10,7 @@ use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::Output;
-use outvote_node::new_folder::{self, NewFolder};
+use outvote_node::new_folder::{self, NewDirectory};
 use outvote_session::committee_file::is_machine_name;
 use outvote_text::escape;
 use serde::{Deserialize, Serialize};
@@ -115,7 +115,7 @@ impl Init {
         })?;
         // Keep the directory only now. Keys that were never printed are useless and would make a
         // retry of this command fail.
-        new_directory.map(NewFolder::keep);
+        new_directory.map(NewDirectory::keep);
         Ok(())
     }
 }

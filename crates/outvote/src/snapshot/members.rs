@@ -36,7 +36,7 @@ impl Members {
         let blocks = all.iter().find_map(|one| one.blocks(executed.1, last.1)).unwrap_or_default();
         for replica in &mut all {
             replica.learn(&blocks);
-            replica.go_on_to(last.1)?;
+            replica.execute_up_to(last.1)?;
         }
         if last.0 == Sequence(0) {
             return Err(no_blocks_error(&all));
@@ -172,7 +172,7 @@ fn last_agreed(all: &[StoppedReplica], quorum: Quorum) -> (Block, Block) {
     let at = |block: Block| all.iter().filter(|one| one.executed() == block).count();
     let executed = all.iter().filter(|one| one.is_proven() || at(one.executed()) >= quorum.weak());
     let locked = |block: Block| {
-        all.iter().filter(|one| one.votes() && one.is_lock_told() && one.certified() == block).count()
+        all.iter().filter(|one| one.votes() && one.is_lock_current() && one.certified() == block).count()
     };
     let certified = all.iter().map(StoppedReplica::certified);
     let certified = certified.filter(|block| locked(*block) > quorum.away());

@@ -12,9 +12,9 @@ pub use saving::Saving as SnapshotWriter;
 
 use crate::cluster::salt;
 use outvote_client::{CommitteeFile, MemberEntry};
-use outvote_crypto::{KeyFile, KeyPair, KeyRole, Verifier, fault_of_head, sign_body};
+use outvote_crypto::{KeyFile, KeyPair, KeyRole, Verifier, sign_body, snapshot_head_error};
 use outvote_ledger::{Application, SnapshotReader};
-use outvote_node::{FoundingError, Home, StoppedReplica, found_homes};
+use outvote_node::{Home, SeedError, StoppedReplica, seed_directories};
 use outvote_session::handovers::{followed_by, with_handovers};
 use outvote_types::{
     Committee, Handover, HandoverRecord, Mode, Parameters, Sequence, SnapshotHead, WallTime,
@@ -195,10 +195,12 @@ impl Snapshot {
                 "{path} is not the snapshot that this cluster was created from; pass that snapshot instead"
             )));
         };
-        found_homes(homes, committee, snapshot, latest.record.origin, progress).map_err(|error| match error {
-            FoundingError::Snapshot(error) => SnapshotError::File { path: self.path.clone(), error },
-            FoundingError::Home(error) => error.into(),
-            taken @ FoundingError::Taken { .. } => SnapshotError::Refused(taken.to_string()),
+        seed_directories(homes, committee, snapshot, latest.record.origin, progress).map_err(|error| {
+            match error {
+                SeedError::Snapshot(error) => SnapshotError::File { path: self.path.clone(), error },
+                SeedError::Home(error) => error.into(),
+                taken @ SeedError::Taken { .. } => SnapshotError::Refused(taken.to_string()),
+            }
         })
     }
 
@@ -247,7 +249,7 @@ fn read(location: &Path, path: &Path) -> Result<SnapshotReader<BufReader<File>>,
         SnapshotError::Refused(format!("cannot read {}: {error}; check the path", path.display()))
     })?;
     let reader = SnapshotReader::open(BufReader::new(file)).map_err(invalid)?;
-    match fault_of_head(&Verifier::default(), reader.head()) {
+    match snapshot_head_error(&Verifier::default(), reader.head()) {
         Some(what) => Err(invalid(outvote_ledger::SnapshotError::Damaged { what: what.into() })),
         None => Ok(reader),
     }

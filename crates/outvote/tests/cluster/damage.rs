@@ -4,7 +4,7 @@ use crate::support::{Counter, count_up, own, submit, until, until_level};
 use crate::wire::{connect_to, say};
 use outvote::{Client, Cluster, Home, Nonce, PublicKey, ReplicaId, Sequence};
 use outvote_storage::{
-    Change, DataFolder, Log, LogEntry, LogOptions, RealDisk, StateOptions, StateStore, StorageError,
+    Change, DataDir, Log, LogEntry, LogOptions, RealDisk, StateOptions, StateStore, StorageError,
 };
 use outvote_types::{BoundedVec, CheckpointCertificate, Digest, ToReplica, encode};
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ pub(crate) const REPLICAS_RECORD: u8 = 1;
 
 pub(crate) fn log_of(home: &Home) -> Log<RealDisk> {
     let identity = home.keys().expect("keys").consensus.public_key().0;
-    let folder = DataFolder::open(home.root()).expect("free");
+    let folder = DataDir::open(home.root()).expect("free");
     Log::open(folder.log_disk().expect("a log"), identity, LogOptions::default()).expect("opened").0
 }
 
@@ -51,7 +51,7 @@ async fn a_log_that_cannot_be_read_is_named_and_nothing_of_it_is_lost() {
         LogEntry::Damage(damage) => panic!("nothing is damaged yet: {damage}"),
     });
     let record = records.filter(|stored| stored.kind == REPLICAS_RECORD).last().expect("a record").payload;
-    let outvote_storage::Promises::Held(held) = log.promises() else { panic!("it has promised") };
+    let outvote_storage::VotingStatus::Held(held) = log.promises() else { panic!("it has promised") };
     let promise = held.payload.clone();
     drop(log);
     let misspelt = |whole: &[u8]| {
@@ -121,7 +121,7 @@ fn spoil(store: &mut StateStore, table: &str, harm: Harm) -> Vec<u8> {
 /// Some blocks, one of them longer than a row, that are all in the last replica's database when it
 /// is stopped. With the database goes its folder, which is to be let go of after it: whoever starts
 /// the replica again waits for that lock, and not for the database's.
-async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateStore, DataFolder) {
+async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateStore, DataDir) {
     let (before, long) = (own(cluster, LAST).stable_checkpoint, vec![b'u'; 40_000]);
     for _ in 0..20 {
         submit(client, &long).await;
@@ -139,7 +139,7 @@ async fn filled_and_stopped(cluster: &mut Cluster, client: &Client) -> (StateSto
     // has become that program.
     let mut opened = None;
     until("nobody else holds the folder", || {
-        let outcome = DataFolder::open(&home);
+        let outcome = DataDir::open(&home);
         let is_free = !matches!(outcome, Err(StorageError::Locked { .. }));
         opened = Some(outcome);
         is_free

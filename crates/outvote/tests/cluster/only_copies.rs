@@ -5,7 +5,7 @@ use crate::damage::{REPLICAS_RECORD, log_of};
 use crate::disks::copy;
 use crate::support::{Counter, count_up};
 use outvote::{Cluster, Embedded, Home, Mode, ReplicaId, Sequence, Snapshot};
-use outvote_storage::{Change, LogEntry, Promises, StateOptions, StateStore};
+use outvote_storage::{Change, LogEntry, StateOptions, StateStore, VotingStatus};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -58,7 +58,7 @@ fn lose_proofs(home: &Home) {
     /// How an encoded `Record::Certificate` begins.
     const CERTIFICATE: u8 = 3;
     let log = log_of(home);
-    let Promises::Held(held) = log.promises() else { panic!("it has promised") };
+    let VotingStatus::Held(held) = log.promises() else { panic!("it has promised") };
     let promise = held.payload.clone();
     let records = log.records().filter_map(|entry| match entry.unwrap() {
         LogEntry::Record(stored) => (stored.kind == REPLICAS_RECORD).then_some(stored.payload),
@@ -70,7 +70,7 @@ fn lose_proofs(home: &Home) {
     drop(log);
     fs::remove_dir_all(home.root().join("data/log")).unwrap();
     let mut log = log_of(home);
-    log.init_promise(&promise).unwrap();
+    log.init_voting_state(&promise).unwrap();
     for record in &others {
         log.append(REPLICAS_RECORD, record).unwrap();
     }

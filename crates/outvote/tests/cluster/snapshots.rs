@@ -8,7 +8,7 @@ use outvote::{
     Snapshot, Tunables, sign_request,
 };
 use outvote_ledger::SnapshotReader;
-use outvote_node::{StoppedReplica, found_homes};
+use outvote_node::{StoppedReplica, seed_directories};
 use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
@@ -109,7 +109,8 @@ async fn a_state_is_restored_whole_or_not_at_all_and_never_in_the_place_of_anoth
     let snapshot = SnapshotReader::open(Watched(fs::File::open(&file).unwrap(), put_back)).unwrap();
     let (committee, origin) = (home.load_committee().unwrap(), home.handovers().unwrap()[0].record.origin);
     let homes = std::slice::from_ref(&home);
-    let refused = found_homes(homes, &committee.committee, snapshot, origin, |_| ()).unwrap_err().to_string();
+    let refused =
+        seed_directories(homes, &committee.committee, snapshot, origin, |_| ()).unwrap_err().to_string();
     assert!(refused.contains("state.redb already exists"), "{refused}");
     assert!(fs::read(&state).unwrap() == whole && left() == ["state.redb"]);
 

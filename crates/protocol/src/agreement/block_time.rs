@@ -35,8 +35,8 @@ impl Replica {
     /// note, the operator could not tell why this replica does not vote.
     pub(crate) fn note_untimely(&mut self, time: WallTime, parent: WallTime, received: WallTime) {
         // A time at or before the parent's breaks N3 and does not indicate a clock problem.
-        if time > parent && !self.current.is_untimely_said {
-            self.current.is_untimely_said = true;
+        if time > parent && !self.current.is_untimely_reported {
+            self.current.is_untimely_reported = true;
             self.note(Note::Untimely { leader: self.current.leader, time, received });
         }
     }
@@ -47,7 +47,7 @@ impl Replica {
     fn time_behind_us(&self) -> u64 {
         let behind = self.config.tunables.time_behind_us;
         let steps = self.timers.failed_views.min(TOLERANCE_STEPS_MAX);
-        (0..steps).fold(behind, |us, _| us.saturating_add(us / 10)).max(self.window_us())
+        (0..steps).fold(behind, |us, _| us.saturating_add(us / 10)).max(self.view_timeout_us())
     }
 
     /// W7: in crash-tolerant mode, returns true if only the leader vouches for this block and the

@@ -8,7 +8,7 @@
 //! block from at least one honest replica.
 
 use crate::agreement::chain::Missing;
-use crate::agreement::current_view::{Above, Mode, Tip};
+use crate::agreement::current_view::{AllowedChildren, Mode, Tip};
 use crate::output::{Draft, Note};
 use crate::record::{Justification, Record};
 use crate::replica::Replica;
@@ -33,7 +33,7 @@ impl Replica {
             Phase::Prepare => certificate.rank() > self.lock.rank || planted::is_on(Bug::LockGoesDown),
         };
         if !is_news {
-            if self.is_lock_unsaid(&certificate) {
+            if self.is_commit_vote_missing(&certificate) {
                 return self.vote_commit(&certificate);
             }
             return self.vote_commit_late(&certificate);
@@ -113,7 +113,7 @@ impl Replica {
             return;
         }
         let Some(time) = self.chain.time_of(certificate.id, certificate.sequence) else { return };
-        let above = self.above_held(certificate.id, Above::Nothing);
+        let above = self.above_held(certificate.id, AllowedChildren::Nothing);
         self.current.voted = Some(Tip { sequence: certificate.sequence, id: certificate.id, time, above });
         self.current.base = certificate.sequence;
         let view = self.current.view;
@@ -146,7 +146,7 @@ impl Replica {
     /// N18: returns true if this certificate is the lock and this process has not voted for it. The
     /// replica may have crashed between storing the lock and voting. In crash-tolerant mode, no
     /// other vote would tell the leader that this replica has the block.
-    fn is_lock_unsaid(&mut self, certificate: &Certificate) -> bool {
+    fn is_commit_vote_missing(&mut self, certificate: &Certificate) -> bool {
         self.quorum.prepares_alone()
             && certificate.rank() == self.lock.rank
             && certificate.view == self.current.view

@@ -14,7 +14,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{
-    Batch, Block, Certificate, Digest, Header, Instant, Ordered, Sealed, Sequence, View, WallTime,
+    Batch, Block, Certificate, Digest, Hashed, Header, Instant, OrderedBlock, Sequence, View, WallTime,
 };
 
 pub(crate) use entry::HeldBlock;
@@ -87,7 +87,7 @@ pub(crate) struct Chain {
     pub(crate) ids: SequentialMap<Sequence, Digest>,
     /// The most recent committed blocks, each with the size of its batches. The size is cached so
     /// that eviction need not read a block that has not been accessed for a long time.
-    pub(crate) cache: SequentialMap<Sequence, (Arc<Ordered>, usize)>,
+    pub(crate) cache: SequentialMap<Sequence, (Arc<OrderedBlock>, usize)>,
     cache_bytes: usize,
     /// The sequence number of the highest executed block.
     pub(crate) executed: Sequence,
@@ -277,7 +277,7 @@ impl Chain {
     }
 
     /// Adds a batch to block `id` if the block is missing it.
-    pub(crate) fn fill(&mut self, id: &Digest, batch: &Sealed<Batch>, now: Instant) {
+    pub(crate) fn fill(&mut self, id: &Digest, batch: &Hashed<Batch>, now: Instant) {
         let Some(entry) = self.entries.get_mut(id) else { return };
         self.held.remove(entry);
         entry.fill(batch, now);
@@ -285,7 +285,7 @@ impl Chain {
     }
 
     /// Marks the next block of the chain as committed.
-    pub(crate) fn advance(&mut self, block: Arc<Ordered>) {
+    pub(crate) fn advance(&mut self, block: Arc<OrderedBlock>) {
         let header = &block.block.header.body;
         self.committed = header.sequence;
         self.committed_id = block.id;
@@ -382,7 +382,7 @@ impl Chain {
     }
 
     /// Looks up a batch among the blocks in memory.
-    pub(crate) fn batch(&self, digest: &Digest) -> Option<&Sealed<Batch>> {
+    pub(crate) fn batch(&self, digest: &Digest) -> Option<&Hashed<Batch>> {
         let entries = self.entries.values().filter_map(|entry| entry.block.as_deref());
         let cached = self.cache.values().rev().map(|(block, _)| &*block.block);
         entries.chain(cached).find_map(|block| {

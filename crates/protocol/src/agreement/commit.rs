@@ -12,11 +12,11 @@ use crate::replica::Replica;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Block, Certificate, Digest, Evidence, Ordered, Phase, Sequence, Signed};
+use outvote_types::{Block, Certificate, Digest, Evidence, OrderedBlock, Phase, Sequence, Signed};
 
 /// Blocks waiting for execution are released in groups. A group is the number of waiting blocks
 /// divided by this constant, and at least one block.
-const GO_ON_TOGETHER: u64 = 16;
+const RESUME_BATCH_BLOCKS: u64 = 16;
 
 impl Replica {
     /// N14: commits the certificate's block and all its ancestors.
@@ -35,7 +35,7 @@ impl Replica {
         }
         self.persist(records);
         let old_committed = self.chain.committed;
-        self.hand_out(&certificate);
+        self.commit_chain(&certificate);
         if self.chain.last_commit.as_ref().is_none_or(|held| held.sequence < certificate.sequence) {
             self.chain.last_commit = Some(certificate);
         }
@@ -70,7 +70,7 @@ impl Replica {
     }
 
     /// Commits a stored block and its ancestors, as far as the execution queue has room.
-    pub(crate) fn hand_out(&mut self, certificate: &Certificate) {
+    pub(crate) fn commit_chain(&mut self, certificate: &Certificate) {
         let end = self.execution_end();
         for id in self.chain.path_to(certificate.id, |_| true) {
             if self.chain.border.is_some() && !planted::is_on(Bug::CommitsAboveBorder) {
@@ -101,7 +101,7 @@ impl Replica {
     /// long backlog, as after a restart, is released in groups.
     pub(crate) fn on_execution_room(&mut self) {
         let waiting = self.agreed().since(self.chain.committed);
-        let more = (waiting / GO_ON_TOGETHER).min(self.config.tunables.execution_lag_max / 2);
+        let more = (waiting / RESUME_BATCH_BLOCKS).min(self.config.tunables.execution_lag_max / 2);
         if self.chain.committed.plus(more) >= self.execution_end() || self.backlog.is_full() {
             return;
         }
@@ -116,7 +116,7 @@ impl Replica {
         self.on_requests_committed(&block);
         let rank = block.header.body.rank();
         self.measure_commit_time(rank);
-        let committed = Arc::new(Ordered { id, block, certificate });
+        let committed = Arc::new(OrderedBlock { id, block, certificate });
         self.chain.advance(Arc::clone(&committed));
         if rank.view == self.current.view {
             self.tenure.count(&self.config.committee.parameters, self.now);
@@ -145,7 +145,7 @@ impl Replica {
                 if cached.certificate.is_none() {
                     // The block was committed through a descendant. Its own certificate makes
                     // receipts shorter.
-                    let block = Ordered { certificate: Some(certificate.clone()), ..(**cached).clone() };
+                    let block = OrderedBlock { certificate: Some(certificate.clone()), ..(**cached).clone() };
                     *cached = Arc::new(block);
                     self.out.push_back(Output::Certified(certificate));
                 }

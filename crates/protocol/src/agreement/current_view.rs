@@ -2,7 +2,7 @@
 //!
 //! A view is a numbered period with one leader, like a term in Raft.
 
-use crate::agreement::shared_commits::Unshared;
+use crate::agreement::shared_commits::DeferredCommit;
 use crate::record::Justification;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{
@@ -20,7 +20,7 @@ pub(crate) enum Mode {
 
 /// Which blocks may be proposed and prepared on top of a block in the current view (H8).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Above {
+pub(crate) enum AllowedChildren {
     /// Any block, because the chain contains no membership change.
     Anything,
     /// Only an empty block. The chain has a membership change from an earlier view, and only a new
@@ -30,7 +30,7 @@ pub(crate) enum Above {
     Nothing,
 }
 
-impl Above {
+impl AllowedChildren {
     /// Returns which blocks may follow `header`, or `None` if `header` itself is not allowed here.
     pub(crate) fn after(self, header: &Header) -> Option<Self> {
         match self {
@@ -51,7 +51,7 @@ pub(crate) struct Tip {
     pub(crate) time: WallTime,
     /// Computed while the block and all its ancestors were stored, so it stays correct if they are
     /// later discarded (C7).
-    pub(crate) above: Above,
+    pub(crate) above: AllowedChildren,
 }
 
 /// This replica's state in the current view.
@@ -83,7 +83,7 @@ pub(crate) struct CurrentView {
     /// The highest sequence number for which this replica has queued a COMMIT in this view (N12).
     pub(crate) committed_vote: Sequence,
     /// This replica's COMMIT that only the leader has received so far (N19).
-    pub(crate) unshared: Option<Unshared>,
+    pub(crate) unshared: Option<DeferredCommit>,
     /// Whether this replica has proposed a block in this view.
     pub(crate) proposed: bool,
     /// This view's NEWVIEW, once received. It is kept for lagging replicas and as possible
@@ -98,10 +98,10 @@ pub(crate) struct CurrentView {
     /// The highest sequence number for which a vote was seen in this view.
     pub(crate) highest_slot: Sequence,
     /// A shorter first view timeout in microseconds, for a leader that has long been silent (T2).
-    pub(crate) first_window_us: Option<u64>,
+    pub(crate) first_view_timeout_us: Option<u64>,
     /// Whether the replica has already reported that this leader's timestamps disagree with the
     /// local clock.
-    pub(crate) is_untimely_said: bool,
+    pub(crate) is_untimely_reported: bool,
 }
 
 impl CurrentView {
@@ -130,8 +130,8 @@ impl CurrentView {
             has_committed: false,
             leader_heard: now,
             highest_slot: Sequence(0),
-            first_window_us: None,
-            is_untimely_said: false,
+            first_view_timeout_us: None,
+            is_untimely_reported: false,
         }
     }
 

@@ -14,12 +14,12 @@ use outvote_types::{Evidence, Message, ReplicaId, Rule};
 
 /// The evidence collected so far, by accused replica and broken rule.
 #[derive(Debug, Default)]
-pub(crate) struct Charges {
+pub(crate) struct EvidenceStore {
     /// Holds at most one entry for each combination of replica and rule.
     known: BTreeMap<(ReplicaId, Rule), Evidence>,
 }
 
-impl Charges {
+impl EvidenceStore {
     pub(crate) fn is_convicted(&self, replica: ReplicaId) -> bool {
         self.known.keys().any(|(accused, _)| *accused == replica)
     }

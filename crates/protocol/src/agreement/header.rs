@@ -10,7 +10,7 @@ use crate::record::Record;
 use crate::replica::Replica;
 use crate::suspicion::Suspicion;
 use outvote_types::evidence::is_header_allowed;
-use outvote_types::{Batch, Digest, Evidence, Rank, Sealed, Sequence, SignedHeader};
+use outvote_types::{Batch, Digest, Evidence, Hashed, Rank, Sequence, SignedHeader};
 
 impl Replica {
     /// Handles a leader-signed header and returns true if it is stored. `id` is the block ID from
@@ -87,7 +87,7 @@ impl Replica {
     }
 
     /// Adds a batch to block `id`, if the memory budget allows.
-    pub(crate) fn fill(&mut self, id: Digest, batch: &Sealed<Batch>) {
+    pub(crate) fn fill(&mut self, id: Digest, batch: &Hashed<Batch>) {
         let Some(entry) = self.chain.entries.get(&id) else { return };
         let header = &entry.header.body;
         // B2: beyond the budget, keep only headers and fetch their batches later. Blocks that may

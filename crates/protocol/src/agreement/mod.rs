@@ -20,9 +20,9 @@ mod current_view;
 mod slot;
 
 mod block_time;
-mod border;
 mod certificate;
 mod commit;
+mod epoch_end;
 mod header;
 mod prepare;
 mod propose;
@@ -35,9 +35,9 @@ mod view_change;
 mod member_set;
 mod sequential_map;
 
-pub(crate) use border::Ending;
 pub(crate) use chain::{Chain, HeldBlock, Missing, bytes_of};
-pub(crate) use current_view::{Above, CurrentView, Mode, Tip};
-pub(crate) use evidence::Charges;
+pub(crate) use current_view::{AllowedChildren, CurrentView, Mode, Tip};
+pub(crate) use epoch_end::EpochEnd;
+pub(crate) use evidence::EvidenceStore;
 pub(crate) use sequential_map::SequentialMap;
 pub(crate) use slot::{Slot, Slots};

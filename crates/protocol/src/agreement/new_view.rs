@@ -5,7 +5,7 @@
 //! committed, an honest replica in that quorum has locked it or a descendant. Building on the base
 //! therefore keeps every committed block.
 
-use crate::agreement::current_view::{Above, Mode, Tip};
+use crate::agreement::current_view::{AllowedChildren, Mode, Tip};
 use crate::agreement::view_change::claims;
 use crate::output::Note;
 use crate::record::{Justification, Record};
@@ -74,7 +74,8 @@ impl Replica {
         // may raise the lock, but never lowers it.
         let is_on_empty = || self.chain.entries.get(&id).is_some_and(|base| !base.header.body.is_change());
         let is_stuck = planted::is_on(Bug::NothingAboveEmptyBlock) && is_on_empty();
-        let above = self.above_held(id, if is_stuck { Above::Nothing } else { Above::EmptyBlock });
+        let above = self
+            .above_held(id, if is_stuck { AllowedChildren::Nothing } else { AllowedChildren::EmptyBlock });
         self.current.voted = Some(Tip { sequence: rank.sequence, id, time, above });
         self.current.base = rank.sequence;
         // D9: a NEWVIEW never ends an abstention. An abstaining replica does not reach this line.

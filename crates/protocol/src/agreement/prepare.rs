@@ -227,7 +227,7 @@ impl Replica {
             return None;
         }
         // N7: without this limit, repeated failed views could fill memory with a liar's blocks.
-        if !header.batches.is_empty() && self.is_laden(&last, UNCERTIFIED_BYTES_MAX) {
+        if !header.batches.is_empty() && self.must_be_empty(&last, UNCERTIFIED_BYTES_MAX) {
             return None;
         }
         // H8: after a membership change, only an empty first block of a view is allowed.

@@ -4,14 +4,14 @@
 //! vote on it. Two techniques keep this fast. *Batching* shares one round of votes among many
 //! requests. *Pipelining* proposes the next block before the previous one is committed.
 
-use crate::agreement::current_view::{Above, Mode, Tip};
+use crate::agreement::current_view::{AllowedChildren, Mode, Tip};
 use crate::limits::UNCERTIFIED_BYTES_MAX;
 use crate::output::{Draft, Recipients};
 use crate::replica::Replica;
 use alloc::vec::Vec;
 use outvote_types::block::{BATCH_FRAME_BYTES, payload_leaves};
 use outvote_types::limits::{MAX_BATCH_BYTES, MAX_REQUESTS_PER_BATCH};
-use outvote_types::{Batch, BatchRef, BoundedVec, Header, Instant, Request, Sealed, Signable, merkle};
+use outvote_types::{Batch, BatchRef, BoundedVec, Hashed, Header, Instant, Request, Signable, merkle};
 
 /// N2: a client that got a reply is expected to send its next request within this many typical
 /// commit times.
@@ -56,7 +56,7 @@ impl Replica {
         }
         // N1: keep fewer than K slots in flight, and stay near the stable checkpoint. H8: propose
         // nothing more in this view after a membership change or the empty block that commits it.
-        if tip.sequence >= self.slots_end() || tip.above == Above::Nothing {
+        if tip.sequence >= self.slots_end() || tip.above == AllowedChildren::Nothing {
             return false;
         }
         // N1: propose a view's first block even if it is empty. It shows that the view works, and
@@ -77,7 +77,7 @@ impl Replica {
     /// Returns true while the leader waits for connections to a quorum. Once any peer is connected,
     /// the wait is limited, because unreachable replicas may learn of a block from that peer.
     fn waits_for_links(&self) -> bool {
-        let has_waited = self.linked > 0 && self.now.since(self.linked_since) >= self.window_us();
+        let has_waited = self.linked > 0 && self.now.since(self.linked_since) >= self.view_timeout_us();
         self.view_change.reachable_since.is_none() && !has_waited
     }
 
@@ -91,7 +91,7 @@ impl Replica {
     /// N7, B2: returns true if the block after `tip` must be empty. That is the case when the
     /// pipeline is full, so that the slot is allowed only as the first of its view, and at least
     /// `bytes` bytes are uncommitted.
-    pub(crate) fn is_laden(&self, tip: &Tip, bytes: usize) -> bool {
+    pub(crate) fn must_be_empty(&self, tip: &Tip, bytes: usize) -> bool {
         let in_flight = tip.sequence.since(self.chain.committed);
         in_flight >= self.config.tunables.in_flight_max.max(1) && self.chain.bytes_up_to(tip.id) >= bytes
     }
@@ -133,7 +133,7 @@ impl Replica {
         }
         let is_fixed = self.config.tunables.batch_growth <= 1;
         let rounds_us = if is_fixed { 0 } else { self.batch_size.least_us().saturating_mul(GATHER_COMMITS) };
-        since.max(committed_at).plus(rounds_us.min(self.window_us() / 16))
+        since.max(committed_at).plus(rounds_us.min(self.view_timeout_us() / 16))
     }
 
     /// N2: returns the number of requests in a full batch. The limit grows under load while commits
@@ -156,7 +156,7 @@ impl Replica {
         let tunables = &self.config.tunables;
         let busy = if tunables.batch_growth > 1 { self.timers.commit_time_us } else { 0 };
         // Cap the wait, so that peers do not suspect the leader of being deliberately slow.
-        tunables.linger_us.saturating_add(busy.min(self.window_us() / 16))
+        tunables.linger_us.saturating_add(busy.min(self.view_timeout_us() / 16))
     }
 
     fn propose_on(&mut self, tip: Tip) {
@@ -164,11 +164,11 @@ impl Replica {
         // W6: this timestamp is the only time that the application ever sees.
         let time = self.next_time(tip.time);
         // H7, H8: a chain has at most one membership change, with no requests in or after it.
-        let is_open = tip.above == Above::Anything;
+        let is_open = tip.above == AllowedChildren::Anything;
         let control = self.change_for(time).filter(|_| is_open).cloned();
         // N7: stop at half the limit at which followers refuse to vote, because they may not know
         // yet that some of these blocks are committed.
-        let is_full = self.is_execution_behind() || self.is_laden(&tip, UNCERTIFIED_BYTES_MAX / 2);
+        let is_full = self.is_execution_behind() || self.must_be_empty(&tip, UNCERTIFIED_BYTES_MAX / 2);
         let requests = if is_full || !is_open || control.is_some() {
             Vec::new()
         } else {
@@ -197,7 +197,7 @@ impl Replica {
         self.current.proposed = true;
         // N3, N10: advance the tip now, so that no other block is ever proposed or prepared in this
         // slot.
-        let above = tip.above.after(&header).unwrap_or(Above::Nothing);
+        let above = tip.above.after(&header).unwrap_or(AllowedChildren::Nothing);
         self.current.voted = Some(Tip { sequence, id: header.id(), time, above });
         self.slots.at(header.rank()).voted_at = Some(self.now);
         self.timers.proposed_at = self.now;
@@ -206,12 +206,12 @@ impl Replica {
         self.share_commit();
     }
 
-    fn cut(&mut self, requests: Vec<Request>) -> (Vec<Sealed<Batch>>, References) {
+    fn cut(&mut self, requests: Vec<Request>) -> (Vec<Hashed<Batch>>, References) {
         if requests.is_empty() {
             return (Vec::new(), References::default());
         }
         self.pool.lane_sequence = self.pool.lane_sequence.saturating_add(1);
-        let batch = Sealed::new(Batch {
+        let batch = Hashed::new(Batch {
             author: self.config.me,
             lane_sequence: self.pool.lane_sequence,
             requests: BoundedVec::truncated(requests),

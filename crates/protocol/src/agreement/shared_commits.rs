@@ -10,7 +10,7 @@ use outvote_types::{Instant, Message, Signed, Vote};
 
 /// This replica's highest COMMIT that has not been sent to all peers yet.
 #[derive(Clone, Debug)]
-pub(crate) struct Unshared {
+pub(crate) struct DeferredCommit {
     vote: Signed<Vote>,
     /// The deadline for sending the vote to the remaining peers.
     pub(crate) due: Instant,
@@ -33,7 +33,8 @@ impl Replica {
         }
         let after_us = if self.is_leader() { LEADER_SHARES_US } else { FOLLOWER_SHARES_US };
         let due = self.now.plus(after_us);
-        let unshared = self.current.unshared.get_or_insert_with(|| Unshared { vote: vote.clone(), due });
+        let unshared =
+            self.current.unshared.get_or_insert_with(|| DeferredCommit { vote: vote.clone(), due });
         if vote.body.sequence > unshared.vote.body.sequence {
             unshared.vote = vote.clone();
         }
@@ -41,7 +42,7 @@ impl Replica {
 
     /// N19, N12: sends the highest delayed COMMIT, which also covers the earlier slots.
     pub(crate) fn share_commit(&mut self) {
-        let Some(Unshared { vote, .. }) = self.current.unshared.take() else { return };
+        let Some(DeferredCommit { vote, .. }) = self.current.unshared.take() else { return };
         // D17: an observer must not repeat its earlier votes either.
         if !self.may_vote() {
             return;

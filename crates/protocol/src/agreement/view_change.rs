@@ -11,7 +11,7 @@
 
 use crate::agreement::chain::Missing;
 use crate::agreement::current_view::{CurrentView, Mode};
-use crate::limits::{SILENT_LEADER_WINDOW_US, VIEW_CHANGE_TO_ALL};
+use crate::limits::{SILENT_LEADER_TIMEOUT_US, VIEW_CHANGE_TO_ALL};
 use crate::output::{Draft, Note, Recipients};
 use crate::record::{Justification, Record};
 use crate::replica::Replica;
@@ -20,8 +20,8 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{
-    Base, BoundedVec, Digest, Evidence, Message, NewViewBody, Rank, ReplicaId, Sequence, Signature, Signed,
-    Suspect, TimeoutCertificate, View, ViewChange, ViewChangeHead,
+    BoundedVec, Digest, EpochBase, Evidence, Message, NewViewBody, Rank, ReplicaId, Sequence, Signature,
+    Signed, Suspect, TimeoutCertificate, View, ViewChange, ViewChangeHead,
 };
 
 impl Replica {
@@ -37,7 +37,7 @@ impl Replica {
         }
         // V8, V11: only a SUSPECT from its signer is fresh. A forwarded one may be long outdated.
         if view == self.current.view && replica == from && from != self.config.me {
-            self.view_change.hear(replica, self.now);
+            self.view_change.record_suspect(replica, self.now);
         }
         self.view_change.keep(suspect, self.current.view);
         if view == self.current.view && replica == self.leader() && replica != self.config.me {
@@ -53,7 +53,7 @@ impl Replica {
         let vote = |suspect: &Signed<Suspect>| (suspect.body.replica, suspect.signature);
         let mut votes: Vec<(ReplicaId, Signature)> = if view == self.current.view {
             let (me, us) = (self.config.me, self.suspect_counts_us());
-            self.view_change.that_count(view, me, us, self.now).map(vote).collect()
+            self.view_change.counting_suspects(view, me, us, self.now).map(vote).collect()
         } else {
             self.view_change.suspects_of(view).map(vote).collect()
         };
@@ -104,13 +104,13 @@ impl Replica {
             && peer.is_silent(self.now)
         {
             // T2: give a leader that has long been silent only a short timeout.
-            next.first_window_us = Some(SILENT_LEADER_WINDOW_US);
+            next.first_view_timeout_us = Some(SILENT_LEADER_TIMEOUT_US);
         }
         let tip = core::mem::replace(&mut self.current, next).voted.map(|tip| tip.id);
         // V13: persist the view, its justification, the lock and the first lease before sending
         // anything in this view. No block counts as prepared in it yet.
         let lease = self.lock.rank.sequence.max(self.chain.committed).plus(self.config.tunables.lease_slots);
-        self.persist_promise(alloc::vec![Record::Justification(justification.clone())], lease);
+        self.persist_voting_state(alloc::vec![Record::Justification(justification.clone())], lease);
         self.slots.forget(&self.current, self.chain.committed);
         self.view_change.begin(view, self.now);
         self.note(Note::Entered { view, leader });
@@ -156,7 +156,7 @@ impl Replica {
             id: self.lock.id,
             replica: self.config.me,
         };
-        self.view_change.resend_at = self.now.plus(self.window_us() / 2);
+        self.view_change.resend_at = self.now.plus(self.view_timeout_us() / 2);
         let to = self.leader();
         let to = if self.quorum.n() <= VIEW_CHANGE_TO_ALL {
             Recipients::Others
@@ -273,7 +273,7 @@ impl Replica {
 }
 
 /// Returns true if a VIEWCHANGE's certificate matches the lock that its head claims (V16).
-fn is_backed(head: &ViewChangeHead, change: &ViewChange, base: &Base) -> bool {
+fn is_backed(head: &ViewChangeHead, change: &ViewChange, base: &EpochBase) -> bool {
     claims(head.rank, head.id, change.certificate.as_ref(), base)
 }
 
@@ -283,7 +283,7 @@ pub(crate) fn claims(
     rank: Rank,
     id: Digest,
     certificate: Option<&outvote_types::Certificate>,
-    base: &Base,
+    base: &EpochBase,
 ) -> bool {
     match certificate {
         Some(certificate) => certificate.rank() == rank && certificate.id == id,

@@ -104,13 +104,14 @@ impl Checkpoints {
         self.votes.iter().filter_map(move |places| places.get(sequence))
     }
 
-    /// Returns the signers and signatures of the votes for this sequence number that match `said`.
-    fn who_says(
+    /// Returns the signers and signatures of the votes for this sequence number that match
+    /// `claimed`.
+    fn matching_votes(
         &self,
         sequence: Sequence,
-        said: (Digest, Digest),
+        claimed: (Digest, Digest),
     ) -> impl Iterator<Item = (ReplicaId, Signature)> {
-        let equal = self.votes_at(sequence).filter(move |vote| claim(&vote.body) == said);
+        let equal = self.votes_at(sequence).filter(move |vote| claim(&vote.body) == claimed);
         equal.map(|vote| (vote.body.replica, vote.signature))
     }
 }
@@ -177,12 +178,13 @@ impl Replica {
             return;
         }
         if sequence > self.checkpoints.stable_sequence() {
-            let said = claim(&vote.body);
+            let claimed = claim(&vote.body);
             self.checkpoints.keep(vote);
             // Only the claim in this vote can have reached a quorum just now.
-            if self.checkpoints.who_says(sequence, said).count() >= self.quorum.quorum() {
-                let votes = BoundedVec::truncated(self.checkpoints.who_says(sequence, said).collect());
-                let (id, state_root) = said;
+            if self.checkpoints.matching_votes(sequence, claimed).count() >= self.quorum.quorum() {
+                let votes =
+                    BoundedVec::truncated(self.checkpoints.matching_votes(sequence, claimed).collect());
+                let (id, state_root) = claimed;
                 self.on_stable(CheckpointCertificate { sequence, id, state_root, votes });
             }
         }
@@ -194,10 +196,11 @@ impl Replica {
         let Some(own) = self.checkpoints.own.get(&sequence).copied() else { return };
         let (overruling, me) = (self.quorum.overruling(), self.config.me);
         let voted = self.checkpoints.votes_at(sequence).any(|vote| {
-            let said = claim(&vote.body);
+            let claimed = claim(&vote.body);
             // Exclude this replica's own vote, which may be for a state that was since replaced.
-            let others = self.checkpoints.who_says(sequence, said).filter(|(replica, _)| *replica != me);
-            said.1 != own && others.count() >= overruling
+            let others =
+                self.checkpoints.matching_votes(sequence, claimed).filter(|(replica, _)| *replica != me);
+            claimed.1 != own && others.count() >= overruling
         });
         let stable = self.checkpoints.stable.as_ref();
         let proven = stable.is_some_and(|stable| stable.sequence == sequence && stable.state_root != own);
@@ -247,7 +250,7 @@ impl Replica {
         );
         records.push(Record::Justification(self.current.justification.clone()));
         let lease = self.next_lease();
-        self.persist_promise(records, lease);
+        self.persist_voting_state(records, lease);
     }
 }
 

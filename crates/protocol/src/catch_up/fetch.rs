@@ -9,7 +9,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use outvote_types::limits::MAX_MESSAGE_BYTES;
 use outvote_types::{
-    Batch, Block, BoundedVec, Data, Digest, Fetch, Message, ReplicaId, Sealed, Sequence, Signable,
+    Batch, Block, BoundedVec, Data, Digest, Fetch, Hashed, Message, ReplicaId, Sequence, Signable,
 };
 
 impl Replica {
@@ -59,7 +59,7 @@ impl Replica {
         }
     }
 
-    fn batches_that_fit(&self, digests: &[Digest]) -> Vec<Sealed<Batch>> {
+    fn batches_that_fit(&self, digests: &[Digest]) -> Vec<Hashed<Batch>> {
         let mut bytes = 0usize;
         let mut batches = Vec::new();
         for batch in digests.iter().filter_map(|digest| self.chain.batch(digest)) {
@@ -87,7 +87,7 @@ impl Replica {
 
     /// Adds a fetched batch to every known block that is missing it. The digest identifies the
     /// batch.
-    fn on_batch(&mut self, batch: &Sealed<Batch>) {
+    fn on_batch(&mut self, batch: &Hashed<Batch>) {
         let lacking: Vec<Digest> = self
             .chain
             .entries

@@ -9,13 +9,13 @@ use outvote_types::limits::MAX_BATCH_BYTES;
 use outvote_types::{BoundedVec, Fetch, Instant, Sequence, View};
 
 /// A filter for blocks that are missing batches which this replica would have room to store.
-struct Lacking {
+struct MissingBatches {
     view: View,
     last: Sequence,
     has_room: bool,
 }
 
-impl Lacking {
+impl MissingBatches {
     fn has(&self, entry: &HeldBlock) -> bool {
         let header = &entry.header.body;
         // B2: skip batches that do not fit, or an idle cluster would request them forever.
@@ -73,9 +73,9 @@ impl Replica {
         }
     }
 
-    fn lacking_batches(&self) -> Lacking {
+    fn lacking_batches(&self) -> MissingBatches {
         let has_room = self.chain.has_room_for(MAX_BATCH_BYTES);
-        Lacking { view: self.current.view, last: self.fetched_end(), has_room }
+        MissingBatches { view: self.current.view, last: self.fetched_end(), has_room }
     }
 
     /// Returns when the next request for missing batches is due.

@@ -5,8 +5,8 @@ mod pursue;
 
 use crate::agreement::Missing;
 use crate::catch_up::piece_fetch::PieceFetch;
-use crate::catch_up::range::Range;
-use crate::catch_up::unseen::Unseen;
+use crate::catch_up::range::RangeFetch;
+use crate::catch_up::unseen::UnknownBlockVote;
 use crate::limits::NEEDS_MAX;
 use crate::sizes::Sizes;
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -15,7 +15,7 @@ use outvote_types::{Certificate, Digest, Instant, Phase, Rank, ReplicaId, Sequen
 
 /// A block that must be fetched, together with any missing ancestors.
 #[derive(Debug)]
-pub(crate) struct Need {
+pub(crate) struct NeededBlock {
     sequence: Sequence,
     /// Whether a commit certificate covers the block, which guarantees that a peer has it.
     is_agreed: bool,
@@ -27,7 +27,7 @@ pub(crate) struct Need {
     missing: Option<Missing>,
 }
 
-impl Need {
+impl NeededBlock {
     fn piece(&self) -> Option<Digest> {
         self.missing.and_then(Missing::piece)
     }
@@ -37,7 +37,7 @@ impl Need {
 #[derive(Debug, Default)]
 pub(crate) struct CatchUp {
     /// The needed blocks, by the ID of the highest block of each chain. At most `NEEDS_MAX`.
-    pub(crate) needs: BTreeMap<Digest, Need>,
+    pub(crate) needs: BTreeMap<Digest, NeededBlock>,
     /// The fetches that `needs` are waiting for, by block ID. Unrequested responses are dropped
     /// (C10).
     pub(crate) piece_fetches: BTreeMap<Digest, PieceFetch>,
@@ -48,7 +48,7 @@ pub(crate) struct CatchUp {
     /// execution queue (E10).
     pub(crate) withheld: Option<Certificate>,
     /// The range fetch in progress.
-    pub(crate) range: Option<Range>,
+    pub(crate) range: Option<RangeFetch>,
     /// The digests of batches that are known to be invalid.
     pub(crate) invalid_batches: BTreeSet<Digest>,
     /// How many range fetches have failed at every peer. Blocks are then fetched individually
@@ -65,7 +65,7 @@ pub(crate) struct CatchUp {
     /// has.
     pub(crate) gone: BTreeMap<ReplicaId, Sequence>,
     /// The first block for which a vote has arrived but no header (C12).
-    pub(super) unseen: Option<Unseen>,
+    pub(super) unseen: Option<UnknownBlockVote>,
 }
 
 impl CatchUp {
@@ -109,7 +109,7 @@ impl CatchUp {
     pub(crate) fn forget(&mut self, committed: Sequence, lock: Rank) {
         self.needs.retain(|_, need| need.sequence > committed);
         if !self.piece_fetches.is_empty() {
-            let awaited: BTreeSet<Digest> = self.needs.values().filter_map(Need::piece).collect();
+            let awaited: BTreeSet<Digest> = self.needs.values().filter_map(NeededBlock::piece).collect();
             self.piece_fetches.retain(|piece, _| awaited.contains(piece));
             self.piece_fetches.values_mut().for_each(PieceFetch::forgive);
         }
@@ -121,7 +121,7 @@ impl CatchUp {
         (self.in_vain, self.one_by_one_until) = (0, None);
     }
 
-    /// B2: cancels the fetch of a piece once no `Need` is waiting for it.
+    /// B2: cancels the fetch of a piece once no `NeededBlock` is waiting for it.
     fn release(&mut self, piece: Option<Digest>) {
         let Some(piece) = piece else { return };
         if !self.needs.values().any(|need| need.piece() == Some(piece)) {
@@ -134,8 +134,8 @@ impl CatchUp {
         self.release(need.and_then(|need| need.piece()));
     }
 
-    /// Returns true if another `Need` can be added. To make room for a committed block, this evicts
-    /// one that is uncommitted or has a higher sequence number.
+    /// Returns true if another `NeededBlock` can be added. To make room for a committed block, this
+    /// evicts one that is uncommitted or has a higher sequence number.
     fn has_room(&mut self, is_agreed: bool, sequence: Sequence) -> bool {
         if self.needs.len() >= NEEDS_MAX && is_agreed {
             let others = self.needs.iter().filter(|(_, need)| !need.is_agreed || need.sequence > sequence);

@@ -12,7 +12,7 @@ use outvote_types::{Block, Certificate, Digest, Fetch, Instant, Phase, ReplicaId
 
 /// A range fetch in progress, which asks one peer at a time.
 #[derive(Debug)]
-pub(crate) struct Range {
+pub(crate) struct RangeFetch {
     /// The highest sequence number to fetch.
     target: Sequence,
     sources: Vec<ReplicaId>,
@@ -38,7 +38,7 @@ pub(crate) struct Range {
     is_paused: bool,
 }
 
-impl Range {
+impl RangeFetch {
     fn source(&self) -> Option<ReplicaId> {
         self.sources.get(self.tries % self.sources.len().max(1)).copied()
     }
@@ -55,7 +55,7 @@ impl Range {
     }
 
     /// Advances to the next source that is not in `gone`. Returns false if there is none.
-    fn pass_over(&mut self, gone: &BTreeMap<ReplicaId, Sequence>) -> bool {
+    fn skip_gone_sources(&mut self, gone: &BTreeMap<ReplicaId, Sequence>) -> bool {
         let left = self.sources.iter().any(|source| !gone.contains_key(source));
         while left && self.source().is_some_and(|source| gone.contains_key(&source)) {
             self.tries = self.tries.wrapping_add(1);
@@ -75,7 +75,7 @@ impl Replica {
             }
             return;
         }
-        self.catch_up.range = Some(Range {
+        self.catch_up.range = Some(RangeFetch {
             target,
             sources: sources.to_vec(),
             tries: usize::from(self.config.me.0),
@@ -105,7 +105,7 @@ impl Replica {
         }
         // C10: skip peers that responded "gone". They may be serving a state transfer, which
         // another "gone" response would cancel.
-        if is_fetching && !range.pass_over(&self.catch_up.gone) {
+        if is_fetching && !range.skip_gone_sources(&self.catch_up.gone) {
             return;
         }
         let Some(source) = range.source() else { return };
@@ -142,8 +142,8 @@ impl Replica {
         range.silences = range.silences.saturating_add(usize::from(!range.is_paused));
         // D23: give up once every source has had a turn. A peer that never responds must not hide
         // the fact that nobody has the blocks.
-        let said = range.lacking.union(&range.unfit).count();
-        let is_in_vain = said >= weak && range.silences >= range.sources.len();
+        let responded = range.lacking.union(&range.unfit).count();
+        let is_in_vain = responded >= weak && range.silences >= range.sources.len();
         let is_hopeless =
             is_in_vain && range.silences >= range.sources.len().saturating_mul(ROUNDS_UNANSWERED);
         if let Some(end) = range.end.take_if(|end| is_in_vain && !is_fetching && end.sequence > committed) {
@@ -156,7 +156,7 @@ impl Replica {
             return self.gather_one_by_one();
         }
         if is_hopeless {
-            self.on_blocks_in_vain();
+            self.on_block_fetch_failed();
         }
         self.next_range_source();
     }
@@ -186,7 +186,7 @@ impl Replica {
         range.due = self.now.plus(self.config.tunables.timeout_base_us);
         if self.checkpoints.stable_sequence() > self.chain.committed {
             // A later checkpoint exists, so a state transfer can replace the blocks (C6).
-            return self.on_blocks_in_vain();
+            return self.on_block_fetch_failed();
         }
         if self.may_gather() {
             return self.gather_one_by_one();
@@ -199,7 +199,7 @@ impl Replica {
         if !self.awaits_range(from) {
             return self.ignore(from, "C10 the range was not requested");
         }
-        let Some(segment) = self.leading_on(blocks) else {
+        let Some(segment) = self.blocks_above_committed(blocks) else {
             return self.on_range_end(from, certificate);
         };
         let (now, base_us) = (self.now, self.config.tunables.timeout_base_us);
@@ -227,7 +227,7 @@ impl Replica {
             range.tries = range.tries.wrapping_add(1);
         }
         if !is_slow {
-            self.on_blocks_at_pace();
+            self.on_block_fetch_progress();
         }
         self.take_segment(segment, certificate);
     }
@@ -261,7 +261,7 @@ impl Replica {
 
     /// Returns the blocks above the committed one, or `None` if there are none or they do not form
     /// a chain that extends it.
-    fn leading_on(&self, blocks: Vec<Block>) -> Option<Vec<(Digest, Block)>> {
+    fn blocks_above_committed(&self, blocks: Vec<Block>) -> Option<Vec<(Digest, Block)>> {
         let (mut id, mut sequence) = (self.chain.committed_id, self.chain.committed);
         let mut segment = Vec::new();
         for block in blocks {

@@ -42,7 +42,7 @@ impl Replica {
         {
             peer.answered = Some(now);
         }
-        self.check_sitting_out();
+        self.check_abstentions();
     }
 
     /// Sends a peer the messages that its STATUS shows it is missing. Returns true if any were
@@ -84,7 +84,7 @@ impl Replica {
         if self.timers.resend_at > self.now {
             return;
         }
-        let half = (self.window_us() / 2).max(1);
+        let half = (self.view_timeout_us() / 2).max(1);
         self.timers.resend_at = self.now.plus(half);
         let quiet = self.now.since(self.timers.committed_at) >= half;
         let open = self.slots.above(self.current.view, self.chain.committed).next().is_some();

@@ -42,7 +42,7 @@ impl Replica {
     }
 
     /// C11: allows state transfer again, because fetching blocks has failed too.
-    pub(crate) fn on_blocks_in_vain(&mut self) {
+    pub(crate) fn on_block_fetch_failed(&mut self) {
         if core::mem::take(&mut self.checkpoints.blocks_until) > Instant(0) {
             self.maybe_fetch_state();
         }
@@ -50,7 +50,7 @@ impl Replica {
 
     /// C11: postpones the next state transfer while blocks arrive fast enough. Without the speed
     /// requirement, a liar could trickle blocks to keep this replica from fetching a state.
-    pub(crate) fn on_blocks_at_pace(&mut self) {
+    pub(crate) fn on_block_fetch_progress(&mut self) {
         if self.checkpoints.blocks_until > Instant(0) {
             self.begin_blocks_turn();
         }
@@ -93,7 +93,7 @@ impl Replica {
         self.relays.begin();
         // C6: discard the range fetch, because responses given during the transfer are outdated.
         self.catch_up.end_range(self.now);
-        self.go_on_from(sequence, certificate.id, header.body.time);
+        self.resume_from(sequence, certificate.id, header.body.time);
     }
 
     /// C11: resumes from the local state after a state transfer ended without installing one.
@@ -108,16 +108,16 @@ impl Replica {
         // C11: discard the range fetch, as in `on_state_installed`.
         self.catch_up.end_range(self.now);
         if sequence <= self.chain.committed {
-            self.go_on_from(sequence, id, time);
+            self.resume_from(sequence, id, time);
         }
     }
 
     /// C7, D21: restarts execution after the given block. The lock is unchanged.
-    fn go_on_from(&mut self, sequence: Sequence, id: Digest, time: WallTime) {
+    fn resume_from(&mut self, sequence: Sequence, id: Digest, time: WallTime) {
         let again: Vec<_> =
             self.chain.cache.onwards(sequence.next()).map(|(_, (block, _))| Arc::clone(block)).collect();
         self.chain.restart_at(sequence, id, time);
-        self.backlog.begin_anew();
+        self.backlog.reset();
         for block in again {
             if block.block.header.body.parent != self.chain.committed_id {
                 break;

@@ -8,7 +8,7 @@ use outvote_types::{Instant, Phase, ReplicaId, Sequence, View, Vote};
 
 /// A vote for a block whose proposal has not arrived.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Unseen {
+pub(crate) struct UnknownBlockVote {
     view: View,
     pub(super) sequence: Sequence,
     voter: ReplicaId,
@@ -27,7 +27,7 @@ impl Replica {
         let is_lacking = sequence > self.chain.committed && voter != self.config.me;
         if self.quorum.only_leader_shows_blocks() && is_of_view && is_lacking {
             let (since, due) = (self.now, self.now.plus(self.fetch_delay_us()));
-            self.catch_up.unseen.get_or_insert(Unseen { view, sequence, voter, since, due });
+            self.catch_up.unseen.get_or_insert(UnknownBlockVote { view, sequence, voter, since, due });
         }
     }
 

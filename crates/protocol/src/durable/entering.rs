@@ -12,14 +12,14 @@ use outvote_types::{BoundedVec, Message, ReplicaId, View};
 
 /// The state of a replica that is waiting to cast its first vote in an epoch.
 #[derive(Debug)]
-pub(crate) struct Entering {
+pub(crate) struct EpochEntry {
     /// Whether the log contained nothing but its first voting state record.
     first_start: bool,
     /// Buffered messages from peers that have already entered the epoch.
     early: Vec<(ReplicaId, Message)>,
 }
 
-impl Entering {
+impl EpochEntry {
     pub(super) const fn new(first_start: bool) -> Self {
         Self { first_start, early: Vec::new() }
     }
@@ -44,15 +44,15 @@ impl Replica {
     pub(crate) fn try_enter(&mut self) {
         let has_heard = self.peer_statuses().count().saturating_add(1) >= self.quorum.quorum();
         let is_due = has_heard || !self.may_vote();
-        let Some(Entering { first_start, early }) = self.entering.take_if(|_| is_due) else { return };
+        let Some(EpochEntry { first_start, early }) = self.entering.take_if(|_| is_due) else { return };
         // T7: start the view's timers now.
         self.current = CurrentView::begin(View(0), self.leader(), Justification::Genesis, self.now);
         self.performance.begin(self.now);
         if !first_start {
-            self.promise_anew();
+            self.rewrite_voting_state();
         }
         self.take_view(first_start, None, None);
-        self.check_sitting_out();
+        self.check_abstentions();
         for (from, message) in early {
             self.act_on(from, message);
         }

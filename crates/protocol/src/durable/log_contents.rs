@@ -2,7 +2,7 @@
 
 use crate::durable::reminder::HighestStatements;
 use crate::durable::statement::{self, Statement};
-use crate::record::{Justification, Promise, Record};
+use crate::record::{Justification, Record, VotingState};
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -14,7 +14,7 @@ use outvote_types::{
 /// The records read from the log at startup, grouped by kind.
 #[derive(Default)]
 pub(crate) struct LogContents {
-    pub(crate) promise: Option<Promise>,
+    pub(crate) promise: Option<VotingState>,
     /// The proofs with which this replica entered its views, in log order.
     justifications: Vec<Justification>,
     pub(crate) blocks: Vec<Arc<Block>>,

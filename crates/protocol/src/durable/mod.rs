@@ -14,8 +14,8 @@ mod reminder;
 mod rollback;
 mod statement;
 
-pub(crate) use entering::Entering;
+pub(crate) use entering::EpochEntry;
 pub(crate) use log_contents::LogContents;
 pub(crate) use promise::{Disk, Lock};
-pub(crate) use reminder::{HighestStatements, Shown};
+pub(crate) use reminder::{HighestStatements, SentReminder};
 pub(crate) use rollback::OwnStatements;

@@ -1,17 +1,18 @@
-//! Persists the voting state (`Promise`), and makes messages wait until it is durable (D1 to D6).
+//! Persists the voting state (`VotingState`), and makes messages wait until it is durable (D1 to
+//! D6).
 //!
 //! The voting state consists of the view, the lock and the *lease*. The lease is the highest
 //! sequence number that the replica may prepare in the view. Recording it in advance saves a disk
 //! flush for every PREPARE.
 
-use crate::output::{Output, Ticket};
-use crate::record::{Promise, Record};
+use crate::output::{Output, WriteId};
+use crate::record::{Record, VotingState};
 use crate::replica::Replica;
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
-use outvote_types::{Base, Certificate, Digest, Rank, Sequence};
+use outvote_types::{Certificate, Digest, EpochBase, Rank, Sequence};
 
 /// The highest-ranked certificate whose block and ancestors this replica has stored.
 #[derive(Clone, Debug)]
@@ -27,7 +28,7 @@ pub(crate) struct Lock {
 
 impl Lock {
     /// Creates the initial lock of an epoch.
-    pub(crate) fn on_base(base: &Base) -> Self {
+    pub(crate) fn on_base(base: &EpochBase) -> Self {
         Self { rank: base.rank(), id: base.id, certificate: None, base: base.rank() }
     }
 
@@ -56,36 +57,36 @@ impl Lock {
 #[derive(Debug)]
 pub(crate) struct Disk {
     /// The ticket of the most recently queued write.
-    pub(crate) last: Ticket,
+    pub(crate) last: WriteId,
     /// All writes up to this ticket are durable.
-    pub(crate) durable: Ticket,
+    pub(crate) durable: WriteId,
     /// The most recently queued voting state.
-    pub(crate) promise: Promise,
+    pub(crate) promise: VotingState,
     /// The ticket of the write that contains the latest voting state.
-    pub(crate) promise_ticket: Ticket,
+    pub(crate) promise_ticket: WriteId,
     /// The ticket of the write that recorded entering the current view.
-    pub(crate) view_ticket: Ticket,
+    pub(crate) view_ticket: WriteId,
     /// The highest durable lease in this view.
     pub(crate) durable_lease: Sequence,
     /// This view's leases that are not durable yet, in ascending order.
-    pub(crate) leases: VecDeque<(Ticket, Sequence)>,
+    pub(crate) leases: VecDeque<(WriteId, Sequence)>,
 }
 
 impl Disk {
-    pub(crate) const fn new(promise: Promise) -> Self {
+    pub(crate) const fn new(promise: VotingState) -> Self {
         Self {
-            last: Ticket(0),
-            durable: Ticket(0),
+            last: WriteId(0),
+            durable: WriteId(0),
             promise,
-            promise_ticket: Ticket(0),
-            view_ticket: Ticket(0),
+            promise_ticket: WriteId(0),
+            view_ticket: WriteId(0),
             durable_lease: promise.lease,
             leases: VecDeque::new(),
         }
     }
 
     /// Records that all writes up to `ticket` are durable.
-    pub(crate) fn on_durable(&mut self, ticket: Ticket) {
+    pub(crate) fn on_durable(&mut self, ticket: WriteId) {
         self.durable = self.durable.max(ticket.min(self.last));
         while let Some((due, lease)) = self.leases.front().copied() {
             if due > self.durable {
@@ -98,13 +99,13 @@ impl Disk {
 
     /// Returns the ticket that a dependent message must wait for, or `None` if it is already
     /// durable.
-    pub(crate) fn gate(&self, ticket: Ticket) -> Option<Ticket> {
+    pub(crate) fn gate(&self, ticket: WriteId) -> Option<WriteId> {
         (ticket > self.durable && !planted::is_on(Bug::SendBeforeDurable)).then_some(ticket)
     }
 
     /// Returns the ticket of a lease that covers `sequence`. Returns `Some(None)` if that lease is
     /// already durable, and `None` if no such lease has been queued.
-    fn lease_for(&self, sequence: Sequence) -> Option<Option<Ticket>> {
+    fn lease_for(&self, sequence: Sequence) -> Option<Option<WriteId>> {
         let beyond = u64::from(planted::is_on(Bug::LeaseOffByOne));
         if sequence <= self.durable_lease.plus(beyond) && self.view_ticket <= self.durable {
             return Some(None);
@@ -115,19 +116,19 @@ impl Disk {
 
 impl Replica {
     /// Queues records to be appended to the log as one group.
-    pub(crate) fn persist(&mut self, records: Vec<Record>) -> Ticket {
+    pub(crate) fn persist(&mut self, records: Vec<Record>) -> WriteId {
         if records.is_empty() {
             return self.disk.last;
         }
         // D6: groups are cheap, because the I/O layer flushes all pending groups together.
-        self.disk.last = Ticket(self.disk.last.0.saturating_add(1));
+        self.disk.last = WriteId(self.disk.last.0.saturating_add(1));
         let ticket = self.disk.last;
         self.out.push_back(Output::Persist { records, ticket });
         ticket
     }
 
     /// Queues `records`, followed by a voting state record with the current view, lease and lock.
-    pub(crate) fn persist_promise(&mut self, mut records: Vec<Record>, lease: Sequence) -> Ticket {
+    pub(crate) fn persist_voting_state(&mut self, mut records: Vec<Record>, lease: Sequence) -> WriteId {
         if !self.may_vote() || self.entering.is_some() {
             // D17: an observer writes no voting state. H16: while the replica is entering an epoch,
             // a restart must still find only the first record.
@@ -136,7 +137,7 @@ impl Replica {
         let same_view = self.disk.promise.view == self.current.view;
         let lease = if same_view { lease.max(self.disk.promise.lease) } else { lease };
         // D12: the counter identifies the latest record during recovery.
-        let promise = Promise {
+        let promise = VotingState {
             counter: self.disk.promise.counter.saturating_add(1),
             epoch: self.config.committee.epoch(),
             view: self.current.view,
@@ -164,13 +165,13 @@ impl Replica {
     }
 
     /// D2: returns the write that any message of this view must wait for, if it is still pending.
-    pub(crate) fn view_gate(&self) -> Option<Ticket> {
+    pub(crate) fn view_gate(&self) -> Option<WriteId> {
         self.disk.gate(self.disk.view_ticket)
     }
 
     /// D3: returns the write that a PREPARE or PROPOSE at `sequence` must wait for. Queues a new
     /// lease if none covers `sequence`.
-    pub(crate) fn lease_gate(&mut self, sequence: Sequence) -> Option<Ticket> {
+    pub(crate) fn lease_gate(&mut self, sequence: Sequence) -> Option<WriteId> {
         if planted::is_on(Bug::PrepareBeyondLease) {
             return None;
         }
@@ -178,7 +179,7 @@ impl Replica {
             return gate;
         }
         let lease = sequence.plus(self.config.tunables.lease_slots);
-        let ticket = self.persist_promise(Vec::new(), lease);
+        let ticket = self.persist_voting_state(Vec::new(), lease);
         self.disk.gate(ticket)
     }
 
@@ -210,7 +211,7 @@ impl Replica {
 
     /// N11, D1, D15: raises the lock to `certificate`, and persists it in one write with any
     /// unwritten blocks. The block and its ancestors must be stored.
-    pub(crate) fn raise_lock(&mut self, certificate: &Certificate) -> Ticket {
+    pub(crate) fn raise_lock(&mut self, certificate: &Certificate) -> WriteId {
         // Q5: ranks compare by view, then by sequence number. D21: the lock never decreases.
         let mut records = self.unwritten_blocks(certificate.id);
         if certificate.rank() == self.lock.rank
@@ -222,6 +223,6 @@ impl Replica {
         records.push(Record::Certificate(certificate.clone()));
         self.lock.set(certificate.rank(), certificate.id, Some(certificate.clone()));
         let lease = self.next_lease();
-        self.persist_promise(records, lease)
+        self.persist_voting_state(records, lease)
     }
 }

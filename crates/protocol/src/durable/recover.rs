@@ -1,11 +1,11 @@
 //! Crash recovery: restores state from the log and decides when voting resumes (D7 to D11).
 //! `outvote-wal` decides whether the replica may vote at all.
 
-use crate::agreement::{Above, HeldBlock, Mode, Tip};
-use crate::durable::entering::Entering;
+use crate::agreement::{AllowedChildren, HeldBlock, Mode, Tip};
+use crate::durable::entering::EpochEntry;
 use crate::durable::log_contents::LogContents;
 use crate::output::Note;
-use crate::record::{Justification, Promise, Voting};
+use crate::record::{Justification, Voting, VotingState};
 use crate::replica::Replica;
 use crate::suspicion::Suspicion;
 use alloc::collections::BTreeMap;
@@ -16,7 +16,7 @@ use outvote_types::{Block, Certificate, Digest, Evidence, NewView, Phase, Rank, 
 
 impl Replica {
     /// Restores the replica's state from the contents of its log.
-    pub(crate) fn go_on_from_log(&mut self, mut found: LogContents, voting: Voting, first_start: bool) {
+    pub(crate) fn restore_from_log(&mut self, mut found: LogContents, voting: Voting, first_start: bool) {
         let (justification, opening) = found.take_justification(self.current.view);
         self.own_statements.shared = voting == Voting::Twin;
         self.take_blocks(found.blocks);
@@ -29,11 +29,11 @@ impl Replica {
         let is_first_promise = self.config.committee.epoch.0 > 0 && self.disk.promise.counter == 0;
         if is_first_promise && self.may_vote() && !planted::is_on(Bug::EntersUnreminded) {
             // H16: wait for peers before voting in the epoch, even after a restart in between.
-            self.entering = Some(Entering::new(first_start));
+            self.entering = Some(EpochEntry::new(first_start));
             return;
         }
         if !first_start {
-            self.promise_anew();
+            self.rewrite_voting_state();
         }
         self.take_commits(found.last_commit, found.certificates);
         self.take_view(first_start, justification, opening);
@@ -97,7 +97,11 @@ impl Replica {
         }
     }
 
-    fn take_earlier_lock(&mut self, before: &Promise, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
+    fn take_earlier_lock(
+        &mut self,
+        before: &VotingState,
+        certificates: &BTreeMap<(Rank, Digest), Certificate>,
+    ) {
         // D19: a lock from another epoch does not apply.
         let names_any = before.epoch == self.disk.promise.epoch && before.high_rank > self.config.base.rank();
         if names_any {
@@ -113,16 +117,16 @@ impl Replica {
     ///
     /// An unfinished write may have left only one copy. Later writes would also move the damage
     /// away from the end of the log, where it could no longer be treated as an unfinished write.
-    pub(super) fn promise_anew(&mut self) {
+    pub(super) fn rewrite_voting_state(&mut self) {
         if self.may_vote() {
             let lease = self.disk.promise.lease;
-            self.disk.view_ticket = self.persist_promise(Vec::new(), lease);
+            self.disk.view_ticket = self.persist_voting_state(Vec::new(), lease);
         }
     }
 
     /// D23: restores the lock from an intact voting state record. A lost certificate can safely be
     /// fetched from a peer, because its signatures prove it.
-    fn take_lock_of(&mut self, promise: &Promise, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
+    fn take_lock_of(&mut self, promise: &VotingState, certificates: &BTreeMap<(Rank, Digest), Certificate>) {
         let (rank, id) = (promise.high_rank, promise.high_id);
         let certificate = certificates.get(&(rank, id)).cloned();
         if certificate.is_none() {
@@ -153,11 +157,11 @@ impl Replica {
             self.catch_up.keep(certificate);
             // D23, D25: still commit the blocks below the gap, because this may be their last copy.
             return if let Some(highest) = self.highest_held_commit() {
-                self.hand_out(&highest);
+                self.commit_chain(&highest);
                 self.chain.forget_below();
             };
         }
-        self.hand_out(&certificate);
+        self.commit_chain(&certificate);
         self.chain.forget_below();
     }
 
@@ -225,7 +229,7 @@ impl Replica {
             _ => (base.sequence, base.id, base.time),
         };
         let lease = sequence.max(chain.committed).plus(self.config.tunables.lease_slots);
-        self.persist_promise(Vec::new(), lease);
+        self.persist_voting_state(Vec::new(), lease);
         if planted::is_on(Bug::VotesBeforeFirstLease) && self.config.committee.epoch.0 > 0 {
             self.disk.durable_lease = lease;
         }
@@ -235,7 +239,8 @@ impl Replica {
             return;
         }
         self.current.mode = Mode::Normal;
-        self.current.voted = Some(Tip { sequence, id, time, above: self.above_held(id, Above::EmptyBlock) });
+        self.current.voted =
+            Some(Tip { sequence, id, time, above: self.above_held(id, AllowedChildren::EmptyBlock) });
         self.current.base = sequence;
         self.current.leads = self.is_leader();
         let view = self.current.view;

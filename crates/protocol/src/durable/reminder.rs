@@ -57,12 +57,12 @@ impl HighestStatements {
 /// The reminder sent to a peer when it connected. It is kept for repeating, because it may have
 /// been lost, and the peer's newer votes replace the ones that it may have forgotten.
 #[derive(Debug, Default)]
-pub(crate) struct Shown {
+pub(crate) struct SentReminder {
     statements: HighestStatements,
     again: u32,
 }
 
-impl Shown {
+impl SentReminder {
     /// Returns the reminder again, or `None` once it has been repeated often enough.
     fn repeat(&mut self) -> Option<Message> {
         self.again = self.again.checked_sub(1)?;
@@ -88,7 +88,7 @@ impl Replica {
     /// that the peer can detect an old copy of its disk before it votes.
     pub(crate) fn remind(&mut self, peer: ReplicaId) {
         let Some(state) = self.peers.get_mut(peer.index()) else { return };
-        state.shown = Shown { statements: state.statements.clone(), again: REMINDER_REPEATS };
+        state.shown = SentReminder { statements: state.statements.clone(), again: REMINDER_REPEATS };
         if let Some(reminder) = state.statements.message() {
             self.send_ready(Recipients::One(peer), reminder);
         }

@@ -2,7 +2,7 @@
 //! disk and the running process, the disk must be an old copy.
 
 use crate::durable::statement::{self, Statement};
-use crate::record::{Promise, Record};
+use crate::record::{Record, VotingState};
 use crate::replica::Replica;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Message, Phase, Rank, View};
@@ -28,7 +28,7 @@ pub(crate) struct OwnStatements {
     /// The voting state at startup, which bounds what earlier processes signed. Later records are
     /// not used: a restored replica that has caught up has a current voting state, but still does
     /// not know its earlier votes.
-    found: Promise,
+    found: VotingState,
     /// N10: the ranks of PREPARE votes increase, even across views.
     prepares: Span<Rank>,
     /// N12: the ranks of COMMIT votes increase too, except for late votes, which rank above the
@@ -44,7 +44,7 @@ pub(crate) struct OwnStatements {
 }
 
 impl OwnStatements {
-    pub(crate) const fn since(found: Promise, retired: bool) -> Self {
+    pub(crate) const fn since(found: VotingState, retired: bool) -> Self {
         Self {
             found,
             prepares: Span(None),
@@ -115,7 +115,7 @@ impl OwnStatements {
 impl Replica {
     /// Returns true if the message contains a statement signed with this replica's key that neither
     /// the disk nor this process accounts for.
-    pub(crate) fn shows_old_copy(&self, message: &Message) -> bool {
+    pub(crate) fn reveals_rollback(&self, message: &Message) -> bool {
         let me = self.config.me;
         let mut found = false;
         statement::of_message(message, &mut |statement| {
@@ -138,14 +138,14 @@ impl Replica {
     pub(crate) fn notice_own_signatures(&mut self, message: &Message) {
         let is_asked =
             self.may_vote() && !self.own_statements.shared && !planted::is_on(Bug::RollbackUnnoticed);
-        if is_asked && self.shows_old_copy(message) {
+        if is_asked && self.reveals_rollback(message) {
             // D18: treat an old copy like a lost disk.
             self.retire("D18 a peer has a message signed by this key that the disk has no record of");
         }
     }
 
     /// D17, D18: stops voting with this key permanently, including after restarts.
-    pub(crate) fn retire(&mut self, why: &'static str) {
+    pub(crate) fn retire(&mut self, reason: &'static str) {
         if self.may_vote() {
             self.own_statements.retired = true;
             // D24: also write a voting state record, because it is stored twice and its loss is
@@ -153,6 +153,6 @@ impl Replica {
             self.disk.promise = self.disk.promise.retired();
             self.persist(alloc::vec![Record::Retired, Record::Promise(self.disk.promise)]);
         }
-        self.become_observer(why);
+        self.become_observer(reason);
     }
 }

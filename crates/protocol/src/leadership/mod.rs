@@ -14,7 +14,7 @@ mod performance;
 mod rounds;
 mod vote_times;
 
-mod hand_over;
+mod resign;
 mod tenure;
 mod timers;
 

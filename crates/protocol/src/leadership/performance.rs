@@ -4,7 +4,7 @@
 //! Timeouts alone would let a liar stay in office by proposing just before each one. The time
 //! allowed for a proposal is called the leader's "debt" in identifiers.
 
-use crate::leadership::rounds::{Judgement, Rounds};
+use crate::leadership::rounds::{Rounds, SpeedVerdict};
 use crate::leadership::vote_times::VoteTimes;
 use crate::limits::PERFORMANCE_PERIOD_US;
 use crate::replica::Replica;
@@ -88,7 +88,7 @@ impl Replica {
             let us = self.now.since(self.view_change.reachable_since.map_or(voted, |reach| reach.max(voted)));
             if self.is_leader() && rank.view == self.current.view {
                 let most = self.config.tunables.batch_growth;
-                self.batch_size.on_commit(us, self.half_window_us(), most, self.now);
+                self.batch_size.on_commit(us, self.half_view_timeout_us(), most, self.now);
             }
             self.timers.smooth_commit_time(us);
         }
@@ -96,8 +96,8 @@ impl Replica {
 
     /// P10: returns the time that the leader is allowed for proposing relayed requests, or `None`
     /// if nothing has been measured.
-    pub(crate) fn performance_debt_us(&self) -> Option<u64> {
-        self.performance.votes.debt_us(self.config.tunables.linger_us)
+    pub(crate) fn proposal_allowance_us(&self) -> Option<u64> {
+        self.performance.votes.allowance_us(self.config.tunables.linger_us)
     }
 
     /// Credits the leader for a proposal. `fresh` is the count and size of its new requests, and
@@ -148,13 +148,13 @@ impl Replica {
     }
 
     fn end_period(&mut self) {
-        let debt_before = self.performance_debt_us();
+        let debt_before = self.proposal_allowance_us();
         let (leader, view) = (self.leader(), self.current.view);
         self.performance.votes.end_period(self.quorum, leader, self.config.me);
         self.performance.period_at = self.now;
         // P11: use the medians of the period just ended. If the leader proposed nothing, there are
         // no samples, so use those of the previous period.
-        let debt = self.performance_debt_us().or(debt_before);
+        let debt = self.proposal_allowance_us().or(debt_before);
         self.join_others();
         if self.current.view > view {
             return;
@@ -162,9 +162,9 @@ impl Replica {
         self.forgive();
         match self.performance.rounds.judge(debt, self.now) {
             // V10: the leader is on time again.
-            Judgement::InTime if !self.performance.has_joined => self.trust_its_speed(),
+            SpeedVerdict::InTime if !self.performance.has_joined => self.clear_slow_suspicion(),
             // V5, P10: the leader is too slow.
-            Judgement::Late if self.now >= self.performance.grace_until => {
+            SpeedVerdict::Late if self.now >= self.performance.grace_until => {
                 self.suspect(Suspicion::LeaderSlow);
             }
             _ => {}
@@ -172,7 +172,7 @@ impl Replica {
     }
 
     /// V10: withdraws a suspicion that the leader is slow.
-    fn trust_its_speed(&mut self) {
+    fn clear_slow_suspicion(&mut self) {
         self.view_change.reason.take_if(|reason| *reason == Suspicion::LeaderSlow);
     }
 
@@ -190,7 +190,7 @@ impl Replica {
             && ((is_blind && self.view_change.is_shared_for(PERFORMANCE_PERIOD_US, self.now))
                 || (!self.is_leader() && self.view_change.is_shared_for(SHARED_MAX_US, self.now)));
         if core::mem::replace(&mut self.performance.has_joined, joins) && !joins {
-            self.trust_its_speed();
+            self.clear_slow_suspicion();
         }
         if joins {
             self.suspect(Suspicion::LeaderSlow);
@@ -203,7 +203,7 @@ impl Replica {
     fn forgive(&mut self) {
         let is_over = self.now.since(self.performance.asked_at) >= FORGIVEN_US;
         if is_over && !self.performance.has_joined {
-            self.trust_its_speed();
+            self.clear_slow_suspicion();
         }
     }
 

@@ -1,18 +1,18 @@
 //! Computes when each reason to suspect the leader applies (V1 to V9), purely from the observations
-//! in `Seen`.
+//! in `LeaderObservations`.
 
 use crate::suspicion::Suspicion;
 use outvote_types::Instant;
 
 /// This replica's observations of the current leader.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Seen {
+pub(super) struct LeaderObservations {
     /// Whether this replica is a follower. Some reasons do not apply to the leader itself.
     pub(super) follows: bool,
     /// The view timeout T, in microseconds.
-    pub(super) window_us: u64,
+    pub(super) view_timeout_us: u64,
     /// The timeout for the leader's first sign of life in a view (T2), in microseconds.
-    pub(super) first_window_us: u64,
+    pub(super) first_view_timeout_us: u64,
     /// When this replica entered the view.
     pub(super) entered_at: Instant,
     /// When the leader last showed that it is alive.
@@ -39,18 +39,18 @@ pub(super) struct Seen {
     pub(super) change_overdue_at: Option<Instant>,
 }
 
-impl Seen {
+impl LeaderObservations {
     /// Returns each time-based reason, together with the time at which it applies.
     pub(super) fn reasons(&self) -> [(Suspicion, Option<Instant>); 10] {
         let followed = |at: Option<Instant>| at.filter(|_| self.follows);
         // Progress timers start only once a quorum is reachable, because no leader can make
         // progress without one.
-        let reach = self.reachable_since.map(|since| since.plus(self.first_window_us));
+        let reach = self.reachable_since.map(|since| since.plus(self.first_view_timeout_us));
         let after = |at: Option<Instant>| Some(at?.max(reach?));
-        let silent = self.heard_at.plus(self.first_window_us);
-        let stuck = self.entered_at.plus(self.first_window_us);
-        let full = self.full_since.map(|since| since.plus(self.window_us));
-        let shared = self.shared_since.map(|since| since.plus(self.window_us / 2));
+        let silent = self.heard_at.plus(self.first_view_timeout_us);
+        let stuck = self.entered_at.plus(self.first_view_timeout_us);
+        let full = self.full_since.map(|since| since.plus(self.view_timeout_us));
+        let shared = self.shared_since.map(|since| since.plus(self.view_timeout_us / 2));
         [
             // V4: evidence keeps applying, regardless of the suspicion raised when it arrived.
             (Suspicion::LeaderMisbehaved, followed(Some(self.entered_at)).filter(|_| self.is_convicted)),

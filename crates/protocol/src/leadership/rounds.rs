@@ -44,7 +44,7 @@ impl Lateness {
 
 /// The verdict on the leader's speed in one period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Judgement {
+pub(super) enum SpeedVerdict {
     /// There were too few rounds for a verdict.
     Nothing,
     /// The leader proposes as fast as its peers vote.
@@ -102,9 +102,10 @@ impl Rounds {
         self.since = owes_more.then_some(now);
     }
 
-    /// P10: judges a period's rounds against `debt_us`, the time allowed for each round.
-    pub(super) fn judge(&mut self, debt_us: Option<u64>, now: Instant) -> Judgement {
-        let late_by = |took_us: u64| debt_us.map(|debt| took_us.saturating_sub(debt)).filter(|us| *us > 0);
+    /// P10: judges a period's rounds against `allowance_us`, the time allowed for each round.
+    pub(super) fn judge(&mut self, allowance_us: Option<u64>, now: Instant) -> SpeedVerdict {
+        let late_by =
+            |took_us: u64| allowance_us.map(|debt| took_us.saturating_sub(debt)).filter(|us| *us > 0);
         if self.since.is_some_and(|at| late_by(now.since(at)).is_some()) {
             self.open_late = self.open_late.saturating_add(1);
             self.is_counted = true;
@@ -113,7 +114,7 @@ impl Rounds {
         let rounds = ended.count().saturating_add(self.open_late);
         if rounds < ROUNDS_MIN && rounds > 0 {
             // Too few rounds for a verdict, so carry them over to the next period.
-            return Judgement::Nothing;
+            return SpeedVerdict::Nothing;
         }
         let ended = core::mem::take(&mut self.ended);
         let missed = ended.iter().filter(|round| !round.is_counted && late_by(round.took_us).is_some());
@@ -129,11 +130,11 @@ impl Rounds {
         // The leader is slow if most of this second's rounds were late, or if the delays add up to
         // more than half of the last two seconds.
         if missed.saturating_mul(2) > rounds || lateness.and(before).is_half_the_time() {
-            Judgement::Late
+            SpeedVerdict::Late
         } else if rounds > 0 {
-            Judgement::InTime
+            SpeedVerdict::InTime
         } else {
-            Judgement::Nothing
+            SpeedVerdict::Nothing
         }
     }
 }

@@ -29,7 +29,7 @@ impl Replica {
     }
 
     pub(crate) fn send_suspect(&mut self) {
-        self.view_change.suspect_at = self.now.plus(self.window_us() / 2);
+        self.view_change.suspect_at = self.now.plus(self.view_timeout_us() / 2);
         if let Some(suspect) = self.view_change.my_suspect.clone() {
             self.send_ready(Recipients::Others, Message::Suspect(suspect));
             // V11: this replica's SUSPECT counts again, which may complete a timeout certificate.
@@ -56,14 +56,14 @@ impl Replica {
 
     /// Returns how long a SUSPECT counts against the leader.
     pub(crate) fn suspect_counts_us(&self) -> u64 {
-        self.window_us().saturating_mul(COUNTS_WINDOWS)
+        self.view_timeout_us().saturating_mul(COUNTS_WINDOWS)
     }
 
     /// Raises, repeats or withdraws a suspicion. This runs last in each step, so its results stay
     /// valid until the next step.
     pub(crate) fn suspect_on_time(&mut self) {
-        let (is_busy, window_us) = (self.is_busy(), self.window_us());
-        self.view_change.note_shared(self.quorum.overruling(), window_us, self.now);
+        let (is_busy, view_timeout_us) = (self.is_busy(), self.view_timeout_us());
+        self.view_change.note_shared(self.quorum.overruling(), view_timeout_us, self.now);
         self.view_change.note_busy(is_busy, self.now);
         if let Some(reason) = self.view_change.reason {
             if self.view_change.suspect_at > self.now {
@@ -96,7 +96,7 @@ impl Replica {
         match reason {
             Suspicion::RequestBypassed => self.bypassed_at().is_none_or(|at| at > self.now),
             Suspicion::ChangeHeldBack => self.change_overdue_at().is_none_or(|at| at > self.now),
-            Suspicion::TooManySitOut => !self.too_many_sit_out(),
+            Suspicion::TooManySitOut => !self.too_many_abstain(),
             _ => false,
         }
     }
@@ -114,13 +114,13 @@ impl Replica {
     /// V7: suspects the leader if so many replicas abstain that this view can never prepare a
     /// block. A replica that is shutting down skips this, because it would abstain in the next view
     /// too.
-    pub(crate) fn check_sitting_out(&mut self) {
-        if !self.is_leaving && self.too_many_sit_out() {
+    pub(crate) fn check_abstentions(&mut self) {
+        if !self.is_leaving && self.too_many_abstain() {
             self.suspect(Suspicion::TooManySitOut);
         }
     }
 
-    fn too_many_sit_out(&self) -> bool {
+    fn too_many_abstain(&self) -> bool {
         let view = self.current.view;
         let others = self.peers.iter().filter_map(|peer| peer.status.as_ref());
         let sitting = others.filter(|status| status.view == view && status.sitting_out).count();

@@ -59,12 +59,12 @@ impl Replica {
         // An abstaining replica (D8) counts blocks too, because a quorum may need its SUSPECT.
         let at = self.tenure.ends_at?;
         let open = self.current.voted.is_some_and(|tip| tip.sequence > self.chain.committed);
-        Some(if open { at.plus(self.window_us()) } else { at })
+        Some(if open { at.plus(self.view_timeout_us()) } else { at })
     }
 
     /// P12: returns true if this replica led the previous view and a request has been pending since
     /// then. It relays such a request immediately, so that rotation does not delay its clients.
-    pub(crate) fn hands_on(&self, since: Instant) -> bool {
+    pub(crate) fn forwards_requests(&self, since: Instant) -> bool {
         let rotates = self.config.committee.parameters.rotates();
         let before = View(self.current.view.0.saturating_sub(1));
         let led = self.quorum.leader(before) == self.config.me;

@@ -23,7 +23,7 @@ pub(crate) struct Timers {
     /// How many times the view timeout has been multiplied by 1.5 (k).
     steps: u32,
     /// The resulting view timeout, cached because every step reads it several times.
-    window_us: u64,
+    view_timeout_us: u64,
     /// The number of failed views since the last commit, which widens the timestamp tolerance (W4).
     pub(crate) failed_views: u32,
     /// The start of the current period of steady commits.
@@ -42,7 +42,7 @@ impl Timers {
     pub(crate) fn new(now: Instant, tunables: &Tunables) -> Self {
         Self {
             steps: 0,
-            window_us: window_after(0, tunables),
+            view_timeout_us: view_timeout_after(0, tunables),
             failed_views: 0,
             steady_since: None,
             committed_at: now,
@@ -56,7 +56,7 @@ impl Timers {
 
     fn set_steps(&mut self, steps: u32, tunables: &Tunables) {
         self.steps = steps;
-        self.window_us = window_after(steps, tunables);
+        self.view_timeout_us = view_timeout_after(steps, tunables);
     }
 
     /// T1: increases the view timeout after a view without a commit. W4: also widens the timestamp
@@ -102,7 +102,7 @@ impl Timers {
 }
 
 /// T1: returns the view timeout after `steps` increases by a factor of 1.5.
-fn window_after(steps: u32, tunables: &Tunables) -> u64 {
+fn view_timeout_after(steps: u32, tunables: &Tunables) -> u64 {
     let most = tunables.timeout_max_us;
     let grow = |us: u64, _| us.saturating_add(us / 2).min(most);
     (0..steps.min(STEPS_MAX)).fold(tunables.timeout_base_us.min(most), grow)
@@ -110,13 +110,15 @@ fn window_after(steps: u32, tunables: &Tunables) -> u64 {
 
 impl Replica {
     /// T1: returns the current view timeout T.
-    pub(crate) const fn window_us(&self) -> u64 {
-        self.timers.window_us
+    pub(crate) const fn view_timeout_us(&self) -> u64 {
+        self.timers.view_timeout_us
     }
 
     /// T2: returns the timeout for the leader's first sign of life in a view.
-    pub(crate) fn first_window_us(&self) -> u64 {
-        self.current.first_window_us.map_or_else(|| self.window_us(), |us| us.min(self.window_us()))
+    pub(crate) fn first_view_timeout_us(&self) -> u64 {
+        self.current
+            .first_view_timeout_us
+            .map_or_else(|| self.view_timeout_us(), |us| us.min(self.view_timeout_us()))
     }
 
     pub(crate) const fn heartbeat_interval_us(&self) -> u64 {
@@ -133,7 +135,7 @@ impl Replica {
         let gap_us = self.timers.on_commit(self.now);
         self.view_change.on_commit(self.now);
         if view == self.current.view {
-            self.current.first_window_us = None;
+            self.current.first_view_timeout_us = None;
             let is_first = !core::mem::replace(&mut self.current.has_committed, true);
             self.timers.on_commit_of_view(is_first, gap_us, self.now, &self.config.tunables);
         }

@@ -64,7 +64,7 @@ impl ViewChangeState {
     }
 
     /// Returns true if a SUSPECT is new information for a replica in view `own`.
-    pub(crate) fn is_news(&self, suspect: &Suspect, own: View) -> bool {
+    pub(crate) fn is_new(&self, suspect: &Suspect, own: View) -> bool {
         let (view, sender) = (suspect.view, suspect.replica);
         match self.suspects.get(&sender).map(|held| held.body.view) {
             None => view >= own,
@@ -76,7 +76,7 @@ impl ViewChangeState {
 
     /// B2: stores a SUSPECT. For each sender, only its newest view and the view `own` are kept.
     pub(crate) fn keep(&mut self, suspect: Signed<Suspect>, own: View) {
-        if !self.is_news(&suspect.body, own) {
+        if !self.is_new(&suspect.body, own) {
             return;
         }
         let sender = suspect.body.replica;
@@ -95,7 +95,7 @@ impl ViewChangeState {
     /// Iterates over the SUSPECTs that count against the current leader (V11). A peer's counts if
     /// it was sent within `us` microseconds or the peer has left the view (D26). This replica's own
     /// counts while its reason applies.
-    pub(crate) fn that_count(
+    pub(crate) fn counting_suspects(
         &self,
         own: View,
         me: ReplicaId,
@@ -112,7 +112,7 @@ impl ViewChangeState {
     }
 
     /// Records that `sender` currently suspects this view's leader.
-    pub(crate) fn hear(&mut self, sender: ReplicaId, now: Instant) {
+    pub(crate) fn record_suspect(&mut self, sender: ReplicaId, now: Instant) {
         self.heard.insert(sender, now);
     }
 
@@ -122,8 +122,8 @@ impl ViewChangeState {
     }
 
     /// Updates the time since which at least `overruling` peers have suspected the leader.
-    pub(super) fn note_shared(&mut self, overruling: usize, window_us: u64, now: Instant) {
-        let is_shared = self.heard_within(window_us, now) >= overruling;
+    pub(super) fn note_shared(&mut self, overruling: usize, view_timeout_us: u64, now: Instant) {
+        let is_shared = self.heard_within(view_timeout_us, now) >= overruling;
         self.shared_since = is_shared.then(|| self.shared_since.unwrap_or(now));
     }
 

@@ -110,7 +110,7 @@ impl VoteTimes {
 
     /// P10: returns the time that the leader is allowed for proposing relayed requests, or `None`
     /// if nothing has been measured.
-    pub(super) fn debt_us(&self, linger_us: u64) -> Option<u64> {
+    pub(super) fn allowance_us(&self, linger_us: u64) -> Option<u64> {
         let turnaround = self.turnaround_us?;
         let round_trips = self.round_trip_us.saturating_mul(3);
         Some(linger_us.saturating_add(round_trips).saturating_add(turnaround.saturating_mul(4)))

@@ -1,7 +1,7 @@
 //! Observes the leader: its signs of life, and the signs that it is failing (V1 to V9).
 
 use crate::agreement::Mode;
-use crate::leadership::reasons::Seen;
+use crate::leadership::reasons::LeaderObservations;
 use crate::replica::Replica;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Instant, Message, ReplicaId};
@@ -18,7 +18,7 @@ impl Replica {
     pub(crate) fn on_heard(&mut self, from: ReplicaId, message: &Message) {
         if let Some(peer) = self.peers.get_mut(from.index()) {
             peer.heard = self.now;
-            peer.has_spoken = true;
+            peer.has_sent_message = true;
         }
         let view = match message {
             Message::Propose(propose) => propose.header.body.view,
@@ -36,8 +36,8 @@ impl Replica {
     /// Records a sign that the leader is working (V1).
     pub(crate) fn on_leader_alive(&mut self) {
         self.current.leader_heard = self.now;
-        self.current.first_window_us = None;
-        self.view_change.reason.take_if(|reason| reason.ends_with_a_sign_of_life());
+        self.current.first_view_timeout_us = None;
+        self.view_change.reason.take_if(|reason| reason.is_resolved_by_heartbeat());
     }
 
     /// Returns an upper bound on the number of uncommitted slots that this replica has voted for.
@@ -61,17 +61,17 @@ impl Replica {
     }
 
     /// Collects the current observations of the leader.
-    pub(super) fn seen(&self) -> Seen {
+    pub(super) fn seen(&self) -> LeaderObservations {
         let follows = !self.is_leader();
-        let window_us = self.window_us();
-        let late_at = self.oldest_open().map(|at| at.plus(self.slot_patience_us()));
+        let view_timeout_us = self.view_timeout_us();
+        let late_at = self.oldest_open().map(|at| at.plus(self.slot_timeout_us()));
         let busy_since = self.view_change.busy_since;
         // V8: ignore peers that have stopped repeating their SUSPECT (V10).
-        let suspects = self.view_change.heard_within(window_us.saturating_mul(JOINS_WINDOWS), self.now);
-        Seen {
+        let suspects = self.view_change.heard_within(view_timeout_us.saturating_mul(JOINS_WINDOWS), self.now);
+        LeaderObservations {
             follows,
-            window_us,
-            first_window_us: self.first_window_us(),
+            view_timeout_us,
+            first_view_timeout_us: self.first_view_timeout_us(),
             entered_at: self.current.entered_at,
             heard_at: self.current.leader_heard,
             reachable_since: self.view_change.reachable_since,
@@ -89,8 +89,8 @@ impl Replica {
 
     /// V3: returns how long a slot may stay uncommitted. The limit grows with recent commit times
     /// but is capped, because liars control the commit time whenever their votes are needed.
-    fn slot_patience_us(&self) -> u64 {
-        let window = self.window_us();
+    fn slot_timeout_us(&self) -> u64 {
+        let window = self.view_timeout_us();
         let most = window.saturating_mul(SLOT_WINDOWS_MAX);
         self.timers.commit_time_us.saturating_mul(4).min(most).max(window)
     }
@@ -102,7 +102,8 @@ impl Replica {
             return None;
         }
         let down = self.peers.get(self.leader().index())?.down_since?;
-        let patience = (self.window_us() / 10).max(self.performance.round_trip_us().saturating_mul(3));
-        Some(down.max(self.current.entered_at).plus(patience))
+        let time_limit =
+            (self.view_timeout_us() / 10).max(self.performance.round_trip_us().saturating_mul(3));
+        Some(down.max(self.current.entered_at).plus(time_limit))
     }
 }

@@ -32,27 +32,27 @@ impl Replica {
             || self.has_too_many_operations(&request)
             || self.refusals.precede(&session, nonce, self.now)
         {
-            return self.refuse_for_now(session, nonce);
+            return self.reject_as_busy(session, nonce);
         }
         // Evict at most one request here. Requests that a view change returned to the pool were
         // already accepted, and stay even if they exceed the limit.
-        if self.pool.unproposed_own() >= self.waiting_max() && !self.give_way(&session) {
-            return self.refuse_for_now(session, nonce);
+        if self.pool.unproposed_own() >= self.waiting_max() && !self.evict(&session) {
+            return self.reject_as_busy(session, nonce);
         }
         while !self.pool.has_room(bytes, requests_max, bytes_max) {
-            if !self.give_way(&session) {
-                return self.refuse_for_now(session, nonce);
+            if !self.evict(&session) {
+                return self.reject_as_busy(session, nonce);
             }
         }
         if self.pool.offer(request, Source::Own, self.now) == Admission::Full {
-            return self.refuse_for_now(session, nonce);
+            return self.reject_as_busy(session, nonce);
         }
         self.refusals.end(&session, nonce);
     }
 
     /// P5: rejects a request as busy. The session's later requests are rejected too until the
     /// client retries this one.
-    fn refuse_for_now(&mut self, session: PublicKey, nonce: Nonce) {
+    fn reject_as_busy(&mut self, session: PublicKey, nonce: Nonce) {
         // A nonce below all remembered ones was committed long ago, so it must not block later
         // requests.
         if !self.pool.is_long_past(&session, nonce) {
@@ -63,11 +63,11 @@ impl Replica {
 
     /// P4: makes room by evicting a request of the session with the most pending requests. Returns
     /// false if no session has more than this one would.
-    fn give_way(&mut self, session: &PublicKey) -> bool {
-        let Some(given) = self.pool.give_way(session) else { return false };
+    fn evict(&mut self, session: &PublicKey) -> bool {
+        let Some(given) = self.pool.evict(session) else { return false };
         let (session, nonce) = (given.body.session, given.body.nonce);
         self.relays.outstanding.remove(&(session, nonce));
-        self.refuse_for_now(session, nonce);
+        self.reject_as_busy(session, nonce);
         true
     }
 

@@ -41,12 +41,12 @@ impl BatchSize {
     ///
     /// Each slot waits for the work ahead of it. With more than a view timeout of work in flight,
     /// the leader would suspect itself (V3), and followers would think that it skips requests (V2).
-    pub(crate) fn on_commit(&mut self, us: u64, half_window_us: u64, most: usize, now: Instant) {
+    pub(crate) fn on_commit(&mut self, us: u64, half_view_timeout_us: u64, most: usize, now: Instant) {
         self.least_us = match self.least_us {
             0 => us,
             least => us.min(least.saturating_add(least / LEAST_FADES).saturating_add(1)),
         };
-        let target = half_window_us.max(self.least_us.saturating_mul(LEAST_TIMES));
+        let target = half_view_timeout_us.max(self.least_us.saturating_mul(LEAST_TIMES));
         if us > target && now >= self.cut_at {
             self.times = (self.times(most) / 2).max(1);
             self.cut_at = now.plus(us.max(target));

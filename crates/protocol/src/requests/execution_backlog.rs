@@ -65,15 +65,16 @@ pub(crate) struct ExecutionBacklog {
 
 impl ExecutionBacklog {
     /// Updates the throughput estimate if the measurement interval has ended.
-    fn roll(&mut self, now: Instant, half_window_us: u64) {
+    fn roll(&mut self, now: Instant, half_view_timeout_us: u64) {
         let us = now.since(self.since);
-        if us < half_window_us {
+        if us < half_view_timeout_us {
             return;
         }
-        let count = u64::try_from(self.count).unwrap_or(u64::MAX).saturating_mul(half_window_us) / us.max(1);
+        let count =
+            u64::try_from(self.count).unwrap_or(u64::MAX).saturating_mul(half_view_timeout_us) / us.max(1);
         // Decay the estimate slowly, because an idle period or a network outage says nothing about
         // capacity.
-        let stretches = (us / half_window_us.max(1)).min(FADES_MAX);
+        let stretches = (us / half_view_timeout_us.max(1)).min(FADES_MAX);
         let faded = (0..stretches).fold(self.per_half_window, |known, _| known.saturating_sub(known / 4));
         self.per_half_window = usize::try_from(count).unwrap_or(usize::MAX).max(faded);
         (self.since, self.count) = (now, 0);
@@ -101,7 +102,7 @@ impl ExecutionBacklog {
     }
 
     /// Clears the backlog after the state was replaced. The blocks will be queued again.
-    pub(crate) fn begin_anew(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.waiting.clear();
         self.unexecuted = Work::default();
     }
@@ -118,7 +119,7 @@ impl ExecutionBacklog {
 impl Replica {
     /// P5: returns how many requests may wait for a proposal at this replica.
     pub(crate) fn waiting_max(&mut self) -> usize {
-        self.backlog.roll(self.now, self.half_window_us());
+        self.backlog.roll(self.now, self.half_view_timeout_us());
         self.backlog.allowance()
     }
 
@@ -164,12 +165,12 @@ impl Replica {
     /// Removes the executed blocks up to `upto` from the backlog.
     pub(crate) fn shorten_backlog(&mut self, upto: Sequence) {
         self.backlog.on_executed(upto);
-        self.backlog.roll(self.now, self.half_window_us());
+        self.backlog.roll(self.now, self.half_view_timeout_us());
     }
 
     /// Returns half the initial view timeout. The current timeout is not used, because it grows
     /// when the cluster is slow, which must not admit more requests.
-    pub(crate) fn half_window_us(&self) -> u64 {
+    pub(crate) fn half_view_timeout_us(&self) -> u64 {
         (self.config.tunables.timeout_base_us / 2).max(1)
     }
 }

@@ -7,9 +7,9 @@ mod pool;
 mod relay;
 
 mod batch_size;
+mod busy_rejections;
 mod execution_backlog;
-mod refusals;
-mod returning;
+mod expected_sessions;
 
 mod nonce_map;
 mod own_requests;
@@ -18,8 +18,8 @@ mod session;
 mod unproposed;
 
 pub(crate) use batch_size::BatchSize;
+pub(crate) use busy_rejections::BusyRejections;
 pub(crate) use execution_backlog::{ExecutionBacklog, Work};
+pub(crate) use expected_sessions::ExpectedSessions;
 pub(crate) use pool::Pool;
-pub(crate) use refusals::Refusals;
 pub(crate) use relay::Relays;
-pub(crate) use returning::Returning;

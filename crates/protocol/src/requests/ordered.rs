@@ -3,9 +3,9 @@
 use crate::agreement::bytes_of;
 use crate::replica::Replica;
 use crate::requests::execution_backlog::Work;
+use crate::requests::expected_sessions::ExpectedSessions;
 use crate::requests::pool::Source;
-use crate::requests::relay::WINDOWS_PATIENCE;
-use crate::requests::returning::Returning;
+use crate::requests::relay::TIMEOUT_IN_VIEW_TIMEOUTS;
 use alloc::vec::Vec;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Block, Digest, Instant};
@@ -20,7 +20,7 @@ impl Replica {
             entry.ordered = true;
             let Some(block) = entry.block.clone() else { continue };
             let outstanding_before = self.relays.len();
-            let fresh = self.take_note(&block);
+            let fresh = self.mark_block_proposed(&block);
             self.on_proposed(block.header.body.sequence, fresh, outstanding_before);
         }
     }
@@ -30,14 +30,14 @@ impl Replica {
     /// leader's fault (P11).
     pub(crate) fn on_ordered_late(&mut self, id: &Digest, block: &Block) {
         if self.chain.entries.get(id).is_some_and(|entry| !entry.ordered) {
-            self.take_note(block);
+            self.mark_block_proposed(block);
         }
     }
 
     /// Marks a block's requests as proposed. Returns the count and total size of the new ones.
-    fn take_note(&mut self, block: &Block) -> (usize, usize) {
+    fn mark_block_proposed(&mut self, block: &Block) -> (usize, usize) {
         let (mut fresh, mut bytes) = (0usize, 0usize);
-        let most_us = self.window_us().saturating_mul(WINDOWS_PATIENCE);
+        let most_us = self.view_timeout_us().saturating_mul(TIMEOUT_IN_VIEW_TIMEOUTS);
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
             let name = (request.body.session, request.body.nonce);
             self.relays.measure(&name, self.now);
@@ -76,7 +76,7 @@ impl Replica {
     /// of newer requests.
     pub(crate) fn return_requests(&mut self) {
         let leads = self.is_leader();
-        self.returning = Returning::default();
+        self.returning = ExpectedSessions::default();
         self.pool.release_all(self.now, leads);
         let mut returned = Vec::new();
         for entry in self.chain.entries.values_mut() {

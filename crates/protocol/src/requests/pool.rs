@@ -7,7 +7,7 @@ use crate::limits::{
 use crate::requests::nonce_map::NonceMap;
 use crate::requests::own_requests::OwnRequests;
 use crate::requests::round_robin::RoundRobin;
-use crate::requests::session::{Admission, Ordered, Session, Waiting};
+use crate::requests::session::{Admission, CommittedRequest, PendingRequest, Session};
 use crate::requests::unproposed::Unproposed;
 use crate::sizes::Sizes;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -27,7 +27,7 @@ pub(crate) enum Source {
 }
 
 /// A request's ID: its session key and nonce.
-pub(crate) type Name = (PublicKey, Nonce);
+pub(crate) type RequestKey = (PublicKey, Nonce);
 
 /// The pending requests, grouped by session.
 #[derive(Debug, Default)]
@@ -105,7 +105,7 @@ impl Pool {
 
     /// P4: evicts the newest unproposed request of the session with the most pending requests,
     /// provided that it has more than `session` would have.
-    pub(crate) fn give_way(&mut self, session: &PublicKey) -> Option<Request> {
+    pub(crate) fn evict(&mut self, session: &PublicKey) -> Option<Request> {
         let (most, key) = self.own.most()?;
         let mine = self.sessions.get(session).map_or(0, |session| session.own.count);
         if most <= mine.saturating_add(1) {
@@ -149,7 +149,7 @@ impl Pool {
         }
         let bytes = request.encoded_bytes();
         let operations = request.body.operations.len();
-        let waiting = Waiting { request, bytes, operations, source, since: now, is_proposed: false };
+        let waiting = PendingRequest { request, bytes, operations, source, since: now, is_proposed: false };
         let session = self.sessions.entry(key).or_default();
         self.total = self.total.saturating_add(1);
         self.unproposed.add(&waiting);
@@ -164,7 +164,7 @@ impl Pool {
 
     /// V2: treats a relayed request as this replica's own, because a client has now sent it too.
     /// Otherwise a censor could stop this replica from monitoring a request by relaying it first.
-    pub(crate) fn adopt(&mut self, name: &Name, now: Instant) {
+    pub(crate) fn adopt(&mut self, name: &RequestKey, now: Instant) {
         let Some(session) = self.sessions.get_mut(&name.0) else { return };
         let relayed = session.waiting.get_mut(name.1).filter(|waiting| !waiting.is_ours());
         let Some(waiting) = relayed else { return };
@@ -226,7 +226,7 @@ impl Pool {
 
     /// Marks a request as proposed in this view. Returns when it was first seen, or `None` if a
     /// request with the same ID was recently committed.
-    pub(crate) fn note_proposed(&mut self, name: &Name, now: Instant) -> Option<Instant> {
+    pub(crate) fn note_proposed(&mut self, name: &RequestKey, now: Instant) -> Option<Instant> {
         let Some(session) = self.sessions.get_mut(&name.0) else { return Some(now) };
         if session.ordered.get(name.1).is_some() {
             return None;
@@ -262,7 +262,7 @@ impl Pool {
         self.total = self.unproposed.len();
     }
 
-    pub(crate) fn remove(&mut self, name: &Name) -> Option<Request> {
+    pub(crate) fn remove(&mut self, name: &RequestKey) -> Option<Request> {
         let session = self.sessions.get_mut(&name.0)?;
         let (waiting, lowest) =
             take_out(session, name, (&mut self.turns, &mut self.unproposed, &mut self.own))?;
@@ -277,12 +277,12 @@ impl Pool {
 
     /// Removes a committed request and remembers it, so that it is not proposed again. Returns true
     /// if no earlier commit with the same ID is remembered.
-    pub(crate) fn commit(&mut self, name: &Name, digest: Digest, at: Sequence) -> bool {
+    pub(crate) fn commit(&mut self, name: &RequestKey, digest: Digest, at: Sequence) -> bool {
         let session = self.sessions.entry(name.0).or_default();
         if !core::mem::replace(&mut session.is_remembered, true) {
             self.remembered.push_back(name.0);
         }
-        let ordered = Ordered { digest, at, is_missed: false };
+        let ordered = CommittedRequest { digest, at, is_missed: false };
         let is_first = session.ordered.insert(name.1, ordered).is_none();
         if session.ordered.len() > NONCES_REMEMBERED {
             session.ordered.pop_first();
@@ -298,7 +298,7 @@ impl Pool {
 
     /// Forgets that the block at `at` committed this request, because its nonce was not used up.
     /// The client can then have it ordered again.
-    pub(crate) fn put_off(&mut self, name: &Name, at: Sequence) {
+    pub(crate) fn put_off(&mut self, name: &RequestKey, at: Sequence) {
         let Some(session) = self.sessions.get_mut(&name.0) else { return };
         // If a later block contains the request too, wait for that block's result.
         if session.ordered.get(name.1).is_some_and(|ordered| ordered.at == at) {
@@ -308,7 +308,7 @@ impl Pool {
 
     /// Handles a request relayed by a peer that has committed all blocks up to `committed`. The
     /// request may be proposed again only if one of those blocks contained it (N17).
-    pub(crate) fn note_missed(&mut self, name: &Name, committed: Sequence) {
+    pub(crate) fn note_missed(&mut self, name: &RequestKey, committed: Sequence) {
         let session = self.sessions.get_mut(&name.0);
         if let Some(ordered) = session.and_then(|session| session.ordered.get_mut(name.1)) {
             ordered.is_missed = ordered.at <= committed;
@@ -335,12 +335,12 @@ impl Pool {
     }
 
     /// Returns true if the request is its session's lowest unproposed one that no peer relayed.
-    pub(crate) fn is_relayable(&self, name: &Name) -> bool {
+    pub(crate) fn is_relayable(&self, name: &RequestKey) -> bool {
         self.sessions.get(&name.0).is_some_and(|session| session.ours == Some(name.1))
     }
 
     /// Returns the request if `is_relayable` holds for it.
-    pub(crate) fn relayable(&self, name: &Name) -> Option<&Request> {
+    pub(crate) fn relayable(&self, name: &RequestKey) -> Option<&Request> {
         let session = self.sessions.get(&name.0).filter(|session| session.ours == Some(name.1))?;
         session.waiting.get(name.1).map(|waiting| &waiting.request)
     }
@@ -370,7 +370,11 @@ impl Pool {
 type Tables<'a> = (&'a mut RoundRobin, &'a mut Unproposed, &'a mut OwnRequests);
 
 /// Marks a request as proposed. Returns the session's next nonce to relay, if that has changed.
-fn mark_proposed(session: &mut Session, name: &Name, (turns, unproposed, own): Tables<'_>) -> Option<Nonce> {
+fn mark_proposed(
+    session: &mut Session,
+    name: &RequestKey,
+    (turns, unproposed, own): Tables<'_>,
+) -> Option<Nonce> {
     let waiting = session.waiting.get_mut(name.1).filter(|waiting| !waiting.is_proposed)?;
     waiting.is_proposed = true;
     unproposed.remove(waiting);
@@ -384,9 +388,9 @@ fn mark_proposed(session: &mut Session, name: &Name, (turns, unproposed, own): T
 /// changed.
 fn take_out(
     session: &mut Session,
-    name: &Name,
+    name: &RequestKey,
     (turns, unproposed, own): Tables<'_>,
-) -> Option<(Waiting, Option<Nonce>)> {
+) -> Option<(PendingRequest, Option<Nonce>)> {
     let waiting = session.waiting.remove(name.1)?;
     if !waiting.is_proposed {
         unproposed.remove(&waiting);

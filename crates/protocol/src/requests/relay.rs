@@ -3,7 +3,7 @@
 use crate::limits::RELAY_PLACES;
 use crate::output::Recipients;
 use crate::replica::Replica;
-use crate::requests::pool::Name;
+use crate::requests::pool::RequestKey;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use outvote_types::limits::MAX_MESSAGE_BYTES;
@@ -11,9 +11,9 @@ use outvote_types::planted::{self, Bug};
 use outvote_types::{BoundedVec, Instant, Message, Nonce, Request};
 
 /// V2: a relayed request is overdue after one view timeout plus this multiple of the average wait.
-const WAITS_PATIENCE: u64 = 4;
+const TIMEOUT_IN_WAITS: u64 = 4;
 /// The maximum wait in view timeouts, so that a censor cannot hide behind a feigned overload.
-pub(super) const WINDOWS_PATIENCE: u64 = 8;
+pub(super) const TIMEOUT_IN_VIEW_TIMEOUTS: u64 = 8;
 /// V2: the minimum span of the moving average, which otherwise covers as many requests as are
 /// outstanding.
 const WAITS_AVERAGED_MIN: u64 = 8;
@@ -33,7 +33,7 @@ pub(super) struct Relay {
 #[derive(Debug, Default)]
 pub(crate) struct Relays {
     /// The relayed requests that are not ordered yet, at most `RELAY_PLACES`.
-    pub(super) outstanding: BTreeMap<Name, Relay>,
+    pub(super) outstanding: BTreeMap<RequestKey, Relay>,
     /// When a new request was last ordered.
     pub(super) ordered_at: Instant,
     /// The latest arrival time of any request ordered in this view.
@@ -54,7 +54,7 @@ impl Relays {
     }
 
     /// Updates the average wait when a relayed request is ordered.
-    pub(super) fn measure(&mut self, name: &Name, now: Instant) {
+    pub(super) fn measure(&mut self, name: &RequestKey, now: Instant) {
         let Some(relay) = self.outstanding.remove(name) else { return };
         let (us, old) = (now.since(relay.at), self.wait_us);
         // Average over many requests, because under load a block or two may contain only fast ones.
@@ -66,7 +66,7 @@ impl Relays {
     /// P2: restarts the timers of a session's relayed requests, because the leader has ordered an
     /// earlier request that only it knew. This excuses a delay of at most `most_us`, because the
     /// client may be colluding with the leader.
-    pub(super) fn on_earlier(&mut self, (session, nonce): &Name, now: Instant, most_us: u64) {
+    pub(super) fn on_earlier(&mut self, (session, nonce): &RequestKey, now: Instant, most_us: u64) {
         let later = (*session, nonce.next())..=(*session, Nonce(u64::MAX));
         for (_, relay) in self.outstanding.range_mut(later) {
             if now.since(relay.first) < most_us {
@@ -78,7 +78,7 @@ impl Relays {
 
 impl Replica {
     /// Returns how long a request may wait for a proposal before it is relayed to the leader.
-    fn relay_patience_us(&self) -> u64 {
+    fn relay_timeout_us(&self) -> u64 {
         if self.quorum.relays_at_once() {
             // P1: in this mode clients send only to the leader (R4), so this client has the wrong
             // leader.
@@ -87,8 +87,8 @@ impl Replica {
         // P1: allow the leader's deadline, plus time for the block in flight and the pause after
         // it. Otherwise, under load, every queued request would be sent twice.
         let turn_us = self.timers.commit_time_us.saturating_mul(2);
-        let debt_us = self.performance_debt_us().map(|debt| debt.saturating_add(turn_us.min(debt)));
-        debt_us.map_or_else(|| self.window_us(), |us| us.min(self.window_us()))
+        let allowance_us = self.proposal_allowance_us().map(|debt| debt.saturating_add(turn_us.min(debt)));
+        allowance_us.map_or_else(|| self.view_timeout_us(), |us| us.min(self.view_timeout_us()))
     }
 
     pub(crate) fn relay_on_time(&mut self) {
@@ -99,14 +99,14 @@ impl Replica {
         if self.pool.lowest.is_empty() {
             return;
         }
-        let patience = self.relay_patience_us();
+        let time_limit = self.relay_timeout_us();
         let mut requests = Vec::new();
         while self.relays.len() < RELAY_PLACES {
             let Some((since, key, nonce)) = self.pool.lowest.front().copied() else { break };
             let name = (key, nonce);
             // P2: relay only a session's lowest unordered nonce. Later ones follow in turn.
             let is_current = self.pool.is_relayable(&name) && !self.relays.outstanding.contains_key(&name);
-            if is_current && since.plus(patience) > self.now && !self.hands_on(since) {
+            if is_current && since.plus(time_limit) > self.now && !self.forwards_requests(since) {
                 break;
             }
             self.pool.lowest.pop_front();
@@ -150,7 +150,7 @@ impl Replica {
         if self.is_leader() {
             return;
         }
-        let (now, half) = (self.now, self.window_us() / 2);
+        let (now, half) = (self.now, self.view_timeout_us() / 2);
         let mut requests = Vec::new();
         let mut gone = Vec::new();
         for (name, Relay { sent, .. }) in &mut self.relays.outstanding {
@@ -174,7 +174,7 @@ impl Replica {
             return None;
         }
         let first = self.pool.lowest.front()?;
-        Some(if self.hands_on(first.0) { self.now } else { first.0.plus(self.relay_patience_us()) })
+        Some(if self.forwards_requests(first.0) { self.now } else { first.0.plus(self.relay_timeout_us()) })
     }
 
     /// V2: returns the earliest time at which a relayed request counts as skipped by the leader.
@@ -190,15 +190,15 @@ impl Replica {
         if self.is_execution_behind() || !has_begun || self.is_closing() {
             return None;
         }
-        let window = self.window_us();
+        let window = self.view_timeout_us();
         // An overloaded leader serves clients in turn, so all waits are similar to the average. A
         // censored request waits forever.
-        let patience = window.saturating_add(self.relays.wait_us.saturating_mul(WAITS_PATIENCE));
-        let patience = patience.min(window.saturating_mul(WINDOWS_PATIENCE));
+        let time_limit = window.saturating_add(self.relays.wait_us.saturating_mul(TIMEOUT_IN_WAITS));
+        let time_limit = time_limit.min(window.saturating_mul(TIMEOUT_IN_VIEW_TIMEOUTS));
         let due_of = |at: Instant| {
             if self.relays.newest_ordered > at {
                 // The leader has ordered requests that arrived after this one was relayed.
-                at.plus(patience)
+                at.plus(time_limit)
             } else {
                 // No later request was ordered, so count from when the leader last ordered
                 // anything.

@@ -8,14 +8,14 @@ use outvote_types::PublicKey;
 /// The sessions whose next request came from the same source. They are served in rounds. A new
 /// session waits for the next round, so that a stream of new sessions cannot starve the others.
 #[derive(Debug, Default)]
-struct Line {
+struct SourceQueue {
     /// The sessions still to be served in this round.
     round: BTreeSet<PublicKey>,
     /// The sessions waiting for the next round.
     next: BTreeSet<PublicKey>,
 }
 
-impl Line {
+impl SourceQueue {
     fn first(&self) -> Option<&PublicKey> {
         self.round.first().or_else(|| self.next.first())
     }
@@ -44,7 +44,7 @@ impl Line {
 /// The schedule of all sessions that have an unproposed request.
 #[derive(Debug, Default)]
 pub(crate) struct RoundRobin {
-    lines: BTreeMap<Source, Line>,
+    lines: BTreeMap<Source, SourceQueue>,
     /// The source that was served last.
     last: Option<Source>,
 }

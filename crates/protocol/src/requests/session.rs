@@ -1,7 +1,7 @@
 //! Per-session state: a client's pending and recently committed requests.
 
 use crate::requests::nonce_map::NonceMap;
-use crate::requests::own_requests::Share;
+use crate::requests::own_requests::SessionCounts;
 use crate::requests::pool::Source;
 use crate::requests::round_robin::RoundRobin;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, Request, Sequence};
@@ -19,7 +19,7 @@ pub(crate) enum Admission {
 
 /// A pending request.
 #[derive(Debug)]
-pub(crate) struct Waiting {
+pub(crate) struct PendingRequest {
     pub(crate) request: Request,
     pub(crate) bytes: usize,
     pub(crate) operations: usize,
@@ -30,7 +30,7 @@ pub(crate) struct Waiting {
     pub(crate) is_proposed: bool,
 }
 
-impl Waiting {
+impl PendingRequest {
     /// Returns true if no peer relayed the request, so that this replica must ensure that it is
     /// ordered.
     pub(crate) const fn is_ours(&self) -> bool {
@@ -40,7 +40,7 @@ impl Waiting {
 
 /// A recently committed request.
 #[derive(Debug)]
-pub(crate) struct Ordered {
+pub(crate) struct CommittedRequest {
     pub(crate) digest: Digest,
     pub(crate) at: Sequence,
     /// Whether a peer has committed this block but forgotten the request, so that it may be
@@ -51,16 +51,16 @@ pub(crate) struct Ordered {
 /// The pool's state for one client session.
 #[derive(Debug, Default)]
 pub(crate) struct Session {
-    pub(crate) waiting: NonceMap<Waiting>,
+    pub(crate) waiting: NonceMap<PendingRequest>,
     /// The counts of the pending requests that came directly from the client.
-    pub(crate) own: Share,
+    pub(crate) own: SessionCounts,
     /// The source and nonce of the lowest unproposed request, which determine the session's queue.
     pub(crate) ready: Option<(Source, Nonce)>,
     /// The lowest unproposed nonce that no peer relayed, which is the next to relay (P2).
     pub(crate) ours: Option<Nonce>,
     /// Recently committed requests, to avoid proposing them again. This is only an optimisation,
     /// because the executor decides what is executed.
-    pub(crate) ordered: NonceMap<Ordered>,
+    pub(crate) ordered: NonceMap<CommittedRequest>,
     /// Whether the session is in the pool's `remembered` queue, even if `ordered` is empty again.
     pub(crate) is_remembered: bool,
 }

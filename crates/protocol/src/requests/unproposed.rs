@@ -1,7 +1,7 @@
 //! Counts the pending requests that have not been proposed in this view.
 
 use crate::requests::pool::Source;
-use crate::requests::session::Waiting;
+use crate::requests::session::PendingRequest;
 use alloc::collections::BTreeMap;
 use outvote_types::{Instant, ReplicaId};
 
@@ -20,7 +20,7 @@ pub(crate) struct Unproposed {
 }
 
 impl Unproposed {
-    pub(crate) fn add(&mut self, waiting: &Waiting) {
+    pub(crate) fn add(&mut self, waiting: &PendingRequest) {
         self.count = self.count.saturating_add(1);
         self.bytes = self.bytes.saturating_add(waiting.bytes);
         let same_age = self.since.entry(waiting.since).or_default();
@@ -32,7 +32,7 @@ impl Unproposed {
         }
     }
 
-    pub(crate) fn remove(&mut self, waiting: &Waiting) {
+    pub(crate) fn remove(&mut self, waiting: &PendingRequest) {
         self.count = self.count.saturating_sub(1);
         self.bytes = self.bytes.saturating_sub(waiting.bytes);
         if let Some(same_age) = self.since.get_mut(&waiting.since) {

@@ -3,7 +3,7 @@
 use crate::limits::{
     NONCES_REMEMBERED, RELAY_PLACES, REQUESTS_PER_SESSION, RETURNED_PER_SESSION, SESSIONS_REMEMBERED,
 };
-use crate::requests::pool::{Name, Source};
+use crate::requests::pool::{RequestKey, Source};
 use crate::requests::session::Admission;
 use outvote_types::{Digest, Instant, Nonce, PublicKey, Request};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -19,7 +19,7 @@ struct WaitingRequest {
 /// What a pool must hold.
 #[derive(Default)]
 pub(crate) struct List {
-    waiting: BTreeMap<Name, WaitingRequest>,
+    waiting: BTreeMap<RequestKey, WaitingRequest>,
     ordered: BTreeMap<PublicKey, BTreeMap<Nonce, Digest>>,
     ordered_since: VecDeque<PublicKey>,
     /// Each session that has something free, through whom, and whether its turn of this round is
@@ -29,11 +29,11 @@ pub(crate) struct List {
 }
 
 impl List {
-    fn free(&self) -> impl Iterator<Item = (&Name, &WaitingRequest)> {
+    fn free(&self) -> impl Iterator<Item = (&RequestKey, &WaitingRequest)> {
         self.waiting.iter().filter(|(_, entry)| !entry.is_proposed)
     }
 
-    fn owned(&self) -> impl Iterator<Item = (&Name, &WaitingRequest)> {
+    fn owned(&self) -> impl Iterator<Item = (&RequestKey, &WaitingRequest)> {
         self.waiting.iter().filter(|(_, entry)| entry.source == Source::Own)
     }
 
@@ -94,7 +94,7 @@ impl List {
         self.ordered.len()
     }
 
-    pub(crate) fn put_off(&mut self, name: &Name) {
+    pub(crate) fn put_off(&mut self, name: &RequestKey) {
         self.ordered.get_mut(&name.0).and_then(|nonces| nonces.remove(&name.1));
     }
 
@@ -104,7 +104,7 @@ impl List {
     }
 
     /// P4: of the sessions that can, and have the most, the last; of its free requests, the newest.
-    pub(crate) fn give_way(&mut self, session: &PublicKey) -> Option<Name> {
+    pub(crate) fn evict(&mut self, session: &PublicKey) -> Option<RequestKey> {
         let most = self.own_of_one();
         if most == 0 || most <= self.own_of(session) + 1 {
             return None;
@@ -144,7 +144,7 @@ impl List {
     }
 
     /// An own client asks for what a peer relayed.
-    pub(crate) fn adopt(&mut self, name: &Name) {
+    pub(crate) fn adopt(&mut self, name: &RequestKey) {
         let has_room = self.own_of(&name.0) < REQUESTS_PER_SESSION;
         if let Some(entry) = self.waiting.get_mut(name).filter(|entry| has_room && !is_ours(entry)) {
             entry.source = Source::Own;
@@ -152,12 +152,12 @@ impl List {
     }
 
     /// Each session's lowest free request.
-    fn lowest_free(&self) -> impl Iterator<Item = Name> {
+    fn lowest_free(&self) -> impl Iterator<Item = RequestKey> {
         lowest(self.free())
     }
 
     /// P2: each session's lowest free request from our own side.
-    pub(crate) fn lowest_ours(&self) -> impl Iterator<Item = Name> {
+    pub(crate) fn lowest_ours(&self) -> impl Iterator<Item = RequestKey> {
         lowest(self.free().filter(|(_, entry)| is_ours(entry)))
     }
 
@@ -174,7 +174,7 @@ impl List {
 
     /// P3, P6, P7: what was returned first; else sources in turn, and of each its sessions in
     /// rounds.
-    pub(crate) fn take(&mut self, count_max: usize, bytes_max: usize) -> Vec<Name> {
+    pub(crate) fn take(&mut self, count_max: usize, bytes_max: usize) -> Vec<RequestKey> {
         let (mut taken, mut bytes) = (Vec::new(), 0);
         while taken.len() < count_max {
             let sources: BTreeSet<Source> = self.lines.values().map(|(source, _)| *source).collect();
@@ -207,7 +207,7 @@ impl List {
     }
 
     /// Since when it is known; nothing of a nonce that was ordered.
-    pub(crate) fn note_proposed(&mut self, name: &Name, now: Instant) -> Option<Instant> {
+    pub(crate) fn note_proposed(&mut self, name: &RequestKey, now: Instant) -> Option<Instant> {
         if self.ordered.get(&name.0).is_some_and(|nonces| nonces.contains_key(&name.1)) {
             return None;
         }
@@ -225,14 +225,14 @@ impl List {
         self.line_up();
     }
 
-    pub(crate) fn remove(&mut self, name: &Name) -> bool {
+    pub(crate) fn remove(&mut self, name: &RequestKey) -> bool {
         let was_there = self.waiting.remove(name).is_some();
         self.line_up();
         was_there
     }
 
     /// Whether no nonce was replaced.
-    pub(crate) fn commit(&mut self, name: &Name, digest: Digest) -> bool {
+    pub(crate) fn commit(&mut self, name: &RequestKey, digest: Digest) -> bool {
         self.remove(name);
         if !self.ordered.contains_key(&name.0) {
             self.ordered_since.push_back(name.0);
@@ -249,18 +249,18 @@ impl List {
     }
 
     /// One that a proposal holds, if there are any.
-    pub(crate) fn any_taken(&self, number: u64) -> Option<(Name, Digest)> {
+    pub(crate) fn any_taken(&self, number: u64) -> Option<(RequestKey, Digest)> {
         let taken: Vec<_> = self.waiting.iter().filter(|(_, entry)| entry.is_proposed).collect();
         let place = usize::try_from(number).unwrap().checked_rem(taken.len())?;
         Some((*taken[place].0, taken[place].1.digest))
     }
 
-    pub(crate) fn is_long_past(&self, name: &Name) -> bool {
+    pub(crate) fn is_long_past(&self, name: &RequestKey) -> bool {
         let first = self.ordered.get(&name.0).and_then(BTreeMap::first_key_value);
         first.is_some_and(|(first, _)| name.1 < *first)
     }
 
-    pub(crate) fn relayable(&self, name: &Name) -> bool {
+    pub(crate) fn relayable(&self, name: &RequestKey) -> bool {
         self.lowest_ours().any(|lowest| lowest == *name)
     }
 }
@@ -270,7 +270,9 @@ const fn is_ours(entry: &WaitingRequest) -> bool {
 }
 
 /// The first of each session.
-fn lowest<'a>(entries: impl Iterator<Item = (&'a Name, &'a WaitingRequest)>) -> impl Iterator<Item = Name> {
+fn lowest<'a>(
+    entries: impl Iterator<Item = (&'a RequestKey, &'a WaitingRequest)>,
+) -> impl Iterator<Item = RequestKey> {
     let mut lowest: BTreeMap<PublicKey, Nonce> = BTreeMap::new();
     for (name, _) in entries {
         lowest.entry(name.0).or_insert(name.1);

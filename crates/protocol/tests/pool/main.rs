@@ -43,7 +43,7 @@ use outvote_types::{
     Blob, BoundedVec, Instant, Nonce, Operation, PublicKey, ReplicaId, Request, RequestBody, Sequence,
     Signature,
 };
-use requests::pool::{Name, Pool, Source};
+use requests::pool::{Pool, RequestKey, Source};
 use sizes::Sizes;
 use std::collections::BTreeMap;
 
@@ -68,7 +68,7 @@ impl Dice {
     }
 }
 
-fn request((session, nonce): Name, payload: Vec<u8>) -> Request {
+fn request((session, nonce): RequestKey, payload: Vec<u8>) -> Request {
     let operation = Operation { author: None, query: false, payload: Blob::new(payload).unwrap() };
     let operations = BoundedVec::truncated(vec![operation]);
     Request { body: RequestBody { session, nonce, operations }.into(), signature: Signature::default() }
@@ -108,7 +108,7 @@ impl Pair {
     }
 
     /// A name near those that wait, were ordered, or come next.
-    fn name(&mut self) -> Name {
+    fn name(&mut self) -> RequestKey {
         let session = self.session();
         let near = *self.nonces.entry(session).or_insert(1);
         (session, Nonce(near + self.dice.below(90)))
@@ -133,8 +133,8 @@ impl Pair {
         let has_room = self.list.has_room(bytes, REQUESTS_MAX, BYTES_MAX);
         assert_eq!(self.pool.has_room(bytes, REQUESTS_MAX, BYTES_MAX), has_room, "room");
         if !has_room {
-            let given = self.pool.give_way(&session).map(|given| (given.body.session, given.body.nonce));
-            assert_eq!(given, self.list.give_way(&session), "who gives way");
+            let given = self.pool.evict(&session).map(|given| (given.body.session, given.body.nonce));
+            assert_eq!(given, self.list.evict(&session), "who gives way");
             self.count(("gives way", given.is_some()));
             if given.is_none() || !self.pool.has_room(bytes, REQUESTS_MAX, BYTES_MAX) {
                 return;
@@ -154,7 +154,8 @@ impl Pair {
         let count_max = usize::try_from(self.dice.below(if self.is_slow { 3 } else { 12 })).unwrap();
         let bytes_max = usize::try_from(self.dice.below(3_000)).unwrap();
         let taken = self.pool.take(count_max, bytes_max);
-        let names: Vec<Name> = taken.iter().map(|taken| (taken.body.session, taken.body.nonce)).collect();
+        let names: Vec<RequestKey> =
+            taken.iter().map(|taken| (taken.body.session, taken.body.nonce)).collect();
         assert_eq!(names, self.list.take(count_max, bytes_max), "what a batch takes");
         self.count(("taken", !names.is_empty()));
     }
@@ -256,7 +257,7 @@ impl Pair {
 
     /// P2: whatever may be relayed is watched. Looked at less often, since it means counting.
     fn compare_watched(&self) {
-        let watched: std::collections::BTreeSet<Name> =
+        let watched: std::collections::BTreeSet<RequestKey> =
             self.pool.lowest.iter().map(|(_, key, nonce)| (*key, *nonce)).collect();
         assert!(self.list.lowest_ours().all(|name| watched.contains(&name)), "a request that nobody watches");
     }

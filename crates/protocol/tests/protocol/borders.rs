@@ -2,13 +2,13 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use crate::cluster::{Cluster, EPOCH_US, block, promises, propose, request};
-use outvote_crypto::{Check, Verify, check_control};
+use outvote_crypto::{Check, Verify, check_signed_change};
 use outvote_protocol::{
-    Entry, Found, Input, Output, Record, Recovered, Suspicion, Voting, closing, entry, may_vote,
+    Input, Output, Record, Recovered, StartupFacts, StartupStep, Suspicion, Voting, closing, entry, may_vote,
 };
 use outvote_types::{
-    Base, BorderProof, BoundedVec, Change, Control, Epoch, FromLedger, Member, Message, PublicKey, ReplicaId,
-    Sequence, Signature, WallTime,
+    BoundedVec, Change, Epoch, EpochBase, EpochChangeProof, FromLedger, Member, Message, PublicKey,
+    ReplicaId, Sequence, Signature, SignedChange, WallTime,
 };
 
 /// Signatures are blank here.
@@ -27,7 +27,7 @@ impl Verify for Credulous {
 }
 
 /// The last member makes way for this one.
-fn replacing(cluster: &Cluster, newcomer: u8) -> Control {
+fn replacing(cluster: &Cluster, newcomer: u8) -> SignedChange {
     let quorum = cluster.committee.quorum().unwrap();
     let member =
         Member { consensus_key: PublicKey([newcomer; 32]), link_key: PublicKey([newcomer + 100; 32]) };
@@ -39,17 +39,17 @@ fn replacing(cluster: &Cluster, newcomer: u8) -> Control {
     };
     let approvals = quorum.members().take(quorum.quorum()).map(|id| (id, Signature::default())).collect();
     let consents = BoundedVec::truncated(vec![Signature::default()]);
-    Control { change, approvals: BoundedVec::truncated(approvals), consents }
+    SignedChange { change, approvals: BoundedVec::truncated(approvals), consents }
 }
 
-fn show(cluster: &mut Cluster, control: &Control, to: std::ops::Range<usize>) {
-    let base = Base::genesis(&cluster.committee);
-    let control = check_control(&Credulous, &cluster.committee, &base, control.clone()).unwrap();
+fn show(cluster: &mut Cluster, control: &SignedChange, to: std::ops::Range<usize>) {
+    let base = EpochBase::genesis(&cluster.committee);
+    let control = check_signed_change(&Credulous, &cluster.committee, &base, control.clone()).unwrap();
     to.for_each(|i| cluster.input(i, Input::Change(Some(control.clone()))));
 }
 
 /// The first proof with which this replica has ended its epoch; one that is well-formed.
-fn proof(cluster: &Cluster, i: usize) -> Option<BorderProof> {
+fn proof(cluster: &Cluster, i: usize) -> Option<EpochChangeProof> {
     let proof = cluster.nodes[i].others.iter().find_map(|output| match output {
         Output::Ended(proof) => Some((**proof).clone()),
         _ => None,
@@ -86,12 +86,14 @@ fn next_epoch(is_federated: bool) -> Cluster {
     show(&mut old, &control, 0..4);
     old.run_ms(50);
     let border = proof(&old, 0).unwrap().border().unwrap().clone();
-    let base = Base { sequence: border.sequence, id: border.id(), time: border.time, former_keys: [].into() };
+    let base =
+        EpochBase { sequence: border.sequence, id: border.id(), time: border.time, former_keys: [].into() };
     let mut next = Cluster::new(4);
     (next.committee, next.now) = (old.committee.after(&border).unwrap(), old.now);
     for (node, member) in next.nodes.iter_mut().zip(&next.committee.members) {
-        let found = Found { state: base.sequence, log: Some(Epoch(0)), may_vote: true };
-        let Entry::Enter { promise, .. } = entry(&next.committee, &base, &member.consensus_key, found) else {
+        let found = StartupFacts { state: base.sequence, log: Some(Epoch(0)), may_vote: true };
+        let StartupStep::Enter { promise, .. } = entry(&next.committee, &base, &member.consensus_key, found)
+        else {
             unreachable!("the state is there")
         };
         node.disk = vec![Record::Promise(promise.unwrap())];
@@ -113,7 +115,7 @@ fn the_first_change_ends_the_epoch_and_nothing_follows_it() {
         cluster.run_ms(5_000);
         for i in 0..4 {
             let proof = proof(&cluster, i).unwrap();
-            assert_eq!((proof.headers.len(), Control::of(&proof.headers[0])), (1, Some(first.clone())));
+            assert_eq!((proof.headers.len(), SignedChange::of(&proof.headers[0])), (1, Some(first.clone())));
             assert_eq!((cluster.committed(i), cluster.ordered(i)), (3, vec![(1, 1)]));
             assert!(!cluster.nodes[i].sent.iter().any(|sent| matches!(sent, Message::Checkpoint(_))));
         }
@@ -270,17 +272,17 @@ fn a_new_log_comes_after_the_state_and_has_a_promise_only_if_the_old_one_may_vot
     let (base, me) = (next.base.clone().unwrap(), ReplicaId(1));
     let first = promises(&next.nodes[1].disk).next();
     let ask = |key, state, log: Option<u64>, may_vote| {
-        let found = Found { state: Sequence(state), log: log.map(Epoch), may_vote };
+        let found = StartupFacts { state: Sequence(state), log: log.map(Epoch), may_vote };
         entry(&next.committee, &base, &PublicKey([key; 32]), found)
     };
-    assert_eq!(ask(2, 2, Some(0), true), Entry::Copy);
-    assert_eq!(ask(2, 3, Some(0), true), Entry::Enter { me, promise: first });
-    assert_eq!(ask(2, 3, Some(0), false), Entry::Enter { me, promise: None });
-    assert_eq!(ask(2, 3, None, true), Entry::Enter { me, promise: None });
-    assert_eq!(ask(2, 3, Some(1), false), Entry::Run { me });
-    assert_eq!(ask(2, 0, Some(1), true), Entry::Copy);
-    assert_eq!(ask(2, 3, Some(2), true), Entry::LacksProofs);
-    assert_eq!(ask(4, 3, Some(0), true), Entry::Outside);
+    assert_eq!(ask(2, 2, Some(0), true), StartupStep::Copy);
+    assert_eq!(ask(2, 3, Some(0), true), StartupStep::Enter { me, promise: first });
+    assert_eq!(ask(2, 3, Some(0), false), StartupStep::Enter { me, promise: None });
+    assert_eq!(ask(2, 3, None, true), StartupStep::Enter { me, promise: None });
+    assert_eq!(ask(2, 3, Some(1), false), StartupStep::Run { me });
+    assert_eq!(ask(2, 0, Some(1), true), StartupStep::Copy);
+    assert_eq!(ask(2, 3, Some(2), true), StartupStep::LacksProofs);
+    assert_eq!(ask(4, 3, Some(0), true), StartupStep::Outside);
 
     let mut log = recovered(&old.nodes[1].disk, Voting::Allowed);
     assert!(may_vote(&log, Epoch(0)) && !may_vote(&log, Epoch(1)));

@@ -4,7 +4,7 @@
 use crate::certificates::{certificate, opening_on};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, propose, request, vote};
 use crate::kept_blocks::is_vote_kept;
-use outvote_protocol::{Promise, Record, Tunables};
+use outvote_protocol::{Record, Tunables, VotingState};
 use outvote_types::{Block, Digest, Message, Phase, Rank, Request, Sequence, View};
 use std::iter::repeat_n;
 use std::sync::Arc;
@@ -90,7 +90,7 @@ fn a_leader_begins_on_such_a_heap_with_an_empty_block() {
     let mut cluster = Cluster::new(4);
     let blocks = heap(&cluster, 130, &half_a_mebibyte());
     let last = blocks[129].header.body.clone();
-    let promise = Promise {
+    let promise = VotingState {
         counter: 1,
         epoch: cluster.committee.epoch(),
         view: View(0),

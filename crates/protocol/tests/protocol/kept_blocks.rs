@@ -3,7 +3,7 @@
 use crate::certificates::{certificate, opening_on, timeout};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, propose, request, vote};
 use crate::missing::alone;
-use outvote_protocol::{Input, Promise, Record, Tunables};
+use outvote_protocol::{Input, Record, Tunables, VotingState};
 use outvote_types::{
     BoundedVec, CheckpointCertificate, Data, Digest, Epoch, FromLedger, Message, Phase, Rank, Sequence, View,
 };
@@ -184,7 +184,7 @@ fn blocks_of_the_log_give_way_above_the_lock_alone() {
     let half_a_mebibyte = block(0, 0, 0, Digest::ZERO, 0, &requests);
     for (locked, kept) in [(0, 0), (200, 130)] {
         let mut cluster = Cluster::new(4);
-        let promise = Promise {
+        let promise = VotingState {
             counter: 1,
             epoch: cluster.committee.epoch(),
             view: View(0),

@@ -5,7 +5,7 @@ use crate::catch_up::ranges_asked;
 use crate::cluster::{Cluster, EPOCH_US, block, prepare, propose, request, vote};
 use outvote_protocol::{Record, Suspicion, Tunables};
 use outvote_types::{
-    Batch, BatchRef, BoundedVec, Data, Digest, Fetch, Message, Phase, ReplicaId, Rule, Sealed, Sequence,
+    Batch, BatchRef, BoundedVec, Data, Digest, Fetch, Hashed, Message, Phase, ReplicaId, Rule, Sequence,
     SignedHeader, View,
 };
 
@@ -112,7 +112,7 @@ fn an_invalid_batch_is_never_prepared() {
 }
 
 /// A batch of half a mebibyte.
-fn half_mebibyte() -> Sealed<Batch> {
+fn half_mebibyte() -> Hashed<Batch> {
     let requests: Vec<_> = (1..=8).map(|nonce| request(1, nonce, &[0; 64 * 1024])).collect();
     Batch { author: ReplicaId(0), lane_sequence: 1, requests: BoundedVec::truncated(requests) }.into()
 }
@@ -125,7 +125,7 @@ fn never_whole(sequence: u64, parent: Digest, named: BatchRef) -> SignedHeader {
     header
 }
 
-fn data(batch: Sealed<Batch>) -> Message {
+fn data(batch: Hashed<Batch>) -> Message {
     Message::Data(Data::Batches(BoundedVec::truncated(vec![batch])))
 }
 

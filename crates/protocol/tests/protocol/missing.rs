@@ -4,7 +4,7 @@ use crate::certificates::{certificate, timeout};
 use crate::cluster::{Cluster, EPOCH_US, block, chain, prepare, propose, request, signed};
 use outvote_protocol::Record;
 use outvote_types::{
-    BatchRef, Block, BoundedVec, Data, Digest, Fetch, Message, Phase, Rank, ReplicaId, Sealed, Sequence,
+    BatchRef, Block, BoundedVec, Data, Digest, Fetch, Hashed, Message, Phase, Rank, ReplicaId, Sequence,
     SignedHeader, View, ViewChange, ViewChangeHead, merkle,
 };
 use std::iter::repeat_n;
@@ -92,7 +92,7 @@ fn a_block_is_prepared_when_its_last_batch_has_come() {
     // As long as the other one.
     batches.extend(block(0, 0, 2, genesis, EPOCH_US, &[request(9, 1, b"y")]).1);
     let leaves: Vec<Digest> = batches.iter().flat_map(|batch| batch.payload_leaves()).collect();
-    header.body.batches = BoundedVec::truncated(batches.iter().map(Sealed::reference).collect());
+    header.body.batches = BoundedVec::truncated(batches.iter().map(Hashed::reference).collect());
     header.body.payload_root = merkle::root(&leaves);
     for (parts, prepared) in [(&batches[1..], 0), (&batches[..], 1), (&batches[..], 1)] {
         cluster.give(0, 3, propose(&header, parts));

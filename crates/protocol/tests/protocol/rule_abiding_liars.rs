@@ -4,7 +4,7 @@
 use crate::cluster::{Cluster, EPOCH_US, HOP_US, block, propose, request, signed};
 use outvote_protocol::{Suspicion, Tunables};
 use outvote_types::{
-    Batch, BoundedVec, Data, Fetch, Message, ReplicaId, Request, Sealed, Sequence, Suspect, View,
+    Batch, BoundedVec, Data, Fetch, Hashed, Message, ReplicaId, Request, Sequence, Suspect, View,
 };
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -178,7 +178,7 @@ fn no_signature_is_checked_in_batches_that_nobody_named() {
     let (header, named) = block(0, 0, 2, parent, now, &[request(9, 1, b"x")]);
     let (_, unnamed) = block(3, 3, 2, parent, now, &[request(8, 1, b"y")]);
     cluster.give(0, 1, propose(&header, &[]));
-    let is_worth_verifying = |batches: Vec<Sealed<Batch>>| {
+    let is_worth_verifying = |batches: Vec<Hashed<Batch>>| {
         let message = Message::Data(Data::Batches(BoundedVec::truncated(batches)));
         cluster.replica(1).is_worth_verifying(ReplicaId(3), &message)
     };

@@ -2,18 +2,18 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::cluster::{Cluster, promises, request, signed};
-use outvote_protocol::{Promise, Record, Suspicion, Voting};
+use outvote_protocol::{Record, Suspicion, Voting, VotingState};
 use outvote_types::{
     BoundedVec, CheckpointCertificate, Digest, Message, Phase, Reminder, ReplicaId, Sequence, Suspect, View,
     Vote,
 };
 
-fn last_promise(disk: &[Record]) -> Promise {
+fn last_promise(disk: &[Record]) -> VotingState {
     promises(disk).next().unwrap()
 }
 
 /// What was promised before a write that is torn.
-fn promise_before(disk: &[Record], torn: Promise) -> Promise {
+fn promise_before(disk: &[Record], torn: VotingState) -> VotingState {
     promises(disk).find(|promise| promise.counter != torn.counter).unwrap()
 }
 
@@ -74,7 +74,7 @@ fn what_the_disk_holds_is_promised_anew_before_anything_rests_on_it() {
     cluster.sync(3);
     let later = promises(&cluster.nodes[3].disk).filter(|promise| promise.counter > found.counter);
     let again = later.min_by_key(|promise| promise.counter).unwrap();
-    assert_eq!(again, Promise { counter: found.counter + 1, ..found });
+    assert_eq!(again, VotingState { counter: found.counter + 1, ..found });
     cluster.run_ms(1_500);
     assert_eq!(cluster.view(1), 1);
 }
@@ -126,7 +126,7 @@ fn start_from_torn_log_without_state(
     i: usize,
     stable: u64,
     is_kept: impl Fn(&Record) -> bool,
-) -> Promise {
+) -> VotingState {
     let disk = cluster.nodes[i].disk.clone();
     let last = last_promise(&disk);
     let mut disk: Vec<Record> = disk

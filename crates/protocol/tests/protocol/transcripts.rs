@@ -91,7 +91,7 @@ impl Transcript {
         })
     }
 
-    fn hear(&mut self, at_us: u64, who: usize, said: &Said<'_>) {
+    fn record_suspect(&mut self, at_us: u64, who: usize, said: &Said<'_>) {
         let what = match said {
             Said::Message(message) => self.words(message),
             Said::Note(Note::Suspected { reason, .. }) => Some(format!("I want another leader: {reason}.")),
@@ -143,7 +143,7 @@ impl Stage {
         let pen = Rc::clone(&transcript);
         cluster.hears = Box::new(move |at_us, who, said| {
             if Some(who) != unheard {
-                pen.borrow_mut().hear(at_us, who, &said);
+                pen.borrow_mut().record_suspect(at_us, who, &said);
             }
         });
         Self { cluster, transcript }

@@ -2,7 +2,7 @@
 
 use crate::family::{Family, WALL_US, replica_id};
 use crate::intake::{NOW_US, frame, give, recovered};
-use outvote_replica::{Action, Event, Note, Replica, Suspicion, Ticket};
+use outvote_replica::{Action, Event, Note, Replica, Suspicion, WriteId};
 use outvote_types::{Evidence, Instant, Message, Suspect, View, WallTime, decode};
 use std::collections::VecDeque;
 
@@ -10,7 +10,7 @@ pub(crate) struct Alone {
     pub(crate) replica: Replica,
     family: Family,
     index: usize,
-    unwritten: Option<Ticket>,
+    unwritten: Option<WriteId>,
     pub(crate) said: Vec<Message>,
     pub(crate) notes: Vec<Note>,
     pub(crate) accused: Vec<Evidence>,
@@ -31,25 +31,25 @@ impl Alone {
             notes: Vec::new(),
             accused: Vec::new(),
         };
-        alone.carry_out(actions);
+        alone.process_outputs(actions);
         alone.flush();
         alone
     }
 
     pub(crate) fn hear(&mut self, from: usize, message: &Message) {
         let actions = give(&mut self.replica, frame(from, message));
-        self.carry_out(actions);
+        self.process_outputs(actions);
     }
 
     /// The disk writes all that it was given, and what comes of that.
     pub(crate) fn flush(&mut self) {
         while let Some(ticket) = self.unwritten.take() {
             let actions = give(&mut self.replica, Event::Durable(ticket));
-            self.carry_out(actions);
+            self.process_outputs(actions);
         }
     }
 
-    fn carry_out(&mut self, actions: Vec<Action>) {
+    fn process_outputs(&mut self, actions: Vec<Action>) {
         let mut actions = VecDeque::from(actions);
         while let Some(action) = actions.pop_front() {
             match action {

@@ -4,7 +4,7 @@
 use crate::family::{Family, replica_id};
 use crate::intake::{frame, give, ignored, jobs, long_relay, one, status_of, taken};
 use outvote_replica::{
-    Event, IN_PLACE_CHECKS, JobId, MAX_JOBS_PER_PEER, MAX_WAITING_BYTES_PER_PEER, MessageType,
+    Event, INLINE_CHECKS, JobId, MAX_JOBS_PER_PEER, MAX_WAITING_BYTES_PER_PEER, MessageType,
 };
 use outvote_types::{BoundedVec, Message, encode};
 
@@ -12,15 +12,15 @@ use outvote_types::{BoundedVec, Message, encode};
 fn few_signatures_are_checked_in_place_and_many_elsewhere() {
     let family = Family::of(4);
     let mut replica = one(&family, 0);
-    assert!(jobs(&give(&mut replica, frame(2, &long_relay(&family, 0, IN_PLACE_CHECKS)))).is_empty());
+    assert!(jobs(&give(&mut replica, frame(2, &long_relay(&family, 0, INLINE_CHECKS)))).is_empty());
     assert_eq!(taken(&replica, MessageType::Relay), 1);
-    let handed_out = jobs(&give(&mut replica, frame(2, &long_relay(&family, 20, IN_PLACE_CHECKS + 1))));
+    let handed_out = jobs(&give(&mut replica, frame(2, &long_relay(&family, 20, INLINE_CHECKS + 1))));
     assert_eq!(handed_out.len(), 1);
-    assert_eq!(handed_out[0].1.len(), IN_PLACE_CHECKS + 1);
+    assert_eq!(handed_out[0].1.len(), INLINE_CHECKS + 1);
     assert_eq!(taken(&replica, MessageType::Relay), 1, "the second one waits for its verdicts");
     let (job, checks) = handed_out[0].clone();
     let _ = give(&mut replica, Event::Checked { job, verdicts: vec![false; checks.len()] });
-    assert_eq!(replica.bad_signatures(replica_id(2)), IN_PLACE_CHECKS as u64 + 1);
+    assert_eq!(replica.bad_signatures(replica_id(2)), INLINE_CHECKS as u64 + 1);
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn no_frame_is_lost_of_a_peer_that_is_heard_only_while_more_is_looked_at() {
     let mut replica = one(&family, 0);
     let relay = large_relay(&family);
     let mut heard = 0;
-    while replica.looks_at_more(replica_id(2)) {
+    while replica.accepts_more(replica_id(2)) {
         let actions = give(&mut replica, Event::Frame { from: replica_id(2), bytes: relay.clone() });
         assert!(ignored(&actions).is_empty(), "frame {heard} is lost");
         heard += 1;
@@ -104,7 +104,7 @@ fn a_flood_of_jobs_fills_only_the_liars_own_bounded_place() {
     }
     assert!(replica.waiting_bytes(replica_id(2)) <= MAX_WAITING_BYTES_PER_PEER);
     // B3: whoever hands in frames keeps the rest outside.
-    assert_eq!([2, 3].map(|from| replica.looks_at_more(replica_id(from))), [false, true]);
+    assert_eq!([2, 3].map(|from| replica.accepts_more(replica_id(from))), [false, true]);
     let _ = give(&mut replica, frame(3, &status_of(&family, 3)));
     assert_eq!(taken(&replica, MessageType::Status), 1);
     assert_eq!(replica.waiting_bytes(replica_id(3)), 0);

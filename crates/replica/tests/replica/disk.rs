@@ -3,7 +3,7 @@
 use crate::alone::Alone;
 use crate::family::{Family, replica_id};
 use outvote_replica::ReplySigner;
-use outvote_types::{Answer, Digest, Message, Outcome, Phase, Reply, Sequence, View, Vote};
+use outvote_types::{Answer, Digest, Message, Phase, QueryResponse, Reply, Sequence, View, Vote};
 
 // R1, R7
 #[test]
@@ -14,8 +14,8 @@ fn what_clients_are_told_is_signed_in_the_replicas_own_name() {
     let reply = Reply { sequence, id, result_root, replica };
     assert_eq!(word.on_block(sequence, id, result_root), family.sign(2, reply));
     let (question, answer) = (Digest::of(b"question"), Answer::done(b"7".to_vec()));
-    let outcome = Outcome { question, sequence, answer: answer.digest(), replica };
-    assert_eq!(word.on_question(question, sequence, &answer), family.sign(2, outcome));
+    let outcome = QueryResponse { question, sequence, answer: answer.digest(), replica };
+    assert_eq!(word.sign_query_response(question, sequence, &answer), family.sign(2, outcome));
 }
 
 /// Replica 3, whose COMMIT waits for its disk, and nothing else does.

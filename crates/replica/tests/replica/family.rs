@@ -1,11 +1,11 @@
 //! The keys and the committee of a test, and what its members may say.
 
 use outvote_crypto::{Ed25519, KeyPair, Scheme, sign_body, sign_request};
-use outvote_protocol::{Config, Justification, Promise, Record, Tunables};
+use outvote_protocol::{Config, Justification, Record, Tunables, VotingState};
 use outvote_types::{
-    Batch, Blob, BoundedVec, Committee, Domain, Epoch, Header, Member, Message, Mode, Nonce, Operation,
-    Parameters, Phase, Prepare, Propose, Rank, ReplicaId, Request, RequestBody, Sealed, Sequence, Signable,
-    Signed, SignedHeader, View, Vote, WallTime, merkle,
+    Batch, Blob, BoundedVec, Committee, Domain, Epoch, Hashed, Header, Member, Message, Mode, Nonce,
+    Operation, Parameters, Phase, Prepare, Propose, Rank, ReplicaId, Request, RequestBody, Sequence,
+    Signable, Signed, SignedHeader, View, Vote, WallTime, merkle,
 };
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ impl Family {
     pub(crate) fn config(&self, me: usize) -> Config {
         Config {
             committee: self.committee.clone(),
-            base: outvote_types::Base::genesis(&self.committee),
+            base: outvote_types::EpochBase::genesis(&self.committee),
             me: replica_id(me),
             tunables: Tunables::default(),
         }
@@ -61,7 +61,7 @@ impl Family {
 
     /// What `init` leaves on a disk.
     pub(crate) fn first_records(&self) -> Vec<Record> {
-        let promise = Promise {
+        let promise = VotingState {
             counter: 1,
             epoch: self.committee.epoch(),
             view: View(0),
@@ -89,7 +89,7 @@ impl Family {
     /// A proposal of member 0 for this slot, whatever it holds.
     pub(crate) fn propose(&self, sequence: u64, requests: Vec<Request>) -> Propose {
         let requests = BoundedVec::new(requests).unwrap();
-        let batch = Sealed::new(Batch { author: replica_id(0), lane_sequence: 1, requests });
+        let batch = Hashed::new(Batch { author: replica_id(0), lane_sequence: 1, requests });
         let header = Header {
             epoch: Epoch(0),
             view: View(0),

@@ -2,7 +2,7 @@
 
 use crate::family::{Family, replica_id};
 use crate::intake::{frame, give, ignored, jobs, long_relay, one, samples, status_of};
-use outvote_replica::{Action, Event, IN_PLACE_CHECKS, Replica, SharedFrame};
+use outvote_replica::{Action, Event, INLINE_CHECKS, Replica, SharedFrame};
 use outvote_types::{Message, Sequence, encode};
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ fn after_a_frame_of_no_use_everything_stands_as_before() {
     // What is taken, and what has to wait, is seen.
     let _ = give(&mut replica, frame(2, &status_of(&family, 2)));
     assert!(!replica.was_idle());
-    assert_eq!(jobs(&give(&mut replica, frame(2, &long_relay(&family, 0, IN_PLACE_CHECKS + 1)))).len(), 1);
+    assert_eq!(jobs(&give(&mut replica, frame(2, &long_relay(&family, 0, INLINE_CHECKS + 1)))).len(), 1);
     assert!(!replica.was_idle());
     let _ = give(&mut replica, useless);
     assert!(!replica.was_idle());

@@ -4,12 +4,14 @@ use super::format::{BlockProof, HeaderPart, LineagePart, SignaturePart};
 use super::hex::HexBytes;
 use super::verify::ReceiptError;
 use outvote_crypto::{Lineage, Verify, check_committee};
-use outvote_types::{BorderProof, BoundedVec, Certificate, Committee, Digest, Header, Phase, decode, encode};
+use outvote_types::{
+    BoundedVec, Certificate, Committee, Digest, EpochChangeProof, Header, Phase, decode, encode,
+};
 
 impl LineagePart {
     /// Converts `lineage` to its receipt form. Returns `None` if the membership has never changed.
     pub(super) fn of(lineage: &Lineage) -> Option<Self> {
-        let proof = |proof: &BorderProof| {
+        let proof = |proof: &EpochChangeProof| {
             let quorum = lineage.committee(proof.epoch()?)?.quorum().ok()?.quorum();
             let votes = proof.certificate.votes.iter().take(quorum).copied();
             let headers = proof.headers.iter().map(HeaderPart::of).collect();
@@ -42,10 +44,10 @@ impl LineagePart {
     }
 }
 
-fn border_proof(proof: &BlockProof) -> Option<BorderProof> {
+fn border_proof(proof: &BlockProof) -> Option<EpochChangeProof> {
     let headers = BoundedVec::new(proof.headers.iter().map(HeaderPart::header).collect::<Option<_>>()?)?;
     let votes = BoundedVec::new(proof.commits.iter().map(SignaturePart::pair).collect())?;
     let last: &Header = headers.last()?;
     let (phase, view, sequence, id) = (Phase::Commit, last.view, last.sequence, last.id());
-    Some(BorderProof { headers, certificate: Certificate { phase, view, sequence, id, votes } })
+    Some(EpochChangeProof { headers, certificate: Certificate { phase, view, sequence, id, votes } })
 }

@@ -8,8 +8,8 @@ use outvote_crypto::{
 use outvote_types::client::MAX_PROOF_HEADERS;
 use outvote_types::merkle::MAX_DEPTH;
 use outvote_types::{
-    Answer, BorderError, BoundedVec, Certificate, Committee, Digest, Header, Mode, Nonce, PayloadLeaf, Phase,
-    PublicKey, Reply, ResultKind, ResultLeaf, Sequence, Signed, WallTime,
+    Answer, BoundedVec, Certificate, Committee, Digest, EpochChangeError, Header, Mode, Nonce, PayloadLeaf,
+    Phase, PublicKey, Reply, ResultKind, ResultLeaf, Sequence, Signed, WallTime,
 };
 
 /// The reason why a receipt is invalid.
@@ -42,7 +42,7 @@ pub enum ReceiptError {
     /// The receipt's proofs of membership changes are invalid, or conflict with those that the
     /// verifier knows.
     #[error("the receipt's membership changes are not proven: {0}")]
-    Border(#[from] BorderError),
+    Border(#[from] EpochChangeError),
     /// A field violates a limit or a structural rule of the protocol.
     #[error("{0}")]
     Malformed(&'static str),

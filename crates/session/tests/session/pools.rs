@@ -7,7 +7,7 @@ use outvote_session::{
     Answered, Outcome, Output, Pool, QueryId, RequestId, SharedVerify, SubmitError, Tunables,
 };
 use outvote_types::client::{Hint, ToClient, ToReplica};
-use outvote_types::reply::Outcome as SignedOutcome;
+use outvote_types::reply::QueryResponse as SignedOutcome;
 use outvote_types::{Answer, Digest, Mode, Nonce, PublicKey, ReplicaId, ResultKind, Sequence, View};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

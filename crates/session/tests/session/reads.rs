@@ -7,7 +7,7 @@ use crate::support::{Cluster, answer, at, distrusted, verify};
 use outvote_crypto::sign_body;
 use outvote_session::{Output, Pool, QueryId};
 use outvote_types::client::{SHARES_SIGNATURE, ToClient, ToReplica};
-use outvote_types::reply::Outcomes;
+use outvote_types::reply::QueryResponses;
 use outvote_types::{BoundedVec, ReplicaId, Sequence};
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ fn ten_reads(pool: &mut Pool, ms: u64) -> Vec<QueryId> {
 fn say(cluster: &Cluster, (signer, named): (u16, u16), ids: &[QueryId], text: &str) -> ToClient {
     let ToClient::Answer { outcome, answer, .. } = says(cluster, named, ids[0], 8, text) else { panic!() };
     let each = BoundedVec::new(ids.iter().map(|id| (id.0 | SHARES_SIGNATURE, outcome.body)).collect());
-    let body = Outcomes { each: each.unwrap(), replica: ReplicaId(signer) };
+    let body = QueryResponses { each: each.unwrap(), replica: ReplicaId(signer) };
     let outcomes = sign_body(&cluster.replicas[usize::from(signer)], cluster.keyring.replica_domain(), body);
     ToClient::Answers { outcomes, answers: BoundedVec::new(vec![answer; ids.len()]).unwrap() }
 }

@@ -68,7 +68,7 @@ impl Handle {
     }
 }
 
-/// A real directory. It takes no lock, because [`crate::DataFolder`] locks all of a replica's data.
+/// A real directory. It takes no lock, because [`crate::DataDir`] locks all of a replica's data.
 ///
 /// A file's content ends with its last sector that is not all zeros. Any zeros after that are
 /// preallocated space and do not count towards its length, even after a partial write.
@@ -77,17 +77,17 @@ impl Handle {
 /// same error.
 #[derive(Debug)]
 pub struct RealDisk {
-    folder: PathBuf,
+    directory: PathBuf,
     files: RefCell<BTreeMap<String, Handle>>,
     poison: Poison,
 }
 
 impl RealDisk {
     /// Opens a directory, creating it if necessary. Fails immediately if it is not writable.
-    pub fn open(folder: impl AsRef<Path>) -> Result<Self, StorageError> {
-        let folder = folder.as_ref().to_path_buf();
-        create_folder(&folder)?;
-        let disk = Self { folder, files: RefCell::default(), poison: Poison::default() };
+    pub fn open(directory: impl AsRef<Path>) -> Result<Self, StorageError> {
+        let directory = directory.as_ref().to_path_buf();
+        create_dir_durably(&directory)?;
+        let disk = Self { directory, files: RefCell::default(), poison: Poison::default() };
         disk.probe()?;
         Ok(disk)
     }
@@ -95,32 +95,32 @@ impl RealDisk {
     /// Returns a second handle to the directory for a reading thread. It is poisoned together with
     /// this one.
     pub fn reader(&self) -> Self {
-        Self { folder: self.folder.clone(), files: RefCell::default(), poison: self.poison.clone() }
+        Self { directory: self.directory.clone(), files: RefCell::default(), poison: self.poison.clone() }
     }
 
     /// Returns the directory's path.
-    pub fn folder(&self) -> &Path {
-        &self.folder
+    pub fn directory(&self) -> &Path {
+        &self.directory
     }
 
     /// Returns the number of bytes available to this user on the directory's file system.
     pub fn free_bytes(&self) -> Result<u64, StorageError> {
-        let status = rustix::fs::statvfs(&self.folder)
-            .map_err(|error| StorageError::io("measure", self.folder.display(), &error.into()))?;
+        let status = rustix::fs::statvfs(&self.directory)
+            .map_err(|error| StorageError::io("measure", self.directory.display(), &error.into()))?;
         Ok(status.f_bavail.saturating_mul(status.f_frsize))
     }
 
     /// Checks that the directory is writable, so that a problem shows at startup and not at the
     /// first vote.
     fn probe(&self) -> Result<(), StorageError> {
-        let path = self.folder.join(".probe");
+        let path = self.directory.join(".probe");
         let result = OpenOptions::new().write(true).create(true).truncate(true).open(&path);
-        result.map_err(|error| StorageError::io("write to", self.folder.display(), &error))?;
-        fs::remove_file(&path).map_err(|error| StorageError::io("write to", self.folder.display(), &error))
+        result.map_err(|error| StorageError::io("write to", self.directory.display(), &error))?;
+        fs::remove_file(&path).map_err(|error| StorageError::io("write to", self.directory.display(), &error))
     }
 
     fn path(&self, file: &str) -> PathBuf {
-        self.folder.join(file)
+        self.directory.join(file)
     }
 
     fn error(&self, operation: &'static str, file: &str, error: &io::Error) -> StorageError {
@@ -162,33 +162,33 @@ fn close_idle(files: &mut BTreeMap<String, Handle>) {
 }
 
 /// Creates a directory and any missing parents, and makes their entries durable.
-pub(crate) fn create_folder(folder: &Path) -> Result<(), StorageError> {
-    if folder.is_dir() {
+pub(crate) fn create_dir_durably(directory: &Path) -> Result<(), StorageError> {
+    if directory.is_dir() {
         return Ok(());
     }
-    let mut missing: Vec<&Path> = folder.ancestors().take_while(|path| !path.is_dir()).collect();
+    let mut missing: Vec<&Path> = directory.ancestors().take_while(|path| !path.is_dir()).collect();
     missing.retain(|path| !path.as_os_str().is_empty());
-    fs::create_dir_all(folder).map_err(|error| StorageError::io("create", folder.display(), &error))?;
+    fs::create_dir_all(directory).map_err(|error| StorageError::io("create", directory.display(), &error))?;
     for created in missing {
         let above = created.parent().filter(|path| !path.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        sync_folder(above)?;
+        sync_dir(above)?;
     }
     Ok(())
 }
 
 /// Makes a directory's entries durable (fsync).
 #[allow(clippy::disallowed_methods, reason = "replica data needs a full flush, with no fallback")]
-pub(crate) fn sync_folder(folder: &Path) -> Result<(), StorageError> {
-    let result = File::open(folder).and_then(|open| open.sync_all());
-    result.map_err(|error| StorageError::io("sync", folder.display(), &error))
+pub(crate) fn sync_dir(directory: &Path) -> Result<(), StorageError> {
+    let result = File::open(directory).and_then(|open| open.sync_all());
+    result.map_err(|error| StorageError::io("sync", directory.display(), &error))
 }
 
 impl Disk for RealDisk {
     fn list(&self) -> Result<Vec<String>, StorageError> {
         self.poison.check()?;
-        let read = |error: io::Error| StorageError::io("list", self.folder.display(), &error);
+        let read = |error: io::Error| StorageError::io("list", self.directory.display(), &error);
         let mut names = Vec::new();
-        for entry in fs::read_dir(&self.folder).map_err(read)? {
+        for entry in fs::read_dir(&self.directory).map_err(read)? {
             let entry = entry.map_err(read)?;
             // Skip names that are not UTF-8, because this program never creates any.
             if let Ok(name) = entry.file_name().into_string()
@@ -281,6 +281,6 @@ impl Disk for RealDisk {
 
     fn sync_directory(&mut self) -> Result<(), StorageError> {
         self.poison.check()?;
-        self.poison.keep(sync_folder(&self.folder))
+        self.poison.keep(sync_dir(&self.directory))
     }
 }

@@ -1,7 +1,9 @@
 //! The write buffer: lays out a *group* of records in sectors, to be written and synced together.
 
 use crate::disk::SECTOR_BYTES;
-use crate::log::sector::{BODY_BYTES, HEADER_BYTES, NONE_BEGINS, Seal, SectorHeader, le_u16, le_u32, le_u64};
+use crate::log::sector::{
+    BODY_BYTES, Checksummer, HEADER_BYTES, NONE_BEGINS, SectorHeader, le_u16, le_u32, le_u64,
+};
 
 /// The size of a record's header, which holds its kind, length and index.
 pub(crate) const RECORD_HEADER_BYTES: usize = 13;
@@ -95,7 +97,14 @@ impl Group {
 
     /// Fills in the sector headers and checksums, for writing the group at the segment and sector
     /// `at`.
-    pub(crate) fn close(&mut self, seal: &Seal, at: (u64, u32), number: u64, end_index: u64, promise: u64) {
+    pub(crate) fn close(
+        &mut self,
+        seal: &Checksummer,
+        at: (u64, u32),
+        number: u64,
+        end_index: u64,
+        promise: u64,
+    ) {
         let (segment, start) = at;
         let (count, first_index) = (self.count(), self.first_index);
         for (place, sector) in (0..count).zip(self.bytes[self.prefix_bytes..].chunks_exact_mut(SECTOR_BYTES))

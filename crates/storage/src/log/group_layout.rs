@@ -1,8 +1,8 @@
 //! Adds records to the buffered group, and chooses the segment and sector at which it is written.
 
 use super::group::RECORD_HEADER_BYTES;
-use super::promise::{COPIES_APART_SECTORS, PROMISE_MAX_BYTES, Promise, Promises};
 use super::sector::{HEADER_SECTORS, SegmentHeader};
+use super::voting_state::{COPIES_APART_SECTORS, VOTING_STATE_MAX_BYTES, VotingRecord, VotingStatus};
 use super::{KIND_PROMISE, Log, Position, SEGMENTS_MAX, Target, check_size};
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::StorageError;
@@ -52,11 +52,11 @@ impl<D: Disk> Log<D> {
         self.target = Some(target);
         // Start every segment with the latest voting state, so that earlier segments can be
         // deleted.
-        if let Promises::Held(held) = &self.promises
+        if let VotingStatus::Held(held) = &self.promises
             && !planted::is_on(Bug::SegmentWithoutPromise)
         {
-            let record = promise_record(held.counter, &held.payload);
-            self.lay_promise(target, &record);
+            let record = voting_record(held.counter, &held.payload);
+            self.append_voting_state(target, &record);
         }
         Ok(target)
     }
@@ -64,25 +64,26 @@ impl<D: Disk> Log<D> {
     /// Returns the voting state counter to record in the next group's sector headers.
     pub(super) fn shown_by_next_group(&self) -> u64 {
         match &self.promises {
-            Promises::Held(held) => held.counter.max(self.shown_promise),
-            Promises::Lost(_) => self.shown_promise,
+            VotingStatus::Held(held) => held.counter.max(self.shown_promise),
+            VotingStatus::Lost(_) => self.shown_promise,
         }
     }
 
-    pub(super) fn push_promise(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
+    pub(super) fn push_voting_state(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
         self.poison.check()?;
-        check_size("the voting state", payload.len(), PROMISE_MAX_BYTES, "it must fit into one sector")?;
+        check_size("the voting state", payload.len(), VOTING_STATE_MAX_BYTES, "it must fit into one sector")?;
         let counter = self.highest_promise + 1;
         let target = self.begin_group()?;
-        self.lay_promise(target, &promise_record(counter, payload));
+        self.append_voting_state(target, &voting_record(counter, payload));
         self.highest_promise = counter;
         let payload = payload.to_vec();
-        self.promises = Promises::Held(Promise { counter, payload, is_after_gap: false, before_gap: None });
+        self.promises =
+            VotingStatus::Held(VotingRecord { counter, payload, is_after_gap: false, before_gap: None });
         Ok(counter)
     }
 
     /// Appends a copy of the voting state, without crossing a sector boundary.
-    fn lay_promise(&mut self, target: Target, record: &[u8]) {
+    fn append_voting_state(&mut self, target: Target, record: &[u8]) {
         if self.group.room() < RECORD_HEADER_BYTES + record.len() {
             self.group.next_sector();
         }
@@ -93,10 +94,10 @@ impl<D: Disk> Log<D> {
     /// D12: appends the second copy of the group's latest voting state, far enough from the first
     /// that one disk fault cannot destroy both.
     pub(super) fn push_second_copy(&mut self) -> Result<(), StorageError> {
-        let (Some(first), Promises::Held(held)) = (self.first_copy.take(), &self.promises) else {
+        let (Some(first), VotingStatus::Held(held)) = (self.first_copy.take(), &self.promises) else {
             return Ok(());
         };
-        let record = promise_record(held.counter, &held.payload);
+        let record = voting_record(held.counter, &held.payload);
         let target = self.begin_group()?;
         while self.group.count() <= first + COPIES_APART_SECTORS {
             self.group.next_sector();
@@ -109,7 +110,7 @@ impl<D: Disk> Log<D> {
     }
 }
 
-fn promise_record(counter: u64, payload: &[u8]) -> Vec<u8> {
+fn voting_record(counter: u64, payload: &[u8]) -> Vec<u8> {
     let mut record = counter.to_le_bytes().to_vec();
     record.extend_from_slice(payload);
     record

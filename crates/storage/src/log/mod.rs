@@ -3,12 +3,12 @@
 
 pub(crate) mod group;
 mod group_layout;
-pub(crate) mod promise;
 mod reader;
 pub(crate) mod records;
 pub(crate) mod recover;
 pub(crate) mod sector;
 pub(crate) mod segment;
+pub(crate) mod voting_state;
 
 use crate::planted::{self, Bug};
 use std::collections::BTreeMap;
@@ -16,13 +16,13 @@ use std::collections::BTreeMap;
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::{Poison, StorageError};
 use crate::log::group::Group;
-use crate::log::promise::{PROMISE_MAX_BYTES, Promises};
 pub use crate::log::reader::LogReader;
 use crate::log::reader::read_at;
 use crate::log::records::Records;
 use crate::log::recover::{FIRST_INDEX, Recovery, Segment, recover};
-use crate::log::sector::{IDENTITY_BYTES, Seal};
+use crate::log::sector::{Checksummer, IDENTITY_BYTES};
 use crate::log::segment::file_name;
+use crate::log::voting_state::{VOTING_STATE_MAX_BYTES, VotingStatus};
 
 /// The maximum size of a record's payload.
 pub const RECORD_MAX_BYTES: usize = 16 << 20;
@@ -88,7 +88,7 @@ struct Target {
 #[derive(Debug)]
 pub struct Log<D> {
     disk: D,
-    seal: Seal,
+    seal: Checksummer,
     options: LogOptions,
     poison: Poison,
     /// All existing segments. Once `current` is set, the last one is the one being written.
@@ -103,7 +103,7 @@ pub struct Log<D> {
     next_group: u64,
     group: Group,
     target: Option<Target>,
-    promises: Promises,
+    promises: VotingStatus,
     shown_promise: u64,
     highest_promise: u64,
     /// The sector within the group that has the first copy of the latest voting state, until the
@@ -120,7 +120,7 @@ impl<D: Disk> Log<D> {
         identity: [u8; IDENTITY_BYTES],
         options: LogOptions,
     ) -> Result<(Self, Recovery), StorageError> {
-        let seal = Seal::new(identity);
+        let seal = Checksummer::new(identity);
         let found = recover(&mut disk, &seal)?;
         let recovery = found.recovery;
         let log = Self {
@@ -164,25 +164,25 @@ impl<D: Disk> Log<D> {
     /// counter. Fails if the disk has lost its voting state.
     pub fn promise(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
         // D17: a replica that may have forgotten its votes must never vote again.
-        if let Promises::Lost(reason) = &self.promises {
+        if let VotingStatus::Lost(reason) = &self.promises {
             return Err(StorageError::PromiseLost { reason: reason.to_string() });
         }
-        self.push_promise(payload)
+        self.push_voting_state(payload)
     }
 
     /// Durably writes the first voting state of a new key. Fails unless the log is empty.
-    pub fn init_promise(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
+    pub fn init_voting_state(&mut self, payload: &[u8]) -> Result<u64, StorageError> {
         // D16: no other code creates a first voting state record.
         if !self.is_empty || self.pending_bytes() > 0 {
             return Err(StorageError::PromiseExists);
         }
-        let counter = self.push_promise(payload)?;
+        let counter = self.push_voting_state(payload)?;
         self.sync()?;
         Ok(counter)
     }
 
     /// Returns the latest voting state, including a buffered one that is not durable yet.
-    pub fn promises(&self) -> &Promises {
+    pub fn promises(&self) -> &VotingStatus {
         &self.promises
     }
 
@@ -325,14 +325,14 @@ fn write_group(disk: &mut impl Disk, group: &Group, target: Target) -> Result<()
     disk.sync_data(&name)
 }
 
-fn check_size(what: &'static str, size: usize, max: usize, cure: &'static str) -> Result<(), StorageError> {
+fn check_size(what: &'static str, size: usize, max: usize, remedy: &'static str) -> Result<(), StorageError> {
     if size <= max {
         return Ok(());
     }
-    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, cure })
+    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, remedy })
 }
 
 const _: () = assert!(
-    group::RECORD_HEADER_BYTES + 8 + PROMISE_MAX_BYTES <= sector::BODY_BYTES && FIRST_INDEX > 0,
+    group::RECORD_HEADER_BYTES + 8 + VOTING_STATE_MAX_BYTES <= sector::BODY_BYTES && FIRST_INDEX > 0,
     "the voting state fits into one sector"
 );

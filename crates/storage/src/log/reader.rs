@@ -1,6 +1,6 @@
 //! Reads single records, including from other threads.
 
-use super::sector::Seal;
+use super::sector::Checksummer;
 use super::segment::{file_name, read_record};
 use super::{Position, Record};
 use crate::disk::real::RealDisk;
@@ -12,7 +12,7 @@ use crate::error::StorageError;
 #[derive(Debug)]
 pub struct LogReader<D> {
     pub(super) disk: D,
-    pub(super) seal: Seal,
+    pub(super) seal: Checksummer,
 }
 
 impl<D: Disk> LogReader<D> {
@@ -26,19 +26,23 @@ impl LogReader<RealDisk> {
     /// Returns a reader for the same log with no open files. A long-lived reader would keep deleted
     /// segments open and prevent their space from being freed.
     #[must_use]
-    pub fn afresh(&self) -> Self {
+    pub fn reopened(&self) -> Self {
         Self { disk: self.disk.reader(), seal: self.seal.clone() }
     }
 }
 
-pub(super) fn read_at(disk: &impl Disk, seal: &Seal, position: Position) -> Result<Record, StorageError> {
+pub(super) fn read_at(
+    disk: &impl Disk,
+    seal: &Checksummer,
+    position: Position,
+) -> Result<Record, StorageError> {
     match read_record(disk, seal, position)? {
         Some((kind, payload)) => Ok(Record { position, kind, payload }),
         None => Err(StorageError::Damaged {
             file: file_name(position.segment),
             offset: u64::from(position.sector) * SECTOR_BYTES as u64,
             what: format!("record {} cannot be read", position.index),
-            cure: "it will be fetched from the other replicas",
+            remedy: "it will be fetched from the other replicas",
         }),
     }
 }

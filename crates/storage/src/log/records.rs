@@ -7,7 +7,7 @@ use std::ops::Range;
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::StorageError;
 use crate::log::recover::Segment;
-use crate::log::sector::Seal;
+use crate::log::sector::Checksummer;
 use crate::log::segment::{SegmentReader, file_name};
 use crate::log::{FIRST_RESERVED_KIND, Record};
 
@@ -52,7 +52,7 @@ pub enum LogEntry {
 #[derive(Debug)]
 pub struct Records<'log, D> {
     disk: &'log D,
-    seal: &'log Seal,
+    seal: &'log Checksummer,
     segments: &'log BTreeMap<u64, Segment>,
     reader: Option<(u64, SegmentReader<'log, D>)>,
     next_segment: u64,
@@ -68,7 +68,7 @@ pub struct Records<'log, D> {
 impl<'log, D: Disk> Records<'log, D> {
     pub(crate) fn new(
         disk: &'log D,
-        seal: &'log Seal,
+        seal: &'log Checksummer,
         segments: &'log BTreeMap<u64, Segment>,
         from: (u64, u64),
         end: u64,

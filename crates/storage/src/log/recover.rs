@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::StorageError;
-use crate::log::promise::{GroupExtent, LostDisk, Promises, Search};
-use crate::log::sector::{HEADER_SECTORS, Seal, SectorHeader, SegmentHeader, le_u64};
+use crate::log::sector::{Checksummer, HEADER_SECTORS, SectorHeader, SegmentHeader, le_u64};
 use crate::log::segment::{Raw, SegmentReader, file_name, file_number, read_header};
+use crate::log::voting_state::{GroupExtent, LossReason, VotingSearch, VotingStatus};
 use crate::log::{KIND_PROMISE, KIND_TRUNCATED};
 
 /// The index of the first record of a log.
@@ -54,18 +54,18 @@ pub(crate) struct Segment {
 
 /// The complete result of scanning a log.
 #[derive(Debug)]
-pub(crate) struct Found {
+pub(crate) struct ScanResult {
     pub(crate) recovery: Recovery,
     pub(crate) segments: BTreeMap<u64, Segment>,
     pub(crate) kept_segment: u64,
     pub(crate) next_group: u64,
-    pub(crate) promises: Promises,
+    pub(crate) promises: VotingStatus,
     pub(crate) shown_promise: u64,
     pub(crate) highest_promise: u64,
 }
 
 /// Scans the whole log once, using bounded memory.
-pub(crate) fn recover(disk: &mut impl Disk, seal: &Seal) -> Result<Found, StorageError> {
+pub(crate) fn recover(disk: &mut impl Disk, seal: &Checksummer) -> Result<ScanResult, StorageError> {
     let numbers: Vec<u64> = disk.list()?.iter().filter_map(|name| file_number(name)).collect();
     let mut scan = Scan { end_index: FIRST_INDEX, kept: (1, FIRST_INDEX), ..Scan::default() };
     let mut firsts = Vec::new();
@@ -125,7 +125,11 @@ fn make_durable(disk: &mut impl Disk, number: u64, sector: u32) -> Result<(), St
 }
 
 /// Derives the first index of a segment with a lost header from any sector of its first group.
-fn first_index_by_content(disk: &impl Disk, seal: &Seal, number: u64) -> Result<Option<u64>, StorageError> {
+fn first_index_by_content(
+    disk: &impl Disk,
+    seal: &Checksummer,
+    number: u64,
+) -> Result<Option<u64>, StorageError> {
     let mut reader = SegmentReader::open(disk, seal, number)?;
     while let Some(step) = reader.step()? {
         reader.ready.clear();
@@ -161,7 +165,7 @@ struct Limit {
 
 #[derive(Debug, Default)]
 struct Scan {
-    search: Search,
+    search: VotingSearch,
     end_index: u64,
     kept: (u64, u64),
     highest_group: u64,
@@ -289,18 +293,19 @@ impl Scan {
         is_finished
     }
 
-    fn finish(mut self, segments: BTreeMap<u64, Segment>) -> Found {
+    fn finish(mut self, segments: BTreeMap<u64, Segment>) -> ScanResult {
         let (shown, highest) = (self.search.shown, self.search.highest);
         self.end_index = self.end_index.max(self.kept.1);
         let promises = self.search.result(self.end_index);
         // D14: lost voting state stays lost, whatever is written later.
         let shown_promise = match &promises {
-            Promises::Lost(LostDisk::Damaged { shown, .. }) => *shown,
+            VotingStatus::Lost(LossReason::Damaged { shown, .. }) => *shown,
             _ => shown,
         };
         let highest_promise = highest.max(shown_promise);
-        let is_empty = self.end_index == FIRST_INDEX && promises == Promises::Lost(LostDisk::NeverWritten);
-        Found {
+        let is_empty =
+            self.end_index == FIRST_INDEX && promises == VotingStatus::Lost(LossReason::NeverWritten);
+        ScanResult {
             recovery: Recovery {
                 torn_tail: self.torn_tail,
                 damaged_headers: self.damaged_headers,

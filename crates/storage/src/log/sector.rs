@@ -66,7 +66,7 @@ pub(crate) struct SegmentHeader {
 
 /// The result of parsing one copy of a segment header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum HeaderFound {
+pub(crate) enum ParsedHeader {
     Good(SegmentHeader),
     Foreign,
     Newer(u32),
@@ -76,12 +76,12 @@ pub(crate) enum HeaderFound {
 /// Computes and verifies one log's checksums. The hasher is preloaded with the log's identity, and
 /// is cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Seal {
+pub(crate) struct Checksummer {
     identity: [u8; IDENTITY_BYTES],
     base: Hasher,
 }
 
-impl Seal {
+impl Checksummer {
     pub(crate) fn new(identity: [u8; IDENTITY_BYTES]) -> Self {
         let mut base = Hasher::new();
         base.update(&identity);
@@ -159,19 +159,19 @@ impl Seal {
     /// Parses one copy of a segment header. The magic number and version have the same offsets in
     /// every format. This checksum is not seeded with the expected identity, so that a foreign log
     /// can be distinguished from a damaged one.
-    pub(crate) fn open_segment_header(&self, bytes: &[u8], segment: u64, copy: u32) -> HeaderFound {
+    pub(crate) fn open_segment_header(&self, bytes: &[u8], segment: u64, copy: u32) -> ParsedHeader {
         if bytes.len() != SECTOR_BYTES || bytes[4..12] != MAGIC {
-            return HeaderFound::Bad;
+            return ParsedHeader::Bad;
         }
         let version = le_u32(bytes, 12);
         if version > LOG_VERSION {
-            return HeaderFound::Newer(version);
+            return ParsedHeader::Newer(version);
         }
         if version != LOG_VERSION || le_u32(bytes, 0) != header_checksum(copy, bytes) {
-            return HeaderFound::Bad;
+            return ParsedHeader::Bad;
         }
         if bytes[16..48] != self.identity {
-            return HeaderFound::Foreign;
+            return ParsedHeader::Foreign;
         }
         let header = SegmentHeader {
             segment: le_u64(bytes, 48),
@@ -180,7 +180,7 @@ impl Seal {
             kept_segment: le_u64(bytes, 72),
             kept_index: le_u64(bytes, 80),
         };
-        if header.segment == segment { HeaderFound::Good(header) } else { HeaderFound::Bad }
+        if header.segment == segment { ParsedHeader::Good(header) } else { ParsedHeader::Bad }
     }
 }
 

@@ -6,8 +6,8 @@ use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::{Cause, StorageError};
 use crate::log::group::RECORD_HEADER_BYTES;
 use crate::log::sector::{
-    BODY_BYTES, HEADER_BYTES, HEADER_SECTORS, HeaderFound, LOG_VERSION, NONE_BEGINS, Seal, SectorHeader,
-    SegmentHeader, le_u32, le_u64,
+    BODY_BYTES, Checksummer, HEADER_BYTES, HEADER_SECTORS, LOG_VERSION, NONE_BEGINS, ParsedHeader,
+    SectorHeader, SegmentHeader, le_u32, le_u64,
 };
 use crate::log::{Position, RECORD_MAX_BYTES};
 
@@ -37,7 +37,7 @@ pub(crate) fn file_number(name: &str) -> Option<u64> {
 /// Reads a segment's header. Returns an intact copy, if any, and whether both copies are intact.
 pub(crate) fn read_header(
     disk: &impl Disk,
-    seal: &Seal,
+    seal: &Checksummer,
     segment: u64,
 ) -> Result<(Option<SegmentHeader>, bool), StorageError> {
     let name = file_name(segment);
@@ -48,15 +48,15 @@ pub(crate) fn read_header(
         found.push(seal.open_segment_header(sector, segment, copy));
     }
     let good = found.iter().find_map(|copy| match copy {
-        HeaderFound::Good(header) => Some(*header),
+        ParsedHeader::Good(header) => Some(*header),
         _ => None,
     });
     if good.is_none() {
         // A flipped bit could make one copy look newer or foreign, but not both.
         for copy in &found {
             match *copy {
-                HeaderFound::Foreign => return Err(StorageError::Foreign { file: name }),
-                HeaderFound::Newer(version) if found.iter().all(|other| other == copy) => {
+                ParsedHeader::Foreign => return Err(StorageError::Foreign { file: name }),
+                ParsedHeader::Newer(version) if found.iter().all(|other| other == copy) => {
                     return Err(StorageError::Newer { file: name, found: version, known: LOG_VERSION });
                 }
                 _ => {}
@@ -64,7 +64,7 @@ pub(crate) fn read_header(
         }
     }
     let is_whole = found.len() == HEADER_SECTORS as usize
-        && found.iter().all(|copy| matches!(copy, HeaderFound::Good(_)));
+        && found.iter().all(|copy| matches!(copy, ParsedHeader::Good(_)));
     Ok((good, is_whole))
 }
 
@@ -131,7 +131,7 @@ struct Partial {
 #[derive(Debug)]
 pub(crate) struct SegmentReader<'d, D> {
     disk: &'d D,
-    seal: &'d Seal,
+    seal: &'d Checksummer,
     name: String,
     segment: u64,
     sectors: u32,
@@ -148,14 +148,14 @@ pub(crate) struct SegmentReader<'d, D> {
 }
 
 impl<'d, D: Disk> SegmentReader<'d, D> {
-    pub(crate) fn open(disk: &'d D, seal: &'d Seal, segment: u64) -> Result<Self, StorageError> {
+    pub(crate) fn open(disk: &'d D, seal: &'d Checksummer, segment: u64) -> Result<Self, StorageError> {
         let name = file_name(segment);
         let sectors = disk.length(&name)?.div_ceil(SECTOR_BYTES as u64);
         let sectors = u32::try_from(sectors).map_err(|_| StorageError::Damaged {
             file: name.clone(),
             offset: 0,
             what: "it exceeds the maximum segment size".to_owned(),
-            cure: "move it away and keep it; its contents will be fetched from the other replicas",
+            remedy: "move it away and keep it; its contents will be fetched from the other replicas",
         })?;
         Ok(Self {
             disk,
@@ -285,7 +285,7 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
 /// Reads the kind and payload of the record at `position`. Returns `None` if it is damaged.
 pub(crate) fn read_record(
     disk: &impl Disk,
-    seal: &Seal,
+    seal: &Checksummer,
     position: Position,
 ) -> Result<Option<(u8, Vec<u8>)>, StorageError> {
     let name = file_name(position.segment);

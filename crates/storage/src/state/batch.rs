@@ -7,7 +7,7 @@ use redb::{Database, Durability, TableHandle as _, WriteTransaction};
 
 /// The result of applying changes. The inner error means that a change was too large, in which case
 /// nothing is committed but the database remains usable.
-type Made = Result<Result<(), StorageError>, redb::Error>;
+type Applied = Result<Result<(), StorageError>, redb::Error>;
 
 /// The changes of one commit. Each is written to the transaction immediately, so the caller need
 /// not keep it in memory.
@@ -15,7 +15,7 @@ pub struct Batch<'commit> {
     transaction: &'commit WriteTransaction,
     /// The tables opened so far.
     tables: Vec<redb::Table<'commit, &'static [u8], &'static [u8]>>,
-    made: Made,
+    made: Applied,
 }
 
 impl Batch<'_> {
@@ -27,7 +27,7 @@ impl Batch<'_> {
         }
     }
 
-    fn make(&mut self, change: Change<'_>) -> Made {
+    fn make(&mut self, change: Change<'_>) -> Applied {
         if let Err(too_large) = check(&change) {
             return Ok(Err(too_large));
         }
@@ -53,7 +53,7 @@ impl Batch<'_> {
     }
 
     /// Closes the tables and returns the result.
-    fn end(self) -> Made {
+    fn end(self) -> Applied {
         self.made
     }
 }
@@ -64,7 +64,7 @@ fn check(change: &Change<'_>) -> Result<(), StorageError> {
 }
 
 /// Atomically commits the changes that `add` puts into the batch.
-pub(super) fn write(database: &Database, add: impl FnOnce(&mut Batch<'_>)) -> Made {
+pub(super) fn write(database: &Database, add: impl FnOnce(&mut Batch<'_>)) -> Applied {
     let mut transaction = database.begin_write()?;
     transaction.set_durability(Durability::Immediate)?;
     // With quick repair, opening after a crash does not have to scan the whole file.

@@ -16,32 +16,32 @@ use std::ops::{Bound, Range};
 /// The block size. redb reads and writes multiples of it.
 const BLOCK: usize = 4096;
 /// The size of a checksum entry: a tag, so that it is never all zeros, and a CRC-32.
-const SEAL: usize = 8;
+const CHECKSUM_ENTRY_BYTES: usize = 8;
 /// The number of blocks whose checksums fill one page.
-const GROUP: u64 = (BLOCK / SEAL) as u64;
+const GROUP: u64 = (BLOCK / CHECKSUM_ENTRY_BYTES) as u64;
 /// The tag at the start of each checksum entry.
 const TAG: [u8; 4] = *b"blk1";
 /// The magic bytes at the start of the file.
 const START: &[u8] = b"outvote state, blocks with checksums, 1\n";
 /// redb's own magic bytes. A file that starts with them predates block checksums.
-const LIBRARY_START: &[u8] = b"redb";
-/// The error message of [`SealedBlocks::open`] for a file without block checksums. `Guard`
+const REDB_MAGIC: &[u8] = b"redb";
+/// The error message of [`ChecksummedBlocks::open`] for a file without block checksums. `Guard`
 /// recognises it.
-pub(crate) const UNSEALED: &str = "a state file without block checksums";
+pub(crate) const NO_CHECKSUMS: &str = "a state file without block checksums";
 /// The prefix of the error message for a damaged block.
-pub(crate) const BLOCK_NAMED: &str = "block ";
+pub(crate) const BLOCK_PREFIX: &str = "block ";
 /// An upper bound on the size that redb allocates for a new file.
-const BARELY_BEGUN_MAX_BYTES: u64 = 1 << 20;
+const UNINITIALISED_MAX_BYTES: u64 = 1 << 20;
 /// The operating system's error code for an I/O failure.
 const EIO: i32 = 5;
 
 /// Wraps a storage backend and adds block checksums.
 #[derive(Debug)]
-pub(crate) struct SealedBlocks<B> {
+pub(crate) struct ChecksummedBlocks<B> {
     inner: B,
 }
 
-impl<B: StorageBackend> SealedBlocks<B> {
+impl<B: StorageBackend> ChecksummedBlocks<B> {
     /// Checks the header of an existing file, or initialises an empty one. The header is synced
     /// before anything else is written.
     pub(crate) fn open(inner: B) -> io::Result<Self> {
@@ -50,13 +50,13 @@ impl<B: StorageBackend> SealedBlocks<B> {
         inner.read(0, &mut start)?;
         if start == START {
             let blocks = Self { inner };
-            if blocks.is_barely_begun()? {
+            if blocks.is_uninitialised()? {
                 blocks.inner.set_len(BLOCK as u64)?;
             }
             return Ok(blocks);
         }
-        if start.starts_with(LIBRARY_START) {
-            return Err(io::Error::new(io::ErrorKind::Unsupported, UNSEALED));
+        if start.starts_with(REDB_MAGIC) {
+            return Err(io::Error::new(io::ErrorKind::Unsupported, NO_CHECKSUMS));
         }
         // A crash during initialisation can leave at most one incomplete header page.
         let is_blank = START.starts_with(&start) || start.iter().all(|byte| *byte == 0);
@@ -74,9 +74,9 @@ impl<B: StorageBackend> SealedBlocks<B> {
     /// Returns true if a crash interrupted redb's initialisation. redb writes its magic bytes last,
     /// and rejects a file without them. A small file without any checksum has never held data, so
     /// it can safely be reset.
-    fn is_barely_begun(&self) -> io::Result<bool> {
+    fn is_uninitialised(&self) -> io::Result<bool> {
         let length = self.inner.len()?;
-        if length <= BLOCK as u64 || length > BARELY_BEGUN_MAX_BYTES {
+        if length <= BLOCK as u64 || length > UNINITIALISED_MAX_BYTES {
             return Ok(false);
         }
         // Read the first checksum page and redb's first page, as far as they exist.
@@ -84,7 +84,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
         let there = usize::try_from(length).map_or(0, |length| length - BLOCK).min(pages.len());
         self.inner.read(BLOCK as u64, &mut pages[..there])?;
         let (seals, library) = pages.split_at(BLOCK);
-        let is_barely_begun = !library.starts_with(LIBRARY_START) && seals.iter().all(|byte| *byte == 0);
+        let is_barely_begun = !library.starts_with(REDB_MAGIC) && seals.iter().all(|byte| *byte == 0);
         if !is_barely_begun && there < pages.len() {
             return Err(damaged("it is truncated".to_owned()));
         }
@@ -95,15 +95,15 @@ impl<B: StorageBackend> SealedBlocks<B> {
     fn read_blocks(&self, first: u64, out: &mut [u8]) -> io::Result<()> {
         for (block, bytes) in runs(first, out.len()) {
             let content = &mut out[bytes];
-            let mut seals = vec![0; content.len() / BLOCK * SEAL];
-            self.read_whole(block, place_of(block)?, content)?;
-            self.read_whole(block, place_of_seal(block)?, &mut seals)?;
+            let mut seals = vec![0; content.len() / BLOCK * CHECKSUM_ENTRY_BYTES];
+            self.read_whole(block, block_offset(block)?, content)?;
+            self.read_whole(block, checksum_offset(block)?, &mut seals)?;
             for ((number, content), found) in
-                (block..).zip(content.chunks_exact(BLOCK)).zip(seals.chunks_exact(SEAL))
+                (block..).zip(content.chunks_exact(BLOCK)).zip(seals.chunks_exact(CHECKSUM_ENTRY_BYTES))
             {
-                let is_sealed = found == seal(number, content);
+                let is_sealed = found == checksum_entry(number, content);
                 if number > 0 && !is_sealed {
-                    return Err(damaged(format!("{BLOCK_NAMED}{number} has the wrong checksum")));
+                    return Err(damaged(format!("{BLOCK_PREFIX}{number} has the wrong checksum")));
                 }
             }
         }
@@ -115,7 +115,7 @@ impl<B: StorageBackend> SealedBlocks<B> {
     fn read_whole(&self, block: u64, place: u64, out: &mut [u8]) -> io::Result<()> {
         self.inner.read(place, out).map_err(|error| {
             let is_gone = error.raw_os_error() == Some(EIO) || error.kind() == io::ErrorKind::UnexpectedEof;
-            if is_gone { damaged(format!("{BLOCK_NAMED}{block} cannot be read: {error}")) } else { error }
+            if is_gone { damaged(format!("{BLOCK_PREFIX}{block} cannot be read: {error}")) } else { error }
         })
     }
 }
@@ -135,29 +135,29 @@ fn runs(first: u64, length: usize) -> impl Iterator<Item = (u64, Range<usize>)> 
 
 /// Returns the page that holds a block's checksum. Each group has one extra page, and the file's
 /// header page precedes them all.
-const fn page_of_seals(block: u64) -> u64 {
+const fn checksum_page(block: u64) -> u64 {
     1 + block / GROUP * (GROUP + 1)
 }
 
-fn place_of(block: u64) -> io::Result<u64> {
-    place_of_page(page_of_seals(block) + 1 + block % GROUP)
+fn block_offset(block: u64) -> io::Result<u64> {
+    page_offset(checksum_page(block) + 1 + block % GROUP)
 }
 
-fn place_of_seal(block: u64) -> io::Result<u64> {
-    Ok(place_of_page(page_of_seals(block))? + block % GROUP * SEAL as u64)
+fn checksum_offset(block: u64) -> io::Result<u64> {
+    Ok(page_offset(checksum_page(block))? + block % GROUP * CHECKSUM_ENTRY_BYTES as u64)
 }
 
-fn place_of_page(page: u64) -> io::Result<u64> {
+fn page_offset(page: u64) -> io::Result<u64> {
     let place = page.checked_mul(BLOCK as u64);
     place.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "the offset is out of range"))
 }
 
 /// Computes a block's checksum entry. It covers the block number, which detects misdirected writes.
-fn seal(number: u64, content: &[u8]) -> [u8; SEAL] {
+fn checksum_entry(number: u64, content: &[u8]) -> [u8; CHECKSUM_ENTRY_BYTES] {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(&number.to_le_bytes());
     hasher.update(content);
-    let mut seal = [0; SEAL];
+    let mut seal = [0; CHECKSUM_ENTRY_BYTES];
     seal[..4].copy_from_slice(&TAG);
     seal[4..].copy_from_slice(&hasher.finalize().to_le_bytes());
     seal
@@ -167,7 +167,7 @@ fn damaged(what: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
-impl<B: StorageBackend> StorageBackend for SealedBlocks<B> {
+impl<B: StorageBackend> StorageBackend for ChecksummedBlocks<B> {
     fn len(&self) -> io::Result<u64> {
         let pages = (self.inner.len()? / BLOCK as u64).saturating_sub(1);
         let (groups, rest) = (pages / (GROUP + 1), pages % (GROUP + 1));
@@ -190,7 +190,7 @@ impl<B: StorageBackend> StorageBackend for SealedBlocks<B> {
         let blocks = len.div_ceil(BLOCK as u64);
         // The file ends right after the last block.
         self.inner.set_len(match blocks.checked_sub(1) {
-            Some(last) => place_of(last)? + BLOCK as u64,
+            Some(last) => block_offset(last)? + BLOCK as u64,
             None => BLOCK as u64,
         })
     }
@@ -202,7 +202,7 @@ impl<B: StorageBackend> StorageBackend for SealedBlocks<B> {
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         let (first, skipped) = (offset / BLOCK as u64, (offset % BLOCK as u64) as usize);
         if first == 0 && skipped + data.len() <= BLOCK {
-            return self.inner.write(place_of(0)? + offset, data);
+            return self.inner.write(block_offset(0)? + offset, data);
         }
         if skipped > 0 || !data.len().is_multiple_of(BLOCK) {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "redb writes whole pages"));
@@ -211,10 +211,10 @@ impl<B: StorageBackend> StorageBackend for SealedBlocks<B> {
             let content = &data[bytes];
             let seals: Vec<u8> = (block..)
                 .zip(content.chunks_exact(BLOCK))
-                .flat_map(|(number, content)| seal(number, content))
+                .flat_map(|(number, content)| checksum_entry(number, content))
                 .collect();
-            self.inner.write(place_of(block)?, content)?;
-            self.inner.write(place_of_seal(block)?, &seals)?;
+            self.inner.write(block_offset(block)?, content)?;
+            self.inner.write(checksum_offset(block)?, &seals)?;
         }
         Ok(())
     }

@@ -6,21 +6,21 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use super::blocks::{BLOCK_NAMED, UNSEALED};
+use super::blocks::{BLOCK_PREFIX, NO_CHECKSUMS};
 use crate::error::StorageError;
 
 /// The size of the checksum at the end of each stored value.
 pub(crate) const CHECKSUM_BYTES: usize = 4;
-const CURE: &str = "move the file away and keep it; the state will be rebuilt from the log and the other \
+const REMEDY: &str = "move the file away and keep it; the state will be rebuilt from the log and the other \
     replicas. If there are no other replicas, restore the whole data/ directory from the latest backup";
 
 /// The prefix of redb's error message for a file in a newer format.
 const LATER_FORMAT: &str = "Expected file format version";
 
 /// The suffix of the marker file that records damage until the database has been fully checked.
-const SUSPECT_ENDING: &str = ".suspect";
+const DAMAGE_MARKER_SUFFIX: &str = ".suspect";
 /// The maximum number of bytes read from the marker file.
-const SUSPICION_MAX_BYTES: u64 = 4096;
+const DAMAGE_MARKER_MAX_BYTES: u64 = 4096;
 
 /// Adds the database's name to errors, and remembers the first error.
 #[derive(Debug, Clone)]
@@ -39,34 +39,34 @@ impl Guard {
 
     pub(crate) fn of_file(path: &Path) -> Self {
         let mut suspect = path.as_os_str().to_owned();
-        suspect.push(SUSPECT_ENDING);
+        suspect.push(DAMAGE_MARKER_SUFFIX);
         Self { suspect: Some(suspect.into()), ..Self::new(path.display().to_string()) }
     }
 
     /// Returns the damage recorded since the last full check, if any.
-    pub(crate) fn suspicion(&self) -> Option<String> {
+    pub(crate) fn recorded_damage(&self) -> Option<String> {
         let file = File::open(self.suspect.as_ref()?).ok()?;
         let mut what = String::new();
         // Ignore read errors, because only the marker's existence is essential.
-        let _ = file.take(SUSPICION_MAX_BYTES).read_to_string(&mut what);
+        let _ = file.take(DAMAGE_MARKER_MAX_BYTES).read_to_string(&mut what);
         Some(what)
     }
 
     /// Clears the damage marker after a full check found every block intact. Fails if the recorded
     /// damage was of another kind, such as a wrongly written value, because the check cannot detect
     /// that and it would recur.
-    pub(crate) fn acquit(&self, suspicion: Option<String>) -> Result<(), StorageError> {
+    pub(crate) fn clear_damage_marker(&self, suspicion: Option<String>) -> Result<(), StorageError> {
         match suspicion {
-            Some(what) if !what.is_empty() && !what.starts_with(BLOCK_NAMED) => Err(self.damaged(what)),
+            Some(what) if !what.is_empty() && !what.starts_with(BLOCK_PREFIX) => Err(self.damaged(what)),
             _ => {
-                self.forget_suspicion();
+                self.remove_damage_marker();
                 Ok(())
             }
         }
     }
 
     /// Removes the damage marker.
-    pub(crate) fn forget_suspicion(&self) {
+    pub(crate) fn remove_damage_marker(&self) {
         // If the marker cannot be removed, the only cost is another full check.
         let _ = self.suspect.as_ref().map(fs::remove_file);
     }
@@ -95,7 +95,7 @@ impl Guard {
         if let Some(suspect) = &self.suspect {
             let _ = fs::write(suspect, &what);
         }
-        StorageError::Damaged { file: self.name.clone(), offset: 0, what, cure: CURE }
+        StorageError::Damaged { file: self.name.clone(), offset: 0, what, remedy: REMEDY }
     }
 
     fn error(&self, operation: &'static str, error: redb::Error) -> StorageError {
@@ -103,8 +103,8 @@ impl Guard {
             redb::Error::Io(error) if error.kind() == std::io::ErrorKind::InvalidData => {
                 self.damaged(error.to_string())
             }
-            redb::Error::Io(error) if error.to_string() == UNSEALED => {
-                StorageError::OtherFormat { file: self.name.clone(), what: UNSEALED.to_owned() }
+            redb::Error::Io(error) if error.to_string() == NO_CHECKSUMS => {
+                StorageError::OtherFormat { file: self.name.clone(), what: NO_CHECKSUMS.to_owned() }
             }
             redb::Error::Io(error) => StorageError::io(operation, &self.name, &error),
             redb::Error::PreviousIo | redb::Error::DatabaseClosed => {

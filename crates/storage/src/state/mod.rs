@@ -23,7 +23,7 @@ use redb::{
 
 use crate::error::{Poison, StorageError};
 pub use batch::Batch;
-use blocks::SealedBlocks;
+use blocks::ChecksummedBlocks;
 use error_guard::{Guard, checked};
 
 /// The maximum size of a key.
@@ -113,14 +113,14 @@ impl StateStore {
         if is_new {
             // Damage recorded for a deleted file does not apply to the new one. Clear it first, in
             // case the process crashes during creation.
-            guard.forget_suspicion();
+            guard.remove_damage_marker();
         }
-        let suspicion = guard.suspicion().filter(|_| !is_new);
+        let suspicion = guard.recorded_damage().filter(|_| !is_new);
         let (database, is_checked) = guard.run("open", || -> Result<_, redb::Error> {
             let mut file = OpenOptions::new();
             // Like the log, the file is private, because it holds the application's data.
             let file = file.read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
-            // redb takes this lock too, but only after `SealedBlocks` has already accessed the
+            // redb takes this lock too, but only after `ChecksummedBlocks` has already accessed the
             // file.
             match file.try_lock() {
                 Err(TryLockError::WouldBlock) => return Err(redb::Error::DatabaseAlreadyOpen),
@@ -131,11 +131,11 @@ impl StateStore {
             Ok((create(FileBackend::new(file)?, options, is_checked)?, is_checked))
         })?;
         if is_checked {
-            guard.acquit(suspicion)?;
+            guard.clear_damage_marker(suspicion)?;
         }
         if is_new {
             let above = path.parent().filter(|above| !above.as_os_str().is_empty()).unwrap_or(Path::new("."));
-            crate::disk::real::sync_folder(above)?;
+            crate::disk::real::sync_dir(above)?;
         }
         Ok(Self::new(database, guard))
     }
@@ -181,50 +181,50 @@ impl StateStore {
         self.poison.keep(guard.run("commit", || batch::write(database, add)))?
     }
 
-    /// Creates a durable savepoint that [`Self::go_back`] can restore, even after a restart. It
-    /// replaces any earlier one. Remove it soon, because it prevents the space of overwritten data
-    /// from being reused.
-    pub fn mark(&mut self) -> Result<(), StorageError> {
-        self.change_marks("mark", |transaction| {
-            forget_marks(transaction)?;
+    /// Creates a durable savepoint that [`Self::restore_savepoint`] can restore, even after a
+    /// restart. It replaces any earlier one. Remove it soon, because it prevents the space of
+    /// overwritten data from being reused.
+    pub fn set_savepoint(&mut self) -> Result<(), StorageError> {
+        self.change_savepoints("mark", |transaction| {
+            delete_savepoints(transaction)?;
             transaction.persistent_savepoint()?;
             Ok(())
         })
     }
 
     /// Removes the savepoint, if there is one.
-    pub fn unmark(&mut self) -> Result<(), StorageError> {
-        self.change_marks("unmark", |transaction| forget_marks(transaction))
+    pub fn delete_savepoint(&mut self) -> Result<(), StorageError> {
+        self.change_savepoints("unmark", |transaction| delete_savepoints(transaction))
     }
 
     /// Returns true if a savepoint exists.
-    pub fn is_marked(&self) -> Result<bool, StorageError> {
+    pub fn has_savepoint(&self) -> Result<bool, StorageError> {
         let StateReader { database, guard } = &self.reader;
         guard.run("read", || -> Result<_, redb::Error> {
             let transaction = database.begin_write()?;
-            let is_marked = transaction.list_persistent_savepoints()?.next().is_some();
+            let has_savepoint = transaction.list_persistent_savepoints()?.next().is_some();
             transaction.abort()?;
-            Ok(is_marked)
+            Ok(has_savepoint)
         })
     }
 
     /// Atomically restores the savepoint and removes it. Returns false if there was none. Open
     /// snapshots are unaffected.
-    pub fn go_back(&mut self) -> Result<bool, StorageError> {
+    pub fn restore_savepoint(&mut self) -> Result<bool, StorageError> {
         let mut found = false;
-        self.change_marks("roll back", |transaction| {
+        self.change_savepoints("roll back", |transaction| {
             let mark = transaction.list_persistent_savepoints()?.max();
             if let Some(mark) = mark {
                 let savepoint = transaction.get_persistent_savepoint(mark)?;
                 transaction.restore_savepoint(&savepoint)?;
                 found = true;
             }
-            forget_marks(transaction)
+            delete_savepoints(transaction)
         })?;
         Ok(found)
     }
 
-    fn change_marks(
+    fn change_savepoints(
         &mut self,
         operation: &'static str,
         change: impl FnOnce(&mut redb::WriteTransaction) -> Result<(), redb::Error>,
@@ -376,13 +376,13 @@ fn create(
     options: StateOptions,
     is_checked: bool,
 ) -> Result<Database, redb::Error> {
-    let blocks = SealedBlocks::open(storage)?;
+    let blocks = ChecksummedBlocks::open(storage)?;
     let mut builder = Database::builder();
     builder.set_cache_size(options.cache_bytes).set_check_integrity_on_open(is_checked);
     Ok(builder.create_with_backend(blocks)?)
 }
 
-fn forget_marks(transaction: &redb::WriteTransaction) -> Result<(), redb::Error> {
+fn delete_savepoints(transaction: &redb::WriteTransaction) -> Result<(), redb::Error> {
     let marks: Vec<u64> = transaction.list_persistent_savepoints()?.collect();
     for mark in marks {
         transaction.delete_persistent_savepoint(mark)?;
@@ -405,6 +405,6 @@ fn check_size(what: &'static str, size: usize, max: usize) -> Result<(), Storage
     if size <= max {
         return Ok(());
     }
-    let cure = "the application must split it";
-    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, cure })
+    let remedy = "the application must split it";
+    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, remedy })
 }

@@ -13,7 +13,7 @@ const IDENTITY: [u8; 32] = [2; 32];
 
 fn started() -> Log<SimDisk> {
     let (mut log, _) = Log::open(SimDisk::new(), IDENTITY, LogOptions::default()).unwrap();
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     log.append(1, b"acknowledged").unwrap();
     log.sync().unwrap();
     log
@@ -21,14 +21,14 @@ fn started() -> Log<SimDisk> {
 
 /// Lets the operation after so many fail, and checks that the log is dead from then on without
 /// touching the disk.
-fn fails_for_good(skip: u64, fault: Fault, operation: &str, cure: &str) {
+fn fails_for_good(skip: u64, fault: Fault, operation: &str, remedy: &str) {
     let mut log = started();
     let position = log.append(1, b"never acknowledged").unwrap();
     let now = log.disk().operations();
     log.disk_mut().fail_at(now + skip, fault);
     let first = log.sync().unwrap_err();
     let text = first.to_string();
-    assert!(text.contains(operation) && text.contains("log-") && text.contains(cure), "{text}");
+    assert!(text.contains(operation) && text.contains("log-") && text.contains(remedy), "{text}");
     let operations = log.disk().operations();
     assert_eq!(log.sync(), Err(first.clone()));
     assert_eq!(log.append(1, b"more"), Err(first.clone()));
@@ -161,7 +161,7 @@ fn a_real_folder_holds_a_log() {
         || Log::open(RealDisk::open(folder.path().join("a/b/log")).unwrap(), IDENTITY, options).unwrap();
     let (mut log, recovery) = open();
     assert!(recovery.is_empty);
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     let positions: Vec<_> = (0..60_u32)
         .map(|number| {
             let position = log.append(1, &number.to_le_bytes().repeat(200)).unwrap();
@@ -185,7 +185,7 @@ fn small_writes_find_room_in_a_real_file_and_leave_no_torn_tail() {
     let folder = tempfile::tempdir().unwrap();
     let open = || Log::open(RealDisk::open(folder.path()).unwrap(), IDENTITY, LogOptions::default()).unwrap();
     let (mut log, _) = open();
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     log.append(1, &[7; 300_000]).unwrap();
     log.sync().unwrap();
     let name = log.disk().list().unwrap().pop().unwrap();
@@ -223,7 +223,7 @@ fn a_torn_write_tells_the_same_with_room_behind_it_as_at_the_end_of_a_file() {
     let folder = tempfile::tempdir().unwrap();
     let disk = || RealDisk::open(folder.path()).unwrap();
     let (mut log, _) = Log::open(disk(), IDENTITY, LogOptions::default()).unwrap();
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     log.append(1, &[7; 300_000]).unwrap();
     log.sync().unwrap();
     log.append(1, b"finished").unwrap();

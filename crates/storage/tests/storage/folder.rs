@@ -1,21 +1,21 @@
 //! One process at a time in a data folder, and never an older program in a newer one.
 
 use outvote_storage::{
-    Crash, DATA_VERSION, DataFolder, Disk, Fault, SimDisk, StorageError, check_owner, check_version,
+    Crash, DATA_VERSION, DataDir, Disk, Fault, SimDisk, StorageError, check_owner, check_version,
 };
 use std::time::{Duration, Instant};
 
 #[test]
 fn a_data_folder_is_made_and_found_again() {
     let home = tempfile::tempdir().unwrap();
-    let folder = DataFolder::open(home.path().join("node")).unwrap();
+    let folder = DataDir::open(home.path().join("node")).unwrap();
     assert!(folder.path().ends_with("node/data"));
     let mut disk = folder.log_disk().unwrap();
     disk.create("a").unwrap();
     assert!(folder.snapshot_disk().unwrap().list().unwrap().is_empty());
     assert!(folder.state_path().starts_with(folder.path()));
     drop(folder);
-    let folder = DataFolder::open(home.path().join("node")).unwrap();
+    let folder = DataDir::open(home.path().join("node")).unwrap();
     assert_eq!(folder.log_disk().unwrap().list().unwrap(), ["a"]);
 }
 
@@ -23,29 +23,29 @@ fn a_data_folder_is_made_and_found_again() {
 #[test]
 fn a_second_process_on_one_home_is_refused_and_told_which_one_is_there() {
     let home = tempfile::tempdir().unwrap();
-    let first = DataFolder::open(home.path()).unwrap();
-    let error = DataFolder::open(home.path()).unwrap_err();
+    let first = DataDir::open(home.path()).unwrap();
+    let error = DataDir::open(home.path()).unwrap_err();
     assert!(matches!(error, StorageError::Locked { .. }));
     let text = error.to_string();
     assert!(text.contains(&format!("process {}", std::process::id())) && text.contains("stop it"), "{text}");
     drop(first);
-    DataFolder::open(home.path()).unwrap();
+    DataDir::open(home.path()).unwrap();
 }
 
 // Faults: F-O02
 #[test]
 fn another_process_holds_the_lock_until_it_ends() {
     let home = tempfile::tempdir().unwrap();
-    drop(DataFolder::open(home.path()).unwrap());
+    drop(DataDir::open(home.path()).unwrap());
     let lock = std::fs::File::open(home.path().join("data/LOCK")).unwrap();
     lock.lock().unwrap();
     // A child that inherits the lock keeps it after this process let go of it, until it is killed.
     let mut child = std::process::Command::new("sleep").arg("60").stdin(lock).spawn().unwrap();
-    let refused = DataFolder::open(home.path());
+    let refused = DataDir::open(home.path());
     child.kill().unwrap();
     child.wait().unwrap();
     assert!(matches!(refused, Err(StorageError::Locked { .. })));
-    DataFolder::open(home.path()).unwrap();
+    DataDir::open(home.path()).unwrap();
 }
 
 // Whoever starts a program has its locks copied for the moment until it has become that program,
@@ -53,7 +53,7 @@ fn another_process_holds_the_lock_until_it_ends() {
 #[test]
 fn a_lock_that_this_process_had_until_just_now_is_waited_for() {
     let home = tempfile::tempdir().unwrap();
-    drop(DataFolder::open(home.path()).unwrap());
+    drop(DataDir::open(home.path()).unwrap());
     for _ in 0..10 {
         let copy = std::fs::File::open(home.path().join("data/LOCK")).unwrap();
         copy.lock().unwrap();
@@ -62,7 +62,7 @@ fn a_lock_that_this_process_had_until_just_now_is_waited_for() {
             std::thread::sleep(Duration::from_millis(50));
             drop(copy);
         });
-        let opened = DataFolder::open(home.path());
+        let opened = DataDir::open(home.path());
         let waited = begun.elapsed();
         becoming.join().unwrap();
         let Err(error) = opened else { return };
@@ -76,9 +76,9 @@ fn a_lock_that_this_process_had_until_just_now_is_waited_for() {
 #[test]
 fn a_newer_data_folder_is_refused() {
     let home = tempfile::tempdir().unwrap();
-    drop(DataFolder::open(home.path()).unwrap());
+    drop(DataDir::open(home.path()).unwrap());
     std::fs::write(home.path().join("data/VERSION"), format!("outvote data {}\n", DATA_VERSION + 1)).unwrap();
-    let error = DataFolder::open(home.path()).unwrap_err();
+    let error = DataDir::open(home.path()).unwrap_err();
     assert!(matches!(error, StorageError::Newer { found, .. } if found == DATA_VERSION + 1));
     assert!(error.to_string().contains("VERSION") && error.to_string().contains("newer program"), "{error}");
 }
@@ -120,18 +120,18 @@ fn a_crash_at_any_point_leaves_a_whole_version_file_or_none() {
 #[test]
 fn a_folder_that_was_claimed_is_refused_to_every_other_owner() {
     let home = tempfile::tempdir().unwrap();
-    DataFolder::open(home.path()).unwrap().check_owner("bb22").unwrap();
-    DataFolder::open(home.path()).unwrap().claim("aa11").unwrap();
-    assert!(DataFolder::open(home.path()).unwrap().check_owner("bb22").is_err());
-    DataFolder::open(home.path()).unwrap().check_owner("aa11").unwrap();
-    let folder = DataFolder::open(home.path()).unwrap();
+    DataDir::open(home.path()).unwrap().check_owner("bb22").unwrap();
+    DataDir::open(home.path()).unwrap().claim("aa11").unwrap();
+    assert!(DataDir::open(home.path()).unwrap().check_owner("bb22").is_err());
+    DataDir::open(home.path()).unwrap().check_owner("aa11").unwrap();
+    let folder = DataDir::open(home.path()).unwrap();
     folder.claim("aa11").unwrap();
     let error = folder.claim("bb22").unwrap_err();
     let text = error.to_string();
     assert!(matches!(error, StorageError::OtherOwner { .. }));
     assert!(["data", "aa11", "bb22", "committee file"].iter().all(|word| text.contains(word)), "{text}");
     folder.claim("aa11").unwrap();
-    folder.claim_anew("bb22").unwrap();
+    folder.reclaim("bb22").unwrap();
     folder.claim("bb22").unwrap();
     assert!(folder.claim("aa11").is_err());
 }

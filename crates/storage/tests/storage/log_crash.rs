@@ -3,7 +3,7 @@
 
 use crate::harness::log::{IDENTITY, LogSubject, OPTIONS, Step};
 use crate::harness::{Depth, Left, SharedDisk, Subject, choices};
-use outvote_storage::{Crash, Fault, Log, Promises, SimDisk};
+use outvote_storage::{Crash, Fault, Log, SimDisk, VotingStatus};
 use proptest::prelude::*;
 
 /// What is left after a crash of a workload of so few operations.
@@ -23,18 +23,18 @@ fn every_crash_of_the_first_promise_leaves_it_whole_or_lost() {
         let mut disk = SimDisk::new();
         disk.fail_at(stop_after, Fault::Stop);
         let (mut log, _) = Log::open(disk, IDENTITY, OPTIONS).unwrap();
-        let result = log.init_promise(b"first");
+        let result = log.init_voting_state(b"first");
         let disk = log.into_disk();
         for choice in choices(&disk, &DEPTH) {
             let mut disk = disk.clone();
             choice.apply(&mut disk);
             let (mut log, _) = Log::open(disk, IDENTITY, OPTIONS).unwrap();
             match log.promises() {
-                Promises::Held(held) => assert_eq!(held.payload, b"first"),
-                Promises::Lost(_) => {
+                VotingStatus::Held(held) => assert_eq!(held.payload, b"first"),
+                VotingStatus::Lost(_) => {
                     assert!(result.is_err());
                     // Nothing was ever made durable, so the key may be made anew.
-                    log.init_promise(b"again").unwrap();
+                    log.init_voting_state(b"again").unwrap();
                 }
             }
         }
@@ -51,7 +51,7 @@ fn a_segment_whose_name_can_go_with_the_power_holds_nothing() {
         let mut disk = SimDisk::new();
         disk.fail_at(stop_after, Fault::Stop);
         let (mut log, _) = Log::open(disk, IDENTITY, OPTIONS).unwrap();
-        let is_done = log.init_promise(b"first").is_ok();
+        let is_done = log.init_voting_state(b"first").is_ok();
         let mut disk = log.into_disk();
         let is_written = disk.content(FILE).is_some_and(|content| !content.is_empty());
         disk.crash(Crash::LoseAll);

@@ -2,7 +2,8 @@
 //! becomes a wrong record.
 
 use outvote_storage::{
-    Crash, Disk, Fault, LOG_VERSION, Log, LogEntry, LogOptions, Promises, SECTOR_BYTES, SimDisk, StorageError,
+    Crash, Disk, Fault, LOG_VERSION, Log, LogEntry, LogOptions, SECTOR_BYTES, SimDisk, StorageError,
+    VotingStatus,
 };
 
 const IDENTITY: [u8; 32] = [5; 32];
@@ -22,7 +23,7 @@ fn payload(number: usize) -> Vec<u8> {
 /// tail.
 fn sample() -> (SimDisk, Vec<Vec<u8>>) {
     let (mut log, _) = open(SimDisk::new());
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     let payloads: Vec<_> = (0..24).map(payload).collect();
     for (number, payload) in payloads.iter().enumerate() {
         log.append(1, payload).unwrap();
@@ -83,7 +84,9 @@ fn a_log_is_found_as_it_was_left() {
     assert!(recovery.damaged_headers.is_empty());
     let found = replay(&log);
     assert_eq!((found.payloads, found.holes), (payloads, 0));
-    assert!(matches!(log.promises(), Promises::Held(held) if held.payload == b"second" && held.counter == 2));
+    assert!(
+        matches!(log.promises(), VotingStatus::Held(held) if held.payload == b"second" && held.counter == 2)
+    );
 }
 
 // Faults: F-S07, F-S20, F-M10
@@ -111,7 +114,7 @@ fn no_flipped_byte_of_a_sealed_log_is_missed_or_believed() {
                 let is_last = file == segments(log.disk()).last().unwrap().as_str();
                 assert!(found.holes > 0 || is_last, "{file} byte {offset}: damage passed for a torn tail");
             }
-            let held = matches!(log.promises(), Promises::Held(held) if held.payload == b"second");
+            let held = matches!(log.promises(), VotingStatus::Held(held) if held.payload == b"second");
             assert!(held, "{file} byte {offset}: one copy of the promise is enough");
         }
     }
@@ -149,7 +152,7 @@ fn damage_in_the_middle_is_named_and_the_rest_stays_readable() {
 #[test]
 fn a_torn_tail_is_dropped_at_every_cut_point() {
     let (mut log, _) = open(SimDisk::new());
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     let early: Vec<_> = (0..4).map(payload).collect();
     for payload in &early {
         log.append(1, payload).unwrap();
@@ -199,7 +202,7 @@ fn a_lost_or_misdirected_write_is_found() {
         [Fault::LostWrite, Fault::Misdirected { offset: 20 * 512 }, Fault::Misdirected { offset: 1024 }]
     {
         let (mut log, _) = open(SimDisk::new());
-        log.init_promise(b"first").unwrap();
+        log.init_voting_state(b"first").unwrap();
         let mut payloads = Vec::new();
         for number in 0..4 {
             if number == 2 {
@@ -312,10 +315,10 @@ fn a_log_that_is_not_ours_costs_no_memory_and_no_panic() {
         let (mut log, recovery) = open(disk);
         assert!(recovery.is_empty && recovery.torn_tail.is_some());
         assert!(replay(&log).payloads.is_empty());
-        log.init_promise(b"first").unwrap();
+        log.init_voting_state(b"first").unwrap();
         log.disk_mut().crash(Crash::LoseAll);
         let (log, _) = open(log.into_disk());
-        assert!(matches!(log.promises(), Promises::Held(_)));
+        assert!(matches!(log.promises(), VotingStatus::Held(_)));
     }
 }
 
@@ -345,7 +348,7 @@ fn a_sector_in_the_place_of_another_is_never_believed() {
                 if found.payloads.len() < payloads.len() {
                     assert!(found.holes > 0 || to == last && recovery.torn_tail.is_some());
                 }
-                assert!(matches!(log.promises(), Promises::Held(held) if held.payload == b"second"));
+                assert!(matches!(log.promises(), VotingStatus::Held(held) if held.payload == b"second"));
             }
         }
     }
@@ -371,7 +374,7 @@ fn a_sector_that_cannot_be_read_is_damage_and_at_the_end_an_error() {
                         "{file} sector {sector}"
                     );
                     assert!(recovery.torn_tail.is_none(), "{file} sector {sector} passed for a torn tail");
-                    assert!(matches!(log.promises(), Promises::Held(held) if held.payload == b"second"));
+                    assert!(matches!(log.promises(), VotingStatus::Held(held) if held.payload == b"second"));
                     opened += 1;
                 }
                 Err(error) => {

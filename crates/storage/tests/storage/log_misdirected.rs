@@ -12,7 +12,7 @@ const STRIDE: usize = 5;
 /// Some groups in some segments, and two promises; not sealed, so that there is a tail.
 fn sample() -> SimDisk {
     let (mut log, _) = Log::open(SimDisk::new(), IDENTITY, OPTIONS).unwrap();
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     for number in 0..16u8 {
         log.append(1, &vec![number; 60 + usize::from(number) * 30]).unwrap();
         if number == 9 {
@@ -93,7 +93,7 @@ fn a_segment_under_the_name_of_another_says_no_more_than_a_rotten_one() {
 /// next process begins that segment anew, and it may lie in the same place of the disk.
 fn second_life(byte: u8, groups: &[&[usize]]) -> (Log<SimDisk>, Position) {
     let (mut log, _) = Log::open(SimDisk::new(), IDENTITY, LogOptions::default()).unwrap();
-    log.init_promise(b"first").unwrap();
+    log.init_voting_state(b"first").unwrap();
     let (mut log, _) = Log::open(log.into_disk(), IDENTITY, LogOptions::default()).unwrap();
     let mut last = None;
     for group in groups {

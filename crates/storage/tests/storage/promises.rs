@@ -1,7 +1,8 @@
 //! The rules for the one record that cannot be fetched from peers (scenario 49).
 
 use outvote_storage::{
-    Crash, Disk, Log, LogOptions, LostDisk, PROMISE_MAX_BYTES, Promise, Promises, SimDisk, StorageError,
+    Crash, Disk, Log, LogOptions, LossReason, SimDisk, StorageError, VOTING_STATE_MAX_BYTES, VotingRecord,
+    VotingStatus,
 };
 
 const IDENTITY: [u8; 32] = [1; 32];
@@ -12,14 +13,14 @@ fn open(disk: SimDisk) -> Log<SimDisk> {
 
 fn started() -> Log<SimDisk> {
     let mut log = open(SimDisk::new());
-    assert_eq!(log.init_promise(b"promise one").unwrap(), 1);
+    assert_eq!(log.init_voting_state(b"promise one").unwrap(), 1);
     log
 }
 
-fn held(log: &Log<SimDisk>) -> Promise {
+fn held(log: &Log<SimDisk>) -> VotingRecord {
     match log.promises() {
-        Promises::Held(held) => held.clone(),
-        Promises::Lost(reason) => panic!("{reason}"),
+        VotingStatus::Held(held) => held.clone(),
+        VotingStatus::Lost(reason) => panic!("{reason}"),
     }
 }
 
@@ -186,11 +187,14 @@ fn a_write_that_left_nothing_may_have_held_the_last_promise() {
     // Without promise four nobody knows whether it or another was in the hole.
     rot(&mut disk, b"promise four");
     let mut log = open(disk);
-    assert_eq!(*log.promises(), Promises::Lost(LostDisk::Damaged { shown: 4, held: 2 }));
+    assert_eq!(*log.promises(), VotingStatus::Lost(LossReason::Damaged { shown: 4, held: 2 }));
     // And it stays so, whatever is written behind it.
     log.append(1, b"an observer's record").unwrap();
     log.sync().unwrap();
-    assert_eq!(*open(log.into_disk()).promises(), Promises::Lost(LostDisk::Damaged { shown: 4, held: 2 }));
+    assert_eq!(
+        *open(log.into_disk()).promises(),
+        VotingStatus::Lost(LossReason::Damaged { shown: 4, held: 2 })
+    );
 }
 
 // D14: a write that was finished behind it shows what was promised in a hole.
@@ -265,7 +269,7 @@ fn a_bad_pair_before_the_tail_is_a_lost_disk() {
     let mut disk = log.into_disk();
     rot_copies(&mut disk, b"promise two");
     let mut log = open(disk);
-    assert_eq!(*log.promises(), Promises::Lost(LostDisk::Damaged { shown: 2, held: 1 }));
+    assert_eq!(*log.promises(), VotingStatus::Lost(LossReason::Damaged { shown: 2, held: 1 }));
     let error = log.promise(b"promise three").unwrap_err();
     assert!(error.to_string().contains("only observe from now on"), "{error}");
     // It stays lost, also when the log goes on and is cut, and it still serves.
@@ -273,7 +277,7 @@ fn a_bad_pair_before_the_tail_is_a_lost_disk() {
     log.sync().unwrap();
     log.truncate_before(position).unwrap();
     let log = open(log.into_disk());
-    assert!(matches!(log.promises(), Promises::Lost(LostDisk::Damaged { shown: 2, .. })));
+    assert!(matches!(log.promises(), VotingStatus::Lost(LossReason::Damaged { shown: 2, .. })));
     assert_eq!(log.records().count(), 1);
 }
 
@@ -296,7 +300,7 @@ fn a_sealed_pair_is_not_the_tail() {
     log.seal().unwrap();
     let mut disk = log.into_disk();
     rot_copies(&mut disk, b"promise two");
-    assert!(matches!(open(disk).promises(), Promises::Lost(LostDisk::Damaged { shown: 2, held: 1 })));
+    assert!(matches!(open(disk).promises(), VotingStatus::Lost(LossReason::Damaged { shown: 2, held: 1 })));
 }
 
 // Faults: F-S12
@@ -305,25 +309,25 @@ fn a_sealed_pair_is_not_the_tail() {
 #[test]
 fn a_key_without_a_promise_is_a_lost_disk() {
     let mut log = open(SimDisk::new());
-    assert_eq!(*log.promises(), Promises::Lost(LostDisk::NeverWritten));
+    assert_eq!(*log.promises(), VotingStatus::Lost(LossReason::NeverWritten));
     assert!(matches!(
         log.promise(b"nothing but init makes the first"),
         Err(StorageError::PromiseLost { .. })
     ));
     log.append(1, b"a record").unwrap();
     log.sync().unwrap();
-    assert!(matches!(log.init_promise(b"too late"), Err(StorageError::PromiseExists)));
+    assert!(matches!(log.init_voting_state(b"too late"), Err(StorageError::PromiseExists)));
     let mut log = open(log.into_disk());
-    assert_eq!(*log.promises(), Promises::Lost(LostDisk::NeverWritten));
-    assert!(matches!(log.init_promise(b"too late"), Err(StorageError::PromiseExists)));
+    assert_eq!(*log.promises(), VotingStatus::Lost(LossReason::NeverWritten));
+    assert!(matches!(log.init_voting_state(b"too late"), Err(StorageError::PromiseExists)));
 }
 
 #[test]
 fn the_first_promise_is_made_once() {
     let mut log = started();
-    assert!(matches!(log.init_promise(b"again"), Err(StorageError::PromiseExists)));
+    assert!(matches!(log.init_voting_state(b"again"), Err(StorageError::PromiseExists)));
     let mut log = open(log.into_disk());
-    assert!(matches!(log.init_promise(b"again"), Err(StorageError::PromiseExists)));
+    assert!(matches!(log.init_voting_state(b"again"), Err(StorageError::PromiseExists)));
     assert_eq!(held(&log).payload, b"promise one");
 }
 
@@ -381,8 +385,8 @@ fn of_several_promises_in_one_write_the_last_is_kept_twice() {
 #[test]
 fn a_promise_has_a_bound() {
     let mut log = started();
-    log.promise(&[3; PROMISE_MAX_BYTES]).unwrap();
+    log.promise(&[3; VOTING_STATE_MAX_BYTES]).unwrap();
     log.sync().unwrap();
-    assert!(matches!(log.promise(&[3; PROMISE_MAX_BYTES + 1]), Err(StorageError::TooLarge { .. })));
-    assert_eq!(held(&open(log.into_disk())).payload.len(), PROMISE_MAX_BYTES);
+    assert!(matches!(log.promise(&[3; VOTING_STATE_MAX_BYTES + 1]), Err(StorageError::TooLarge { .. })));
+    assert_eq!(held(&open(log.into_disk())).payload.len(), VOTING_STATE_MAX_BYTES);
 }

@@ -240,10 +240,10 @@ fn what_stood_at_the_mark_comes_back_whole_also_after_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     let mut store = StateStore::open(&path, options()).unwrap();
-    assert!(!store.is_marked().unwrap());
-    assert!(!store.go_back().unwrap(), "there is nothing to go back to");
+    assert!(!store.has_savepoint().unwrap());
+    assert!(!store.restore_savepoint().unwrap(), "there is nothing to go back to");
     store.commit([set("rooms", b"a", b"1"), set("rooms", b"b", b"2")]).unwrap();
-    store.mark().unwrap();
+    store.set_savepoint().unwrap();
     store
         .commit([
             Change { table: "rooms", key: b"a", value: None },
@@ -253,24 +253,24 @@ fn what_stood_at_the_mark_comes_back_whole_also_after_a_restart() {
         .unwrap();
     drop(store);
     let mut store = StateStore::open(&path, options()).unwrap();
-    assert!(store.is_marked().unwrap(), "a mark outlives the process");
+    assert!(store.has_savepoint().unwrap(), "a mark outlives the process");
     let now = store.snapshot().unwrap();
-    assert!(store.go_back().unwrap());
+    assert!(store.restore_savepoint().unwrap());
     assert_eq!(now.get("rooms", b"b").unwrap(), Some(b"3".to_vec()), "a snapshot stays what it was");
     drop(now);
     for _ in 0..2 {
-        assert!(!store.is_marked().unwrap(), "once is enough");
+        assert!(!store.has_savepoint().unwrap(), "once is enough");
         assert_eq!(store.get("rooms", b"a").unwrap(), Some(b"1".to_vec()));
         assert_eq!(store.get("rooms", b"b").unwrap(), Some(b"2".to_vec()));
         assert_eq!(store.get("names", b"x").unwrap(), None);
         drop(store);
         store = StateStore::open(&path, options()).unwrap();
     }
-    store.mark().unwrap();
+    store.set_savepoint().unwrap();
     store.commit([set("rooms", b"a", b"4")]).unwrap();
-    store.mark().unwrap();
-    store.unmark().unwrap();
-    assert!(!store.go_back().unwrap(), "a later mark took the first one's place and is forgotten");
+    store.set_savepoint().unwrap();
+    store.delete_savepoint().unwrap();
+    assert!(!store.restore_savepoint().unwrap(), "a later mark took the first one's place and is forgotten");
     assert_eq!(store.get("rooms", b"a").unwrap(), Some(b"4".to_vec()));
 }
 
@@ -281,18 +281,18 @@ fn every_crash_of_a_way_back_leaves_one_of_the_two() {
     let disk = shared(SimDisk::new());
     let mut store = on(&disk).unwrap();
     store.commit([set("table", b"a", b"old"), set("other", b"b", b"old")]).unwrap();
-    store.mark().unwrap();
+    store.set_savepoint().unwrap();
     store.commit([set("table", b"a", b"new"), set("other", b"b", b"new")]).unwrap();
     drop(store);
     let start = disk.lock().unwrap().clone();
     let mut seen_of = [0, 0];
-    let go_back = |store: &mut StateStore| store.go_back().is_ok();
+    let go_back = |store: &mut StateStore| store.restore_savepoint().is_ok();
     crash_at_each_operation(&start, go_back, |store, is_done, when| {
         let seen = [store.get("table", b"a").unwrap().unwrap(), store.get("other", b"b").unwrap().unwrap()];
         assert_eq!(seen[0], seen[1], "half of it {when}");
         let is_old = seen[0] == b"old";
         assert!(is_old || !is_done, "a way back that was acknowledged is lost");
-        assert_eq!(store.is_marked().unwrap(), !is_old, "the mark goes with the step");
+        assert_eq!(store.has_savepoint().unwrap(), !is_old, "the mark goes with the step");
         seen_of[usize::from(is_old)] += 1;
     });
     assert!(seen_of[0] > 10 && seen_of[1] > 10, "{seen_of:?}");

@@ -2,7 +2,7 @@
 //! further.
 
 use crate::common::*;
-use outvote_transport::hello::{Class, Refusal, answer, greet};
+use outvote_transport::hello::{Class, HelloRejection, answer, greet};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, duplex};
 
 /// Bytes of the parts of a committee as they are told, and of a whole greeting: version, class,
@@ -12,7 +12,7 @@ const GREETING_BYTES: usize = 34 + PARTS_BYTES;
 
 /// What is made of these bytes, and what is answered; `None` if the rest of a greeting is waited
 /// for until they end.
-async fn judged(bytes: &[u8]) -> (Option<Result<Class, Refusal>>, Vec<u8>) {
+async fn judged(bytes: &[u8]) -> (Option<Result<Class, HelloRejection>>, Vec<u8>) {
     let (mut near, mut far) = duplex(1024);
     near.write_all(bytes).await.unwrap();
     near.shutdown().await.unwrap();
@@ -58,9 +58,9 @@ async fn every_changed_byte_of_version_class_and_cluster_is_refused_with_its_rea
         changed[at] ^= 0x40;
         let (verdict, said) = judged(&changed).await;
         match at {
-            0 | 1 => assert_eq!((verdict, said), (Some(Err(Refusal::OtherVersion)), vec![2])),
+            0 | 1 => assert_eq!((verdict, said), (Some(Err(HelloRejection::OtherVersion)), vec![2])),
             2..34 => {
-                assert_eq!(verdict, Some(Err(Refusal::OtherCluster(Vec::new()))));
+                assert_eq!(verdict, Some(Err(HelloRejection::OtherCluster(Vec::new()))));
                 assert_eq!((said[0], said.len()), (3, 1 + PARTS_BYTES), "it tells its own parts");
             }
             // The cluster's name decides; what is told besides only explains.
@@ -76,7 +76,7 @@ async fn an_older_versions_shorter_greeting_is_answered_at_once() {
     // It goes on waiting for its answer, as a greeting of 34 bytes did.
     near.write_all(&[1; 34]).await.unwrap();
     let verdict = tokio::time::timeout(PATIENCE, answer(&mut far, &cluster(), true)).await.unwrap().unwrap();
-    assert_eq!(verdict, Err(Refusal::OtherVersion));
+    assert_eq!(verdict, Err(HelloRejection::OtherVersion));
     assert_eq!(near.read_u8().await.unwrap(), 2);
 }
 
@@ -92,5 +92,8 @@ async fn an_answer_that_is_none_is_an_error_and_a_pair_has_one_side_that_dials()
     let (ours, ours_again) = (cluster(), cluster());
     let (said, heard) =
         tokio::join!(answer(&mut far, &ours, false), greet(&mut near, Class::Bulk, &ours_again));
-    assert_eq!((said.unwrap(), heard.unwrap()), (Err(Refusal::NotYours), Err(Refusal::NotYours)));
+    assert_eq!(
+        (said.unwrap(), heard.unwrap()),
+        (Err(HelloRejection::NotYours), Err(HelloRejection::NotYours))
+    );
 }

@@ -49,7 +49,7 @@ fn whoever_is_idle_where_most_come_from_gives_way_to_others_until_these_have_as_
     assert!(admission.client(other).is_none(), "nobody has been silent for long");
     admission.tick();
     assert!(admission.client(neighbour).is_none(), "it has all places already");
-    crowd[0].0.note_use();
+    crowd[0].0.record_activity();
     let newcomers = [(); 2].map(|()| admission.client(other).unwrap());
     let gone = crowd.each_mut().map(|(_, displaced)| displaced.try_recv() == Err(TryRecvError::Closed));
     assert_eq!(gone, [false, true, true, false, false], "the oldest but for the one that spoke");

@@ -1,13 +1,13 @@
 //! What is refused is counted each time and said once, and strangers cannot fill the log.
 
-use outvote_transport::refusals::{Reason, Refusals};
+use outvote_transport::failure_log::{FailureLog, FailureReason};
 use outvote_types::ReplicaId;
 use std::time::{Duration, Instant};
 
 // Faults: F-X14
 #[test]
 fn a_reason_is_counted_each_time_and_said_once_in_ten_minutes() {
-    let (refusals, start) = (Refusals::default(), Instant::now());
+    let (refusals, start) = (FailureLog::default(), Instant::now());
     let said = |seconds: u64, why: &str| refusals.count(start + Duration::from_secs(seconds), &why.into());
     assert!(said(0, "a"));
     assert!((0..100).all(|second| !said(second, "a")));
@@ -20,12 +20,12 @@ fn a_reason_is_counted_each_time_and_said_once_in_ten_minutes() {
 // Faults: F-X14
 #[test]
 fn made_up_reasons_end_in_silence_and_not_in_a_full_disk() {
-    let (refusals, start) = (Refusals::default(), Instant::now());
+    let (refusals, start) = (FailureLog::default(), Instant::now());
     let said = (0..10_000).filter(|number| refusals.count(start, &format!("key {number}").into())).count();
     assert_eq!((said, refusals.so_far().0), (64, 10_000));
     // What a member is refused for is said nevertheless, a few things of each.
     let of = |id: u16, number: u32| {
-        refusals.count(start, &Reason::Member(ReplicaId(id), format!("part {number}")))
+        refusals.count(start, &FailureReason::Member(ReplicaId(id), format!("part {number}")))
     };
     assert!(of(1, 0) && !of(1, 0));
     assert_eq!((1..10_000).filter(|number| of(1, *number)).count(), 7);

@@ -3,8 +3,8 @@
 
 use crate::common::*;
 use outvote_crypto::KeyPair;
-use outvote_transport::instance::{Instance, KnownProcesses, Proof};
-use outvote_transport::introduction::{Introduction, Standing};
+use outvote_transport::instance::{DuplicateProof, Instance, KnownProcesses};
+use outvote_transport::instance_exchange::{ExchangeOutcome, InstanceExchange};
 use outvote_transport::{LinkEvent, LinkKey, bind};
 use outvote_types::{Digest, ReplicaId, Signature};
 use std::sync::{Arc, Mutex};
@@ -123,18 +123,18 @@ impl End {
     }
 
     /// Both introduce themselves.
-    async fn meets(&self, other: &Self) -> (Standing, Standing) {
+    async fn meets(&self, other: &Self) -> (ExchangeOutcome, ExchangeOutcome) {
         let (mut near, mut far) = duplex(1024);
         let cluster = cluster();
         let (key, other_key) = (self.key.public_key(), other.key.public_key());
-        let one = Introduction {
+        let one = InstanceExchange {
             key: &self.key,
             cluster: &cluster,
             own: self.own,
             peer_key: &other_key,
             peer: &self.other,
         };
-        let two = Introduction {
+        let two = InstanceExchange {
             key: &other.key,
             cluster: &cluster,
             own: other.own,
@@ -146,7 +146,7 @@ impl End {
     }
 }
 
-const FINE: Standing = Standing::Fine { is_new: true, has_proven: false, younger_met: None };
+const FINE: ExchangeOutcome = ExchangeOutcome::Fine { is_new: true, has_proven: false, younger_met: None };
 
 // Faults: F-O02
 #[tokio::test]
@@ -157,11 +157,11 @@ async fn the_elder_proves_that_it_lives_and_the_younger_one_is_shown_it() {
     assert_eq!(peer.meets(&younger).await, (FINE, FINE));
     let younger_met = Some(instance(20));
     let (at_peer, at_elder) = peer.meets(&elder).await;
-    assert_eq!(at_peer, Standing::Fine { is_new: true, has_proven: true, younger_met: None });
-    assert_eq!(at_elder, Standing::Fine { is_new: false, has_proven: false, younger_met });
+    assert_eq!(at_peer, ExchangeOutcome::Fine { is_new: true, has_proven: true, younger_met: None });
+    assert_eq!(at_elder, ExchangeOutcome::Fine { is_new: false, has_proven: false, younger_met });
     for _ in 0..2 {
         let elder = instance(10);
-        let told = (Standing::PeerIsYounger { elder }, Standing::WeAreYounger { elder });
+        let told = (ExchangeOutcome::PeerIsYounger { elder }, ExchangeOutcome::WeAreYounger { elder });
         assert_eq!(peer.meets(&younger).await, told);
     }
     // One that is started after both have ended is neither.
@@ -176,9 +176,12 @@ async fn a_clock_that_was_set_back_before_a_restart_makes_no_duplicate() {
     // It takes itself for the elder of the two, and says that it lives; the one that has ended is
     // never shown that.
     let (_, at_after) = peer.meets(&after).await;
-    assert!(matches!(at_after, Standing::Fine { younger_met: Some(_), .. }));
+    assert!(matches!(at_after, ExchangeOutcome::Fine { younger_met: Some(_), .. }));
     for _ in 0..3 {
-        assert!(matches!(peer.meets(&after).await, (Standing::Fine { .. }, Standing::Fine { .. })));
+        assert!(matches!(
+            peer.meets(&after).await,
+            (ExchangeOutcome::Fine { .. }, ExchangeOutcome::Fine { .. })
+        ));
     }
 }
 
@@ -187,27 +190,36 @@ async fn a_clock_that_was_set_back_before_a_restart_makes_no_duplicate() {
 async fn nobody_but_the_holder_of_the_key_can_make_a_process_end() {
     let (elder, younger, cluster) = (instance(10), instance(20), cluster().cluster);
     let (own, liar) = (End::new(2, 20).key, End::new(1, 1).key);
-    let proof = Proof::sign(&own, &cluster, elder, younger);
+    let proof = DuplicateProof::sign(&own, &cluster, elder, younger);
     assert!(proof.holds(&own.public_key(), &cluster));
-    assert!(!Proof::sign(&liar, &cluster, elder, younger).holds(&own.public_key(), &cluster), "another key");
+    assert!(
+        !DuplicateProof::sign(&liar, &cluster, elder, younger).holds(&own.public_key(), &cluster),
+        "another key"
+    );
     assert!(!proof.holds(&own.public_key(), &Digest([1; 32])), "another cluster");
-    assert!(!Proof { younger: instance(21), ..proof }.holds(&own.public_key(), &cluster), "another process");
-    assert!(!Proof::sign(&own, &cluster, younger, elder).holds(&own.public_key(), &cluster), "not the elder");
+    assert!(
+        !DuplicateProof { younger: instance(21), ..proof }.holds(&own.public_key(), &cluster),
+        "another process"
+    );
+    assert!(
+        !DuplicateProof::sign(&own, &cluster, younger, elder).holds(&own.public_key(), &cluster),
+        "not the elder"
+    );
     // A member that shows anything else than that is not believed, and nothing comes of it.
     let (peer, victim) = (End::new(1, 1), End::new(2, 20));
-    let made_up = Proof { elder, younger, signature: Signature([7; 64]) };
+    let made_up = DuplicateProof { elder, younger, signature: Signature([7; 64]) };
     peer.other.lock().unwrap().keep(made_up);
     let (mut near, mut far) = duplex(1024);
     let (peer_key, own_key) = (peer.key.public_key(), victim.key.public_key());
     let cluster = crate::common::cluster();
-    let lie = Introduction {
+    let lie = InstanceExchange {
         key: &peer.key,
         cluster: &cluster,
         own: peer.own,
         peer_key: &own_key,
         peer: &peer.other,
     };
-    let hears = Introduction {
+    let hears = InstanceExchange {
         key: &victim.key,
         cluster: &cluster,
         own: victim.own,

@@ -70,7 +70,7 @@ async fn a_client_may_pause_for_longer_than_a_dead_line_is_waited_for() {
 #[tokio::test]
 async fn a_client_uses_its_place_for_as_long_as_it_is_told_something() {
     let hasty = Limits { stall_timeout: Duration::from_millis(10), ..limits() };
-    let (mut told, uses) = (Unfinished::told(&AllUnfinished::default(), &hasty), AtomicUsize::new(0));
+    let (mut told, uses) = (Unfinished::outgoing(&AllUnfinished::default(), &hasty), AtomicUsize::new(0));
     // At the beginning, and a second later.
     let telling = async {
         while uses.load(Ordering::Relaxed) < 2 {
@@ -78,12 +78,12 @@ async fn a_client_uses_its_place_for_as_long_as_it_is_told_something() {
         }
         Ok(())
     };
-    let note_use = || {
+    let record_activity = || {
         uses.fetch_add(1, Ordering::Relaxed);
     };
-    let is_told = timeout(PATIENCE, told.write(1, telling, note_use)).await;
+    let is_told = timeout(PATIENCE, told.write(1, telling, record_activity)).await;
     is_told.expect("its use is noted again").unwrap();
-    let crowded = Limits { unheard_max: 0, ..hasty };
-    let mut told = Unfinished::told(&AllUnfinished::default(), &crowded);
+    let crowded = Limits { unsent_max: 0, ..hasty };
+    let mut told = Unfinished::outgoing(&AllUnfinished::default(), &crowded);
     assert!(told.write(1, pending(), || {}).await.is_err(), "others need the room");
 }

@@ -4,11 +4,11 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
 use outvote_types::merkle::Tree;
-use outvote_types::reply::Outcomes;
+use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, Author, Blob, BoundedVec, Certificate, Digest, Epoch, Header, Nonce, Operation, Outcome,
-    PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, Request, RequestBody, ResultKind, ResultLeaf, Sequence,
-    Signature, Signed, ToClient, ToReplica, View, WallTime, decode, encode, merkle,
+    Answer, Author, Blob, BoundedVec, Certificate, Digest, Epoch, Header, Nonce, Operation, PayloadLeaf,
+    Phase, PublicKey, QueryResponse, ReplicaId, Reply, Request, RequestBody, ResultKind, ResultLeaf,
+    Sequence, Signature, Signed, ToClient, ToReplica, View, WallTime, decode, encode, merkle,
 };
 use std::fmt::Debug;
 
@@ -181,7 +181,7 @@ fn every_word_of_a_replica() -> Vec<ToClient> {
         payload: Blob::new(b"hello".to_vec()).unwrap(),
         answer: Answer::done(vec![1, 2]),
     };
-    let outcome = Outcome {
+    let outcome = QueryResponse {
         question: Digest([4; 32]),
         sequence: Sequence(9),
         answer: answer.digest(),
@@ -193,7 +193,7 @@ fn every_word_of_a_replica() -> Vec<ToClient> {
         ToClient::Invalid { session, nonce, reason: Blob::new(b"a bad signature".to_vec()).unwrap() },
         ToClient::Session { session, next: nonce, sequence: Sequence(9) },
         ToClient::Answers {
-            outcomes: signed(Outcomes {
+            outcomes: signed(QueryResponses {
                 each: BoundedVec::new(vec![(1, outcome)]).unwrap(),
                 replica: ReplicaId(2),
             }),

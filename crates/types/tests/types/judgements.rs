@@ -7,9 +7,9 @@ use outvote_types::limits::{MAX_BATCH_BYTES, MAX_OPERATIONS_PER_BLOCK, MAX_REQUE
 use outvote_types::merkle::{self, Path};
 use outvote_types::{
     Batch, BatchRef, Blob, Block, BoundedVec, Certificate, CheckpointCertificate, CheckpointVote, Digest,
-    Epoch, Evidence, Header, Mode, NewViewBody, Nonce, Operation, Phase, PublicKey, Quorum, Rank, ReplicaId,
-    Request, RequestBody, Rule, Sealed, Sequence, Signable, Signature, Signed, Suspect, TimeoutCertificate,
-    View, ViewChangeHead, Vote, WallTime,
+    Epoch, Evidence, Hashed, Header, Mode, NewViewBody, Nonce, Operation, Phase, PublicKey, Quorum, Rank,
+    ReplicaId, Request, RequestBody, Rule, Sequence, Signable, Signature, Signed, Suspect,
+    TimeoutCertificate, View, ViewChangeHead, Vote, WallTime,
 };
 use std::collections::BTreeSet;
 
@@ -278,9 +278,9 @@ fn each_rule_is_told_in_its_own_words_and_each_proof_has_its_own_name() {
 /// N8: a header's names of its batches are the truth, in every part.
 #[test]
 fn a_block_is_consistent_only_with_true_names_of_its_batches() {
-    let batch = Sealed::new(Batch { author: ReplicaId(1), lane_sequence: 7, ..Batch::default() });
+    let batch = Hashed::new(Batch { author: ReplicaId(1), lane_sequence: 7, ..Batch::default() });
     let (named, root) = (batch.reference(), merkle::root(&[]));
-    let block = |named: BatchRef, payload_root: Digest, batches: Vec<Sealed<Batch>>| {
+    let block = |named: BatchRef, payload_root: Digest, batches: Vec<Hashed<Batch>>| {
         let batch_names = BoundedVec::truncated(vec![named]);
         let header = Header { batches: batch_names, payload_root, ..header(1, 1) };
         Block { header: signed(header), batches: BoundedVec::truncated(batches) }.is_consistent()
@@ -314,7 +314,7 @@ fn a_block_holds_no_more_operations_than_a_replica_keeps_results() {
         let mut requests = vec![request(1024); MAX_OPERATIONS_PER_BLOCK / 1024 - 1];
         requests.extend([request(1023), request(rest)]);
         let requests = BoundedVec::truncated(requests);
-        let batch = Sealed::new(Batch { author: ReplicaId(1), lane_sequence: 7, requests });
+        let batch = Hashed::new(Batch { author: ReplicaId(1), lane_sequence: 7, requests });
         let batches = BoundedVec::truncated(vec![batch.reference()]);
         let header = Header { batches, payload_root: merkle::root(&batch.payload_leaves()), ..header(1, 1) };
         Block { header: signed(header), batches: BoundedVec::truncated(vec![batch]) }.is_consistent()

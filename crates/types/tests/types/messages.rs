@@ -5,9 +5,10 @@ use outvote_types::block::{Batch, Block, Header};
 use outvote_types::evidence::is_header_allowed;
 use outvote_types::limits::{MAX_BATCH_BYTES, MAX_BATCHES_PER_HEADER, MAX_BLOCK_BYTES, MAX_REPLICAS};
 use outvote_types::{
-    Blob, BoundedVec, Certificate, Data, Digest, Domain, Epoch, Evidence, Kind, Message, Mode, NewViewBody,
-    Nonce, Operation, Parameters, Phase, PublicKey, Quorum, Rank, ReplicaId, Request, RequestBody, Rule,
-    Sealed, Sequence, Signable, Signature, Signed, View, ViewChangeHead, Vote, WallTime, decode, encode,
+    Blob, BoundedVec, Certificate, Data, Digest, Domain, Epoch, Evidence, Hashed, Kind, Message, Mode,
+    NewViewBody, Nonce, Operation, Parameters, Phase, PublicKey, Quorum, Rank, ReplicaId, Request,
+    RequestBody, Rule, Sequence, Signable, Signature, Signed, View, ViewChangeHead, Vote, WallTime, decode,
+    encode,
 };
 
 fn quorum() -> Quorum {
@@ -67,11 +68,11 @@ fn identities_ignore_signatures_but_batches_cover_them() {
     let (a, b) = (request(1, 1), request(1, 2));
     assert_eq!(a.digest(), b.digest());
     let batch = |request| {
-        Sealed::new(Batch { requests: BoundedVec::new(vec![request]).unwrap(), ..Batch::default() })
+        Hashed::new(Batch { requests: BoundedVec::new(vec![request]).unwrap(), ..Batch::default() })
     };
     assert_ne!(batch(a).digest(), batch(b.clone()).digest());
     let bytes = encode(&batch(b));
-    let decoded: Sealed<Batch> = decode(&bytes).unwrap();
+    let decoded: Hashed<Batch> = decode(&bytes).unwrap();
     assert_eq!(decoded.digest(), Digest::of(&bytes), "and nobody but its bytes says what it is");
 }
 
@@ -183,9 +184,9 @@ fn a_header_names_the_bytes_of_its_block() {
     for requests in [vec![], vec![request(1, 2)], (0..50).map(|nonce| request(nonce, 3)).collect()] {
         let batch =
             Batch { author: ReplicaId(0), lane_sequence: 1, requests: BoundedVec::truncated(requests) };
-        let batches = if batch.requests.is_empty() { vec![] } else { vec![Sealed::new(batch)] };
+        let batches = if batch.requests.is_empty() { vec![] } else { vec![Hashed::new(batch)] };
         let mut header = header(1, 2);
-        header.batches = BoundedVec::truncated(batches.iter().map(Sealed::reference).collect());
+        header.batches = BoundedVec::truncated(batches.iter().map(Hashed::reference).collect());
         let bytes = header.block_bytes();
         let block = Block { header: signed(header), batches: BoundedVec::truncated(batches) };
         assert_eq!(bytes, encode(&block).len() as u64);
@@ -215,11 +216,11 @@ fn batch_of(lane_sequence: u64, bytes: usize) -> Batch {
 #[test]
 fn the_largest_block_fits_into_a_message() {
     let each = MAX_BATCH_BYTES / MAX_BATCHES_PER_HEADER;
-    let batches: Vec<Sealed<Batch>> =
+    let batches: Vec<Hashed<Batch>> =
         (0..MAX_BATCHES_PER_HEADER).map(|lane| batch_of(lane as u64, each).into()).collect();
     let mut header = header(1, 2);
     header.new_view_digest = Some(Digest::ZERO);
-    header.batches = BoundedVec::truncated(batches.iter().map(Sealed::reference).collect());
+    header.batches = BoundedVec::truncated(batches.iter().map(Hashed::reference).collect());
     assert_eq!(header.batches.iter().map(|batch| batch.bytes as usize).sum::<usize>(), MAX_BATCH_BYTES);
     assert!(is_header_allowed(&header, quorum(), Epoch(0)));
     let votes = (0..MAX_REPLICAS).map(|id| (ReplicaId(id as u16), Signature::default())).collect();

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 use outvote_types::client::{Bundle, OperationOutcome, ProvenResult};
-use outvote_types::merkle::{Paths, Tree};
+use outvote_types::merkle::{MultiProof, Tree};
 use outvote_types::{Answer, BoundedVec, Digest, Nonce, PublicKey, ResultKind, ResultLeaf, merkle};
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ fn a_tree_whose_leaves_are_replaced_is_the_tree_over_the_new_leaves() {
 // M11
 #[test]
 fn a_tree_that_grows_leaf_by_leaf_has_the_root_over_all_of_them() {
-    let (mut leaves, mut growing) = (Vec::new(), merkle::Growing::default());
+    let (mut leaves, mut growing) = (Vec::new(), merkle::IncrementalRoot::default());
     for number in 0..130u32 {
         assert_eq!(growing.root(), merkle::Tree::new(leaves.clone()).root(), "{number} leaves");
         leaves.push(merkle::leaf(&number.to_le_bytes()));
@@ -98,7 +98,7 @@ fn leaves_are_proven_together_as_each_is_by_itself() {
             let positions: Vec<usize> = (0..count).filter(|at| (chosen >> at) & 1 == 1).collect();
             assert_proven_together(&tree, &leaves, &positions);
         }
-        assert_eq!(tree.paths(&Vec::from_iter(0..count)), Paths::of_all(count), "all prove each other");
+        assert_eq!(tree.paths(&Vec::from_iter(0..count)), MultiProof::of_all(count), "all prove each other");
     }
     for count in 11..=36usize {
         let (leaves, tree) = (leaves(count), Tree::new(leaves(count)));
@@ -135,11 +135,11 @@ fn answered(requests: &[&[&str]]) -> (Vec<ProvenResult>, Tree) {
 #[test]
 fn what_came_of_requests_leads_to_the_root_over_a_leaf_for_each_operation() {
     let (mut results, tree) = answered(&[&["a", "a", "b", "a"], &["a"], &["c", "c"]]);
-    let bundle = |results: &[ProvenResult], paths: Option<Paths>| {
+    let bundle = |results: &[ProvenResult], paths: Option<MultiProof>| {
         let results = BoundedVec::new(results.to_vec()).unwrap();
         Bundle { results, paths: paths.unwrap() }.result_root()
     };
-    assert_eq!(bundle(&results, Paths::of_all(7)), Some(tree.root()));
+    assert_eq!(bundle(&results, MultiProof::of_all(7)), Some(tree.root()));
     results.remove(1);
     let paths = || tree.paths(&[0, 1, 2, 3, 5, 6]);
     assert_eq!(bundle(&results, paths()), Some(tree.root()));
@@ -156,7 +156,7 @@ fn a_bundle_of_more_operations_than_replicas_send_proves_nothing() {
     let mut requests = vec![&texts[..]; 64];
     for is_allowed in [true, false] {
         let (results, tree) = answered(&requests);
-        let paths = Paths::of_all(tree.leaves().len()).unwrap();
+        let paths = MultiProof::of_all(tree.leaves().len()).unwrap();
         let bundle = Bundle { results: BoundedVec::new(results).unwrap(), paths };
         assert_eq!(bundle.result_root(), is_allowed.then(|| tree.root()));
         requests.push(&texts[..1]);
@@ -172,7 +172,7 @@ fn a_proof_of_several_leaves_has_one_shape() {
     let (paths, shown) = (tree.paths(&positions).unwrap(), placed(&leaves, &positions));
     let with = |siblings: &[Digest]| {
         let siblings = BoundedVec::truncated(siblings.to_vec());
-        Paths { siblings, ..paths.clone() }
+        MultiProof { siblings, ..paths.clone() }
     };
     for at in 0..paths.siblings.len() {
         let mut fewer = paths.siblings.to_vec();
@@ -187,7 +187,7 @@ fn a_proof_of_several_leaves_has_one_shape() {
     assert_eq!([of(&[]), of(&[3, 2, 7, 20]), of(&[2, 2, 7, 20])], [None; 3]);
     assert_ne!(of(&[2, 3, 7]), Some(tree.root()), "a leaf less is another proof");
     let beyond = [&shown[..3], &[(21, leaves[20])]].concat();
-    assert_eq!([paths.root_from(beyond), Paths::default().root_from(shown)], [None; 2]);
+    assert_eq!([paths.root_from(beyond), MultiProof::default().root_from(shown)], [None; 2]);
     let refused: [&[usize]; 4] = [&[3, 2], &[2, 2], &[21], &[0, usize::MAX]];
     assert!(refused.iter().all(|positions| tree.paths(positions).is_none()));
     assert_eq!(Tree::new(Vec::new()).paths(&[0]), None);

@@ -2,8 +2,8 @@
 
 use outvote_types::limits::{MAX_BATCHES_PER_HEADER, MAX_BLOCKS_PER_FETCH, MAX_REPLICAS};
 use outvote_types::{
-    Batch, Block, BoundedVec, Certificate, CheckpointCertificate, Data, Digest, Evidence, Fetch, Header,
-    Message, Phase, ReplicaId, Request, Sealed, Signature, Signed, SignedHeader, TimeoutCertificate,
+    Batch, Block, BoundedVec, Certificate, CheckpointCertificate, Data, Digest, Evidence, Fetch, Hashed,
+    Header, Message, Phase, ReplicaId, Request, Signature, Signed, SignedHeader, TimeoutCertificate,
     ViewChangeHead, Vote,
 };
 
@@ -21,7 +21,7 @@ pub(super) enum Slot<'a> {
     Proof(&'a mut Option<Certificate>),
     Heads(&'a mut BoundedVec<Signed<ViewChangeHead>, MAX_REPLICAS>),
     Echo(&'a mut SignedHeader),
-    Batches(&'a mut BoundedVec<Sealed<Batch>, MAX_BATCHES_PER_HEADER>),
+    Batches(&'a mut BoundedVec<Hashed<Batch>, MAX_BATCHES_PER_HEADER>),
     Digests(&'a mut BoundedVec<Digest, MAX_BATCHES_PER_HEADER>),
     Blocks(&'a mut BoundedVec<Block, MAX_BLOCKS_PER_FETCH>),
     Requests(&'a mut BoundedVec<Request, 64>),

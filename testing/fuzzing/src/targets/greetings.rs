@@ -5,8 +5,8 @@ use super::{choice, chosen};
 use crate::samples;
 use outvote_crypto::KeyPair;
 use outvote_transport::hello::{Class, answer, greet};
-use outvote_transport::instance::{Instance, KnownProcesses, Proof};
-use outvote_transport::introduction::{Introduction, Standing};
+use outvote_transport::instance::{DuplicateProof, Instance, KnownProcesses};
+use outvote_transport::instance_exchange::{ExchangeOutcome, InstanceExchange};
 use outvote_transport::{ClusterIdentity, LinkKey};
 use std::io;
 use std::pin::{Pin, pin};
@@ -95,10 +95,10 @@ fn key() -> LinkKey {
 fn introduced(stream: &mut Said<'_>, ours: &ClusterIdentity) {
     let (key, own, peer) = (key(), Instance::new(5, [5; 16]), Mutex::new(KnownProcesses::default()));
     let peer_key = LinkKey::new(KeyPair::from_seed([2; 32])).public_key();
-    let introduction = Introduction { key: &key, cluster: ours, own, peer_key: &peer_key, peer: &peer };
-    if let Ok(Standing::WeAreYounger { elder }) = now(introduction.make(stream)) {
+    let introduction = InstanceExchange { key: &key, cluster: ours, own, peer_key: &peer_key, peer: &peer };
+    if let Ok(ExchangeOutcome::WeAreYounger { elder }) = now(introduction.make(stream)) {
         let told = &stream.bytes_read()[24..];
-        let proof = Proof::sign(&key, &ours.cluster, elder, own);
+        let proof = DuplicateProof::sign(&key, &ours.cluster, elder, own);
         assert!(told[24..].starts_with(&proof.signature.0), "nobody else can have signed it");
     }
 }
@@ -115,7 +115,9 @@ pub(crate) fn seeds() -> Vec<Vec<u8>> {
     // Another process that is younger, an elder one, and one with a proof.
     let (elder, younger) = ([vec![0; 7], vec![4; 17]].concat(), [vec![0; 7], vec![6; 17]].concat());
     let proof = OURS.with(|ours| {
-        Proof::sign(&key(), &ours.cluster, Instance::new(4, [4; 16]), Instance::new(5, [5; 16])).signature.0
+        DuplicateProof::sign(&key(), &ours.cluster, Instance::new(4, [4; 16]), Instance::new(5, [5; 16]))
+            .signature
+            .0
     });
     for (other, signature) in [(&younger, [0; 64]), (&elder, [0; 64]), (&elder, [7; 64]), (&elder, proof)] {
         all.push(chosen(4, [&elder[..], other, &signature, &[9; 64]].concat()));

@@ -11,7 +11,7 @@ const PATCH_HEAD: usize = 4;
 /// A log with several records, two promises and more than one segment.
 fn written(is_sealed: bool) -> Option<SimDisk> {
     let (mut log, _) = Log::open(SimDisk::new(), IDENTITY, OPTIONS).ok()?;
-    log.init_promise(b"first").ok()?;
+    log.init_voting_state(b"first").ok()?;
     for number in 0..12u8 {
         log.append(1, &vec![number; 40 + usize::from(number) * 60]).ok()?;
         if number == 7 {

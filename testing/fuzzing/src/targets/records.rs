@@ -1,18 +1,18 @@
 //! Fuzzes the decoders of the protocol's write-ahead log records, including the persisted voting
-//! state (`Promise`).
+//! state (`VotingState`).
 
 use crate::canonical::read;
 use crate::samples;
-use outvote_protocol::{Justification, Promise, Record};
+use outvote_protocol::{Justification, Record, VotingState};
 use outvote_types::{Digest, Epoch, Phase, Rank, Sequence, View, encode};
 
 pub(crate) fn run(input: &[u8]) {
     let _ = read::<Record>(input);
-    let _ = read::<Promise>(input);
+    let _ = read::<VotingState>(input);
 }
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
-    let promise = Promise {
+    let promise = VotingState {
         counter: 1,
         epoch: Epoch(0),
         view: View(2),

@@ -4,7 +4,7 @@ use super::{choice, chosen};
 use crate::canonical::read;
 use crate::samples;
 use outvote_crypto::RequestChecker;
-use outvote_types::{Batch, Block, Domain, Header, PayloadLeaf, Request, Sealed, encode, merkle};
+use outvote_types::{Batch, Block, Domain, Hashed, Header, PayloadLeaf, Request, encode, merkle};
 use std::sync::Arc;
 
 pub(crate) fn run(input: &[u8]) {
@@ -19,7 +19,7 @@ pub(crate) fn run(input: &[u8]) {
             assert_eq!(checker.check(vec![request]).len(), 1, "one verdict for one request");
         }
         1 => {
-            let Some(batch) = read::<Sealed<Batch>>(bytes) else { return };
+            let Some(batch) = read::<Hashed<Batch>>(bytes) else { return };
             assert_eq!(batch.reference().bytes as usize, bytes.len(), "a batch knows its own length");
             let _ = merkle::root(&batch.payload_leaves());
         }

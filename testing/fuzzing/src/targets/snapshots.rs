@@ -3,7 +3,7 @@
 
 use crate::samples;
 use outvote_kv::Kv;
-use outvote_ledger::{Executor, ExecutorConfig, MemoryBackend, SnapshotReader, found_state, write_snapshot};
+use outvote_ledger::{Executor, ExecutorConfig, MemoryBackend, SnapshotReader, import_state, write_snapshot};
 use outvote_types::{Digest, HandoverRecord, Handovers, Origin, PublicKey, SnapshotHead};
 
 const GENESIS: Digest = Digest([3; 32]);
@@ -63,7 +63,7 @@ fn check(file: &[u8]) {
     let Ok(reader) = SnapshotReader::open(file) else { return };
     let (root, origin) = (reader.head().record.checkpoint.state_root, reader.head().record.origin);
     let mut backend = MemoryBackend::new();
-    if found_state(reader, &mut backend, (GENESIS, origin), |_| {}).is_err() {
+    if import_state(reader, &mut backend, (GENESIS, origin), |_| {}).is_err() {
         return;
     }
     let config = ExecutorConfig::new(&samples::committee());

@@ -7,8 +7,8 @@ use outvote_kv::{Kv, KvOperation};
 use outvote_ledger::{Executor, ExecutorConfig, MemoryBackend, Transfer, TransferOutput};
 use outvote_sim::random::Random;
 use outvote_types::{
-    Batch, Block, BoundedVec, CheckpointCertificate, Committee, Data, Digest, Instant, Nonce, Operation,
-    Parameters, PublicKey, ReplicaId, Request, RequestBody, Sealed, Sequence, Signature, Signed, decode,
+    Batch, Block, BoundedVec, CheckpointCertificate, Committee, Data, Digest, Hashed, Instant, Nonce,
+    Operation, Parameters, PublicKey, ReplicaId, Request, RequestBody, Sequence, Signature, Signed, decode,
     encode, merkle,
 };
 
@@ -39,7 +39,7 @@ fn block(sequence: u64, parent: Digest) -> Block {
     let operations = samples::few((sequence * 100..sequence * 100 + 30).map(put).collect());
     let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(sequence), operations };
     let requests = samples::few(vec![Request { body: body.into(), signature: Signature::default() }]);
-    let batch = Sealed::new(Batch { requests, ..(*samples::batch()).clone() });
+    let batch = Hashed::new(Batch { requests, ..(*samples::batch()).clone() });
     let mut header = samples::header().body;
     (header.sequence, header.parent) = (Sequence(sequence), parent);
     header.batches = samples::few(vec![batch.reference()]);

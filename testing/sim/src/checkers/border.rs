@@ -2,7 +2,7 @@
 //! replicas vote only for the empty block that starts a view (H5, H8).
 
 use super::CheckResult;
-use outvote_types::{Control, Digest, Header, Message, ReplicaId, View};
+use outvote_types::{Digest, Header, Message, ReplicaId, SignedChange, View};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
@@ -40,7 +40,8 @@ impl Border {
     }
 
     pub(super) fn on_commit(&self, replica: ReplicaId, header: &Header) -> CheckResult {
-        let is_approved = || Control::of(header).is_some_and(|it| self.approved.contains(&it.change.id()));
+        let is_approved =
+            || SignedChange::of(header).is_some_and(|it| self.approved.contains(&it.change.id()));
         if header.control.is_some() && !is_approved() {
             return Err(("validity", format!("{replica} commits a change that no quorum has approved")));
         }

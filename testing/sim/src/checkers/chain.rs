@@ -6,7 +6,7 @@ use super::votes::Votes;
 use crate::client::Accepted;
 use crate::digest_tables::id_of;
 use outvote_ledger::ArchivedBlock;
-use outvote_types::{Certificate, Digest, Ordered, Phase, ReplicaId, Sequence, WallTime};
+use outvote_types::{Certificate, Digest, OrderedBlock, Phase, ReplicaId, Sequence, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::swap;
 
@@ -81,7 +81,7 @@ impl Chain {
 
     /// W2: a committed time is no further ahead than the tolerance, by the clock of at least one
     /// correct replica.
-    pub(super) fn on_time(&self, block: &Ordered) -> CheckResult {
+    pub(super) fn on_time(&self, block: &OrderedBlock) -> CheckResult {
         let header = &block.block.header.body;
         if header.time.0 > self.latest_us + AHEAD_MAX_US {
             return Err(("time", format!("{} at {} is ahead of every clock", header.time, header.sequence)));
@@ -92,7 +92,7 @@ impl Chain {
     pub(super) fn on_commit(
         &mut self,
         replica: ReplicaId,
-        block: &Ordered,
+        block: &OrderedBlock,
         holders: impl Fn(&Digest) -> usize,
     ) -> CheckResult {
         let header = &block.block.header.body;

@@ -1,7 +1,7 @@
 //! The checkers' record of membership changes, which is carried from one epoch to the next.
 
 use super::Checkers;
-use outvote_types::{BorderProof, Digest, ReplicaId};
+use outvote_types::{Digest, EpochChangeProof, ReplicaId};
 
 impl Checkers {
     /// Changes places with the checkers of another epoch for all that spans epochs: the chain, the
@@ -17,7 +17,7 @@ impl Checkers {
     }
 
     /// H10: a replica ends its epoch by this proof.
-    pub(crate) fn on_ended(&mut self, replica: ReplicaId, proof: &BorderProof) {
+    pub(crate) fn on_ended(&mut self, replica: ReplicaId, proof: &EpochChangeProof) {
         if !self.is_correct(replica) {
             return;
         }

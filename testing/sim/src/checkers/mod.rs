@@ -18,7 +18,8 @@ use crate::disk::Disk;
 use outvote_ledger::{ArchivedBlock, ExecutionError};
 use outvote_replica::{Record, Sizes, Status, Tunables};
 use outvote_types::{
-    CheckpointVote, Digest, Message, Mode, Nonce, Ordered, PublicKey, Reminder, ReplicaId, Request, Sequence,
+    CheckpointVote, Digest, Message, Mode, Nonce, OrderedBlock, PublicKey, Reminder, ReplicaId, Request,
+    Sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -221,7 +222,12 @@ impl Checkers {
     }
 
     /// A replica commits a block; `holders` says how many correct replicas hold it durably.
-    pub fn on_commit(&mut self, replica: ReplicaId, block: &Ordered, holders: impl Fn(&Digest) -> usize) {
+    pub fn on_commit(
+        &mut self,
+        replica: ReplicaId,
+        block: &OrderedBlock,
+        holders: impl Fn(&Digest) -> usize,
+    ) {
         if !self.is_correct(replica) {
             return;
         }

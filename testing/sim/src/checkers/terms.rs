@@ -5,7 +5,7 @@ use super::CheckResult;
 use crate::digest_tables::{ByDigest, id_of};
 use outvote_ledger::ArchivedBlock;
 use outvote_replica::Record;
-use outvote_types::{Digest, Header, Ordered, ReplicaId, Sequence, View};
+use outvote_types::{Digest, Header, OrderedBlock, ReplicaId, Sequence, View};
 use std::collections::BTreeMap;
 
 /// A block's place and name.
@@ -78,7 +78,7 @@ impl Terms {
         Ok(())
     }
 
-    pub(super) fn on_commit(&mut self, block: &Ordered) -> CheckResult {
+    pub(super) fn on_commit(&mut self, block: &OrderedBlock) -> CheckResult {
         let header = &block.block.header.body;
         let committed = (header.sequence, block.id);
         if block.certificate.is_none()

@@ -4,7 +4,7 @@
 use super::{Disk, new_log, sound, write};
 use crate::digest_tables::id_of;
 use crate::random::Random;
-use outvote_replica::{Promise, Record, Voting};
+use outvote_replica::{Record, Voting, VotingState};
 use outvote_storage::{Disk as _, SECTOR_BYTES, SimDisk};
 use outvote_types::{Digest, encode};
 use std::collections::BTreeSet;
@@ -39,7 +39,7 @@ fn sectors(files: &SimDisk) -> Vec<(Sector, &[u8])> {
 }
 
 /// The sectors that hold a copy of this promise.
-fn copies(files: &SimDisk, promise: &Promise) -> Vec<Sector> {
+fn copies(files: &SimDisk, promise: &VotingState) -> Vec<Sector> {
     let wanted = encode(promise);
     let holds = |(_, bytes): &(Sector, &[u8])| bytes.windows(wanted.len()).any(|window| window == wanted);
     sectors(files).into_iter().filter(holds).map(|(sector, _)| sector).collect()
@@ -79,7 +79,7 @@ impl Disk {
     }
 
     /// The promises that a start rests on: the latest, and the one before a gap (D13).
-    pub(crate) fn promises(&self) -> impl Iterator<Item = Promise> {
+    pub(crate) fn promises(&self) -> impl Iterator<Item = VotingState> {
         let before = match self.voting() {
             Voting::AllowedAfterGap { before } => Some(before),
             _ => None,
@@ -144,7 +144,7 @@ impl Disk {
     }
 
     /// All copies of this promise break; the next start finds out.
-    pub fn rot_promise(&mut self, promise: &Promise) {
+    pub fn rot_promise(&mut self, promise: &VotingState) {
         copies(self.log.disk(), promise).iter().for_each(|sector| erase(self.log.disk_mut(), sector));
     }
 

@@ -6,11 +6,12 @@ use super::home::Home;
 use crate::machine::Machine;
 use crate::plan::Plan;
 use crate::world::World;
-use outvote_crypto::{check_control, sign_body};
+use outvote_crypto::{check_signed_change, sign_body};
 use outvote_ledger::HashMemo;
 use outvote_replica::Event;
 use outvote_types::{
-    BoundedVec, Change, ChangeError, Control, Member, Mode, ReplicaId, Signable, Signed, Verified, WallTime,
+    BoundedVec, Change, ChangeError, Member, Mode, ReplicaId, Signable, Signed, SignedChange, Verified,
+    WallTime,
 };
 
 /// Members are shown the changes once in so many turns: they may have restarted.
@@ -37,7 +38,7 @@ impl Epochs {
 
     /// A change of the present committee, with new homes for so many newcomers, and with all the
     /// signatures that it takes. Nobody is shown it, and no checker knows of it.
-    pub fn draft(&mut self, mode: Mode, leave: &[usize], come: usize) -> Control {
+    pub fn draft(&mut self, mode: Mode, leave: &[usize], come: usize) -> SignedChange {
         let (epoch, first) = (self.epoch(), self.homes.len());
         for number in first..first + come {
             self.homes.push(Home::new(&self.worlds[0].plan, number, &self.lineage));
@@ -57,16 +58,16 @@ impl Epochs {
         };
         let approvals = BoundedVec::truncated(quorum.members().take(quorum.quorum()).map(approve).collect());
         let consents = BoundedVec::truncated(self.homes[first..].iter().map(consent).collect());
-        Control { change, approvals, consents }
+        SignedChange { change, approvals, consents }
     }
 
     /// The operators have approved this: it may be ordered, by whoever has it.
     ///
     /// # Errors
     /// When the present committee may not make it.
-    pub fn approve(&mut self, control: Control) -> Result<Verified<Control>, ChangeError> {
+    pub fn approve(&mut self, control: SignedChange) -> Result<Verified<SignedChange>, ChangeError> {
         let (present, base) = (self.lineage.present(), self.lineage.base());
-        let control = check_control(&*self.homes[0].scheme, present, &base, control)?;
+        let control = check_signed_change(&*self.homes[0].scheme, present, &base, control)?;
         self.present().checkers.on_approved(control.change.id());
         Ok(control)
     }
@@ -129,7 +130,8 @@ impl Epochs {
     fn judge_committee(&mut self) {
         let (epoch, base) = (self.epoch(), self.lineage.base());
         let border = self.lineage.proofs().last().and_then(|proof| proof.headers.first());
-        let change = border.filter(|border| border.id() == base.id).and_then(Control::of).map(|it| it.change);
+        let change =
+            border.filter(|border| border.id() == base.id).and_then(SignedChange::of).map(|it| it.change);
         let (before, after) = (&self.worlds[epoch - 1].committee, &self.worlds[epoch].committee);
         let is_as_said = change.is_some_and(|change| {
             let places = (0..).map(ReplicaId).zip(&before.members);

@@ -7,8 +7,8 @@ use crate::disk::Disk;
 use crate::ledger_driver::Asker;
 use crate::machine::Machine;
 use outvote_ledger::{Ledger, MemoryBackend};
-use outvote_replica::{Entry, Promise, Record, Ticket, closing, entry};
-use outvote_types::{BorderError, BorderProof, Epoch, ReplicaId, Sequence};
+use outvote_replica::{Record, StartupStep, VotingState, WriteId, closing, entry};
+use outvote_types::{Epoch, EpochChangeError, EpochChangeProof, ReplicaId, Sequence};
 
 /// How long a replica is given to reach a border of which its home has the proof, microseconds.
 const FINISH_US: u64 = 200_000;
@@ -61,13 +61,13 @@ impl Epochs {
         let other = self.random.below(self.homes.len() as u64) as usize;
         let proofs = self.homes[other].lineage.proofs().iter().enumerate().skip(known);
         let told = proofs.filter(|(epoch, _)| self.homes[other].was_correct_before(epoch + 1));
-        let told: Vec<BorderProof> = told.map(|(_, proof)| proof.clone()).collect();
+        let told: Vec<EpochChangeProof> = told.map(|(_, proof)| proof.clone()).collect();
         if self.reaches(home, other) {
             told.into_iter().for_each(|proof| self.take_sound(home, proof));
         }
     }
 
-    fn take_sound(&mut self, home: usize, proof: BorderProof) {
+    fn take_sound(&mut self, home: usize, proof: EpochChangeProof) {
         if let Err(error) = self.bring(home, proof) {
             self.present().checkers.report("border", format!("home {home} refuses a proof: {error}"));
         }
@@ -77,7 +77,7 @@ impl Epochs {
     ///
     /// # Errors
     /// When the home refuses it.
-    pub fn bring(&mut self, home: usize, proof: BorderProof) -> Result<(), BorderError> {
+    pub fn bring(&mut self, home: usize, proof: EpochChangeProof) -> Result<(), EpochChangeError> {
         let now_us = self.now_us();
         let taker = &mut self.homes[home];
         if taker.lineage.take(&*taker.scheme, proof.clone())? {
@@ -104,8 +104,9 @@ impl Epochs {
         let executor = self.worlds[epoch].machines[place].executor();
         let state = executor.map_or(Sequence(0), outvote_ledger::Executor::restarts_at);
         let (lineage, key) = (&self.homes[home].lineage, &self.homes[home].member.consensus_key);
-        let found = outvote_replica::Found { state, log: Some(Epoch(epoch as u64)), may_vote: false };
-        let enters = matches!(entry(lineage.present(), &lineage.base(), key, found), Entry::Enter { .. });
+        let found = outvote_replica::StartupFacts { state, log: Some(Epoch(epoch as u64)), may_vote: false };
+        let enters =
+            matches!(entry(lineage.present(), &lineage.base(), key, found), StartupStep::Enter { .. });
         // H13: until somebody has the state behind its border, the old replica runs on.
         let is_late = self.now_us() >= self.homes[home].heard_us + FINISH_US;
         if enters || state >= next.sequence || (is_late && self.source_for(home).is_some()) {
@@ -167,26 +168,26 @@ impl Epochs {
         let (present, base) = (one.lineage.present(), one.lineage.base());
         let epoch = present.epoch();
         match entry(present, &base, &one.member.consensus_key, one.found()) {
-            Entry::Outside => return false,
-            Entry::LacksProofs => unreachable!("proofs are durable before the log that follows them"),
-            Entry::Copy => {
+            StartupStep::Outside => return false,
+            StartupStep::LacksProofs => unreachable!("proofs are durable before the log that follows them"),
+            StartupStep::Copy => {
                 let Some(store) = self.source_for(home) else { return false };
                 (self.homes[home].store, *ledger) = (store, None);
                 *self.present().faults.entry("state_copied").or_default() += 1;
             }
-            Entry::Enter { promise, .. } => {
+            StartupStep::Enter { promise, .. } => {
                 self.judge_entry(home, promise.as_ref());
                 self.homes[home]
                     .logs
                     .push((epoch, Disk::with(promise.map(Record::Promise).into_iter().collect())));
             }
-            Entry::Run { me } => {
+            StartupStep::Run { me } => {
                 let mut older = self.homes[home].logs.iter_mut().rev().skip(1);
                 let Some((_, log)) = older.find(|(_, log)| !closing(log.found()).is_empty()) else {
                     self.seat(home, (epoch.0 as usize, me.index()), ledger.take());
                     return false;
                 };
-                log.append(Ticket(0), closing(log.found()));
+                log.append(WriteId(0), closing(log.found()));
                 log.end_flush();
                 *log = log.copy();
             }
@@ -195,7 +196,7 @@ impl Epochs {
     }
 
     /// H13, H14, by what the world knows of this home.
-    fn judge_entry(&mut self, home: usize, promise: Option<&Promise>) {
+    fn judge_entry(&mut self, home: usize, promise: Option<&VotingState>) {
         let one = &self.homes[home];
         let epoch = one.lineage.epoch();
         let border =

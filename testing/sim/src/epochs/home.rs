@@ -8,7 +8,7 @@ use crate::plan::Plan;
 use crate::world::World;
 use outvote_crypto::{Lineage, Scheme};
 use outvote_ledger::MemoryBackend;
-use outvote_replica::{Found, may_vote};
+use outvote_replica::{StartupFacts, may_vote};
 use outvote_types::{Digest, Epoch, Member, Sequence};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(super) struct Store {
 
 impl Store {
     pub(super) fn empty(plan: &Plan) -> Self {
-        let backend = MemoryBackend::that_settles_after(plan.flush_lasts_blocks);
+        let backend = MemoryBackend::with_commit_delay(plan.flush_lasts_blocks);
         Self {
             backend,
             applied: Applied::new(),
@@ -119,10 +119,10 @@ impl Home {
     }
 
     /// What a start finds between two seats.
-    pub(super) fn found(&self) -> Found {
+    pub(super) fn found(&self) -> StartupFacts {
         let newest = self.logs.last();
         let may_vote = newest.is_some_and(|(epoch, log)| may_vote(log.found(), *epoch));
-        Found { state: self.store.state, log: newest.map(|(epoch, _)| *epoch), may_vote }
+        StartupFacts { state: self.store.state, log: newest.map(|(epoch, _)| *epoch), may_vote }
     }
 
     pub(super) fn in_words(&self) -> String {

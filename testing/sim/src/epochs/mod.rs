@@ -24,7 +24,7 @@ use crate::plan::Plan;
 use crate::random::Random;
 use crate::world::World;
 use outvote_crypto::Lineage;
-use outvote_types::{Control, Verified};
+use outvote_types::{SignedChange, Verified};
 
 /// How often homes look at what there is to do, microseconds.
 const TURN_US: u64 = 4_000;
@@ -40,7 +40,7 @@ pub struct Epochs {
     /// By the first proof of each epoch that anybody took.
     lineage: Lineage,
     /// The complete changes of each epoch. Its members are shown them in turn.
-    complete: Vec<Vec<Verified<Control>>>,
+    complete: Vec<Vec<Verified<SignedChange>>>,
     /// The latest epoch in which a correct member knows of a stable checkpoint.
     stable: usize,
     random: Random,

@@ -9,8 +9,8 @@ use outvote_sim::epochs::Epochs;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect};
 use outvote_types::Mode::{Byzantine, Federated};
 use outvote_types::{
-    BorderProof, BoundedVec, Certificate, Control, Header, Instant, Message, Mode, Phase, Propose, ReplicaId,
-    Signature, Suspect, TimeoutCertificate, Verified, View, Vote, encode,
+    BoundedVec, Certificate, EpochChangeProof, Header, Instant, Message, Mode, Phase, Propose, ReplicaId,
+    Signature, SignedChange, Suspect, TimeoutCertificate, Verified, View, Vote, encode,
 };
 
 const SECOND: u64 = 1_000_000;
@@ -58,7 +58,7 @@ fn is_observer(epochs: &Epochs, epoch: usize, place: usize) -> bool {
 }
 
 /// Proposes another change to one half, and puts it above the first one in each later view.
-struct TwoChanges(Control);
+struct TwoChanges(SignedChange);
 
 impl Liar for TwoChanges {
     fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
@@ -245,7 +245,7 @@ pub(crate) fn approvals_end_with_their_epoch() -> Verdict {
 }
 
 /// Its leader lies, and proposes this.
-fn is_refused(epochs: &mut Epochs, control: Control) -> Verdict {
+fn is_refused(epochs: &mut Epochs, control: SignedChange) -> Verdict {
     let epoch = epochs.epoch();
     epochs.present().feed(ReplicaId(0), Event::Change(Some(Verified::vouched_for(control))));
     epochs.run_for(SECOND / 5);
@@ -313,7 +313,7 @@ pub(crate) fn false_proofs_are_brought() -> Verdict {
         };
         let votes = BoundedVec::truncated((0..).zip([first, Some(1), Some(2)]).map(vote).collect());
         let certificate = Certificate { phase, view, sequence, id, votes };
-        let proof = BorderProof { headers: BoundedVec::truncated(vec![border.clone()]), certificate };
+        let proof = EpochChangeProof { headers: BoundedVec::truncated(vec![border.clone()]), certificate };
         let is_refused = epochs.bring(1, proof).is_err();
         require(&epochs, is_refused, "a false proof is refused")?;
     }

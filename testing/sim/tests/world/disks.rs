@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
-use outvote_replica::{Note, Promise, Record, Ticket, Voting};
+use outvote_replica::{Note, Record, Voting, VotingState, WriteId};
 use outvote_sim::disk::Disk;
 use outvote_sim::plan::START_US;
 use outvote_sim::random::Random;
@@ -247,8 +247,8 @@ fn beyond_the_bound_all_is_repaired_or_named_and_nothing_diverges() {
     assert!(count("repaired") > 0 && count("halted_and_named") > 0, "{:?}", report.faults);
 }
 
-fn promise(counter: u64) -> Promise {
-    Promise {
+fn promise(counter: u64) -> VotingState {
+    VotingState {
         counter,
         epoch: Epoch(0),
         view: View(0),
@@ -273,7 +273,7 @@ fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
                 (2, vec![Record::Retired]),
                 (3, vec![Record::Retired, Record::Promise(promise(3))]),
             ] {
-                disk.append(Ticket(ticket), records);
+                disk.append(WriteId(ticket), records);
                 if ticket < 3 {
                     disk.end_flush();
                 }

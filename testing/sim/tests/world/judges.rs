@@ -3,14 +3,15 @@
 use crate::stage::*;
 use outvote_adversary::Behaviour;
 use outvote_ledger::ArchivedBlock;
-use outvote_replica::{Promise, Record, Tunables};
+use outvote_replica::{Record, Tunables, VotingState};
 use outvote_sim::World;
 use outvote_sim::checkers::Checkers;
 use outvote_sim::disk::Disk;
 use outvote_sim::outcome::mend;
 use outvote_types::{
-    Block, BoundedVec, Certificate, Digest, Epoch, Header, Message, Mode, Ordered, Phase, Prepare, Propose,
-    Rank, Sequence, Signature, Signed, TimeoutCertificate, View, ViewChange, ViewChangeHead, Vote, WallTime,
+    Block, BoundedVec, Certificate, Digest, Epoch, Header, Message, Mode, OrderedBlock, Phase, Prepare,
+    Propose, Rank, Sequence, Signature, Signed, TimeoutCertificate, View, ViewChange, ViewChangeHead, Vote,
+    WallTime,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -48,7 +49,7 @@ fn block(view: u64, sequence: u64, parent: Digest, time: u64) -> Block {
 
 /// A disk on which all that these messages need is promised.
 fn promised() -> Disk {
-    Disk::with(vec![Record::Promise(Promise {
+    Disk::with(vec![Record::Promise(VotingState {
         counter: 1,
         epoch: Epoch(0),
         view: View(9),
@@ -136,7 +137,7 @@ fn whoever_breaks_a_guarantee_of_raft_is_seen() {
         let Header { view, sequence, .. } = block.header.body;
         let (phase, id) = (Phase::Commit, block.header.body.id());
         let certificate = Certificate { phase, view, sequence, id, votes: BoundedVec::default() };
-        Ordered { id, block: Arc::new(block.clone()), certificate: Some(certificate) }
+        OrderedBlock { id, block: Arc::new(block.clone()), certificate: Some(certificate) }
     };
     let is_seen = |name: &str, breaks: &dyn Fn(&mut Checkers)| {
         let (genesis, liars) = (Digest::ZERO, BTreeSet::new());
@@ -188,7 +189,7 @@ fn a_vote_that_was_counted_and_never_cast_is_seen() {
             says(&mut checkers, by, &Message::Commit(vote(Phase::Commit, by, &first)));
         }
         let (block, proof) = (Arc::new(first.clone()), Some(certificate.clone()));
-        checkers.on_commit(id(0), &Ordered { id: id_of_block, block, certificate: proof }, |_| 4);
+        checkers.on_commit(id(0), &OrderedBlock { id: id_of_block, block, certificate: proof }, |_| 4);
         assert_eq!(names(&checkers), vec!["certificate"; expected]);
     }
 }
@@ -204,7 +205,7 @@ fn a_block_that_is_no_later_than_its_parent_is_seen() {
         let second = block(0, 2, first.header.body.id(), time);
         for block in [first, second] {
             let id_of_block = block.header.body.id();
-            let committed = Ordered { id: id_of_block, block: Arc::new(block), certificate: None };
+            let committed = OrderedBlock { id: id_of_block, block: Arc::new(block), certificate: None };
             checkers.on_commit(id(0), &committed, |_| 4);
         }
         assert_eq!(names(&checkers), vec!["time"; expected]);

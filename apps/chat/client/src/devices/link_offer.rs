@@ -1,11 +1,12 @@
-//! The existing device's side of linking a new one. [`Link`] describes the handshake.
+//! The existing device's side of linking a new one. [`PairingSecret`] describes the handshake.
 
 use super::state::{DeviceState, MAX_POLLS, POLL_INTERVAL, device_limit, is_listed, next_list};
 use crate::e2ee::Device;
 use crate::error::{Error, Remedy};
 use crate::session::{ChatSession, Reader, unexpected_response};
 use outvote_chat::devices::{
-    COMMITMENT_LABEL, Chain, Link, LinkNonce, Listed, MAX_DEVICES, OfferCode, OfferView, Proposal,
+    COMMITMENT_LABEL, Chain, DeviceEntry, MAX_DEVICES, OfferCode, OfferView, PairingNonce, PairingSecret,
+    Proposal,
 };
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_types::{PublicKey, WallTime};
@@ -25,7 +26,7 @@ const FORGED: &str = "the new device's response was forged or modified, so no de
 /// An offer to link one new device to the user, which is valid for ten minutes.
 pub struct LinkOffer {
     code: OfferCode,
-    link: Link,
+    link: PairingSecret,
     /// The latest deadline that the replicas' clock allows.
     limit_us: u64,
 }
@@ -55,7 +56,7 @@ impl LinkOffer {
             return Err(device_limit());
         }
         let (code, me) = (OfferCode::generate(), session.sender()?.key());
-        let link = Link::new(&code, &devices.report.person, &me, &devices.report.name);
+        let link = PairingSecret::new(&code, &devices.report.person, &me, &devices.report.name);
         // Make a throwaway offer, which nobody can answer, to learn the latest deadline that the
         // replicas' clock allows.
         let limit_us =
@@ -90,7 +91,7 @@ impl LinkOffer {
         if commitment.label != COMMITMENT_LABEL {
             return Err(Error::refused(OLDER_PROGRAM));
         }
-        let (nonce, second) = (LinkNonce::generate(), self.code.second_keys().public_key());
+        let (nonce, second) = (PairingNonce::generate(), self.code.second_keys().public_key());
         make_offer(session, second, nonce.deadline(self.limit_us)).await?;
         let device = wait_for_answer(&reader, second).await?;
         if self.link.commitment(&device) != commitment.encryption_key {
@@ -110,7 +111,7 @@ impl DeviceState {
     ) -> Result<PublicKey, Error> {
         let (me, Proposal { device: key, encryption_key, label }) =
             (session.sender()?.key(), candidate.device);
-        let new = Listed { key, encryption_key, label };
+        let new = DeviceEntry { key, encryption_key, label };
         let next = |chain: &Chain| next_list((chain, me), is_listed, vec![new.clone()], Vec::new());
         self.change(session, None, next).await.map(|_| key)
     }

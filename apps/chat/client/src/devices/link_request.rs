@@ -1,4 +1,4 @@
-//! The new device's side of linking. [`Link`] describes the handshake.
+//! The new device's side of linking. [`PairingSecret`] describes the handshake.
 
 use super::link_offer::{LINK_TIMEOUT, query_offer};
 use super::new_device::NewDevice;
@@ -7,7 +7,8 @@ use crate::error::{Error, Remedy};
 use crate::session::{ChatSession, Reader, upgrade_required};
 use outvote_chat::ChatOperation;
 use outvote_chat::devices::{
-    COMMITMENT_LABEL, DeviceRefusal, Link, LinkNonce, Listed, OfferCode, OfferView, Proposal, Standing,
+    COMMITMENT_LABEL, DeviceEntry, DeviceRefusal, KeyStanding, OfferCode, OfferView, PairingNonce,
+    PairingSecret, Proposal,
 };
 use outvote_chat::terminal::escape_name;
 use outvote_crypto::KeyPair;
@@ -43,9 +44,9 @@ impl ChatSession {
         on_progress: impl Fn(LinkProgress<'_>),
     ) -> Result<(DeviceState, PublicKey), Error> {
         let first = open_offer(self, &code.keys()).await?;
-        let link = Link::of_offer(code, &first).ok_or_else(|| Error::refused(UNPROVEN))?;
+        let link = PairingSecret::of_offer(code, &first).ok_or_else(|| Error::refused(UNPROVEN))?;
         if let Ok(here) = self.for_user(&first.name).reader().await
-            && here.own_devices().await?.is_some_and(|report| report.standing == Standing::Device)
+            && here.own_devices().await?.is_some_and(|report| report.standing == KeyStanding::Device)
         {
             let name = escape_name(&first.name);
             return Err(Error::invalid_input(format!(
@@ -91,11 +92,11 @@ fn not_added() -> Error {
 /// Answers both offers, shows the digits, and waits for the list that adds this device.
 async fn handshake(
     new_device: &NewDevice,
-    (code, link): (&OfferCode, &Link),
+    (code, link): (&OfferCode, &PairingSecret),
     first: &OfferView,
     on_progress: impl Fn(LinkProgress<'_>),
 ) -> Result<DeviceState, Error> {
-    let (session, Listed { key: device, encryption_key, label }) =
+    let (session, DeviceEntry { key: device, encryption_key, label }) =
         (&new_device.session, new_device.listed.clone());
     let me = Proposal { device, encryption_key, label: label.clone() };
     let commit =
@@ -121,13 +122,13 @@ async fn handshake(
 }
 
 /// Waits until the old device has replaced its first offer with the second.
-async fn second_nonce(session: &ChatSession, code: &OfferCode) -> Result<LinkNonce, Error> {
+async fn second_nonce(session: &ChatSession, code: &OfferCode) -> Result<PairingNonce, Error> {
     let (first, second) = (code.keys(), code.second_keys());
     let (of_first, of_second) = (session.reader_with(&first).await?, session.reader_with(&second).await?);
     let mut missed = 0;
     while missed < MAX_POLLS {
         if let Some(offer) = query_offer(&of_second, second.public_key()).await? {
-            return Ok(LinkNonce::of_deadline(offer.until_us));
+            return Ok(PairingNonce::of_deadline(offer.until_us));
         }
         missed += u32::from(query_offer(&of_first, first.public_key()).await?.is_none());
         sleep(POLL_INTERVAL).await;

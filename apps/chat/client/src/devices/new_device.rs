@@ -4,7 +4,7 @@ use super::state::{DeviceState, default_label};
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use crate::session::ChatSession;
-use outvote_chat::devices::Listed;
+use outvote_chat::devices::DeviceEntry;
 use outvote_client_dir::clock::now_us;
 use outvote_client_dir::files;
 use outvote_client_dir::identities::Identities;
@@ -17,7 +17,7 @@ use std::path::PathBuf;
 pub(crate) struct NewDevice {
     /// The chat session that signs with the new key.
     pub(super) session: ChatSession,
-    pub(super) listed: Listed,
+    pub(super) listed: DeviceEntry,
     /// The path to which an earlier key file for the same name was moved.
     backup: Option<PathBuf>,
 }
@@ -50,7 +50,7 @@ impl NewDevice {
             session.require_keyring()?.first_encryption_key()?,
             label.map_or_else(default_label, String::from),
         );
-        Ok(Self { session, listed: Listed { key: keys.public_key(), encryption_key, label }, backup })
+        Ok(Self { session, listed: DeviceEntry { key: keys.public_key(), encryption_key, label }, backup })
     }
 
     /// Deletes the new key and restores the earlier one if the request was rejected. After any

@@ -5,7 +5,9 @@ use super::state::{DEVICE_RULES, DeviceState, catch_up, device_tampering, is_lis
 use crate::e2ee::Device;
 use crate::error::{Error, Remedy};
 use crate::session::{ChatSession, upgrade_required};
-use outvote_chat::devices::{Chain, CodeOwner, DeviceRefusal, Known, Listed, MAX_DEVICES, RecoveryCode};
+use outvote_chat::devices::{
+    Chain, CodeOwner, DeviceEntry, DeviceRecord, DeviceRefusal, MAX_DEVICES, RecoveryCode,
+};
 use outvote_types::PublicKey;
 
 impl DeviceState {
@@ -16,7 +18,7 @@ impl DeviceState {
         code: &RecoveryCode,
     ) -> Result<(), Error> {
         let me = session.sender()?.key();
-        let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !known.is_code;
+        let stays = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !known.is_code;
         let next =
             |chain: &Chain| next_list((chain, me), stays, Vec::new(), vec![code.listed(&chain.person())]);
         self.change(session, None, next).await.map(drop)
@@ -117,7 +119,7 @@ impl<'a> Recovery<'a> {
         if was_listed && is_code_listed && keeps_all && self.new_code.is_none() {
             return Ok(true);
         }
-        match self.list(here, devices, Listed::again(key)).await {
+        match self.list(here, devices, DeviceEntry::again(key)).await {
             Err(error) if !was_listed && error.has_code(DeviceRefusal::Outvoted.code()) => Ok(false),
             done => done.map(|()| true),
         }
@@ -125,15 +127,21 @@ impl<'a> Recovery<'a> {
 
     /// Signs a device list that includes `device` with the recovery code, and submits it from that
     /// device.
-    async fn list(&self, here: &ChatSession, devices: &mut DeviceState, device: Listed) -> Result<(), Error> {
+    async fn list(
+        &self,
+        here: &ChatSession,
+        devices: &mut DeviceState,
+        device: DeviceEntry,
+    ) -> Result<(), Error> {
         let keys = self.code.keys();
         let code_key = keys.public_key();
-        let stays = |key: &PublicKey, known: &Known| {
+        let stays = |key: &PublicKey, known: &DeviceRecord| {
             !self.revokes_others && is_listed(key, known) && *key != code_key
         };
         let next = |chain: &Chain| {
-            let code =
-                self.new_code.map_or_else(|| Listed::again(code_key), |code| code.listed(&chain.person()));
+            let code = self
+                .new_code
+                .map_or_else(|| DeviceEntry::again(code_key), |code| code.listed(&chain.person()));
             chain.next(stays, vec![device.clone()], vec![code]).map_err(|_| {
                 let message = format!("you have reached the limit of {MAX_DEVICES} devices. Remove one on another device, or remove all others as part of the recovery");
 Error::refused(message).with_remedy(Remedy::RemoveDevice)

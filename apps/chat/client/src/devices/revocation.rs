@@ -3,14 +3,14 @@
 use super::state::{DeviceState, device_limit, is_listed, next_list};
 use crate::error::Error;
 use crate::session::ChatSession;
-use outvote_chat::devices::{Chain, Known};
+use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_types::PublicKey;
 
 impl DeviceState {
     /// Revokes these devices and recovery codes.
     pub async fn revoke(&mut self, session: &ChatSession, keys: &[PublicKey]) -> Result<(), Error> {
         let me = session.sender()?.key();
-        let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !keys.contains(key);
+        let stays = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !keys.contains(key);
         let next = |chain: &Chain| {
             if chain.key(&me).is_none_or(|known| !is_listed(&me, known)) {
                 return Err(Error::refused("this device was removed, so it cannot remove other devices"));

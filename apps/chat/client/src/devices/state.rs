@@ -3,7 +3,8 @@
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::session::{ChatSession, LastReview, Reader, unexpected_response, upgrade_required};
 use outvote_chat::devices::{
-    Broken, Chain, DeviceList, DeviceRefusal, Known, Listed, MAX_CODES, MAX_DEVICES, OwnDevices,
+    Chain, DeviceChainError, DeviceEntry, DeviceList, DeviceRecord, DeviceRefusal, MAX_CODES, MAX_DEVICES,
+    OwnDevices,
 };
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_client_dir::clock::now_us;
@@ -160,12 +161,12 @@ pub(crate) async fn catch_up(
         match chain.extend(report, &clusters) {
             Ok(()) if chain.number() >= least.max(report.number) => return Ok(()),
             Ok(()) if chain.number() > before => continue,
-            Ok(()) | Err(Broken::Older) => sleep(POLL_INTERVAL).await,
+            Ok(()) | Err(DeviceChainError::Older) => sleep(POLL_INTERVAL).await,
             Err(broken) => return Err(device_tampering(broken)),
         }
         polls += 1;
     }
-    Err(Error::new(ErrorKind::Unavailable, format!("{}. Try again", Broken::Older))
+    Err(Error::new(ErrorKind::Unavailable, format!("{}. Try again", DeviceChainError::Older))
         .with_remedy(Remedy::CheckCluster))
 }
 
@@ -173,12 +174,12 @@ pub(crate) async fn catch_up(
 /// This device also gives itself a label if it has none.
 pub(crate) fn next_list(
     (chain, me): (&Chain, PublicKey),
-    stays: impl Fn(&PublicKey, &Known) -> bool,
-    mut devices: Vec<Listed>,
-    codes: Vec<Listed>,
+    stays: impl Fn(&PublicKey, &DeviceRecord) -> bool,
+    mut devices: Vec<DeviceEntry>,
+    codes: Vec<DeviceEntry>,
 ) -> Result<DeviceList, Error> {
     if chain.key(&me).is_some_and(|known| known.label.is_empty() && stays(&me, known)) {
-        devices.push(Listed { label: default_label(), ..Listed::again(me) });
+        devices.push(DeviceEntry { label: default_label(), ..DeviceEntry::again(me) });
     }
     chain.next(stays, devices, codes).map_err(|_| device_limit())
 }
@@ -189,7 +190,7 @@ pub(crate) fn device_limit() -> Error {
 }
 
 /// Returns true if a key is on the current device list.
-pub const fn is_listed(_: &PublicKey, known: &Known) -> bool {
+pub const fn is_listed(_: &PublicKey, known: &DeviceRecord) -> bool {
     known.struck.is_none()
 }
 

@@ -5,7 +5,7 @@ use super::encrypt::KeyState;
 use super::key_sharing::Recipients;
 use crate::error::Error;
 use crate::session::{ChatSession, Sent};
-use outvote_chat::sealed::{FROM_NOW_ON, Seal};
+use outvote_chat::sealed::{EncryptionStatus, FROM_NOW_ON};
 use outvote_chat::{ChatAnswer, ChatOperation};
 use outvote_types::PublicKey;
 
@@ -19,7 +19,7 @@ impl Device {
         person: PublicKey,
         has_history: bool,
     ) -> Result<Sent, Error> {
-        let Seal { room, id: previous, first_key, .. } = state.seal;
+        let EncryptionStatus { room, id: previous, first_key, .. } = state.seal;
         self.fetch_lists([person].into()).await?;
         let (list, first_key) =
             (self.lists(&person).number(), if has_history { first_key } else { FROM_NOW_ON });

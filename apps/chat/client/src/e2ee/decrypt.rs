@@ -5,7 +5,9 @@ use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::Reader;
 use crate::store::RoomRecord;
-use outvote_chat::sealed::{Opened, SEALED_NOTE, Sealed, Secret, TitleLine, is_drawn_name};
+use outvote_chat::sealed::{
+    DecryptedMessage, EncryptedMessage, MessageSecret, SEALED_NOTE, TitleEntry, is_random_name,
+};
 use outvote_chat::view::is_about_another;
 use outvote_chat::{EntryView, FIRST_NOTE, RoomSummary};
 use outvote_types::{PublicKey, Sequence};
@@ -37,8 +39,9 @@ impl Device {
         room: &str,
         entries: Vec<EntryView>,
     ) -> Result<Vec<EntryView>, Error> {
-        let looks_encrypted =
-            |entry: &EntryView| Sealed::is_kind_of(&entry.content) || entry.content == [SEALED_NOTE];
+        let looks_encrypted = |entry: &EntryView| {
+            EncryptedMessage::is_kind_of(&entry.content) || entry.content == [SEALED_NOTE]
+        };
         if self.keyring.is_public(room)
             || !self.keyring.is_encrypted(room) && !entries.iter().any(looks_encrypted)
         {
@@ -59,8 +62,8 @@ impl Device {
 
     fn is_any_unknown(&self, room: &str, entries: &[EntryView]) -> bool {
         let checked = self.checked(room);
-        let mut lines = entries.iter().filter_map(|entry| Sealed::read(&entry.content));
-        let lacks = |line: Sealed<'_>| {
+        let mut lines = entries.iter().filter_map(|entry| EncryptedMessage::read(&entry.content));
+        let lacks = |line: EncryptedMessage<'_>| {
             self.secret(room, &line).is_none() || checked.number_of(&line.rotation).is_none()
         };
         lines.any(lacks)
@@ -69,7 +72,7 @@ impl Device {
     /// Returns true if a stored entry is a message that this user is entitled to read, but whose
     /// key has not reached this device or has not been verified yet.
     pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
-        let Some(line) = Sealed::read(&stored.content).filter(|_| !is_about_another(stored)) else {
+        let Some(line) = EncryptedMessage::read(&stored.content).filter(|_| !is_about_another(stored)) else {
             return false;
         };
         let first_key = self.keyring.room(room, |data| data.progress.first_key);
@@ -78,7 +81,7 @@ impl Device {
     }
 
     /// Derives the secret that decrypts one entry, if this device has the room key.
-    pub(crate) fn secret(&self, room: &str, line: &Sealed<'_>) -> Option<Secret> {
+    pub(crate) fn secret(&self, room: &str, line: &EncryptedMessage<'_>) -> Option<MessageSecret> {
         Some(self.keyring.room(room, |data| data.key(&line.rotation))?.secret_of(line))
     }
 
@@ -87,10 +90,10 @@ impl Device {
     pub async fn decrypt_with_secret(
         &self,
         stored: &EntryView,
-        secret: &Secret,
+        secret: &MessageSecret,
     ) -> Result<Option<Vec<u8>>, Error> {
         self.fetch_lists([stored.key].into()).await?;
-        let opened = Sealed::read(&stored.content).and_then(|line| line.open(secret));
+        let opened = EncryptedMessage::read(&stored.content).and_then(|line| line.open(secret));
         Ok(opened
             .filter(|opened| self.lists(&stored.key).ever_had(&opened.device))
             .map(|opened| opened.content))
@@ -103,10 +106,10 @@ impl Device {
         mut entries: Vec<EntryView>,
     ) -> Result<Vec<EntryView>, Error> {
         let open = |entry: &EntryView| {
-            let line = Sealed::read(&entry.content)?;
+            let line = EncryptedMessage::read(&entry.content)?;
             line.open(&self.secret(room, &line)?)
         };
-        let opened: Vec<Option<Opened>> = entries.iter().map(open).collect();
+        let opened: Vec<Option<DecryptedMessage>> = entries.iter().map(open).collect();
         let validity = self.validity(room, &entries, &opened).await?;
         // The index at which encryption began is unsigned, but it cannot be later than the first
         // valid encrypted entry.
@@ -122,7 +125,7 @@ impl Device {
                 data.since = data.since.min(first);
             })?;
         }
-        let since = self.keyring.room(room, |data| data.since).filter(|_| !is_drawn_name(room)).unwrap_or(0);
+        let since = self.keyring.room(room, |data| data.since).filter(|_| !is_random_name(room)).unwrap_or(0);
         for ((entry, opened), is_valid) in entries.iter_mut().zip(opened).zip(validity) {
             let is_note = entry.content.first().is_some_and(|kind| *kind >= FIRST_NOTE);
             match opened.filter(|_| is_valid) {
@@ -131,7 +134,7 @@ impl Device {
                 None if entry.hidden => entry.content.truncate(1),
                 None if is_note => {}
                 // Hide entries that no member has signed, such as plaintext after encryption began.
-                None if entry.index >= since || Sealed::is_kind_of(&entry.content) => {
+                None if entry.index >= since || EncryptedMessage::is_kind_of(&entry.content) => {
                     (entry.content, entry.notify) = (HIDDEN_CONTENT.into(), Vec::new());
                 }
                 None => {}
@@ -146,11 +149,11 @@ impl Device {
         &self,
         room: &str,
         entries: &[EntryView],
-        opened: &[Option<Opened>],
+        opened: &[Option<DecryptedMessage>],
     ) -> Result<Vec<bool>, Error> {
         let checked = self.checked(room);
-        let signed = |(entry, opened): (&EntryView, &Option<Opened>)| {
-            let number = checked.number_of(&Sealed::read(&entry.content)?.rotation)?;
+        let signed = |(entry, opened): (&EntryView, &Option<DecryptedMessage>)| {
+            let number = checked.number_of(&EncryptedMessage::read(&entry.content)?.rotation)?;
             Some((number, entry.key, opened.as_ref()?.device))
         };
         let signed: Vec<_> = entries.iter().zip(opened).map(signed).collect();
@@ -171,7 +174,7 @@ impl Device {
         }
         let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
             let is_vouched = signer.is_some_and(|signer| !unverified.contains(&signer));
-            Sealed::read(&entry.content).filter(|_| is_vouched).is_some_and(|line| {
+            EncryptedMessage::read(&entry.content).filter(|_| is_vouched).is_some_and(|line| {
                 let first = context.salts.entry(line.salt).or_insert(entry.index);
                 *first = entry.index.min(*first);
                 *first == entry.index
@@ -183,9 +186,9 @@ impl Device {
     /// Returns decrypted content for display. A title is stored in the keyring instead, and is not
     /// displayed.
     fn extract_title(&self, room: &str, entry: &EntryView, content: Vec<u8>) -> Result<Vec<u8>, Error> {
-        let Some(line) = TitleLine::read(&content) else { return Ok(content) };
-        let number =
-            Sealed::read(&entry.content).and_then(|line| self.checked(room).number_of(&line.rotation));
+        let Some(line) = TitleEntry::read(&content) else { return Ok(content) };
+        let number = EncryptedMessage::read(&entry.content)
+            .and_then(|line| self.checked(room).number_of(&line.rotation));
         let number = number.unwrap_or(0);
         if self
             .keyring
@@ -204,7 +207,8 @@ impl Device {
     fn report_missing_keys(&self, room: &str, entries: &[EntryView]) {
         let (checked, first) = (self.checked(room), self.keyring.room(room, |data| data.progress.first_key));
         let is_missing = |entry: &&EntryView| {
-            let line = Sealed::read(&entry.content).filter(|line| self.secret(room, line).is_none());
+            let line =
+                EncryptedMessage::read(&entry.content).filter(|line| self.secret(room, line).is_none());
             entry.content.starts_with(&[4])
                 && line.and_then(|line| checked.number_of(&line.rotation)) >= Some(first)
         };
@@ -219,7 +223,7 @@ impl Device {
         for summary in rooms.iter_mut().filter(|summary| self.keyring.is_encrypted(&summary.room)) {
             let Some(mut entry) = summary.latest.take() else { continue };
             // A summary contains only the kind byte of a long message, so fetch the whole entry.
-            if Sealed::is_kind_of(&entry.content) && entry.content.len() == 1 {
+            if EncryptedMessage::is_kind_of(&entry.content) && entry.content.len() == 1 {
                 let place = (Some(entry.index.saturating_add(1)), entry.index.checked_sub(1));
                 let whole = self.reader.stored_entries(&summary.room, place, 1).await;
                 entry = whole.ok().and_then(|(mut whole, ..)| whole.pop()).unwrap_or(entry);
@@ -254,7 +258,7 @@ impl Reader {
     }
 
     /// Returns the secret that decrypts only this entry, if the entry is encrypted.
-    pub fn secret(&self, room: &str, stored: &EntryView) -> Option<Secret> {
-        Device::of(self)?.secret(room, &Sealed::read(&stored.content)?)
+    pub fn secret(&self, room: &str, stored: &EntryView) -> Option<MessageSecret> {
+        Device::of(self)?.secret(room, &EncryptedMessage::read(&stored.content)?)
     }
 }

@@ -5,7 +5,7 @@ use super::rotations::{stale_response, tampering};
 use crate::error::Error;
 use crate::session::unexpected_response;
 use crate::store::Hex;
-use outvote_chat::devices::{Broken, Chain, MAX_PEOPLE_ASKED};
+use outvote_chat::devices::{Chain, DeviceChainError, MAX_PEOPLE_ASKED};
 use outvote_chat::sealed::Chains;
 use outvote_chat::{ChatAnswer, ChatQuestion};
 use outvote_types::{BoundedVec, PublicKey};
@@ -59,7 +59,7 @@ impl Device {
             for (chain, reported) in wanted.iter_mut().zip(&people) {
                 let before = chain.number();
                 chain.extend(reported, &self.reader.clusters).map_err(|broken| match broken {
-                    Broken::Older => stale_response(),
+                    DeviceChainError::Older => stale_response(),
                     broken => tampering(&format!("A member's device list is invalid: {broken}.")),
                 })?;
                 has_advanced |= chain.number() > before;

@@ -6,7 +6,8 @@ use crate::error::Error;
 use crate::session::{ChatSession, Moment, Sent, unexpected_response};
 use crate::store::is_direct;
 use outvote_chat::sealed::{
-    Checked, FileKey, Lie, MAX_SEALED_FILE_BYTES, RoomKey, Roster, Seal, Stop, TitleLine, is_drawn_name,
+    EncryptionStatus, FileKey, KeyHistory, Lie, MAX_SEALED_FILE_BYTES, RoomKey, Roster, TitleEntry,
+    VerificationError, is_random_name,
 };
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{
@@ -22,9 +23,9 @@ const ROTATIONS_TRIED: usize = 4;
 /// A recent view of an encrypted room's key state, signed by `f + 1` replicas.
 pub struct KeyState {
     /// The replicas' report on the room's encryption.
-    pub seal: Seal,
+    pub seal: EncryptionStatus,
     /// The key rotations that this device has verified.
-    pub checked: Checked,
+    pub checked: KeyHistory,
     /// The room key to encrypt with, or `None` if the key must be rotated first.
     key: Option<RoomKey>,
     asked: Moment,
@@ -39,12 +40,14 @@ impl Device {
         let (mut seals, sequence) = self.seals(&[room]).await?;
         let Some(seal) = seals.pop() else { return Ok(None) };
         let checked = self.catch_up(&seal).await?;
-        let key =
-            match checked.look(&seal, WallTime(now_us()), &self.chains()).map_err(verification_failed)? {
-                sealed::Look::Write(id) => self.keyring.room(room, |data| data.key(&id)),
-                sealed::Look::Rotate => None,
-                sealed::Look::More => return Err(stale_response()),
-            };
+        let key = match checked
+            .key_status(&seal, WallTime(now_us()), &self.chains())
+            .map_err(verification_failed)?
+        {
+            sealed::KeyStatus::Write(id) => self.keyring.room(room, |data| data.key(&id)),
+            sealed::KeyStatus::Rotate => None,
+            sealed::KeyStatus::More => return Err(stale_response()),
+        };
         Ok(Some(KeyState { seal, checked, key, asked, sequence }))
     }
 
@@ -57,7 +60,7 @@ impl Device {
     ) -> Result<Option<KeyState>, Error> {
         if let Some(state) = self.key_state(room).await? {
             return if self.has_false_name(room) {
-                Err(verification_failed(Stop::Lie(Lie::Name)))
+                Err(verification_failed(VerificationError::Lie(Lie::Name)))
             } else {
                 Ok(Some(state))
             };
@@ -85,7 +88,7 @@ impl Device {
         else {
             return Err(unexpected_response());
         };
-        let is_private = is_direct(room) || is_drawn_name(room) && view.access != Access::Public;
+        let is_private = is_direct(room) || is_random_name(room) && view.access != Access::Public;
         Ok(self.keyring.is_encrypted(room) || is_private && self.supports_encryption().await?)
     }
 
@@ -188,7 +191,7 @@ impl Device {
         &self,
         session: &ChatSession,
         state: &KeyState,
-        (title, is_new): (&TitleLine, bool),
+        (title, is_new): (&TitleEntry, bool),
     ) -> Result<Sent, Error> {
         let sent = self
             .post_encrypted(session, state, &if is_new { title.renaming() } else { title.encode() })
@@ -259,7 +262,7 @@ impl Device {
         if state.key.is_none() || !state.asked.is_fresh() {
             return Err(Error::pending("the room's key changed during the renaming. Try again"));
         }
-        let sent = self.post_title(session, &state, (&TitleLine { number, title }, true)).await?;
+        let sent = self.post_title(session, &state, (&TitleEntry { number, title }, true)).await?;
         Ok(Sent { answer: ChatAnswer::RoomRenamed { room }, ..sent })
     }
 }

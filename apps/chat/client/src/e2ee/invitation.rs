@@ -5,7 +5,7 @@ use super::rotations::verification_failed;
 use crate::error::Error;
 use crate::session::{ChatSession, Sent};
 use crate::store::Hex;
-use outvote_chat::sealed::{Lie, Stop, TitleLine, guest_mark};
+use outvote_chat::sealed::{Lie, TitleEntry, VerificationError, guest_mark};
 use outvote_chat::{ChatOperation, Invitation, InvitationState, InvitationStatus, Title};
 use outvote_crypto::KeyPair;
 use outvote_types::Digest;
@@ -73,11 +73,11 @@ impl Device {
                 (room.since, room.is_typed) = (room.since.or(Some(seal.since)), true);
                 if let Some(title) = title {
                     let title = Title { title: title.into(), ..Title::default() };
-                    room.update_title(&TitleLine { number: 0, title }, 0);
+                    room.update_title(&TitleEntry { number: 0, title }, 0);
                 }
             })?;
         } else if status.state == InvitationState::Open && title.is_some() {
-            return Err(verification_failed(Stop::Lie(Lie::Inviter)));
+            return Err(verification_failed(VerificationError::Lie(Lie::Inviter)));
         }
         let name = session.sender()?.name().into();
         let operation =

@@ -4,7 +4,9 @@ use super::device::Device;
 use super::rotations::stale_response;
 use crate::error::Error;
 use crate::session::{ChatSession, unexpected_response};
-use outvote_chat::sealed::{Checked, DecryptionKey, KeyRequest, MAX_SHARED_KEYS, RoomKey, Seal, Seat, share};
+use outvote_chat::sealed::{
+    DecryptionKey, EncryptionStatus, KeyHistory, KeyRequest, MAX_SHARED_KEYS, RoomKey, RosterEntry, share,
+};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_client_dir::clock::now_us;
 use outvote_types::{Blob, Digest, PublicKey, encode};
@@ -26,7 +28,7 @@ pub(crate) enum Recipients<'a> {
 }
 
 impl Recipients<'_> {
-    fn numbers(self, seat: &Seat, reader: PublicKey) -> Option<RangeInclusive<u64>> {
+    fn numbers(self, seat: &RosterEntry, reader: PublicKey) -> Option<RangeInclusive<u64>> {
         match self {
             Self::Requests(requests) => {
                 let request =
@@ -43,7 +45,7 @@ impl Recipients<'_> {
 
 impl Device {
     /// Returns the numbers of the room keys that this user is entitled to but this device lacks.
-    pub fn missing(&self, seal: &Seal, checked: &Checked) -> Vec<u64> {
+    pub fn missing(&self, seal: &EncryptionStatus, checked: &KeyHistory) -> Vec<u64> {
         let lacks = |number: &u64| {
             checked
                 .key(*number)
@@ -54,7 +56,11 @@ impl Device {
 
     /// K9: requests the missing room keys. The request is repeated at most once a day, unless some
     /// keys arrive.
-    pub(crate) async fn request_missing(&self, session: &ChatSession, seal: &Seal) -> Result<(), Error> {
+    pub(crate) async fn request_missing(
+        &self,
+        session: &ChatSession,
+        seal: &EncryptionStatus,
+    ) -> Result<(), Error> {
         let (room, now) = (&*seal.room, now_us());
         let missing = self.missing(seal, &self.checked(room));
         let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
@@ -71,7 +77,7 @@ impl Device {
     pub(crate) async fn answer_requests(
         &self,
         session: &ChatSession,
-        seal: &Seal,
+        seal: &EncryptionStatus,
         is_long_running: bool,
     ) -> Result<(), Error> {
         let room = &*seal.room;
@@ -105,7 +111,7 @@ impl Device {
         Ok(())
     }
 
-    fn keys_in(&self, room: &str, checked: &Checked, numbers: RangeInclusive<u64>) -> Vec<(u64, RoomKey)> {
+    fn keys_in(&self, room: &str, checked: &KeyHistory, numbers: RangeInclusive<u64>) -> Vec<(u64, RoomKey)> {
         let key =
             |number| Some((number, self.keyring.room(room, |data| data.key(&checked.key(number)?.id))?));
         (*numbers.start()..=checked.number().min(*numbers.end())).filter_map(key).collect()
@@ -164,7 +170,7 @@ impl Device {
         secret: DecryptionKey,
     ) -> Result<(), Error> {
         let secrets = [secret];
-        for Seal { room, .. } in self.sync_rooms().await? {
+        for EncryptionStatus { room, .. } in self.sync_rooms().await? {
             let (checked, mut after) = (self.checked(&room), 0);
             while after < checked.number() {
                 let rotations = self.rotations(&room, after, code).await?;

@@ -7,7 +7,7 @@ use crate::notice::Notice;
 use crate::session::ChatSession;
 use crate::store::{Keyring, OwnSecret};
 use outvote_chat::ChatOperation;
-use outvote_chat::sealed::Seal;
+use outvote_chat::sealed::EncryptionStatus;
 use outvote_client_dir::clock::now_us;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -44,7 +44,7 @@ async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<(
     if device.keyring.read(|data| data.secrets.len() > 1) {
         // K11: the older secrets are deleted once the file has every key that was wrapped for them.
         device.keyring.update(|data| {
-            let is_stored = |seal: &Seal| {
+            let is_stored = |seal: &EncryptionStatus| {
                 data.rooms.get(&seal.room).is_some_and(|room| room.progress.rotations >= seal.number)
             };
             let older = data.secrets.iter().position(|secret| secret.encryption_key() == Some(current));

@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::unexpected_response;
 use crate::store::{RoomRecord, TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_plain_title, tagged};
-use outvote_chat::sealed::is_drawn_name;
+use outvote_chat::sealed::is_random_name;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatQuestion, composed};
 
@@ -15,7 +15,7 @@ impl Device {
         let lacks =
             |room: &&str| self.keyring.room(room, |data| data.name.is_none() && data.title().is_some());
         let rooms: Vec<&str> =
-            rooms.iter().copied().filter(|room| is_drawn_name(room)).filter(lacks).collect();
+            rooms.iter().copied().filter(|room| is_random_name(room)).filter(lacks).collect();
         if rooms.is_empty() {
             return Ok(());
         }

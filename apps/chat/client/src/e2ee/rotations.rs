@@ -7,8 +7,8 @@ use crate::notice::Notice;
 use crate::session::unexpected_response;
 use crate::store::{Hex, KeyringData, OwnSecret, RoomRecord};
 use outvote_chat::sealed::{
-    Checked, DecryptionKey, Lie, Plan, RoomKey, Rotation, Seal, Seat, Step, Stop, TITLE_WITHIN,
-    VerifiedNames, is_drawn_name,
+    DecryptionKey, EncryptionStatus, KeyHistory, Lie, RoomKey, RosterDiff, RosterEntry, Rotation,
+    RotationPlan, TITLE_WITHIN, VerificationError, VerifiedNames, is_random_name,
 };
 use outvote_chat::{ChatAnswer, ChatQuestion, RoomName};
 use outvote_types::{BoundedVec, PublicKey, Sequence};
@@ -31,20 +31,25 @@ pub(crate) fn tampering(description: &str) -> Error {
     Error::new(ErrorKind::Tampering, message).with_remedy(Remedy::ReplaceRoom)
 }
 
-pub(crate) fn verification_failed(stop: Stop) -> Error {
+pub(crate) fn verification_failed(stop: VerificationError) -> Error {
     match stop {
-        Stop::Behind(_) => stale_response(),
-        Stop::Lie(description) => tampering(description.in_words()),
+        VerificationError::Behind(_) => stale_response(),
+        VerificationError::Lie(description) => tampering(description.in_words()),
     }
 }
 
 impl KeyringData {
     /// Stores verified rotations. Another process may have stored some meanwhile, so only a longer
     /// chain replaces the stored one, and a chain that diverges from it is a lie.
-    fn store_rotations(&mut self, room: &str, checked: &Checked, names: &VerifiedNames) -> Result<(), Stop> {
-        let stored = self.room(room).progress.checked.read().unwrap_or_else(|| Checked::new(room));
+    fn store_rotations(
+        &mut self,
+        room: &str,
+        checked: &KeyHistory,
+        names: &VerifiedNames,
+    ) -> Result<(), VerificationError> {
+        let stored = self.room(room).progress.checked.read().unwrap_or_else(|| KeyHistory::new(room));
         if !checked.agrees_with(&stored) {
-            return Err(Stop::Lie(Lie::Fork));
+            return Err(VerificationError::Lie(Lie::Fork));
         }
         self.store_names(names.iter());
         let progress = &mut self.room(room).progress;
@@ -59,7 +64,7 @@ impl KeyringData {
 impl Device {
     /// Queries the encryption status of these rooms, or of all the user's rooms if `rooms` is
     /// empty. Rooms that are not encrypted, or that the user is not in, are omitted.
-    pub(crate) async fn seals(&self, rooms: &[&str]) -> Result<(Vec<Seal>, Sequence), Error> {
+    pub(crate) async fn seals(&self, rooms: &[&str]) -> Result<(Vec<EncryptionStatus>, Sequence), Error> {
         let asked = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
         match self.reader.query(&ChatQuestion::Seals { rooms: asked }).await {
             Ok((ChatAnswer::Seals { seals }, sequence))
@@ -75,16 +80,16 @@ impl Device {
     }
 
     /// Returns the room's rotations that this device has verified.
-    pub(crate) fn checked(&self, room: &str) -> Checked {
-        self.keyring.room(room, |data| data.progress.checked.read()).unwrap_or_else(|| Checked::new(room))
+    pub(crate) fn checked(&self, room: &str) -> KeyHistory {
+        self.keyring.room(room, |data| data.progress.checked.read()).unwrap_or_else(|| KeyHistory::new(room))
     }
 
     /// Brings the keys, titles and local names of all the user's encrypted rooms up to date.
-    pub async fn sync_rooms(&self) -> Result<Vec<Seal>, Error> {
+    pub async fn sync_rooms(&self) -> Result<Vec<EncryptionStatus>, Error> {
         let (seals, _) = self.seals(&[]).await?;
         for seal in &seals {
             let is_unchanged = self.keyring.room(&seal.room, |data| {
-                let is_titled = data.title().is_some() || !is_drawn_name(&seal.room);
+                let is_titled = data.title().is_some() || !is_random_name(&seal.room);
                 (data.progress.rotations, data.progress.shares) == (seal.number, seal.shares)
                     && is_titled
                     && !data.lacks_names()
@@ -99,7 +104,7 @@ impl Device {
 
     /// Like [`Device::catch_up`], but only warns about a lie, so that earlier messages stay
     /// readable.
-    pub(crate) async fn catch_up_to_read(&self, seal: &Seal) -> Result<(), Error> {
+    pub(crate) async fn catch_up_to_read(&self, seal: &EncryptionStatus) -> Result<(), Error> {
         match self.catch_up(seal).await {
             Err(error) if error.kind() == ErrorKind::Tampering => {
                 self.warn(&seal.room, &error);
@@ -113,7 +118,7 @@ impl Device {
 
     /// Returns the members of an encrypted room according to their own signatures. After a lie it
     /// warns, and returns the last verified roster.
-    pub async fn verified_members(&self, room: &str) -> Result<Vec<Seat>, Error> {
+    pub async fn verified_members(&self, room: &str) -> Result<Vec<RosterEntry>, Error> {
         match self.current_roster(room).await {
             Ok(Some(roster)) => return Ok(roster.seats),
             Err(error) if error.kind() == ErrorKind::Tampering => self.warn(room, &error),
@@ -130,7 +135,7 @@ impl Device {
     }
 
     /// Processes all of a room's key rotations and key shares up to the state in `seal`.
-    pub(crate) async fn catch_up(&self, seal: &Seal) -> Result<Checked, Error> {
+    pub(crate) async fn catch_up(&self, seal: &EncryptionStatus) -> Result<KeyHistory, Error> {
         let room = &*seal.room;
         let snapshot =
             |data: &RoomRecord| (data.progress.rotations, data.key_count(), data.title().is_some());
@@ -157,7 +162,7 @@ impl Device {
                 progress.asked = progress.asked.filter(|_| !is_any);
             })?;
         }
-        if before != self.keyring.room(room, snapshot) || !before.2 && is_drawn_name(room) {
+        if before != self.keyring.room(room, snapshot) || !before.2 && is_random_name(room) {
             self.find_title(room, &checked).await?;
         }
         Ok(checked)
@@ -168,13 +173,13 @@ impl Device {
     }
 
     /// Verifies the rotations up to `newest`, and stores their keys and their names.
-    async fn fetch_rotations(&self, room: &str, newest: u64) -> Result<Checked, Error> {
+    async fn fetch_rotations(&self, room: &str, newest: u64) -> Result<KeyHistory, Error> {
         let known = self.checked(room);
         let newest = newest.max(known.number());
         let founder: Option<PublicKey> = self.keyring.room(room, |data| data.founder.read());
         // The names of former members are only in the rotations, so those are verified again.
         let mut checked =
-            if self.keyring.room(room, RoomRecord::lacks_names) { Checked::new(room) } else { known };
+            if self.keyring.room(room, RoomRecord::lacks_names) { KeyHistory::new(room) } else { known };
         while checked.number() < newest {
             let rotations = self.rotations(room, checked.number(), self.key()).await?;
             self.fetch_missing_lists(rotations.iter().map(|rotation| &rotation.step)).await?;
@@ -184,17 +189,17 @@ impl Device {
             let taken = rotations.iter().try_for_each(|rotation| {
                 let seats = &rotation.step.seats;
                 if checked.number() == 0 && founder.is_some_and(|founder| founder != rotation.person) {
-                    return Err(Stop::Lie(Lie::Fork));
+                    return Err(VerificationError::Lie(Lie::Fork));
                 }
                 if names.contradicts_any(seats) {
-                    return Err(Stop::Lie(Lie::Name));
+                    return Err(VerificationError::Lie(Lie::Name));
                 }
                 checked.take(rotation, &chains)?;
                 seats.iter().for_each(|seat| names.insert(seat.person, &seat.name));
                 Ok(())
             });
             if !checked.agrees_with(&self.checked(room)) {
-                return Err(verification_failed(Stop::Lie(Lie::Fork)));
+                return Err(verification_failed(VerificationError::Lie(Lie::Fork)));
             }
             self.unwrap_keys(room, &checked, (after, &rotations), &self.secrets())?;
             self.keyring
@@ -220,7 +225,7 @@ impl Device {
         }
     }
 
-    async fn fetch_missing_lists(&self, steps: impl Iterator<Item = &Step>) -> Result<(), Error> {
+    async fn fetch_missing_lists(&self, steps: impl Iterator<Item = &RosterDiff>) -> Result<(), Error> {
         let chains = self.chains();
         let people = steps.flat_map(|step| step.lacking(&chains)).collect();
         self.fetch_lists(people).await
@@ -230,7 +235,7 @@ impl Device {
     pub(crate) fn unwrap_keys(
         &self,
         room: &str,
-        checked: &Checked,
+        checked: &KeyHistory,
         (after, rotations): (u64, &[Rotation]),
         secrets: &[DecryptionKey],
     ) -> Result<(), Error> {
@@ -246,7 +251,7 @@ impl Device {
     pub(crate) async fn fetch_shares(
         &self,
         room: &str,
-        checked: &Checked,
+        checked: &KeyHistory,
         (reader, secrets): (PublicKey, &[DecryptionKey]),
         first: u64,
     ) -> Result<bool, Error> {
@@ -269,7 +274,7 @@ impl Device {
 
     /// K9: stores only keys that match their rotation's commitment, which is the same for all
     /// members.
-    fn store_keys(&self, room: &str, checked: &Checked, keys: Vec<(u64, RoomKey)>) -> Result<(), Error> {
+    fn store_keys(&self, room: &str, checked: &KeyHistory, keys: Vec<(u64, RoomKey)>) -> Result<(), Error> {
         self.keyring.cache(|data| {
             for (number, key) in keys {
                 if let Some(rotation) =
@@ -283,7 +288,7 @@ impl Device {
 
     /// K3: verifies that the room is the one that this device created, or the one for which its
     /// invitation link was made.
-    async fn check_origin(&self, room: &str, checked: &Checked) -> Result<(), Error> {
+    async fn check_origin(&self, room: &str, checked: &KeyHistory) -> Result<(), Error> {
         let (is_own, link) = self.keyring.room(room, |data| (data.is_own, data.link()));
         if is_own {
             checked.check_founder(&self.person().await?).map_err(verification_failed)?;
@@ -297,7 +302,7 @@ impl Device {
 
     /// Fetches and verifies the roster that would receive the next room key. Also returns the block
     /// at which the replicas responded.
-    pub async fn plan(&self, room: &str, checked: &Checked) -> Result<(Plan, Sequence), Error> {
+    pub async fn plan(&self, room: &str, checked: &KeyHistory) -> Result<(RotationPlan, Sequence), Error> {
         for _ in 0..ROSTER_ATTEMPTS {
             let (ChatAnswer::Roster { next }, sequence) =
                 self.reader.query(&ChatQuestion::Roster { room: room.into() }).await?
@@ -306,14 +311,14 @@ impl Device {
             };
             self.fetch_missing_lists([&next.step].into_iter()).await?;
             let mut plan = checked.plan(&next, &self.chains());
-            if let Err(Stop::Behind(people)) = plan {
+            if let Err(VerificationError::Behind(people)) = plan {
                 self.fetch_lists(people.into_iter().collect()).await?;
                 plan = checked.plan(&next, &self.chains());
             }
-            if !matches!(plan, Err(Stop::Behind(_))) || next.number != checked.number() {
+            if !matches!(plan, Err(VerificationError::Behind(_))) || next.number != checked.number() {
                 let plan = plan.map_err(verification_failed)?;
                 if self.keyring.verified_names().contradicts_any(&plan.roster().seats) {
-                    return Err(verification_failed(Stop::Lie(Lie::Name)));
+                    return Err(verification_failed(VerificationError::Lie(Lie::Name)));
                 }
                 return Ok((plan, sequence));
             }
@@ -322,7 +327,7 @@ impl Device {
     }
 
     /// Searches for the room's title in the first entries after each of the newest rotations.
-    pub(crate) async fn find_title(&self, room: &str, checked: &Checked) -> Result<(), Error> {
+    pub(crate) async fn find_title(&self, room: &str, checked: &KeyHistory) -> Result<(), Error> {
         let newest = checked.number();
         for number in (newest.saturating_sub(TITLED_WITHIN) + 1..=newest).rev() {
             let Some(rotation) = checked.key(number).filter(|_| !room.starts_with('@')) else { break };

@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::{ChatSession, Sent, unexpected_response};
 use crate::store::{Keyring, QueueDir, QueuedOperation, ReplyId};
-use outvote_chat::sealed::is_drawn_name;
+use outvote_chat::sealed::is_random_name;
 use outvote_chat::{Access, ChatAnswer, ChatOperation};
 use outvote_client_dir::identities::UNSENT;
 use outvote_types::Sequence;
@@ -27,7 +27,7 @@ fn needs_no_queue(operation: &ChatOperation, keyring: &Keyring) -> bool {
     let Some(room) = room_of(operation) else { return true };
     let (is_public, is_known) = (keyring.is_public(room), keyring.read(|data| data.rooms.contains_key(room)));
     match operation {
-        CreateRoom { .. } => !(is_known && is_drawn_name(room)),
+        CreateRoom { .. } => !(is_known && is_random_name(room)),
         Admit { .. } | CreateTicket { .. } => false,
         Post { .. } | PostContent { .. } | Invite { .. } | RenameRoom { .. } => is_public,
         // An unknown name may be an encrypted room's title, which must never appear in a block.

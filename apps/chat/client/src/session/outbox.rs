@@ -6,7 +6,7 @@ use super::responses::{complete_outcome, parse_answer, unexpected_response, upgr
 use crate::error::{Error, ErrorKind, Remedy};
 use crate::notice::Notice;
 use crate::store::QueueDir;
-use outvote_chat::sealed::Sealed;
+use outvote_chat::sealed::EncryptedMessage;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatAnswer, ChatOperation};
 use outvote_client::{OutboxEvent, Outcome};
@@ -38,7 +38,7 @@ pub struct Sent {
 fn is_internal(operation: &[u8]) -> bool {
     use ChatOperation::{Admit, PostContent, RequestKeys, RotateKey, SetEncryptionKey, ShareKeys};
     match ChatOperation::decode(operation) {
-        Ok(PostContent { content, .. }) => Sealed::is_kind_of(&content),
+        Ok(PostContent { content, .. }) => EncryptedMessage::is_kind_of(&content),
         Ok(
             Admit { .. } | RotateKey { .. } | RequestKeys { .. } | ShareKeys { .. } | SetEncryptionKey { .. },
         ) => true,
@@ -51,7 +51,7 @@ fn is_internal(operation: &[u8]) -> bool {
 /// could pass it on to that member.
 fn expired_substitute(operation: &[u8]) -> Option<Vec<u8>> {
     match ChatOperation::decode(operation) {
-        Ok(ChatOperation::PostContent { room, content, .. }) if Sealed::is_kind_of(&content) => {
+        Ok(ChatOperation::PostContent { room, content, .. }) if EncryptedMessage::is_kind_of(&content) => {
             Some(ChatOperation::HideMessage { room, index: u64::MAX }.encode())
         }
         _ => None,

@@ -5,7 +5,7 @@ use super::json_file::write_json;
 use crate::error::{Error, ErrorKind};
 use crate::notice::Notice;
 use borsh::{BorshDeserialize, BorshSerialize};
-use outvote_chat::sealed::{Checked, DecryptionKey, RoomKey, TitleLine, is_drawn_name};
+use outvote_chat::sealed::{DecryptionKey, KeyHistory, RoomKey, TitleEntry, is_random_name};
 use outvote_client_dir::files;
 use outvote_types::{Digest, PublicKey};
 use serde::{Deserialize, Serialize};
@@ -138,9 +138,9 @@ impl RoomRecord {
     /// Forgets the verified rotations, but not the founder. Replicas can announce a move at any
     /// time, and could otherwise follow it with a history that no member has signed.
     fn reset_history(&mut self, room: &str) {
-        let checked = std::mem::take(&mut self.progress).checked.read::<Checked>();
+        let checked = std::mem::take(&mut self.progress).checked.read::<KeyHistory>();
         if let Some(first) = checked.as_ref().and_then(|checked| checked.key(1))
-            && is_drawn_name(room)
+            && is_random_name(room)
         {
             self.founder = Hex::of(&first.person);
         }
@@ -163,16 +163,16 @@ impl RoomRecord {
         self.keys.len()
     }
 
-    pub(crate) fn title(&self) -> Option<TitleLine> {
-        self.title.read::<(TitleLine, u64)>().map(|(line, _)| line)
+    pub(crate) fn title(&self) -> Option<TitleEntry> {
+        self.title.read::<(TitleEntry, u64)>().map(|(line, _)| line)
     }
 
     /// Returns true if a title entry at this index supersedes the known title.
-    pub(crate) fn is_newer_title(&self, line: &TitleLine, index: u64) -> bool {
-        self.title.read::<(TitleLine, u64)>().is_none_or(|(old, at)| (old.number, at) < (line.number, index))
+    pub(crate) fn is_newer_title(&self, line: &TitleEntry, index: u64) -> bool {
+        self.title.read::<(TitleEntry, u64)>().is_none_or(|(old, at)| (old.number, at) < (line.number, index))
     }
 
-    pub(crate) fn update_title(&mut self, line: &TitleLine, index: u64) {
+    pub(crate) fn update_title(&mut self, line: &TitleEntry, index: u64) {
         if self.is_newer_title(line, index) {
             self.title = Hex::of(&(line, index));
         }

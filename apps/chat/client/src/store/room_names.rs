@@ -4,7 +4,7 @@
 
 use super::keyring::{Keyring, KeyringData};
 use crate::error::Error;
-use outvote_chat::sealed::{TitleLine, is_drawn_name, primitives};
+use outvote_chat::sealed::{TitleEntry, is_random_name, primitives};
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Title, composed};
 use outvote_types::PublicKey;
@@ -100,7 +100,7 @@ impl Keyring {
     /// Returns true if the room is known to be public. That is only the replicas' claim, so known
     /// encryption or a name typical of encrypted rooms overrides it.
     pub fn is_public(&self, room: &str) -> bool {
-        let may_be_sealed = self.is_encrypted(room) || is_direct(room) || is_drawn_name(room);
+        let may_be_sealed = self.is_encrypted(room) || is_direct(room) || is_random_name(room);
         !may_be_sealed && self.read(|data| data.public.contains(room))
     }
 
@@ -139,7 +139,7 @@ impl Keyring {
             }
             let new = data.room(&room);
             (new.name, new.is_own, new.is_typed) = (Some(name.clone()), true, true);
-            new.update_title(&TitleLine { number: 1, title }, 0);
+            new.update_title(&TitleEntry { number: 1, title }, 0);
         })?;
         Ok(room)
     }
@@ -161,7 +161,7 @@ impl Keyring {
 }
 
 pub(crate) fn is_plain_title(title: &str) -> bool {
-    !title.is_empty() && !title.starts_with('@') && !title.contains('~') && !is_drawn_name(title)
+    !title.is_empty() && !title.starts_with('@') && !title.contains('~') && !is_random_name(title)
 }
 
 pub(crate) fn tagged(title: &str, room: &str, digits: usize) -> String {

@@ -5,7 +5,7 @@ pub(super) mod header;
 mod markers;
 
 use super::decode::text_of;
-use super::lines::{ImportError, Message, Why};
+use super::lines::{ImportError, ImportErrorKind, Message};
 use super::log_time::LogTime;
 use super::messenger::messenger_messages;
 pub use dates::DateOrder;
@@ -84,19 +84,24 @@ impl WhatsAppChat {
         chat.date_order = Some(order);
         let preamble = &text[..entries.first().map_or(text.len(), |entry| entry.start)];
         for (line, number) in preamble.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty()) {
-            chat.add_unreadable(file, number, line, Why::Form);
+            chat.add_unreadable(file, number, line, ImportErrorKind::Form);
         }
         if chat.quoted_lines.len() > entries.len() {
             // Most lines are unlikely to be quotations, so two exports were probably concatenated.
             let line = chat.quoted_lines[0];
-            chat.add_unreadable(file, line, "most timestamps differ in format from the first", Why::Form);
+            chat.add_unreadable(
+                file,
+                line,
+                "most timestamps differ in format from the first",
+                ImportErrorKind::Form,
+            );
         }
         let group = group_name(&entries, &text);
         for (at, entry) in entries.iter().enumerate() {
             let end = entries.get(at + 1).map_or(text.len(), |next| next.start);
             let (first_line, more) = (&text[entry.start..entry.end], &text[entry.end..end]);
             let Some(time) = entry.time(order) else {
-                chat.add_unreadable(file, entry.line, first_line, Why::Form);
+                chat.add_unreadable(file, entry.line, first_line, ImportErrorKind::Form);
                 continue;
             };
             let Some((sender, start)) = entry.header.sender_and_text() else {
@@ -104,21 +109,21 @@ impl WhatsAppChat {
                     chat.notices += 1;
                 } else {
                     // A notice has a single line, so leaving this out would lose somebody's text.
-                    chat.add_unreadable(file, entry.line, first_line, Why::Form);
+                    chat.add_unreadable(file, entry.line, first_line, ImportErrorKind::Form);
                 }
                 continue;
             };
-            let (name, said) = (markers::sender_name(sender), markers::cleaned(&[start, more].concat()));
+            let (name, body) = (markers::sender_name(sender), markers::cleaned(&[start, more].concat()));
             // An iPhone attributes notices to the group, or to the person whom they mention.
             let is_notice = entry.is_generated(&text)
-                && (Some(sender) == group || said.contains(&name) && !said.contains(['\n', '/']));
-            if is_notice || said.is_empty() || markers::is_deleted(&said) || markers::is_known_notice(&said) {
+                && (Some(sender) == group || body.contains(&name) && !body.contains(['\n', '/']));
+            if is_notice || body.is_empty() || markers::is_deleted(&body) || markers::is_known_notice(&body) {
                 chat.notices += 1;
                 continue;
             }
-            match messenger_messages(&name, &said, time, entry.line) {
+            match messenger_messages(&name, &body, time, entry.line) {
                 Ok(messages) => chat.messages.extend(messages),
-                Err(why) => chat.add_unreadable(file, entry.line, first_line, why),
+                Err(reason) => chat.add_unreadable(file, entry.line, first_line, reason),
             }
         }
         Ok(chat)
@@ -185,7 +190,7 @@ impl WhatsAppChat {
         kept
     }
 
-    fn add_unreadable(&mut self, file: &str, line: u64, text: &str, why: Why) {
+    fn add_unreadable(&mut self, file: &str, line: u64, text: &str, why: ImportErrorKind) {
         self.unreadable += 1;
         if self.examples.len() < EXAMPLES_MAX {
             let text = text.chars().take(SHOWN_MAX).collect();
@@ -211,7 +216,7 @@ impl Entry<'_> {
     fn is_generated(&self, text: &str) -> bool {
         self.header.layout.delimiter != Delimiter::Dash
             && !text[self.start..].starts_with(markers::GENERATED)
-            && self.header.sender_and_text().is_some_and(|(_, said)| said.starts_with(markers::GENERATED))
+            && self.header.sender_and_text().is_some_and(|(_, body)| body.starts_with(markers::GENERATED))
     }
 }
 

@@ -1,10 +1,11 @@
-//! `outvote chat seal`, `digits` and `go-on`: the commands that manage end-to-end encrypted rooms.
+//! `outvote chat seal`, `safety_number` and `go-on`: the commands that manage end-to-end encrypted
+//! rooms.
 
 use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
-use outvote_chat::sealed::Seat;
+use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
 use outvote_chat_client::low_level::{Device, upgrade_required};
@@ -47,7 +48,7 @@ pub(crate) struct GoOn {
     without: Vec<String>,
 }
 
-fn names(seats: &[Seat]) -> String {
+fn names(seats: &[RosterEntry]) -> String {
     seats.iter().map(|seat| escape_name(&seat.name)).collect::<Vec<_>>().join(", ")
 }
 
@@ -97,7 +98,7 @@ impl Digits {
         let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
         let look = device.key_state(&room).await?.ok_or_else(|| not_encrypted(&self.room))?;
         let (checked, seats) = (&look.checked, &look.checked.roster().seats);
-        let (digits, number) = (checked.digits(), checked.number());
+        let (digits, number) = (checked.safety_number(), checked.number());
         let mut words = format!(
             "{digits}\nThis is the safety number of room key {number}, which is shared by {}. Compare it with the \
              other members. If two of you see different safety numbers for the same room key, the replicas are lying",

@@ -5,7 +5,7 @@ use crate::error::CommandError;
 use outvote::KeyPair;
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, LOBBY, Opens, ReadMark,
-    seat_opening,
+    owner_link_operation,
 };
 use outvote_chat_client::low_level::invitation_required;
 use outvote_command::identities::Identities;
@@ -39,7 +39,7 @@ async fn replica_invitation(context: &CommandContext) -> Result<Option<KeyPair>,
             // The replica has only just started, or is not running.
             InvitationState::Unknown => {
                 let now = WallTime(context.cluster_now_us().await);
-                let Some(opening) = seat_opening(&committee, &member, now) else { continue };
+                let Some(opening) = owner_link_operation(&committee, &member, now) else { continue };
                 context.execute_plain(Some(&link), &opening).await?;
             }
             _ => continue,

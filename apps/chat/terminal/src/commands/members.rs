@@ -5,7 +5,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
-use outvote_chat::sealed::Seat;
+use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
 use outvote_chat::{ChatOperation, MemberView, PersonInRoom, Role};
@@ -51,7 +51,7 @@ impl Members {
         let readers = roster(context, &room).await?;
         let (mut people, banned) = context.reader().await?.members(&room).await?;
         // The replicas could leave out somebody who can read the room.
-        for Seat { person: key, name, .. } in readers {
+        for RosterEntry { person: key, name, .. } in readers {
             if people.iter().all(|one| one.key != key) {
                 people.push(without_role(MemberView { key, name, since_us: 0 }));
             }
@@ -74,7 +74,7 @@ impl Members {
 }
 
 /// Returns the verified members of an encrypted room, and nobody for any other room.
-async fn roster(context: &CommandContext, room: &str) -> Result<Vec<Seat>, CommandError> {
+async fn roster(context: &CommandContext, room: &str) -> Result<Vec<RosterEntry>, CommandError> {
     match Device::of(&context.reader().await?) {
         Some(device) if !device.keyring().is_public(room) => Ok(device.verified_members(room).await?),
         _ => Ok(Vec::new()),

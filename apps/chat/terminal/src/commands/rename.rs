@@ -4,7 +4,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::{ArgGroup, Args, ValueEnum};
-use outvote_chat::sealed::is_drawn_name;
+use outvote_chat::sealed::is_random_name;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, MAX_SIGN_BYTES, Title, is_name};
 use outvote_chat_client::low_level::Device;
@@ -68,7 +68,7 @@ impl Rename {
         // An encrypted room has only a random ID and a title, so its title must not become empty.
         let name = || {
             Some(context.room_names().of(&room))
-                .filter(|_| is_drawn_name(&room) && context.is_encrypted(&room))
+                .filter(|_| is_random_name(&room) && context.is_encrypted(&room))
         };
         let shown = Title {
             title: Some(shown.title).filter(|title| !title.is_empty()).or_else(name).unwrap_or_default(),

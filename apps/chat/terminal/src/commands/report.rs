@@ -10,7 +10,7 @@ use crate::display::shown_messages;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
-use outvote_chat::sealed::Secret;
+use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape, escape_name};
 use outvote_chat::view::Timeline;
 use outvote_chat::{
@@ -86,7 +86,7 @@ impl Report {
 /// describes the result. No room key is needed. Returns `None` if the report has no secret or the
 /// message is unavailable.
 pub(super) async fn proof(reader: &Reader, report: &EntryView) -> Option<String> {
-    let (about, secret) = (Reported::read(&report.content)?, Secret::in_report(&report.content)?);
+    let (about, secret) = (Reported::read(&report.content)?, MessageSecret::in_report(&report.content)?);
     let mut stored =
         reader.stored_entry(&about.room, about.index).await.ok().filter(|stored| !stored.hidden)?;
     let device = Device::of(reader)?;

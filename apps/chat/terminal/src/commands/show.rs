@@ -9,7 +9,7 @@ use crate::output::CommandOutput;
 use crate::pending::receipt_command;
 use clap::Args;
 use outvote_chat::import::LogTime;
-use outvote_chat::sealed::Secret;
+use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape_lines, escape_name};
 use outvote_chat::view::{Item, People, Timeline, is_about_another, subject_of};
 use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
@@ -132,8 +132,8 @@ async fn edits_and_reactions(
 
 /// Formats the hint on how to decrypt a receipt's message. It is empty if the message is not
 /// encrypted.
-pub(super) fn secret_hint(secret: Option<Secret>) -> String {
-    let words = |secret: Secret| {
+pub(super) fn secret_hint(secret: Option<MessageSecret>) -> String {
+    let words = |secret: MessageSecret| {
         format!("; `outvote receipt verify` shows its text with --secret {}", hex::encode(secret.0))
     };
     secret.map(words).unwrap_or_default()

@@ -1,6 +1,6 @@
 //! Formats devices and recovery codes for messages.
 
-use outvote_chat::devices::{Chain, Known};
+use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_chat::terminal::escape_name;
 use outvote_types::PublicKey;
 
@@ -11,7 +11,7 @@ pub(super) fn short_key(key: &PublicKey) -> String {
     key.to_hex()[..SHORT].into()
 }
 
-pub(super) fn label(known: &Known) -> String {
+pub(super) fn label(known: &DeviceRecord) -> String {
     match (known.is_code, &*known.label) {
         (true, _) => "Recovery code".into(),
         (false, "") if known.age == 0 => "First device".into(),

@@ -6,7 +6,7 @@ use super::recovery::OLDER_CODE;
 use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
-use outvote_chat::devices::{Chain, KeyUsed, Known};
+use outvote_chat::devices::{Chain, DeviceRecord, KeyUsed};
 use outvote_chat::import::LogTime;
 use outvote_chat::{ChatOperation, SignedOperation};
 use outvote_chat_client::low_level::DeviceState;
@@ -57,7 +57,7 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
     let mut keys: Vec<_> = chain.keys().collect();
     keys.sort_by_key(|(_, known)| (known.struck.is_some(), known.is_code, known.age));
     let used = |key: &PublicKey| used.iter().find(|used| used.key == *key).map(|used| used.time_us);
-    let line = |(key, known): &(&PublicKey, &Known)| {
+    let line = |(key, known): &(&PublicKey, &DeviceRecord)| {
         let state = match (known.struck, used(key)) {
             (Some(struck), _) => {
                 let votes =
@@ -79,7 +79,7 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
             if me == Some(**key) { " (this one)" } else { "" }
         )
     };
-    let value = |(key, known): &(&PublicKey, &Known)| {
+    let value = |(key, known): &(&PublicKey, &DeviceRecord)| {
         // The label of a recovery code is its owner tag, which is not meant for people.
         let label = if known.is_code { "" } else { &known.label };
         json!({

@@ -5,7 +5,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
-use outvote_chat::devices::{Chain, Known};
+use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::low_level::{DeviceState, is_listed};
 use outvote_command::output::{confirm, note};
@@ -52,7 +52,7 @@ pub(super) struct Vote {
 fn find(
     chain: &Chain,
     typed: &[String],
-    resolve_alias: fn(&PublicKey, &Known) -> bool,
+    resolve_alias: fn(&PublicKey, &DeviceRecord) -> bool,
 ) -> Result<Vec<PublicKey>, CommandError> {
     let one = |typed: &String| {
         let digits = typed.to_ascii_lowercase();
@@ -142,7 +142,7 @@ impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (mut own, me) = (DeviceState::of(context).await?, context.sender()?.key());
         let gone = find(&own.chain, &self.which, is_listed)?;
-        let stays = |key: &PublicKey, known: &Known| is_listed(key, known) && !gone.contains(key);
+        let stays = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !gone.contains(key);
         if own.chain.listed().any(|(key, _)| *key == me) {
             let staying: Vec<_> =
                 own.chain.keys().filter(|(key, known)| stays(key, known)).map(|(key, _)| *key).collect();

@@ -7,7 +7,7 @@ use super::state::State;
 use crate::display::{clock, day, day_line, describe_change, room_title};
 use outvote_chat::import::LogTime;
 use outvote_chat::terminal::{escape, escape_name};
-use outvote_chat::view::{Item, MessageItem, Outgoing, Sending};
+use outvote_chat::view::{DeliveryStatus, Item, MessageItem, Outgoing};
 use outvote_command::cluster_report;
 use outvote_command::time_format::is_in_future;
 use ratatui::Frame;
@@ -254,12 +254,12 @@ fn one_line(line: &str) -> String {
 
 fn outgoing(outgoing: &Outgoing) -> Vec<Line<'static>> {
     let (word, colour) = match &outgoing.sending {
-        Sending::Sending => ("sending".to_string(), Color::Yellow),
-        Sending::Waiting => {
+        DeliveryStatus::Sending => ("sending".to_string(), Color::Yellow),
+        DeliveryStatus::Waiting => {
             ("pending: saved, and will be sent as soon as possible".to_string(), Color::Magenta)
         }
-        Sending::Refused { reason } => (format!("rejected: {}", escape(reason)), Color::Red),
-        Sending::Agreed { .. } => ("sent".to_string(), Color::Green),
+        DeliveryStatus::Refused { reason } => (format!("rejected: {}", escape(reason)), Color::Red),
+        DeliveryStatus::Agreed { .. } => ("sent".to_string(), Color::Green),
     };
     let mut lines = text(&outgoing.text);
     if let Some(last) = lines.last_mut() {

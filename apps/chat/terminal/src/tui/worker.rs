@@ -4,7 +4,7 @@
 use super::slash_commands;
 use crate::context::{CommandContext, Listener};
 use crate::error::CommandError;
-use outvote_chat::view::Sending;
+use outvote_chat::view::DeliveryStatus;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
 use outvote_chat_client::low_level::{Device, Reader, RoomNames, check_name, maintain_keys_forever};
 use outvote_command::cluster_report;
@@ -47,7 +47,7 @@ pub(super) enum Update {
         /// The message's ID in the outbox.
         id: u64,
         /// The new delivery status.
-        sending: Sending,
+        sending: DeliveryStatus,
     },
     /// An error from polling, which is shown until polling succeeds again.
     PollError(String),
@@ -193,18 +193,18 @@ impl Worker {
             let finished = match timeout(PROMPT, &mut submitted).await {
                 Ok(finished) => finished,
                 Err(_) => {
-                    let _ = updates.send(Update::Delivery { id, sending: Sending::Waiting }).await;
+                    let _ = updates.send(Update::Delivery { id, sending: DeliveryStatus::Waiting }).await;
                     submitted.await
                 }
             };
             let sending = match finished.map(|sent| sent.answer).map_err(CommandError::from) {
-                Ok(ChatAnswer::Posted { index, .. }) => Sending::Agreed { index },
+                Ok(ChatAnswer::Posted { index, .. }) => DeliveryStatus::Agreed { index },
                 // A newer chat may respond differently. With index 0, the message counts as
                 // displayed at the room's next update.
-                Ok(_) => Sending::Agreed { index: 0 },
+                Ok(_) => DeliveryStatus::Agreed { index: 0 },
                 Err(failure) => {
                     let reason = failure.rejection_reason().map_or_else(|| failure.to_string(), String::from);
-                    Sending::Refused { reason: context.room_names().replace_in_text(&reason) }
+                    DeliveryStatus::Refused { reason: context.room_names().replace_in_text(&reason) }
                 }
             };
             let _ = updates.send(Update::Delivery { id, sending }).await;

@@ -7,7 +7,8 @@ use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, ended, until};
 use outvote::KeyPair;
 use outvote_chat::sealed::{
-    DecryptionKey, RoomKey, Roster, Rotation, RotationHeader, Sealed, Seat, Step, WRAPPED_KEY_BYTES,
+    DecryptionKey, EncryptedMessage, RoomKey, Roster, RosterDiff, RosterEntry, Rotation, RotationHeader,
+    WRAPPED_KEY_BYTES,
 };
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName};
 use outvote_torture::clock_library;
@@ -127,7 +128,8 @@ fn all_replicas_together_cannot_add_a_reader() {
     let replicas = LyingReplicas::in_front_of(&demo);
     let [ada, ben, cy, spy] = room_of(&replicas, ["ada", "ben", "cy", "spy"]);
     replicas.done("ada", &["remove", "plans", "cy"]);
-    let seat = |person, name: &str, keys| Seat { person, name: name.into(), first_key: 1, list: 0, keys };
+    let seat =
+        |person, name: &str, keys| RosterEntry { person, name: name.into(), first_key: 1, list: 0, keys };
     let before = rotations(&replicas);
     for seat in [seat(spy, "spy", vec![spy]), seat(ada, "ada", vec![ada, spy])] {
         replicas.lie(move |_, answer| {
@@ -179,12 +181,12 @@ fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingRe
 
     let (spy, key) = (KeyPair::from_seed([7; 32]), RoomKey::generate());
     let (person, commitment) = (spy.public_key(), key.commitment().0);
-    let seats = vec![Seat { person, name: "eve".into(), first_key: 1, list: 0, keys: vec![person] }];
+    let seats = vec![RosterEntry { person, name: "eve".into(), first_key: 1, list: 0, keys: vec![person] }];
     let roster = Roster { seats: seats.clone(), links: Vec::new() }.digest();
     let header = RotationHeader { device: person, room: &room, previous: Digest::ZERO, roster, commitment };
     let (id, signature) = (header.id(), spy.sign_bytes(&header.signing_bytes()));
     let (step, wrapped) = (
-        Step { seats, ..Step::default() },
+        RosterDiff { seats, ..RosterDiff::default() },
         Some(key.wrap(&id, &device_secret(demo, "ben").encryption_key())),
     );
     let first =
@@ -204,7 +206,12 @@ fn a_move_to_a_new_cluster_cannot_replace_a_room(demo: &Demo, replicas: &LyingRe
         _ => {}
     });
     let refused = replicas.run("ben", &["send", "plans", "not for the spy"]);
-    assert!(posted(replicas).iter().filter_map(|content| Sealed::read(content)).all(|it| it.rotation != id));
+    assert!(
+        posted(replicas)
+            .iter()
+            .filter_map(|content| EncryptedMessage::read(content))
+            .all(|it| it.rotation != id)
+    );
     assert!(refused.code == 3 && refused.err.contains("a different history"), "{refused:?}");
     replicas.stop_lying();
     replicas.done("ben", &["send", "plans", "after the move"]);
@@ -302,7 +309,7 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
     let replicas = LyingReplicas::in_front_of(&demo);
     room_of(&replicas, ["ada", "ben", "cy", "spy"]);
     replicas.done("ada", &["send", "plans", "first"]);
-    let newest = || Sealed::read(posted(&replicas).last().unwrap()).unwrap().rotation;
+    let newest = || EncryptedMessage::read(posted(&replicas).last().unwrap()).unwrap().rotation;
 
     // The replicas offer Ben a room key of their own, with its commitment and then without.
     let (planted, id) = (RoomKey::generate(), newest());
@@ -319,7 +326,7 @@ fn only_members_make_room_keys_and_encrypt_them_for_each_device() {
         replicas.stop_lying();
     }
     let contents = posted(&replicas);
-    let mut messages = contents.iter().filter_map(|content| Sealed::read(content));
+    let mut messages = contents.iter().filter_map(|content| EncryptedMessage::read(content));
     assert!(newest() != id && messages.all(|it| it.open(&planted.secret_of(&it)).is_none()));
 
     // They name an encryption key of their own for every device.

@@ -6,7 +6,8 @@ use crate::common::Ended;
 use crate::common::demo::Demo;
 use outvote::{KeyFile, KeyPair, KeyRole};
 use outvote_chat::devices::{
-    COMMITMENT_LABEL, DeviceList, Link, Listed, OfferCode, OfferView, Proposal, RecoveryCode, SignedList,
+    COMMITMENT_LABEL, DeviceEntry, DeviceList, OfferCode, OfferView, PairingSecret, Proposal, RecoveryCode,
+    SignedList,
 };
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion};
 use outvote_crypto::sign_author;
@@ -161,7 +162,7 @@ fn knowing_the_letters_gives_other_digits(scene: &Scene<'_>) {
     let ((add, code), ada, intruder) = (scene.add(DECEIVED), scene.ada.public_key(), scene.intruder());
     let letters = OfferCode::parse(&code).unwrap();
     let (first, commitment) =
-        (letters.keys().public_key(), Link::new(&letters, &ada, &ada, "ada").commitment(&intruder));
+        (letters.keys().public_key(), PairingSecret::new(&letters, &ada, &ada, "ada").commitment(&intruder));
     scene.lie_about_offers(move |key, offer| match &mut offer.answer {
         Some(answer) if *key == first => answer.encryption_key = commitment,
         Some(answer) => *answer = intruder.clone(),
@@ -211,7 +212,7 @@ fn recovery_refuses_another_person(scene: &Scene<'_>) {
     let typed = scene.replicas.json("eve", &["devices", "code"])["code"].as_str().unwrap().to_string();
     let (adas, before) =
         (RecoveryCode::parse(&typed).unwrap().listed(&scene.ada.public_key()), scene.signed_lists());
-    for entry in [Listed { label: String::new(), ..adas.clone() }, adas] {
+    for entry in [DeviceEntry { label: String::new(), ..adas.clone() }, adas] {
         scene.lie_about_list(1, &scene.eve, move |list| {
             list.codes = BoundedVec::new(vec![entry.clone()]).unwrap()
         });

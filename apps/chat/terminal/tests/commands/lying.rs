@@ -15,7 +15,7 @@ use outvote_transport::{
     ClientConnection, Limits, LinkEvent, LinkKey, Links, LinksConfig, PeerAddress, bind, connect_client,
 };
 use outvote_types::client::{ToClient, ToReplica};
-use outvote_types::{Answer, Digest, Domain, Outcome, PublicKey, decode, encode};
+use outvote_types::{Answer, Digest, Domain, PublicKey, QueryResponse, decode, encode};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -234,7 +234,7 @@ impl Proxy {
         }
         self.shared.lock().unwrap().altered += 1;
         let answer = Answer::done(told.encode());
-        let body = Outcome { answer: answer.digest(), ..outcome.body };
+        let body = QueryResponse { answer: answer.digest(), ..outcome.body };
         let outcome = sign_body(&self.consensus_key, &self.domain, body);
         Some(encode(&ToClient::Answer { id, outcome, answer }))
     }

@@ -6,7 +6,7 @@ use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, Stage, ended, until, until_is};
 use crate::released::{second_release, unpacked};
 use outvote::{Blob, Digest, Receipt};
-use outvote_chat::sealed::{RoomKey, Sealed, Secret};
+use outvote_chat::sealed::{EncryptedMessage, MessageSecret, RoomKey};
 use outvote_chat::{ChatOperation, Content, Invitation};
 use outvote_torture::clock_library;
 use serde_json::{Value, json};
@@ -150,7 +150,7 @@ fn bytes(digits: &Value) -> [u8; 32] {
 
 /// Whether any room key in this keyring opens a line.
 fn opens(path: &Path, stored: &[u8]) -> bool {
-    let (kept, line) = (keyring(path), Sealed::read(stored).unwrap());
+    let (kept, line) = (keyring(path), EncryptedMessage::read(stored).unwrap());
     let mut keys = kept["rooms"]
         .as_object()
         .unwrap()
@@ -235,7 +235,8 @@ fn a_room_is_exported_and_imported(friends: &Friends, all: &[&str]) {
     let kept: Value = serde_json::from_slice(&fs::read(path("kept/messages.json")).unwrap()).unwrap();
     let first = &kept["messages"][0];
     let stored = friends.stored("ada", "surprise-party", &first["index"].to_string());
-    let opened = Sealed::read(&stored).unwrap().open(&Secret(bytes(&first["secret"]))).unwrap();
+    let opened =
+        EncryptedMessage::read(&stored).unwrap().open(&MessageSecret(bytes(&first["secret"]))).unwrap();
     assert_eq!((Content::as_text(&opened.content), opened.device.0), (all[0].into(), bytes(&first["key"])));
     assert!(path(&format!("kept/receipts/{}.json", first["index"])).exists());
 

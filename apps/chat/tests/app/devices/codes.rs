@@ -4,8 +4,8 @@
 use super::home::{cluster, new, set, signed};
 use crate::rules::town::person;
 use outvote_chat::devices::{
-    Chain, CodeOwner, Link, LinkNonce, Listed, OfferCode, OfferView, PersonDevices, Proposal, RecoveryCode,
-    SignedList,
+    Chain, CodeOwner, DeviceEntry, OfferCode, OfferView, PairingNonce, PairingSecret, PersonDevices,
+    Proposal, RecoveryCode, SignedList,
 };
 use outvote_chat::sealed::primitives::{derive, extract};
 use outvote_crypto::KeyPair;
@@ -18,15 +18,15 @@ pub(super) const RECOVERY: &str = "f3wn 8ktd q5rh x2ma 9vpc 7y0e 4za0";
 const TAGGED: &str = "r8c0 n2vw 5kq7 hd3m x9tb ya84 fm1h";
 const LIMIT_US: u64 = 1_800_000_000_123_456;
 
-fn first_offer() -> (OfferCode, Link, OfferView) {
+fn first_offer() -> (OfferCode, PairingSecret, OfferView) {
     let (code, owner, by) = (OfferCode::parse(OFFER).unwrap(), PublicKey([3; 32]), person(1).public_key());
-    let link = Link::new(&code, &owner, &by, "ada");
+    let link = PairingSecret::new(&code, &owner, &by, "ada");
     let until_us = link.first_deadline(LIMIT_US).0;
     (code, link, OfferView { person: owner, name: "ada".into(), by, until_us, answer: None })
 }
 
 fn phone() -> Proposal {
-    let Listed { key, encryption_key, label } = new(&person(11));
+    let DeviceEntry { key, encryption_key, label } = new(&person(11));
     Proposal { device: key, encryption_key, label }
 }
 
@@ -38,16 +38,16 @@ pub(super) fn link_vector() -> Value {
         "commitment": Digest(link.commitment(&phone())).to_hex(),
         "second_key": code.second_keys().public_key().to_hex(),
         "nonce": nonce,
-        "second_until_us": LinkNonce::of_deadline(nonce).deadline(LIMIT_US).0,
+        "second_until_us": PairingNonce::of_deadline(nonce).deadline(LIMIT_US).0,
         "second_answer": phone(),
-        "digits": link.digits(&phone(), LinkNonce::of_deadline(nonce)),
+        "digits": link.digits(&phone(), PairingNonce::of_deadline(nonce)),
     })
 }
 
 #[test]
 fn the_new_device_accepts_only_the_offer_that_the_old_one_made() {
     let (code, _, offer) = first_offer();
-    assert!(Link::of_offer(&code, &offer).is_some());
+    assert!(PairingSecret::of_offer(&code, &offer).is_some());
     assert!((LIMIT_US - 17_000_000..=LIMIT_US).contains(&offer.until_us));
     let stranger = person(21).public_key();
     for forged in [
@@ -56,14 +56,15 @@ fn the_new_device_accepts_only_the_offer_that_the_old_one_made() {
         OfferView { name: "eve".into(), ..offer.clone() },
         OfferView { until_us: LIMIT_US, ..offer.clone() },
     ] {
-        assert!(Link::of_offer(&code, &forged).is_none(), "{forged:?}");
+        assert!(PairingSecret::of_offer(&code, &forged).is_none(), "{forged:?}");
     }
 }
 
 #[test]
 fn the_commitment_and_the_digits_depend_on_the_letters_and_on_every_field() {
-    let ((_, link, offer), nonce) = (first_offer(), LinkNonce::of_deadline(7));
-    let other = Link::new(&OfferCode::parse("k7qm 2xwd 9htw").unwrap(), &offer.person, &offer.by, "ada");
+    let ((_, link, offer), nonce) = (first_offer(), PairingNonce::of_deadline(7));
+    let other =
+        PairingSecret::new(&OfferCode::parse("k7qm 2xwd 9htw").unwrap(), &offer.person, &offer.by, "ada");
     for (other, device) in [
         (&other, phone()),
         (&link, Proposal { device: offer.by, ..phone() }),
@@ -73,10 +74,10 @@ fn the_commitment_and_the_digits_depend_on_the_letters_and_on_every_field() {
         assert_ne!(other.commitment(&device), link.commitment(&phone()));
         assert_ne!(other.digits(&device, nonce), link.digits(&phone(), nonce));
     }
-    assert_ne!(link.digits(&phone(), LinkNonce::of_deadline(8)), link.digits(&phone(), nonce));
+    assert_ne!(link.digits(&phone(), PairingNonce::of_deadline(8)), link.digits(&phone(), nonce));
     for limit_us in [1 << 24, LIMIT_US, u64::MAX] {
-        let nonce = LinkNonce::generate();
-        assert_eq!(LinkNonce::of_deadline(nonce.deadline(limit_us).0), nonce);
+        let nonce = PairingNonce::generate();
+        assert_eq!(PairingNonce::of_deadline(nonce.deadline(limit_us).0), nonce);
     }
 }
 
@@ -92,7 +93,7 @@ fn a_nonce_that_was_searched_from_the_commitment_gives_other_digits() {
         u64::from_be_bytes(mac[..8].try_into().unwrap()) % 1_000_000
     };
     let shown = |device: &Proposal, nonce: u64| -> u64 {
-        link.digits(device, LinkNonce::of_deadline(nonce)).replace(' ', "").parse().unwrap()
+        link.digits(device, PairingNonce::of_deadline(nonce)).replace(' ', "").parse().unwrap()
     };
     let intruder = Proposal { encryption_key: [9; 32], ..phone() };
     let opening = [&intruder.device.0[..], &intruder.encryption_key, intruder.label.as_bytes()].concat();
@@ -103,7 +104,7 @@ fn a_nonce_that_was_searched_from_the_commitment_gives_other_digits() {
 }
 
 /// The lists of a person whose first list adds this code.
-fn listing(owner: &KeyPair, code: Listed) -> (PersonDevices, Chain) {
+fn listing(owner: &KeyPair, code: DeviceEntry) -> (PersonDevices, Chain) {
     let mut chain = Chain::new(owner.public_key());
     let list = chain.next(|_, _| true, Vec::new(), vec![code]).unwrap();
     let lists = vec![SignedList { time: WallTime(1), signed: signed(owner, &set(&list)), second: None }];
@@ -116,8 +117,8 @@ fn listing(owner: &KeyPair, code: Listed) -> (PersonDevices, Chain) {
 pub(super) fn owner_vectors() -> Vec<Value> {
     let (ada, eve) = (person(1), person(21));
     let entry = |code: &str| RecoveryCode::parse(code).unwrap().listed(&ada.public_key());
-    let untagged = |code: &str| Listed { label: String::new(), ..entry(code) };
-    let rekeyed = |code: &str| Listed { encryption_key: [9; 32], ..entry(code) };
+    let untagged = |code: &str| DeviceEntry { label: String::new(), ..entry(code) };
+    let rekeyed = |code: &str| DeviceEntry { encryption_key: [9; 32], ..entry(code) };
     let cases = [
         ("its owner", TAGGED, &ada, entry(TAGGED), CodeOwner::Proven),
         ("somebody who copied the entry", TAGGED, &eve, entry(TAGGED), CodeOwner::Forged),
@@ -127,7 +128,7 @@ pub(super) fn owner_vectors() -> Vec<Value> {
         ("an older code with another encryption key", RECOVERY, &eve, rekeyed(RECOVERY), CodeOwner::Forged),
         ("an older code that is not listed", RECOVERY, &eve, entry(TAGGED), CodeOwner::Forged),
     ];
-    let check = |(name, code, owner, entry, expected): (&str, &str, &KeyPair, Listed, CodeOwner)| {
+    let check = |(name, code, owner, entry, expected): (&str, &str, &KeyPair, DeviceEntry, CodeOwner)| {
         let (told, chain) = listing(owner, entry);
         assert_eq!(RecoveryCode::parse(code).unwrap().owner(&chain), expected, "{name}");
         let outcome = format!("{expected:?}").to_lowercase();
@@ -141,7 +142,10 @@ fn a_new_recovery_code_is_valid_only_with_its_owner_tag() {
     let (ada, code) = (person(1), RecoveryCode::parse(&RecoveryCode::generate().to_string()).unwrap());
     let entry = code.listed(&ada.public_key());
     assert_eq!(code.owner(&listing(&ada, entry.clone()).1), CodeOwner::Proven);
-    assert_eq!(code.owner(&listing(&ada, Listed { label: String::new(), ..entry }).1), CodeOwner::Forged);
+    assert_eq!(
+        code.owner(&listing(&ada, DeviceEntry { label: String::new(), ..entry }).1),
+        CodeOwner::Forged
+    );
     assert_ne!(code.to_string(), RecoveryCode::generate().to_string());
 }
 

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a test fails by panicking")]
 
 use crate::rules::town::{DAY_US, Town, code, committee, person};
-use outvote_chat::devices::{Chain, DeviceList, Listed, ListsAfter, OwnDevices, PersonDevices};
+use outvote_chat::devices::{Chain, DeviceEntry, DeviceList, ListsAfter, OwnDevices, PersonDevices};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, SignedOperation};
 use outvote_crypto::{KeyPair, sign_author};
 use outvote_types::{Author, Blob, BoundedVec, Digest, Domain, Nonce, Operation, PublicKey};
@@ -38,15 +38,15 @@ pub(super) fn encryption_key(key: &PublicKey) -> [u8; 32] {
     Digest::of(&key.0).0
 }
 
-pub(super) fn new(keys: &KeyPair) -> Listed {
+pub(super) fn new(keys: &KeyPair) -> DeviceEntry {
     let key = keys.public_key();
-    Listed { key, encryption_key: encryption_key(&key), label: format!("Gerät {}", keys.seed()[0]) }
+    DeviceEntry { key, encryption_key: encryption_key(&key), label: format!("Gerät {}", keys.seed()[0]) }
 }
 
 /// The next list, with just these keys.
 pub(super) fn list_of(chain: &Chain, devices: &[&KeyPair], codes: &[&KeyPair]) -> DeviceList {
     let entry = |keys: &&KeyPair| {
-        if chain.ever_had(&keys.public_key()) { Listed::again(keys.public_key()) } else { new(keys) }
+        if chain.ever_had(&keys.public_key()) { DeviceEntry::again(keys.public_key()) } else { new(keys) }
     };
     chain.next(|_, _| false, devices.iter().map(entry).collect(), codes.iter().map(entry).collect()).unwrap()
 }

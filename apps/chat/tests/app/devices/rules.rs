@@ -3,7 +3,7 @@
 
 use super::home::{Home, cluster, list_of, new, set, signed, signed_for};
 use crate::rules::town::{Town, code, person, refused, text};
-use outvote_chat::devices::{Chain, Listed, ListsAfter, OfferView, Standing};
+use outvote_chat::devices::{Chain, DeviceEntry, KeyStanding, ListsAfter, OfferView};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, InvitationState, Opens};
 use outvote_crypto::KeyPair;
 use outvote_types::{BoundedVec, Digest, PublicKey, WallTime};
@@ -15,7 +15,7 @@ fn offer(home: &mut Home, by: &KeyPair, key: &KeyPair, until: u64) -> Result<Cha
 }
 
 fn propose(home: &mut Home, offer: &KeyPair, device: &KeyPair) -> Result<ChatAnswer, String> {
-    let Listed { key, encryption_key, label } = new(device);
+    let DeviceEntry { key, encryption_key, label } = new(device);
     home.send(&signed_for(cluster(), offer, key, &ChatOperation::ProposeDevice { encryption_key, label }))
 }
 
@@ -59,7 +59,7 @@ fn a_second_device_answers_an_offer_and_is_the_same_person() {
     assert_eq!((offer_told(&home, laptop, code), offer_told(&home, ben, code)), (Some(told), None));
     assert!(home.town.say(phone, "attic", &text("not yet")).is_err());
 
-    let other_key = Listed { encryption_key: [6; 32], ..new(phone) };
+    let other_key = DeviceEntry { encryption_key: [6; 32], ..new(phone) };
     let other_key = home.chain.next(|_, _| true, vec![other_key], Vec::new()).unwrap();
     assert_eq!(refused(home.send(&signed(laptop, &set(&other_key)))), "not-allowed");
     assert_eq!(refused(home.town.act(laptop, &set(&both))), "signature-missing");
@@ -75,7 +75,7 @@ fn a_second_device_answers_an_offer_and_is_the_same_person() {
     home.town.hide(laptop, "attic", entry.index).unwrap();
     assert_eq!(home.town.rooms(phone, &[]), home.town.rooms(laptop, &[]));
     let own = home.own(phone);
-    assert_eq!((own.person, own.standing, own.number), (laptop.public_key(), Standing::Device, 1));
+    assert_eq!((own.person, own.standing, own.number), (laptop.public_key(), KeyStanding::Device, 1));
     assert!(own.used.iter().any(|used| (used.key, used.time_us) == (phone.public_key(), written)));
     let keys = BoundedVec::new(vec![phone.public_key(), spy.public_key()]).unwrap();
     let people = vec![Some(laptop.public_key()), None];
@@ -143,7 +143,7 @@ fn a_phone_that_is_struck_off_neither_writes_nor_reads_and_its_links_end() {
     let by_dead_link = home.town.sandbox.apply_in(ben, links[0].public_key(), &redeem.encode());
     assert_eq!(refused(code(&by_dead_link)), "revoked");
     for (keys, standing, why) in
-        [(&phone, Standing::StruckOff, "revoked"), (&paper, Standing::Code, "not-allowed")]
+        [(&phone, KeyStanding::StruckOff, "revoked"), (&paper, KeyStanding::Code, "not-allowed")]
     {
         assert_eq!(refused(home.town.say(keys, "attic", &text("hello"))), why);
         assert_eq!(refused(offer(&mut home, keys, &person(42), u64::MAX)), why);
@@ -181,7 +181,7 @@ fn of_two_devices_that_strike_each_other_off_the_first_counts_and_the_code_settl
     assert_eq!(home.list(&phone, &[&phone], &[]), Ok(false), "alone it only waits");
     assert_eq!(
         [&laptop, &phone].map(|keys| home.own(keys).standing),
-        [Standing::Device, Standing::StruckOff]
+        [KeyStanding::Device, KeyStanding::StruckOff]
     );
 }
 

@@ -7,7 +7,8 @@ use super::home::{Home, cluster, list_of, new, set, signed, signed_for};
 use crate::rules::town::{DAY_US, person};
 use crate::views::kept;
 use outvote_chat::devices::{
-    Broken, Chain, DeviceList, Known, ListsAfter, OfferCode, PersonDevices, RecoveryCode, SignedList,
+    Chain, DeviceChainError, DeviceList, DeviceRecord, ListsAfter, OfferCode, PersonDevices, RecoveryCode,
+    SignedList,
 };
 use outvote_chat::{ChatOperation, ChatQuestion, SignedOperation};
 use outvote_crypto::KeyPair;
@@ -77,7 +78,7 @@ impl Story {
     }
 }
 
-type Case = (&'static str, Vec<Story>, Result<(), Broken>);
+type Case = (&'static str, Vec<Story>, Result<(), DeviceChainError>);
 
 /// G37, G38, K2.
 fn forged() -> Vec<Case> {
@@ -91,16 +92,16 @@ fn forged() -> Vec<Case> {
     };
     let devices = |list: &mut DeviceList, devices| list.devices = BoundedVec::new(devices).unwrap();
     let elsewhere = signed_for(Digest([9; 32]), laptop, laptop.public_key(), &set(&next));
-    let (refused, unsigned) = (Err(Broken::Refused(4)), Err(Broken::Unsigned(4)));
+    let (refused, unsigned) = (Err(DeviceChainError::Refused(4)), Err(DeviceChainError::Unsigned(4)));
     vec![
         ("no list yet", vec![Story::new()], Ok(())),
         ("three lists, and a fourth that strikes off", vec![begun.clone(), good.clone()], Ok(())),
         (
             "somebody else's",
             vec![begun.changed(|told| told.person = thief.public_key())],
-            Err(Broken::OtherPerson),
+            Err(DeviceChainError::OtherPerson),
         ),
-        ("an older list again", vec![good.clone(), begun.clone()], Err(Broken::Older)),
+        ("an older list again", vec![good.clone(), begun.clone()], Err(DeviceChainError::Older)),
         ("another fourth list", vec![good.clone(), begun.then(101, &[tablet], &[tablet], &[])], refused),
         ("the same list by another signer", vec![good.clone(), begun.with(101, &[tablet], &next)], refused),
         ("a list left out", vec![good.changed(|told| drop(told.lists.remove(2)))], refused),
@@ -133,14 +134,14 @@ fn votes() -> Vec<Case> {
         begun.then(110, &[phone], &[laptop, phone], &[paper, note]).then(120, &[phone], &[phone], &[]);
     let pair = taken.then(130, &[laptop, tablet], &[laptop, tablet], &[paper]);
     let other = signed(tablet, &set(&list_of(&taken.chain, &[tablet], &[])));
-    let refused = |number| Err(Broken::Refused(number));
+    let refused = |number| Err(DeviceChainError::Refused(number));
     vec![
         ("the code outvotes a thief", vec![regained.clone()], Ok(())),
         ("two devices outvote a thief", vec![pair.clone()], Ok(())),
         (
             "two devices that signed different lists",
             vec![pair.changed(|told| told.lists[5].second = Some(other))],
-            Err(Broken::Unsigned(6)),
+            Err(DeviceChainError::Unsigned(6)),
         ),
         (
             "a use of the code that a later list hides",
@@ -218,16 +219,16 @@ fn encryption_keys() -> Vec<Case> {
         (
             "an older encryption key",
             vec![second.clone(), begun.with_key(key(laptop, 1, 1))],
-            Err(Broken::Older),
+            Err(DeviceChainError::Older),
         ),
         (
             "another key of one version",
             vec![second, begun.with_key(key(laptop, 3, 2))],
-            Err(Broken::FalseKey),
+            Err(DeviceChainError::FalseKey),
         ),
-        ("a key that another signed", vec![begun.with_key(forged)], Err(Broken::FalseKey)),
-        ("a stranger's key", vec![begun.with_key(key(thief, 6, 1))], Err(Broken::FalseKey)),
-        ("a key for the code", vec![begun.with_key(key(paper, 6, 1))], Err(Broken::FalseKey)),
+        ("a key that another signed", vec![begun.with_key(forged)], Err(DeviceChainError::FalseKey)),
+        ("a stranger's key", vec![begun.with_key(key(thief, 6, 1))], Err(DeviceChainError::FalseKey)),
+        ("a key for the code", vec![begun.with_key(key(paper, 6, 1))], Err(DeviceChainError::FalseKey)),
     ]
 }
 
@@ -238,7 +239,7 @@ fn checked((name, stories, expected): Case) -> Value {
     let outcomes: Vec<_> = stories.iter().map(|story| chain.extend(&story.told, &[cluster()])).collect();
     let (last, before) = outcomes.split_last().unwrap();
     assert_eq!((*last, before.iter().all(Result::is_ok)), (expected, true), "{name}");
-    let key = |(key, known): (&PublicKey, &Known)| {
+    let key = |(key, known): (&PublicKey, &DeviceRecord)| {
         json!({
             "key": key.to_hex(), "is_code": known.is_code, "label": known.label, "age": known.age,
             "encryption_key": hex(&known.encryption_key), "version": known.version,

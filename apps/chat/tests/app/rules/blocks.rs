@@ -8,8 +8,8 @@ use outvote_ledger::{
     Answer, BlockResult, ExecutedOperation, Executor, ExecutorConfig, Members, MemoryBackend,
 };
 use outvote_types::{
-    Batch, Blob, Block, BoundedVec, Digest, Epoch, Header, Nonce, Operation, PublicKey, ReplicaId, Request,
-    RequestBody, Sealed, Sequence, Signature, Signed, View, WallTime, merkle,
+    Batch, Blob, Block, BoundedVec, Digest, Epoch, Hashed, Header, Nonce, Operation, PublicKey, ReplicaId,
+    Request, RequestBody, Sequence, Signature, Signed, View, WallTime, merkle,
 };
 
 /// A replica's chat, and where its chain of blocks ends.
@@ -29,7 +29,7 @@ impl Replica {
     fn executes(&mut self, requests: Vec<Request>) -> BlockResult {
         self.sequence = self.sequence.next();
         let requests = BoundedVec::new(requests).unwrap();
-        let batch = Sealed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests });
+        let batch = Hashed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests });
         let header = Header {
             epoch: Epoch(0),
             view: View(0),

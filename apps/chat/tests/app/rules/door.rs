@@ -4,7 +4,7 @@
 use super::town::{DAY_US, Town, approval_of, code, committee, member, person, refused, text};
 use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, GivenApproval, InvitationState, NEWEST_RULES,
-    Nick, Opens, Registration, Reported, Restriction, Role, RoomName, rules_statement, seat_statement,
+    Nick, Opens, Registration, Reported, Restriction, Role, RoomName, owner_link_statement, rules_statement,
 };
 use outvote_crypto::KeyPair;
 use outvote_types::{Answer, BoundedVec, Committee, WallTime, encode, marked_salt};
@@ -41,10 +41,12 @@ fn from_its_first_block_a_chat_takes_nobody_but_the_owners_of_its_machines() {
 
     // Neither a stranger's signature, nor one for another key, nor somebody else's hand opens one.
     let (link, key) = (person(50), person(50).public_key());
-    let good = town.approval(2, WallTime(0), seat_statement(&key));
-    let forged =
-        GivenApproval { signature: town.approval(1, WallTime(0), seat_statement(&key)).signature, ..good };
-    let other = town.approval(2, WallTime(0), seat_statement(&eve.public_key()));
+    let good = town.approval(2, WallTime(0), owner_link_statement(&key));
+    let forged = GivenApproval {
+        signature: town.approval(1, WallTime(0), owner_link_statement(&key)).signature,
+        ..good
+    };
+    let other = town.approval(2, WallTime(0), owner_link_statement(&eve.public_key()));
     for (by, approval) in [(&link, forged), (&link, other), (&eve, good)] {
         assert_eq!(refused(town.act(by, &ChatOperation::OpenSeat { key, approval })), "bad-operation");
     }

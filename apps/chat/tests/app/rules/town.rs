@@ -4,7 +4,7 @@
 
 use outvote_chat::{
     Access, Chat, ChatAnswer, ChatError, ChatOperation, ChatQuestion, Content, EntryView, GivenApproval,
-    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, rules_statement, seat_statement,
+    Invitation, NEWEST_RULES, Opens, Registration, RoomSummary, owner_link_statement, rules_statement,
 };
 use outvote_crypto::{KeyPair, sign_body};
 use outvote_ledger::{Members, Sandbox};
@@ -141,7 +141,7 @@ impl Town {
     pub fn open_seat(&mut self, id: u16) -> KeyPair {
         let link = Invitation::of_machine(self.committee.cluster_id(), &member(id)).ticket;
         let key = link.public_key();
-        let approval = self.approval(id, WallTime(0), seat_statement(&key));
+        let approval = self.approval(id, WallTime(0), owner_link_statement(&key));
         self.act(&link, &ChatOperation::OpenSeat { key, approval }).unwrap();
         link
     }

@@ -3,7 +3,7 @@
 use super::Targets;
 use outvote_crypto::{KeyPair, sign_request};
 use outvote_kv::KvOperation;
-use outvote_types::{Blob, BoundedVec, Nonce, Operation, Request, RequestBody, Sealed, ToReplica, encode};
+use outvote_types::{Blob, BoundedVec, Hashed, Nonce, Operation, Request, RequestBody, ToReplica, encode};
 use std::sync::Arc;
 
 /// Bytes of an attacker's value: as much as honest users write.
@@ -30,7 +30,7 @@ pub(super) fn request(targets: &Targets, key: &KeyPair, nonce: u64, story: u8) -
 /// The same request with another number, which its signature does not cover.
 pub(super) fn badly_signed(good: &Request, nonce: u64) -> Request {
     let body = RequestBody { nonce: Nonce(nonce), ..RequestBody::clone(&good.body) };
-    Request { body: Sealed::new(body), signature: good.signature }
+    Request { body: Hashed::new(body), signature: good.signature }
 }
 
 /// A message with these requests.

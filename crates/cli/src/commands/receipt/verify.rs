@@ -6,7 +6,7 @@ use crate::home_folder::{lineage_at, origin_in};
 use crate::output::Output;
 use clap::Args;
 use outvote::{Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence};
-use outvote_chat::sealed::{Sealed, Secret};
+use outvote_chat::sealed::{EncryptedMessage, MessageSecret};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::{ChatAnswer, ChatOperation, Content};
 use outvote_crypto::Lineage;
@@ -30,13 +30,13 @@ pub(crate) struct Verify {
     /// Decrypts the message of an encrypted room. `outvote chat show --receipt` prints the secret.
     /// A proof that the web app saved already contains it.
     #[arg(long, value_name = "DIGITS", value_parser = secret)]
-    secret: Option<Secret>,
+    secret: Option<MessageSecret>,
 }
 
-fn secret(digits: &str) -> Result<Secret, String> {
+fn secret(digits: &str) -> Result<MessageSecret, String> {
     let mut bytes = [0; 32];
     hex::decode_to_slice(digits, &mut bytes).map_err(|_| "the secret must be 64 hexadecimal digits")?;
-    Ok(Secret(bytes))
+    Ok(MessageSecret(bytes))
 }
 
 impl Verify {
@@ -78,7 +78,7 @@ const fn trust_assumption(mode: Mode) -> &'static str {
 }
 
 /// A receipt, what it proves, and the secret of its encrypted message if the file has one.
-type Checked = (Receipt, ProvenOperation, Option<Secret>);
+type Checked = (Receipt, ProvenOperation, Option<MessageSecret>);
 
 /// Verifies the receipt in a file. The inner error says why it proves nothing.
 pub(super) fn check(file: &Path, known: &Lineage) -> Result<Result<Checked, String>, Failure> {
@@ -122,7 +122,7 @@ fn to_json_value(verdict: &ProvenOperation) -> Value {
 }
 
 /// Extracts the chat message from a receipt's operation, if the operation is one.
-fn message_of(verdict: &ProvenOperation, secret: Option<&Secret>) -> Result<Option<Value>, Failure> {
+fn message_of(verdict: &ProvenOperation, secret: Option<&MessageSecret>) -> Result<Option<Value>, Failure> {
     // A query is never a message, although anybody can send one whose bytes decode as a message.
     if verdict.query {
         return Ok(None);
@@ -141,8 +141,12 @@ fn message_of(verdict: &ProvenOperation, secret: Option<&Secret>) -> Result<Opti
     Ok(Some(json!({"room": room, "index": index, "text": text})))
 }
 
-fn text_of(verdict: &ProvenOperation, content: &[u8], secret: Option<&Secret>) -> Result<String, Failure> {
-    let Some(line) = Sealed::read(content) else { return Ok(Content::as_text(content)) };
+fn text_of(
+    verdict: &ProvenOperation,
+    content: &[u8],
+    secret: Option<&MessageSecret>,
+) -> Result<String, Failure> {
+    let Some(line) = EncryptedMessage::read(content) else { return Ok(Content::as_text(content)) };
     let Some(secret) = secret else { return Ok("(encrypted: pass --secret to show the text)".into()) };
     let opened = line.open(secret).filter(|opened| opened.device == verdict.author);
     opened.map(|opened| Content::as_text(&opened.content)).ok_or_else(|| {

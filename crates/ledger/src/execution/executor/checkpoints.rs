@@ -2,7 +2,7 @@
 
 use super::Executor;
 use crate::error::ExecutionError;
-use crate::state::{CheckpointState, Due, MAX_SNAPSHOTS};
+use crate::state::{CheckpointState, MAX_SNAPSHOTS, PendingCheckpoint};
 use outvote_types::planted::{self, Bug};
 use outvote_types::{Digest, Sequence};
 use std::sync::Arc;
@@ -26,21 +26,25 @@ impl Executor {
         let due = self.due_here();
         let root = due.as_ref().map_or_else(|| self.store.root(), |due| due.state_root);
         if let Some(due) = due.as_ref().filter(|_| planted::is_on(Bug::CheckpointToldEarly)) {
-            self.untold.push((due.sequence(), due.state_root));
+            self.unreported_checkpoints.push((due.sequence(), due.state_root));
         }
         self.due = due;
         if planted::is_on(Bug::SnapshotBeforeFlush) {
             self.take_due_snapshot()?;
         }
         // With a fast database, the flush may already be complete.
-        self.is_settled()?;
+        self.is_flush_done()?;
         Ok(Some(root))
     }
 
     /// Describes the current state as a checkpoint. Returns `None` at genesis.
-    fn due_here(&mut self) -> Option<Due> {
+    fn due_here(&mut self) -> Option<PendingCheckpoint> {
         let header = self.executed.header.clone()?;
-        Some(Due { header, buckets: self.store.bucket_digests(), state_root: self.store.root() })
+        Some(PendingCheckpoint {
+            header,
+            buckets: self.store.bucket_digests(),
+            state_root: self.store.root(),
+        })
     }
 
     /// Takes a snapshot of the durable state, which must be up to date with the last executed
@@ -68,9 +72,9 @@ impl Executor {
         let Some(due) = self.due.take() else { return Ok(()) };
         let snapshot = self.store.backend().snapshot();
         let snapshot = self.stop_on_error(snapshot)?;
-        self.untold.push((due.sequence(), due.state_root));
-        let surplus = self.untold.len().saturating_sub(MAX_SNAPSHOTS);
-        self.untold.drain(..surplus);
+        self.unreported_checkpoints.push((due.sequence(), due.state_root));
+        let surplus = self.unreported_checkpoints.len().saturating_sub(MAX_SNAPSHOTS);
+        self.unreported_checkpoints.drain(..surplus);
         self.checkpoints.add(due.with(snapshot));
         Ok(())
     }
@@ -79,11 +83,11 @@ impl Executor {
     /// durable since the last call. A replica may only vote for a checkpoint after this has
     /// reported it.
     ///
-    /// Calling [`is_settled`](Self::is_settled) or executing a block detects completed flushes. If
-    /// the state was opened at a checkpoint, that checkpoint is reported too, because the previous
-    /// process may have exited before voting for it.
+    /// Calling [`is_flush_done`](Self::is_flush_done) or executing a block detects completed
+    /// flushes. If the state was opened at a checkpoint, that checkpoint is reported too, because
+    /// the previous process may have exited before voting for it.
     pub fn new_checkpoints(&mut self) -> Vec<(Sequence, Digest)> {
-        std::mem::take(&mut self.untold)
+        std::mem::take(&mut self.unreported_checkpoints)
     }
 
     /// Returns the number of blocks and the number of bytes until the next checkpoint, which is due
@@ -97,13 +101,13 @@ impl Executor {
     }
 
     /// Returns the state root of `checkpoint` if that checkpoint is currently being flushed.
-    pub(crate) fn root_under_way(&self, checkpoint: Sequence) -> Option<Digest> {
+    pub(crate) fn flushing_root(&self, checkpoint: Sequence) -> Option<Digest> {
         self.due.as_ref().filter(|due| due.sequence() == checkpoint).map(|due| due.state_root)
     }
 
     /// Returns true if a checkpoint is being flushed.
     #[must_use]
-    pub const fn is_checkpoint_under_way(&self) -> bool {
+    pub const fn is_checkpoint_flushing(&self) -> bool {
         self.due.is_some()
     }
 }

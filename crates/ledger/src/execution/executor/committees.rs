@@ -16,17 +16,17 @@ impl Executor {
     /// automatically. A state fetched from peers must belong to one of these epochs.
     pub fn set_committees(&mut self, committees: Vec<(Sequence, Committee)>) {
         self.committees = committees;
-        self.show_members();
+        self.update_members();
     }
 
     /// Returns true if the last executed block is the final block of its epoch.
-    pub(crate) fn is_at_border(&self) -> bool {
+    pub(crate) fn is_at_epoch_end(&self) -> bool {
         self.executed_header().is_some_and(|header| header.body.is_change())
     }
 
     /// H9: updates the committee that the application sees. The next committee applies as soon as
     /// the epoch's final block is executed, even if the epoch change proof arrives later.
-    pub(super) fn show_members(&mut self) {
+    pub(super) fn update_members(&mut self) {
         if let (Some((_, last)), Some(header)) = (self.committees.last(), &self.executed.header)
             && header.body.epoch == last.epoch()
             && let Ok(next) = last.after(&header.body)

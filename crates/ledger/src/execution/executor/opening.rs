@@ -4,7 +4,7 @@ use super::{Executed, Executor, ExecutorConfig};
 use crate::error::ExecutionError;
 use crate::execution::application::Application;
 use crate::execution::session_cache::SessionCache;
-use crate::state::{Backend, BackendError, Checkpoints, HashMemo, Store, Undo, Writes, layout};
+use crate::state::{Backend, BackendError, Checkpoints, HashMemo, Store, UndoLog, Writes, layout};
 use borsh::BorshDeserialize;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Origin, Sequence, decode, encode};
@@ -40,7 +40,7 @@ impl Executor {
         check_identity(&mut *backend, &config)?;
         check_origin(&mut *backend, &config)?;
         let installing = read(&*backend, layout::INSTALLING, "the state transfer marker")?;
-        let is_marked = go_back_to_checkpoint(&mut *backend, installing.is_some())?;
+        let has_savepoint = roll_back_to_checkpoint(&mut *backend, installing.is_some())?;
         let installed = backend.get(layout::INSTALLED)?;
         let mut executed = read_executed(&*backend, &config)?;
         let outvoted = match installed.as_deref() {
@@ -62,21 +62,21 @@ impl Executor {
             flushed: executed.sequence,
             flushing: None,
             due: None,
-            untold: Vec::new(),
+            unreported_checkpoints: Vec::new(),
             is_flushed_checkpoint: executed.is_checkpoint(),
             executed,
             is_checkpoint_due: false,
             checkpoints: Checkpoints::default(),
             installing,
             is_counted: false,
-            is_marked,
-            marked_at: None,
-            marked_age: 0,
+            has_savepoint,
+            savepoint_at: None,
+            savepoint_age: 0,
             is_installed: installed.is_some(),
             outvoted,
             committees: Vec::new(),
             is_stopped: false,
-            undo: Undo::default(),
+            undo: UndoLog::default(),
         };
         if executor.executed.is_checkpoint() && executor.installing.is_none() {
             executor.take_snapshot()?;
@@ -100,7 +100,7 @@ fn check_identity(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<
     }
     // A replica directory without committed data is not tied to a cluster yet, so starting once
     // with the wrong committee file does no harm.
-    let is_blank = config.is_home_blank
+    let is_blank = config.is_directory_blank
         && backend.get(layout::ORIGIN)?.is_none()
         && backend.get(layout::EXECUTED)?.is_none()
         && backend.get(layout::INSTALLING)?.is_none();
@@ -140,16 +140,16 @@ fn check_origin(backend: &mut dyn Backend, config: &ExecutorConfig) -> Result<()
 
 /// Rolls back to the checkpoint in the savepoint, so that later blocks are re-executed from the
 /// log. Returns true if a savepoint remains, which happens only during a state transfer.
-fn go_back_to_checkpoint(backend: &mut dyn Backend, is_installing: bool) -> Result<bool, BackendError> {
-    let is_marked = backend.is_marked()?;
-    if is_installing || !is_marked {
-        return Ok(is_marked);
+fn roll_back_to_checkpoint(backend: &mut dyn Backend, is_installing: bool) -> Result<bool, BackendError> {
+    let has_savepoint = backend.has_savepoint()?;
+    if is_installing || !has_savepoint {
+        return Ok(has_savepoint);
     }
     if backend.get(layout::INSTALLED)?.is_some() {
         // The process crashed just after finishing a state transfer, so the savepoint is obsolete.
-        backend.unmark()?;
+        backend.delete_savepoint()?;
     } else {
-        backend.go_back()?;
+        backend.restore_savepoint()?;
     }
     Ok(false)
 }

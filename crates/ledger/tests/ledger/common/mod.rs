@@ -7,8 +7,9 @@ use outvote_ledger::{
     StateWriter,
 };
 use outvote_types::{
-    Batch, Blob, Block, BoundedVec, Digest, Epoch, Header, Nonce, Operation, Origin, Parameters, PublicKey,
-    ReplicaId, Request, RequestBody, ResultKind, Sealed, Sequence, Signature, Signed, View, WallTime, merkle,
+    Batch, Blob, Block, BoundedVec, Digest, Epoch, Hashed, Header, Nonce, Operation, Origin, Parameters,
+    PublicKey, ReplicaId, Request, RequestBody, ResultKind, Sequence, Signature, Signed, View, WallTime,
+    merkle,
 };
 
 pub(crate) const GENESIS: Digest = Digest([7; 32]);
@@ -126,7 +127,7 @@ pub(crate) fn config(checkpoint_interval: u64) -> ExecutorConfig {
         parameters,
         execute_twice: false,
         restarts_at_checkpoint: false,
-        is_home_blank: false,
+        is_directory_blank: false,
         origin: Origin::default(),
     }
 }
@@ -169,7 +170,7 @@ impl Chain {
         self.sequence = self.sequence.next();
         self.time = self.time.plus(1_000);
         let requests = BoundedVec::new(requests).unwrap();
-        let batch = Sealed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests });
+        let batch = Hashed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests });
         let header = Header {
             epoch: Epoch(0),
             view: View(0),

@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub(crate) struct FollowerCount(Arc<AtomicUsize>);
 
 impl FollowerCount {
-    pub(super) fn is_anybody_there(&self) -> bool {
+    pub(super) fn has_subscribers(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 0
     }
 }
@@ -116,8 +116,8 @@ impl Lookups {
         self.followers.by_connection.insert(id, Follower { next, sent, ..follower });
         let header = Box::new(block.block().header.clone());
         let operations = BoundedVec::truncated(operations);
-        self.send(id, ToClient::Block { header, reply: reply_on(&block, &self.word), operations });
-        self.go_on_with_stream(id);
+        self.send(id, ToClient::Block { header, reply: reply_on(&block, &self.reply_signer), operations });
+        self.continue_stream(id);
         Ok(())
     }
 }

@@ -55,12 +55,12 @@ pub(crate) struct ClientQueue {
     frames: mpsc::UnboundedSender<QueuedFrame>,
     own: Arc<AtomicUsize>,
     is_paused: Arc<AtomicBool>,
-    /// Held only by the first handle. Dropping it completes [`GivenUp`].
+    /// Held only by the first handle. Dropping it completes [`QueueDropped`].
     _alive: Option<oneshot::Sender<Infallible>>,
 }
 
 /// The receiving end of a client's queue, owned by the connection's writer.
-pub(crate) struct Drain {
+pub(crate) struct QueueReceiver {
     pub(crate) frames: mpsc::UnboundedReceiver<QueuedFrame>,
     own: Arc<AtomicUsize>,
     is_paused: Arc<AtomicBool>,
@@ -68,10 +68,10 @@ pub(crate) struct Drain {
 
 /// Completes when the gateway drops its handle. The connection then closes without flushing its
 /// queue, because the client is not reading.
-pub(crate) type GivenUp = oneshot::Receiver<Infallible>;
+pub(crate) type QueueDropped = oneshot::Receiver<Infallible>;
 
 /// Creates the outgoing queue for one client.
-pub(crate) fn queue() -> (ClientQueue, Drain, GivenUp) {
+pub(crate) fn queue() -> (ClientQueue, QueueReceiver, QueueDropped) {
     let (sender, frames) = mpsc::unbounded_channel();
     let (alive, given_up) = oneshot::channel();
     let (own, is_paused) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
@@ -81,7 +81,7 @@ pub(crate) fn queue() -> (ClientQueue, Drain, GivenUp) {
         is_paused: Arc::clone(&is_paused),
         _alive: Some(alive),
     };
-    (outgoing, Drain { frames, own, is_paused }, given_up)
+    (outgoing, QueueReceiver { frames, own, is_paused }, given_up)
 }
 
 impl ClientQueue {
@@ -148,7 +148,7 @@ pub(crate) fn largest_queue<I: Copy + Ord>(
     if total > ALL_CLIENTS_BYTES_MAX { largest_above(sizes(), 0) } else { None }
 }
 
-impl Drain {
+impl QueueReceiver {
     /// Returns true, once per pause, if a paused stream may resume. Must be called each time that
     /// queued bytes have been released.
     pub(crate) fn may_resume(&self) -> bool {

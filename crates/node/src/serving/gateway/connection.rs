@@ -1,19 +1,19 @@
 //! Serves one client connection: reads its messages and dispatches them.
 
-use super::asking::{Asking, SIGNING_COST};
-use super::client_queue::{Drain, QueuedFrame, queue};
+use super::client_queue::{QueueReceiver, QueuedFrame, queue};
 use super::inline_verify::InlineVerify;
-use super::lookups::{Ask, LookupJob, LookupSender};
+use super::lookups::{LookupJob, LookupRequest, LookupSender};
+use super::queries::{QueryCollector, SIGNING_COST};
 use super::receipts::OperationLocator;
 use super::repeat_limit::RepeatLimit;
-use super::request_room::RequestRoom;
+use super::request_budget::RequestBudget;
 use super::requests::{LOOKUP_COST, Submitter};
 use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, GatewayJob, GatewaySender};
 use crate::execution::ExecutionJob;
-use crate::process::{Lies, OnBehaved, Workers};
+use crate::process::{DemoBehaviour, OnBehaved, Workers};
 use crate::serving::attestation::{Subject, attest};
-use crate::serving::{Desk, Orderer, ServingState, status_statement};
+use crate::serving::{MembershipService, Orderer, ServingState, status_statement};
 use outvote_bounds::TokenBucket;
 use outvote_crypto::{RequestChecker, Scheme};
 use outvote_ledger::Archive;
@@ -32,7 +32,7 @@ use tokio::task::JoinSet;
 const FRAMES_PER_WRITE: usize = 256;
 /// The maximum number of one connection's queries and lookups in progress. At this limit, reading
 /// pauses (B3).
-const QUESTIONS_PER_CONNECTION_MAX: usize = 64;
+const QUERIES_PER_CONNECTION_MAX: usize = 64;
 /// The burst allowance of a connection's rate limit, as a duration at the full rate.
 const BURST: Duration = Duration::from_millis(250);
 /// The rate per second, and the burst, up to which status statements cost less than a lookup.
@@ -49,7 +49,7 @@ pub(crate) struct ClientPorts {
     pub(crate) gateway: GatewaySender,
     pub(crate) lookups: LookupSender,
     pub(crate) execution: Sender<ExecutionJob>,
-    pub(crate) desk: Arc<Desk>,
+    pub(crate) service: Arc<MembershipService>,
 }
 
 /// The resources that all client connections share.
@@ -57,9 +57,9 @@ pub(crate) struct ConnectionContext {
     pub(super) ports: ClientPorts,
     pub(super) checker: RequestChecker,
     pub(super) workers: Workers,
-    pub(super) word: ReplySigner,
+    pub(super) reply_signer: ReplySigner,
     pub(super) state: Arc<ServingState>,
-    pub(super) request_room: RequestRoom,
+    pub(super) request_room: RequestBudget,
     pub(super) restart_duplicates: RestartDuplicates,
     pub(super) repeat_limit: RepeatLimit,
     pub(super) inline_verify: InlineVerify,
@@ -82,9 +82,9 @@ impl ConnectionContext {
             ports,
             checker: RequestChecker::new(identity.committee.committee.clone(), Arc::clone(scheme)),
             workers: workers.clone(),
-            word: identity.word(scheme),
+            reply_signer: identity.reply_signer(scheme),
             state: Arc::clone(state),
-            request_room: RequestRoom::default(),
+            request_room: RequestBudget::default(),
             restart_duplicates: RestartDuplicates::new(archive.clone()),
             repeat_limit: RepeatLimit::new(Instant::now()),
             inline_verify: InlineVerify::default(),
@@ -133,7 +133,7 @@ async fn serve(id: ConnectionId, connection: ClientConnection, context: Arc<Conn
     let _ = context.ports.lookups.send(LookupJob::Close(id));
 }
 
-async fn write(id: ConnectionId, writer: &mut FrameWriter, mut drain: Drain, lookups: &LookupSender) {
+async fn write(id: ConnectionId, writer: &mut FrameWriter, mut drain: QueueReceiver, lookups: &LookupSender) {
     let mut frames: Vec<QueuedFrame> = Vec::with_capacity(FRAMES_PER_WRITE);
     while drain.frames.recv_many(&mut frames, FRAMES_PER_WRITE).await > 0 {
         if writer.send(&frames).await.is_err() {
@@ -148,11 +148,11 @@ async fn write(id: ConnectionId, writer: &mut FrameWriter, mut drain: Drain, loo
 }
 
 async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<ConnectionContext>) {
-    let turns = Arc::new(Semaphore::new(QUESTIONS_PER_CONNECTION_MAX));
+    let turns = Arc::new(Semaphore::new(QUERIES_PER_CONNECTION_MAX));
     let mut pace = TokenBucket::new(context.signatures_per_second, BURST, Instant::now());
     let mut submitter = Submitter::of(id, context);
     let fault = submitter.fault();
-    let (mut wait, mut listening, mut asking) = (None, None, Asking::new(id, context));
+    let (mut wait, mut listening, mut asking) = (None, None, QueryCollector::new(id, context));
     loop {
         if wait.is_some() || !reader.has_next() {
             asking.hand_over();
@@ -188,7 +188,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
                 wait = pace.charge(Instant::now(), asking.add(query, from, question.into_inner(), turn));
             }
             ToReplica::Inspect { id: query, what } if Challenge::in_report_name(&what).is_some() => {
-                wait = pace.charge(Instant::now(), state_itself(id, query, &what, context).await);
+                wait = pace.charge(Instant::now(), send_status_statement(id, query, &what, context).await);
             }
             // Clients may ask for a request's outcome arbitrarily often. Never wait for a lookup
             // permit here, and rate-limit these messages like resent requests.
@@ -198,7 +198,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
             }
             about @ (ToReplica::AskNews { .. } | ToReplica::Bring(_) | ToReplica::Copy(_)) => {
                 wait = pace.charge(Instant::now(), LOOKUP_COST);
-                let Ok(answer) = context.ports.desk.answer(about, bytes).await else {
+                let Ok(answer) = context.ports.service.answer(about, bytes).await else {
                     return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await;
                 };
                 if let Some(answer) = answer {
@@ -232,16 +232,16 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
             return;
         }
         ToReplica::Receipt { id: query, session, nonce, index } => {
-            Ask::Receipt { query, place: OperationLocator::Named { session, nonce, index } }
+            LookupRequest::Receipt { query, place: OperationLocator::Named { session, nonce, index } }
         }
         ToReplica::ReceiptAt { id: query, sequence, position } => {
-            Ask::Receipt { query, place: OperationLocator::At { sequence, position } }
+            LookupRequest::Receipt { query, place: OperationLocator::At { sequence, position } }
         }
-        ToReplica::Follow { from } => Ask::Follow { from },
-        ToReplica::More { upto } => Ask::More { upto },
+        ToReplica::Follow { from } => LookupRequest::Follow { from },
+        ToReplica::More { upto } => LookupRequest::More { upto },
         ToReplica::Inspect { id: query, what } => match Subject::in_report_name(&what) {
             Some(subject) => return send_attestation(id, query, subject, turn, context),
-            None => Ask::Inspect { query, what: what.into_inner() },
+            None => LookupRequest::Inspect { query, what: what.into_inner() },
         },
         ToReplica::Session(key) => return session(id, key, turn, context),
         ToReplica::Behave { id: query, behaviour } => {
@@ -254,9 +254,14 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
 /// R9: signs and sends a status statement immediately. The low-priority lookup thread is not used,
 /// because a replica that gives no statement for two seconds counts as offline. Returns the cost
 /// against the connection's rate limit.
-async fn state_itself(id: ConnectionId, query: u64, what: &[u8], context: &ConnectionContext) -> usize {
+async fn send_status_statement(
+    id: ConnectionId,
+    query: u64,
+    what: &[u8],
+    context: &ConnectionContext,
+) -> usize {
     let challenge = Challenge::in_report_name(what).unwrap_or_default();
-    let signed = context.word.on_itself(status_statement(&context.state, challenge));
+    let signed = context.reply_signer.sign_status(status_statement(&context.state, challenge));
     let json = Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
     let message = Box::new(ToClient::Report { id: query, json });
     let _ = context.ports.gateway.send(GatewayJob::Send { id, message });
@@ -289,7 +294,7 @@ fn send_attestation(
 
 fn session(id: ConnectionId, key: PublicKey, turn: OwnedSemaphorePermit, context: &ConnectionContext) {
     // B1: use the shared budget, because a client's lookups stay queued after it disconnects.
-    let Some(room) = context.state.question_budget.take_session() else { return };
+    let Some(room) = context.state.query_budget.take_session() else { return };
     let gateway = context.ports.gateway.clone();
     let job = ExecutionJob::session(key, move |sequence, standing| {
         let _held = (turn, room);
@@ -315,8 +320,8 @@ fn switch(
     });
     // B3: any client may send this request, so forward it to the core only in demo clusters. The
     // connection does not wait for the core's response.
-    if let Err(why) = Lies::are_possible(context.state.identity()) {
-        return answer(Err(why));
+    if let Err(reason) = DemoBehaviour::are_possible(context.state.identity()) {
+        return answer(Err(reason));
     }
     let behaviour = String::from_utf8_lossy(behaviour).into_owned();
     context.ports.orderer.behave(behaviour, answer);

@@ -2,7 +2,7 @@
 
 use super::ConnectionId;
 use super::client_queue::{ClientQueue, largest_queue};
-use crate::process::{Clock, Lies};
+use crate::process::{Clock, DemoBehaviour};
 use crate::serving::Recorder;
 use outvote_types::{ToClient, encode};
 use std::collections::BTreeMap;
@@ -14,14 +14,18 @@ pub(super) struct Connections {
     by_id: BTreeMap<ConnectionId, ClientQueue>,
     /// The total bytes queued for all connections, by any thread.
     waiting_bytes: Arc<AtomicUsize>,
-    lies: Lies,
+    lies: DemoBehaviour,
     /// In a demo cluster, records replies as they are sent, including falsified ones if this
     /// replica lies.
     recorder: Option<Arc<Recorder>>,
 }
 
 impl Connections {
-    pub(super) fn new(waiting_bytes: Arc<AtomicUsize>, lies: Lies, recorder: Option<Arc<Recorder>>) -> Self {
+    pub(super) fn new(
+        waiting_bytes: Arc<AtomicUsize>,
+        lies: DemoBehaviour,
+        recorder: Option<Arc<Recorder>>,
+    ) -> Self {
         Self { by_id: BTreeMap::new(), waiting_bytes, lies, recorder }
     }
 

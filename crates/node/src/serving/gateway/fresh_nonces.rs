@@ -1,6 +1,6 @@
 //! Tracks which nonces cannot have been executed before this process started.
 
-use outvote_bounds::Recent;
+use outvote_bounds::RecentMap;
 use outvote_types::{Nonce, PublicKey};
 
 /// The minimum number of sessions remembered. A forgotten session is looked up in the archive
@@ -11,11 +11,11 @@ const REMEMBERED: usize = 32_768;
 /// (E2), so all higher nonces are new too. Any lower nonce may have been used, regardless of the
 /// session's other requests.
 #[derive(Debug)]
-pub(crate) struct FreshNonces(Recent<PublicKey, Nonce>);
+pub(crate) struct FreshNonces(RecentMap<PublicKey, Nonce>);
 
 impl Default for FreshNonces {
     fn default() -> Self {
-        Self(Recent::new(REMEMBERED))
+        Self(RecentMap::new(REMEMBERED))
     }
 }
 

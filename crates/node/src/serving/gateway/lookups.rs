@@ -12,7 +12,7 @@ use super::receipts::OperationLocator;
 use super::results::send_results;
 use super::throttle::Throttle;
 use super::{Common, ConnectionId, GatewayJob, GatewaySender};
-use crate::process::{Lies, NodeError, give_way};
+use crate::process::{DemoBehaviour, NodeError, lower_priority};
 use crate::serving::{ServingState, reply_on};
 use outvote_bounds::FairQueue;
 use outvote_crypto::Scheme;
@@ -39,7 +39,7 @@ const TURNS_WITHIN: Duration = Duration::from_secs(1);
 pub(crate) type LookupSender = Sender<LookupJob>;
 
 /// A permit that counts against a limit on concurrent lookups until it is dropped.
-pub(crate) type Turn = Box<dyn Send>;
+pub(crate) type LookupPermit = Box<dyn Send>;
 
 /// A job for the lookup thread.
 pub(crate) enum LookupJob {
@@ -48,9 +48,9 @@ pub(crate) enum LookupJob {
     /// A client has disconnected.
     Close(ConnectionId),
     /// A client asks for the outcomes of these requests.
-    Outcomes { id: ConnectionId, names: Vec<(PublicKey, Nonce)>, turn: Turn },
+    Outcomes { id: ConnectionId, names: Vec<(PublicKey, Nonce)>, turn: LookupPermit },
     /// A client asks for a receipt, a block stream or a report.
-    Ask { id: ConnectionId, ask: Ask, turn: Turn },
+    Ask { id: ConnectionId, ask: LookupRequest, turn: LookupPermit },
     /// A client's outgoing queue has drained, so its block stream may resume.
     Resume(ConnectionId),
     /// New blocks are available for the block streams.
@@ -62,7 +62,7 @@ pub(crate) enum LookupJob {
 }
 
 /// A client's request to the lookup thread.
-pub(crate) enum Ask {
+pub(crate) enum LookupRequest {
     /// Send the parts of a receipt.
     Receipt { query: u64, place: OperationLocator },
     /// Start a stream of committed blocks.
@@ -76,13 +76,13 @@ pub(crate) enum Ask {
 /// Queued work for one connection, other than outcome lookups.
 enum Job {
     /// A request to answer. Its permit is released afterwards.
-    Answer(Ask, Turn),
+    Answer(LookupRequest, LookupPermit),
     /// Send the next page of the connection's block stream.
     Page,
 }
 
 /// For each request in one block, the connections that asked for its outcome.
-type Askers = BTreeMap<(PublicKey, Nonce), BTreeSet<ConnectionId>>;
+type Requesters = BTreeMap<(PublicKey, Nonce), BTreeSet<ConnectionId>>;
 
 /// The state of the lookup thread.
 pub(crate) struct Lookups {
@@ -90,7 +90,7 @@ pub(crate) struct Lookups {
     pub(super) followers: Followers,
     pub(super) archive: Archive,
     pub(super) state: Arc<ServingState>,
-    pub(super) word: ReplySigner,
+    pub(super) reply_signer: ReplySigner,
     throttle: Throttle,
     lines: FairQueue<ConnectionId, Job>,
     new_blocks: NewBlockSignal,
@@ -108,12 +108,12 @@ impl Lookups {
         Self {
             connections: Connections::new(
                 common.waiting_bytes,
-                Lies::new(state.identity(), scheme),
+                DemoBehaviour::new(state.identity(), scheme),
                 state.recorder.clone(),
             ),
             followers: Followers::new(common.follower_count),
             archive,
-            word: state.identity().word(scheme),
+            reply_signer: state.identity().reply_signer(scheme),
             throttle: Throttle::new(),
             lines: FairQueue::default(),
             new_blocks: common.new_blocks,
@@ -124,7 +124,7 @@ impl Lookups {
 
     /// Runs until told to stop, or until the archive cannot be read.
     pub(crate) fn run(mut self, jobs: &Receiver<LookupJob>) -> Result<(), NodeError> {
-        give_way();
+        lower_priority();
         loop {
             let mut first = None;
             if self.lines.is_empty() {
@@ -146,7 +146,7 @@ impl Lookups {
                     break;
                 }
             }
-            self.tell_outcomes(outcomes)?;
+            self.send_outcomes(outcomes)?;
             drop(turns);
             self.give_turns()?;
         }
@@ -162,10 +162,10 @@ impl Lookups {
                     self.lines.push(id, Job::Answer(ask, turn));
                 }
             }
-            LookupJob::Resume(id) => self.go_on_with_stream(id),
+            LookupJob::Resume(id) => self.continue_stream(id),
             LookupJob::Advanced => {
                 self.new_blocks.heard();
-                self.followers.ids().into_iter().for_each(|id| self.go_on_with_stream(id));
+                self.followers.ids().into_iter().for_each(|id| self.continue_stream(id));
             }
             LookupJob::Behave(behaviour) => self.connections.behave(&behaviour),
             // `run` handles these jobs itself.
@@ -192,27 +192,27 @@ impl Lookups {
 
     /// Queues the next page of this connection's block stream, unless it has no stream or a page is
     /// already queued.
-    pub(super) fn go_on_with_stream(&mut self, id: ConnectionId) {
+    pub(super) fn continue_stream(&mut self, id: ConnectionId) {
         if self.followers.join_line(id) {
             self.lines.push(id, Job::Page);
         }
     }
 
-    fn asked(&mut self, id: ConnectionId, ask: Ask) -> Result<(), NodeError> {
+    fn asked(&mut self, id: ConnectionId, ask: LookupRequest) -> Result<(), NodeError> {
         match ask {
-            Ask::Receipt { query, place } => {
+            LookupRequest::Receipt { query, place } => {
                 let parts = self.receipt_parts(id, &place)?.map(Box::new);
                 self.send(id, ToClient::Receipt { id: query, parts });
             }
-            Ask::Follow { from } => {
+            LookupRequest::Follow { from } => {
                 self.followers.start(id, from);
-                self.go_on_with_stream(id);
+                self.continue_stream(id);
             }
-            Ask::More { upto } => {
+            LookupRequest::More { upto } => {
                 self.followers.acknowledge(id, upto);
-                self.go_on_with_stream(id);
+                self.continue_stream(id);
             }
-            Ask::Inspect { query, what } => self.inspect(id, query, &what),
+            LookupRequest::Inspect { query, what } => self.inspect(id, query, &what),
         }
         Ok(())
     }
@@ -235,13 +235,13 @@ impl Lookups {
 
     /// Sends the results of those requests that have been executed. For the others, the client must
     /// retry.
-    fn tell_outcomes(&mut self, asked: Vec<(ConnectionId, PublicKey, Nonce)>) -> Result<(), NodeError> {
+    fn send_outcomes(&mut self, asked: Vec<(ConnectionId, PublicKey, Nonce)>) -> Result<(), NodeError> {
         // C4, D17: a replica that may not send signed replies must not send them in response to a
         // retry either.
         if !self.state.policy.may_reply() {
             return Ok(());
         }
-        let mut by_block: BTreeMap<Sequence, Askers> = BTreeMap::new();
+        let mut by_block: BTreeMap<Sequence, Requesters> = BTreeMap::new();
         for (id, session, nonce) in asked {
             // B3: ignore a client that asks faster than it reads. It will have to ask again.
             if self.connections.is_behind(id) {
@@ -258,7 +258,7 @@ impl Lookups {
         }
         for (sequence, askers) in by_block {
             let Some(block) = self.archive.block(sequence)? else { continue };
-            let reply = reply_on(&block, &self.word);
+            let reply = reply_on(&block, &self.reply_signer);
             for (id, positions) in wanted(&block, &askers) {
                 send_results(&block, &reply, self.state.policy.hint(), &positions, |message| {
                     // Many large results may not fit into the client's queue. The client asks again
@@ -292,7 +292,7 @@ impl Lookups {
 
 /// Returns the positions of the results that each connection has asked for. B3: a block may have
 /// 65,536 results or more, so it is scanned only once, regardless of the number of requests.
-fn wanted(block: &ArchivedBlock, askers: &Askers) -> BTreeMap<ConnectionId, Vec<usize>> {
+fn wanted(block: &ArchivedBlock, askers: &Requesters) -> BTreeMap<ConnectionId, Vec<usize>> {
     let mut wanted: BTreeMap<ConnectionId, Vec<usize>> = BTreeMap::new();
     for (position, result) in block.results.iter().enumerate().filter(|(_, result)| result.is_final()) {
         for id in askers.get(&(result.session, result.nonce)).into_iter().flatten() {

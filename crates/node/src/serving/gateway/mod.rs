@@ -5,41 +5,41 @@
 //! tables. Every connection is also a task, which decodes messages, has their signatures verified,
 //! and dispatches jobs. A client that does not read is disconnected instead of being waited for.
 
-mod asking;
 mod block_stream;
 mod client_queue;
 mod connection;
 mod connections;
 mod fresh_nonces;
 mod inline_verify;
-mod listeners;
 mod lookups;
 mod new_block_signal;
 mod pending_replies;
-mod question_budget;
+mod queries;
+mod query_budget;
 mod queue_latency;
 mod receipts;
 mod recent_requests;
 mod repeat_limit;
-mod request_room;
+mod request_budget;
 mod requests;
 mod restart_duplicates;
 mod results;
 mod session_owners;
 mod signature_credit;
+mod subscriber_count;
 mod subscriptions;
 mod throttle;
 
 pub(crate) use connection::{BAD_SIGNATURE_PAUSE, ClientPorts, ConnectionContext, accept};
-pub(crate) use listeners::{Listeners, Listening};
 pub(crate) use lookups::{LookupJob, LookupSender, Lookups};
 pub(crate) use pending_replies::PendingReplies;
-pub(crate) use question_budget::QuestionBudget;
+pub(crate) use query_budget::QueryBudget;
 pub(crate) use queue_latency::QueueLatency;
 pub(crate) use recent_requests::RecentRequests;
 pub(crate) use session_owners::SessionOwners;
+pub(crate) use subscriber_count::{SubscriberCount, SubscriberGuard};
 
-use crate::process::Lies;
+use crate::process::DemoBehaviour;
 use crate::serving::ServingState;
 use block_stream::FollowerCount;
 use client_queue::ClientQueue;
@@ -123,7 +123,7 @@ impl Gateway {
         Self {
             connections: Connections::new(
                 common.waiting_bytes,
-                Lies::new(state.identity(), scheme),
+                DemoBehaviour::new(state.identity(), scheme),
                 state.recorder.clone(),
             ),
             subscriptions: Subscriptions::default(),
@@ -191,9 +191,9 @@ impl Gateway {
                 b"the nonce is not valid for this session: look up the session's next nonce".to_vec();
             ToClient::Invalid { session, nonce, reason: outvote_types::Blob::new(reason).unwrap_or_default() }
         };
-        let told: Vec<ConnectionId> =
+        let subscribers: Vec<ConnectionId> =
             self.subscriptions.of(&session, || self.state.session_owners.of(&session)).collect();
-        for id in told {
+        for id in subscribers {
             self.send(id, message.clone());
         }
     }

@@ -15,7 +15,7 @@ pub(crate) struct NewBlockSignal(Arc<AtomicBool>);
 
 impl NewBlockSignal {
     /// Records a new block. Returns true if the caller must send a notification.
-    pub(super) fn must_be_told(&self) -> bool {
+    pub(super) fn needs_notification(&self) -> bool {
         !self.0.swap(true, Ordering::SeqCst)
     }
 

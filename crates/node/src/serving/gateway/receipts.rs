@@ -66,7 +66,7 @@ impl Lookups {
             result_leaf: result.leaf.clone(),
             result_path,
             answer: result.answer.clone(),
-            reply: reply_on(&executed, &self.word),
+            reply: reply_on(&executed, &self.reply_signer),
         }))
     }
 
@@ -104,7 +104,7 @@ impl Lookups {
                 return Ok(Some((BoundedVec::truncated(headers), certificate)));
             }
             if block.header().is_change() {
-                return Ok(self.through_border(headers, block.id()));
+                return Ok(self.within_epoch(headers, block.id()));
             }
             at = at.next();
         }
@@ -114,7 +114,7 @@ impl Lookups {
     /// H24: a block must be proven within its own epoch. If the epoch's final block has no
     /// certificate of its own, the chain continues with the headers of the epoch change proof,
     /// which carry no leader signatures.
-    fn through_border(&self, mut headers: Vec<SignedHeader>, border: Digest) -> Option<Proof> {
+    fn within_epoch(&self, mut headers: Vec<SignedHeader>, border: Digest) -> Option<Proof> {
         let mut proofs = self.state.identity().lineage.proofs().iter();
         let proof = proofs.find(|proof| proof.border().is_some_and(|header| header.id() == border))?;
         let above = proof.headers.iter().skip(1).cloned();

@@ -1,7 +1,7 @@
 //! Remembers recently executed requests, so that a duplicate needs neither signature verification
 //! nor space in a block (E4, P8).
 
-use outvote_bounds::Recent;
+use outvote_bounds::RecentMap;
 use outvote_types::{Answer, Digest, ResultKind, ResultLeaf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -11,22 +11,22 @@ const REMEMBERED: usize = 65_536;
 /// The first 16 bytes of a request's digest. Eight bytes would not be enough. An attacker who can
 /// predict many of other users' requests could find a request of their own with the same 8-byte
 /// prefix as one of them, have it executed, and thereby block the victim's request.
-type Name = u128;
+type ShortDigest = u128;
 
 /// The set of requests that this process has executed recently.
 #[derive(Clone, Debug)]
-pub(crate) struct RecentRequests(Arc<Mutex<Recent<Name>>>);
+pub(crate) struct RecentRequests(Arc<Mutex<RecentMap<ShortDigest>>>);
 
 impl Default for RecentRequests {
     fn default() -> Self {
-        Self(Arc::new(Mutex::new(Recent::new(REMEMBERED))))
+        Self(Arc::new(Mutex::new(RecentMap::new(REMEMBERED))))
     }
 }
 
-fn name(request: &Digest) -> Name {
+fn name(request: &Digest) -> ShortDigest {
     let mut first = [0; 16];
     first.copy_from_slice(&request.0[..16]);
-    Name::from_le_bytes(first)
+    ShortDigest::from_le_bytes(first)
 }
 
 /// Returns true if the result is final. A held or deferred request may be resent and get a
@@ -36,7 +36,7 @@ fn is_done(leaf: &ResultLeaf, answer: &Answer) -> bool {
 }
 
 impl RecentRequests {
-    fn names(&self) -> MutexGuard<'_, Recent<Name>> {
+    fn names(&self) -> MutexGuard<'_, RecentMap<ShortDigest>> {
         // Entries are added in single steps, so the table is valid even if the mutex is poisoned.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

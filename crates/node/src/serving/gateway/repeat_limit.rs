@@ -4,7 +4,7 @@
 use crate::sync::atomic::{AtomicUsize, Ordering};
 use crate::sync::tasks::{OwnedSemaphorePermit, Semaphore};
 use crate::sync::{Arc, Mutex, PoisonError};
-use outvote_bounds::{Budget, Share, TokenBucket};
+use outvote_bounds::{Budget, Reservation, TokenBucket};
 use std::time::{Duration, Instant};
 
 /// The rate per second at which all connections together may resend pending requests beyond their
@@ -75,15 +75,15 @@ impl RepeatLimit {
 /// bring real work must not (P9).
 #[derive(Debug)]
 pub(crate) struct Repeats {
-    earned: Earned,
+    earned: ResendCredit,
     line: RepeatLimit,
 }
 
 /// The number of resends that a connection has earned by sending valid signatures.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Earned(Arc<AtomicUsize>);
+pub(crate) struct ResendCredit(Arc<AtomicUsize>);
 
-impl Earned {
+impl ResendCredit {
     /// Credits `count` new requests with valid signatures.
     pub(crate) fn add(&self, count: usize) {
         // Concurrent calls may exceed the limit slightly, but later calls see that and add nothing.
@@ -102,7 +102,7 @@ impl Earned {
 impl Repeats {
     /// Reserves an outcome lookup for a throttled connection. Without a reservation, the connection
     /// gets no response.
-    pub(crate) fn answer(&self) -> Option<Share> {
+    pub(crate) fn answer(&self) -> Option<Reservation> {
         self.line.answers.take(1)
     }
 
@@ -128,10 +128,10 @@ impl Repeats {
 
     /// Creates the resend limit of a new connection, which has earned nothing yet.
     pub(crate) fn new(line: &RepeatLimit) -> Self {
-        Self { earned: Earned::default(), line: line.clone() }
+        Self { earned: ResendCredit::default(), line: line.clone() }
     }
 
-    pub(crate) fn earned(&self) -> &Earned {
+    pub(crate) fn earned(&self) -> &ResendCredit {
         &self.earned
     }
 

@@ -4,11 +4,11 @@
 use super::connection::ConnectionContext;
 use super::lookups::LookupJob;
 use super::queue_latency::TimedRequests;
-use super::repeat_limit::{Earned, Repeated, Repeats};
-use super::request_room::{RequestRoom, Room};
+use super::repeat_limit::{Repeated, Repeats, ResendCredit};
+use super::request_budget::{RequestBudget, RequestReservation};
 use super::signature_credit::{CreditInUse, SignatureCredit};
 use super::{ConnectionId, GatewayJob};
-use outvote_bounds::{Budget, Share, TokenBucket};
+use outvote_bounds::{Budget, Reservation, TokenBucket};
 use outvote_crypto::PendingRequests;
 use outvote_types::{Blob, Nonce, PublicKey, Request, ToClient, ToReplica, decode};
 use std::sync::Arc;
@@ -22,13 +22,13 @@ const REPEATS_ANSWERED_AT_ONCE: usize = 8;
 /// (P8).
 pub(super) const LOOKUP_COST: usize = 20;
 /// How often a connection that is throttled for resending is sent a `NotYet` message.
-const TOLD_EVERY: Duration = Duration::from_secs(1);
+const NOTIFY_INTERVAL: Duration = Duration::from_secs(1);
 /// How long reading from a connection pauses after its message was dropped for lack of memory
 /// budget.
 const FULL_PAUSE: Duration = Duration::from_millis(250);
 
 /// Signals that the connection must be closed.
-pub(super) struct Over;
+pub(super) struct CloseConnection;
 
 /// The state for handling one connection's requests, including the credit that it has earned.
 pub(super) struct Submitter<'a> {
@@ -43,7 +43,7 @@ pub(super) struct Submitter<'a> {
 
 impl<'a> Submitter<'a> {
     pub(super) fn of(id: ConnectionId, context: &'a Arc<ConnectionContext>) -> Self {
-        let (room, fault) = (RequestRoom::own(), Arc::new(Notify::new()));
+        let (room, fault) = (RequestBudget::own(), Arc::new(Notify::new()));
         Self { outcomes: Outcomes::of(id, context), room, credit: SignatureCredit::none(), fault }
     }
 
@@ -62,13 +62,13 @@ impl<'a> Submitter<'a> {
         &mut self,
         frame: Vec<u8>,
         pace: &mut TokenBucket,
-    ) -> Result<Option<Duration>, Over> {
+    ) -> Result<Option<Duration>, CloseConnection> {
         let (context, bytes) = (self.outcomes.context, frame.len());
         // B1: reserve memory before decoding the message.
         let Some(place) = context.request_room.place(bytes) else { return Ok(Some(FULL_PAUSE)) };
-        let held = context.request_room.room(&self.room, bytes).await.ok_or(Over)?;
+        let held = context.request_room.room(&self.room, bytes).await.ok_or(CloseConnection)?;
         // B4: an undecodable message closes the connection and has no other effect.
-        let Ok(ToReplica::Submit(requests)) = decode(&frame) else { return Err(Over) };
+        let Ok(ToReplica::Submit(requests)) = decode(&frame) else { return Err(CloseConnection) };
         drop(frame);
         // E4, P8: requests that were already executed are answered without verifying them again.
         let recent = &context.state.recent_requests;
@@ -90,16 +90,22 @@ impl<'a> Submitter<'a> {
             return Ok(wait);
         }
         let again = context.request_room.room(&self.room, bytes);
-        let held = self.outcomes.repeats.places(in_line, others, held, again).await.ok_or(Over)?;
+        let held = self.outcomes.repeats.places(in_line, others, held, again).await.ok_or(CloseConnection)?;
         // P9: verify a few signatures first, and the rest only if those are valid.
-        let first = self.credit.judge_first(&pending.checks, &context.workers).await;
+        let first = self.credit.verify_first(&pending.checks, &context.workers).await;
         self.submit(names, pending, first, (place, held));
         Ok(wait)
     }
 
     /// Verifies the remaining signatures, inline or on a worker, and submits the valid requests for
     /// ordering.
-    fn submit(&self, names: Vec<(PublicKey, Nonce)>, pending: PendingRequests, first: First, held: Held) {
+    fn submit(
+        &self,
+        names: Vec<(PublicKey, Nonce)>,
+        pending: PendingRequests,
+        first: FirstStage,
+        held: Reservations,
+    ) {
         let context = Arc::clone(self.outcomes.context);
         let (pending, known, judged) = match first {
             Ok((good, judged)) => (pending, vec![true; good], Some(judged)),
@@ -169,7 +175,7 @@ impl<'a> Outcomes<'a> {
             let _ = self.context.ports.lookups.send(LookupJob::Outcomes { id: self.id, names, turn });
         }
         // While reading is paused, only a write can detect that the client has disconnected.
-        let is_told = self.told_at.is_some_and(|at| now.saturating_duration_since(at) < TOLD_EVERY);
+        let is_told = self.told_at.is_some_and(|at| now.saturating_duration_since(at) < NOTIFY_INTERVAL);
         if wait.is_some() && !is_told {
             self.told_at = Some(now);
             let message = Box::new(ToClient::NotYet(self.context.state.policy.hint()));
@@ -181,7 +187,7 @@ impl<'a> Outcomes<'a> {
 
 /// A message's memory budgets, and its permits for the core's queue if its sender is throttled for
 /// resending (P9). All are released once the core has processed the message.
-type Held = (Share, (Room, Option<OwnedSemaphorePermit>));
+type Reservations = (Reservation, (RequestReservation, Option<OwnedSemaphorePermit>));
 
 fn names_of(requests: &[Request]) -> Vec<(PublicKey, Nonce)> {
     requests.iter().map(|request| (request.body.session, request.body.nonce)).collect()
@@ -189,7 +195,7 @@ fn names_of(requests: &[Request]) -> Vec<(PublicKey, Nonce)> {
 
 /// The result of the first verification stage: the number of leading valid signatures and the
 /// credit for the rest, or the results so far if a signature was invalid.
-type First = Result<(usize, CreditInUse), Vec<bool>>;
+type FirstStage = Result<(usize, CreditInUse), Vec<bool>>;
 
 /// The requests of one message while their signatures are being verified.
 struct Submission {
@@ -200,13 +206,13 @@ struct Submission {
     /// The verification results that are already known.
     known: Vec<bool>,
     judged: Option<CreditInUse>,
-    timed: TimedRequests<Held>,
+    timed: TimedRequests<Reservations>,
     /// The connection's permits for outcome lookups.
     turns: Budget,
     /// Notified if a signature is invalid.
     fault: Arc<Notify>,
     /// The connection's resend allowance, which valid signatures increase.
-    earned: Earned,
+    earned: ResendCredit,
 }
 
 impl Submission {

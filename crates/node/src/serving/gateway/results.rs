@@ -13,7 +13,7 @@ impl Gateway {
     /// R1: sends each subscribed connection its results from a block, together with this replica's
     /// signed reply.
     pub(super) fn reply(&mut self, reply: &Signed<Reply>) {
-        if self.follower_count.is_anybody_there() && self.new_blocks.must_be_told() {
+        if self.follower_count.has_subscribers() && self.new_blocks.needs_notification() {
             // Sending fails only if the node is stopping.
             let _ = self.lookups.send(LookupJob::Advanced);
         }
@@ -21,7 +21,7 @@ impl Gateway {
         let mut wanted: BTreeMap<ConnectionId, Vec<usize>> = BTreeMap::new();
         let mut first = 0;
         // The operations of one request are adjacent.
-        for results in block.results.chunk_by(|one, next| one.session == next.session) {
+        for results in block.results.chunk_by(|item, next| item.session == next.session) {
             let session = &results[0].session;
             for id in self.subscriptions.of(session, || self.state.session_owners.of(session)) {
                 wanted.entry(id).or_default().extend(first..first + results.len());

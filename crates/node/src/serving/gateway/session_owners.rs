@@ -2,7 +2,7 @@
 //! only the key's holder can produce its requests.
 
 use super::ConnectionId;
-use outvote_bounds::Recent;
+use outvote_bounds::RecentMap;
 use outvote_types::{Nonce, PublicKey};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -17,16 +17,16 @@ type Latest = (Nonce, ConnectionId);
 /// counts, because requests can be replayed. Members see all requests, so a liar could otherwise
 /// have its own connections notified instead of the user's.
 #[derive(Debug)]
-pub(crate) struct SessionOwners(Mutex<Recent<PublicKey, Latest>>);
+pub(crate) struct SessionOwners(Mutex<RecentMap<PublicKey, Latest>>);
 
 impl Default for SessionOwners {
     fn default() -> Self {
-        Self(Mutex::new(Recent::new(REMEMBERED)))
+        Self(Mutex::new(RecentMap::new(REMEMBERED)))
     }
 }
 
 impl SessionOwners {
-    fn latest(&self) -> MutexGuard<'_, Recent<PublicKey, Latest>> {
+    fn latest(&self) -> MutexGuard<'_, RecentMap<PublicKey, Latest>> {
         // Entries are added in single steps, so the table is valid even if the mutex is poisoned.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

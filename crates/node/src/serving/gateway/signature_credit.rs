@@ -11,7 +11,7 @@ use crate::sync::tasks::{OwnedSemaphorePermit, Semaphore, oneshot};
 use outvote_crypto::Check;
 
 /// The upper limit on a connection's credit, regardless of how many valid signatures it has sent.
-const JUDGED_AT_ONCE_MAX: usize = 2048;
+const VERIFIED_AT_ONCE_MAX: usize = 2048;
 
 /// One connection's credit: the number of its signatures that may be verified at once.
 #[derive(Clone)]
@@ -33,7 +33,7 @@ impl CreditInUse {
     pub(crate) fn were_good(self) {
         let total = self.credit.total.load(Ordering::Relaxed);
         // Concurrent calls may exceed the limit slightly, but later calls see that and add nothing.
-        let more = self.count.min(JUDGED_AT_ONCE_MAX.saturating_sub(total));
+        let more = self.count.min(VERIFIED_AT_ONCE_MAX.saturating_sub(total));
         self.credit.total.fetch_add(more, Ordering::Relaxed);
         self.credit.room.add_permits(more);
     }
@@ -60,7 +60,7 @@ impl SignatureCredit {
     /// Verifies leading signatures in batches of doubling size, until the credit covers all
     /// remaining ones. Returns the number of verified signatures and the credit for the rest. If a
     /// signature is invalid, returns the results so far as the error.
-    pub(crate) async fn judge_first(
+    pub(crate) async fn verify_first(
         &self,
         checks: &[Check],
         workers: &Workers,
@@ -73,11 +73,11 @@ impl SignatureCredit {
             if next == rest.len() {
                 return Ok((good, judged));
             }
-            let (verdicts, told) = oneshot::channel();
+            let (verdicts, receiver) = oneshot::channel();
             // Sending fails if the connection has closed.
             workers.verify(rest[..next].to_vec(), Box::new(move |found| drop(verdicts.send(found))));
             // The channel closes only if the node is stopping.
-            let found = told.await.unwrap_or_default();
+            let found = receiver.await.unwrap_or_default();
             if found.len() < next || !found.iter().all(|verdict| *verdict) {
                 return Err([vec![true; good], found].concat());
             }

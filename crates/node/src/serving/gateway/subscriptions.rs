@@ -8,12 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 const SESSIONS_PER_CONNECTION_MAX: usize = 16_384;
 /// The number of subscriptions that a connection is guaranteed even if the table is full, so that
 /// one client cannot lock out the others.
-const SESSIONS_PER_CONNECTION_SURE: usize = 128;
+const SESSIONS_PER_CONNECTION_GUARANTEED: usize = 128;
 /// Once the table has this many entries, connections get only their guaranteed subscriptions.
 const ENTRIES_MAX: usize = 262_144;
 /// The maximum number of connections that receive one session's results. A client uses one
 /// connection, and a web app user may have one for each replica that forwards their requests.
-const TOLD_MAX: usize = 8;
+const SUBSCRIBERS_MAX: usize = 8;
 
 /// The subscriptions, indexed by session and by connection.
 #[derive(Debug, Default)]
@@ -29,7 +29,7 @@ impl Subscriptions {
     pub(super) fn watch(&mut self, id: ConnectionId, sessions: Vec<PublicKey>) {
         let watched = self.by_connection.entry(id).or_default();
         for session in sessions {
-            let is_full = self.entries >= ENTRIES_MAX && watched.len() >= SESSIONS_PER_CONNECTION_SURE;
+            let is_full = self.entries >= ENTRIES_MAX && watched.len() >= SESSIONS_PER_CONNECTION_GUARANTEED;
             if is_full || watched.len() >= SESSIONS_PER_CONNECTION_MAX {
                 break;
             }
@@ -61,9 +61,9 @@ impl Subscriptions {
         owner: impl FnOnce() -> Option<ConnectionId>,
     ) -> impl Iterator<Item = ConnectionId> {
         let watchers = self.by_session.get(session);
-        let crowd = watchers.filter(|watchers| watchers.len() > TOLD_MAX);
+        let crowd = watchers.filter(|watchers| watchers.len() > SUBSCRIBERS_MAX);
         let owner = crowd.and_then(|crowd| owner().filter(|id| crowd.contains(id)));
         let others = watchers.into_iter().flat_map(|watchers| watchers.iter().rev().copied());
-        owner.into_iter().chain(others.filter(move |id| Some(*id) != owner)).take(TOLD_MAX)
+        owner.into_iter().chain(others.filter(move |id| Some(*id) != owner)).take(SUBSCRIBERS_MAX)
     }
 }

@@ -12,9 +12,9 @@ use tokio::task::yield_now;
 /// processor.
 const WORK: Duration = Duration::from_millis(1);
 /// The ratio of pause to working time. The thread uses at most a quarter of a processor.
-const RESTS: u32 = 3;
+const PAUSE_FACTOR: u32 = 3;
 /// How long a task works before it yields to the other tasks on its thread.
-const TURN: Duration = Duration::from_millis(5);
+const TIME_SLICE: Duration = Duration::from_millis(5);
 
 /// Pauses a background thread periodically while the replica is busy.
 pub(super) struct Throttle {
@@ -24,7 +24,7 @@ pub(super) struct Throttle {
 
 impl Throttle {
     pub(super) fn new() -> Self {
-        Self { cycle: DutyCycle::new(WORK, RESTS), since: Instant::now() }
+        Self { cycle: DutyCycle::new(WORK, PAUSE_FACTOR), since: Instant::now() }
     }
 
     /// Restarts the cycle after the thread has been idle, which counts as a pause.
@@ -46,14 +46,14 @@ impl Throttle {
     }
 }
 
-/// Processes `jobs` until all senders have been dropped, yielding every `TURN`. B3: the tasks that
-/// write to clients may share this thread. Without yielding, their queues would grow, and clients
-/// that do read would be disconnected.
+/// Processes `jobs` until all senders have been dropped, yielding every `TIME_SLICE`. B3: the tasks
+/// that write to clients may share this thread. Without yielding, their queues would grow, and
+/// clients that do read would be disconnected.
 pub(super) async fn in_turns<J>(mut jobs: UnboundedReceiver<J>, mut work: impl FnMut(J)) {
     while let Some(job) = jobs.recv().await {
         let begun = Instant::now();
         work(job);
-        while begun.elapsed() < TURN
+        while begun.elapsed() < TIME_SLICE
             && let Ok(job) = jobs.try_recv()
         {
             work(job);

@@ -18,7 +18,7 @@ use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::{Output, confirm, note};
 use outvote_command::time_format::day;
 use outvote_crypto::shell::shell_word;
-use outvote_types::Control;
+use outvote_types::SignedChange;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
@@ -78,7 +78,7 @@ impl OperatorSession {
         let lineage = self.operator.lineage();
         let borders: Vec<_> = lineage.proofs().iter().filter_map(|proof| proof.border()).collect();
         let mut changes =
-            borders.iter().filter_map(|border| Some((Control::of(border)?.change.id(), border.time)));
+            borders.iter().filter_map(|border| Some((SignedChange::of(border)?.change.id(), border.time)));
         if let Some((_, time)) = changes.find(|(id, _)| id.to_hex().starts_with(digits)) {
             return format!(
                 "change {digits} has already taken effect, on {} (UTC), so there is nothing to sign",

@@ -11,7 +11,7 @@ use outvote_command::address::public_demo_warning;
 use outvote_command::cluster_report;
 use outvote_command::following::FETCH_ADVICE;
 use outvote_command::time_format::{describe_clock_offsets, describe_wrong_clock, future_date_warning};
-use outvote_node::demo_folder;
+use outvote_node::demo_directory;
 use outvote_types::Mode;
 use serde_json::Value;
 use std::path::Path;
@@ -177,7 +177,7 @@ fn quorum(report: &Value, home: &Path) -> Finding {
             "too many replicas can never vote again, so this demo cannot commit any more. To start \
              over, stop the demo and delete its directory, {}. This deletes all of its messages, names \
              and keys",
-            demo_folder(home).display()
+            demo_directory(home).display()
         ),
     };
     Finding::fail("quorum", shortage, fix)

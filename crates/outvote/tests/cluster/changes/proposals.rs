@@ -7,8 +7,8 @@ use outvote::{
     Operator, ReplicaId, Sequence, Sign as _, WallTime, Wish,
 };
 use outvote_crypto::sign_body;
-use outvote_types::news::{Copied, CopyQuestion, OpenChange, Tidings, Word};
-use outvote_types::{BorderProof, Certificate, Change, Data, Domain, Fetch, ToClient, ToReplica};
+use outvote_types::news::{CopyRequest, CopyResponse, MembershipGossip, MembershipStatement, OpenChange};
+use outvote_types::{Certificate, Change, Data, Domain, EpochChangeProof, Fetch, ToClient, ToReplica};
 use std::net::SocketAddr;
 
 fn home(fleet: &Fleet, machine: u16) -> Home {
@@ -34,8 +34,8 @@ async fn ask(fleet: &Fleet, place: u16, messages: &[ToReplica]) -> Option<ToClie
 }
 
 /// Whether that member goes on listening after this.
-async fn bring(fleet: &Fleet, place: u16, tidings: Tidings) -> bool {
-    ask(fleet, place, &[ToReplica::Bring(tidings.into()), ToReplica::AskNews { from: Epoch(0) }])
+async fn bring(fleet: &Fleet, place: u16, gossip: MembershipGossip) -> bool {
+    ask(fleet, place, &[ToReplica::Bring(gossip.into()), ToReplica::AskNews { from: Epoch(0) }])
         .await
         .is_some()
 }
@@ -46,22 +46,23 @@ fn approved(
     (key, place): (&KeyPair, u16),
     given: &Committee,
     brought: &Committee,
-) -> Tidings {
+) -> MembershipGossip {
     let signature = sign_body(key, &given.domain(), change.approval_of(ReplicaId(place))).signature;
     let (approvals, (withdrawals, consents)) =
         (BoundedVec::truncated(vec![(ReplicaId(place), signature)]), Default::default());
     let changes =
         BoundedVec::truncated(vec![OpenChange { change: change.clone(), approvals, withdrawals, consents }]);
-    Tidings { committee: brought.config_digest(), changes, ..Tidings::default() }
+    MembershipGossip { committee: brought.config_digest(), changes, ..MembershipGossip::default() }
 }
 
 /// Asks member 0 for the first block, with a signature that is meant for the member in this place.
-async fn copy(fleet: &Fleet, key: &KeyPair, meant_for: usize) -> Option<Copied> {
+async fn copy(fleet: &Fleet, key: &KeyPair, meant_for: usize) -> Option<CopyResponse> {
     let committee = &fleet.cluster.committee().committee;
     let fetch = Some(Fetch::Range { first: Sequence(1), last: Sequence(1), replica: ReplicaId(0) });
-    let word = Word::Question { to: committee.members[meant_for].link_key, fetch: fetch.clone() };
+    let word =
+        MembershipStatement::Question { to: committee.members[meant_for].link_key, fetch: fetch.clone() };
     let signature = key.sign(&word.signing_bytes(&Domain::clients(&committee.cluster_id())));
-    let question = CopyQuestion { asker: key.public_key(), fetch, signature };
+    let question = CopyRequest { asker: key.public_key(), fetch, signature };
     match ask(fleet, 0, &[ToReplica::Copy(question.into())]).await? {
         ToClient::Copied(copied) => Some(*copied),
         other => panic!("{other:?}"),
@@ -92,12 +93,12 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
     );
     let no_address = Newcomer { address: "dee; script-src *:1".into(), ..newcomer.clone() };
     assert!(matches!(refusal(replacing(3, &no_address)), ChangeRefusal::BadAddress(_)));
-    assert_eq!(copy(&fleet, &key(&fleet, new), 0).await, Some(Copied::Refused), "not proposed yet");
+    assert_eq!(copy(&fleet, &key(&fleet, new), 0).await, Some(CopyResponse::Refused), "not proposed yet");
 
     let proposal = ada.draft(replacing(3, &newcomer)).unwrap();
     let id = proposal.change.id();
     assert_eq!(ada.propose(&proposal).await, Ok(4));
-    assert!(matches!(copy(&fleet, &key(&fleet, new), 0).await, Some(Copied::Data(Data::Range { .. }))));
+    assert!(matches!(copy(&fleet, &key(&fleet, new), 0).await, Some(CopyResponse::Data(Data::Range { .. }))));
     assert_eq!(copy(&fleet, &key(&fleet, new), 1).await, None, "a question that was put to another");
     assert_eq!(Operator::of(&home(&fleet, new)).unwrap().approve(id).await, Err(ChangeRefusal::NoMember));
     assert_eq!((ben.approve(id).await, cy.approve(id).await), (Ok(4), Ok(4)));
@@ -120,8 +121,8 @@ async fn a_change_waits_for_a_quorum_and_its_newcomer_and_says_so() {
     // It outlives a restart of all.
     let has_noted = |machine| {
         std::fs::read(fleet.data(machine).join("changes")).is_ok_and(|notes| {
-            let consent = outvote_types::decode::<Tidings>(&notes[..notes.len() - 8]);
-            consent.is_ok_and(|tidings| tidings.changes.iter().any(|change| change.consents.len() == 1))
+            let consent = outvote_types::decode::<MembershipGossip>(&notes[..notes.len() - 8]);
+            consent.is_ok_and(|gossip| gossip.changes.iter().any(|change| change.consents.len() == 1))
         })
     };
     fleet.until("it is on their disks", || (0..4).all(has_noted)).await;
@@ -157,7 +158,7 @@ async fn has_its_places_back_and_no_withdrawn_change(fleet: &Fleet) {
     assert_eq!((propose().is_ok(), fleet.handle(0).changes().len()), (true, 4));
     // The first one has lost its place, and its approval does not open it again.
     fleet.handle(0).withdraw_change(open[1]).unwrap();
-    assert!(bring(fleet, 0, kept.tidings).await);
+    assert!(bring(fleet, 0, kept.gossip).await);
     assert_eq!(fleet.handle(0).changes().len(), 3);
     let shown =
         |machine| fleet.handle(machine).changes().into_iter().map(|change| change.id).collect::<Vec<_>>();
@@ -165,7 +166,7 @@ async fn has_its_places_back_and_no_withdrawn_change(fleet: &Fleet) {
 }
 
 /// Another border of the same epoch, committed by these keys.
-fn forged(real: &BorderProof, committee: &Committee, keys: &[(KeyPair, u16)]) -> BorderProof {
+fn forged(real: &EpochChangeProof, committee: &Committee, keys: &[(KeyPair, u16)]) -> EpochChangeProof {
     let mut border = real.border().unwrap().clone();
     border.time = WallTime(border.time.0 + 1);
     let (view, sequence, id) = (border.view, border.sequence, border.id());
@@ -177,13 +178,13 @@ fn forged(real: &BorderProof, committee: &Committee, keys: &[(KeyPair, u16)]) ->
         )
     };
     certificate.votes = BoundedVec::truncated(keys.iter().map(vote).collect());
-    BorderProof { headers: BoundedVec::truncated(vec![border]), certificate }
+    EpochChangeProof { headers: BoundedVec::truncated(vec![border]), certificate }
 }
 
-fn borders(proofs: &[&BorderProof]) -> Tidings {
-    Tidings {
+fn borders(proofs: &[&EpochChangeProof]) -> MembershipGossip {
+    MembershipGossip {
         borders: BoundedVec::truncated(proofs.iter().copied().cloned().collect()),
-        ..Tidings::default()
+        ..MembershipGossip::default()
     }
 }
 
@@ -213,7 +214,7 @@ async fn a_key_that_was_replaced_is_worth_nothing_and_former_keys_tell_no_other_
         name: String::new(),
     };
     assert_eq!(ada.draft(replacing(2, &back)).unwrap_err(), ChangeError::UsedKey(stolen.public_key()).into());
-    assert_eq!(copy(&fleet, stolen, 0).await, Some(Copied::Refused));
+    assert_eq!(copy(&fleet, stolen, 0).await, Some(CopyResponse::Refused));
     let change = ada.draft(Wish { mode: Some(Mode::Federated), ..Wish::default() }).unwrap().change;
     let (by_thief, of_before) = (
         approved(&change, (stolen, 3), &present, &present),

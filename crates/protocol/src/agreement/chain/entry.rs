@@ -3,14 +3,14 @@
 use crate::agreement::member_set::MemberSet;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
-use outvote_types::{Batch, Block, BoundedVec, Digest, Instant, Sealed, SignedHeader, WallTime};
+use outvote_types::{Batch, Block, BoundedVec, Digest, Hashed, Instant, SignedHeader, WallTime};
 
 /// A known header, together with the batches received for it so far.
 #[derive(Debug)]
 pub(crate) struct HeldBlock {
     pub(crate) header: SignedHeader,
     /// The received batches, in the header's order. Emptied once the block is complete.
-    pub(crate) parts: Vec<Option<Sealed<Batch>>>,
+    pub(crate) parts: Vec<Option<Hashed<Batch>>>,
     /// The block, once it is complete and its batches match its header.
     pub(crate) block: Option<Arc<Block>>,
     /// Whether the header is already known to match the batches: this replica built it, compared
@@ -79,7 +79,7 @@ impl HeldBlock {
     }
 
     /// Adds a batch, which may complete the block or reveal that it is invalid.
-    pub(crate) fn fill(&mut self, batch: &Sealed<Batch>, now: Instant) {
+    pub(crate) fn fill(&mut self, batch: &Hashed<Batch>, now: Instant) {
         if self.block.is_some() || self.invalid {
             return;
         }

@@ -1,9 +1,9 @@
 //! Requests the missing pieces of needed blocks, and retries until they arrive (C9, C10).
 
 use crate::agreement::Missing;
-use crate::catch_up::missing_blocks::{CatchUp, Need};
+use crate::catch_up::missing_blocks::{CatchUp, NeededBlock};
 use crate::catch_up::piece_fetch::PieceFetch;
-use crate::catch_up::range::Range;
+use crate::catch_up::range::RangeFetch;
 use crate::limits::{RANGE_FROM_SLOTS, ROUNDS_UNANSWERED};
 use crate::output::{Draft, Note, Recipients};
 use crate::replica::Replica;
@@ -53,7 +53,7 @@ impl Replica {
             return;
         }
         let now = self.now;
-        let need = self.catch_up.needs.entry(id).or_insert_with(|| Need {
+        let need = self.catch_up.needs.entry(id).or_insert_with(|| NeededBlock {
             sequence,
             is_agreed,
             sources: Vec::new(),
@@ -98,7 +98,7 @@ impl Replica {
             self.catch_up.piece_fetches.entry(piece).or_insert_with(|| PieceFetch::new(now, first));
         piece_fetch.add_sources(need.sources.iter().copied());
         if piece_fetch.due > now {
-            // C10: the same piece has already been requested for another `Need`.
+            // C10: the same piece has already been requested for another `NeededBlock`.
             need.due = piece_fetch.due;
             return;
         }
@@ -124,7 +124,7 @@ impl Replica {
         let is_far = height.since(self.chain.committed) > RANGE_FROM_SLOTS && !self.takes_one_by_one(height);
         let (now, retry_us) = (self.now, self.fetch_retry_us());
         let is_one_by_one = self.catch_up.one_by_one_until.is_some();
-        let is_paused = is_one_by_one || self.catch_up.range.as_ref().is_some_and(Range::is_paused);
+        let is_paused = is_one_by_one || self.catch_up.range.as_ref().is_some_and(RangeFetch::is_paused);
         let me = self.config.me;
         let all = self.quorum.members().filter(|member| *member != me);
         let Some(piece_fetch) = self.catch_up.piece_fetches.get_mut(&piece) else { return };
@@ -145,7 +145,7 @@ impl Replica {
         if is_missing_everywhere {
             self.report_missing(height, Some(piece));
             if !is_far {
-                self.on_blocks_in_vain();
+                self.on_block_fetch_failed();
             }
         }
         if is_far {
@@ -221,7 +221,7 @@ impl Replica {
         for id in ids {
             self.pursue(id);
         }
-        self.need_what_is_kept();
+        self.fetch_for_kept_certificates();
         if self.catch_up.needs.is_empty() {
             self.catch_up.range = None;
             self.catch_up.piece_fetches.clear();
@@ -229,7 +229,7 @@ impl Replica {
     }
 
     /// C9: starts fetching the blocks of certificates that arrived while `needs` was full.
-    fn need_what_is_kept(&mut self) {
+    fn fetch_for_kept_certificates(&mut self) {
         for phase in [Phase::Commit, Phase::Prepare] {
             let CatchUp { needs, prepared, committed, .. } = &self.catch_up;
             let kept = if phase == Phase::Prepare { prepared } else { committed };

@@ -2,8 +2,8 @@
 
 use outvote_protocol::Draft;
 use outvote_types::{
-    Batch, Blob, Block, BoundedVec, Committee, Digest, Epoch, Header, Member, Message, Mode, NewView, Nonce,
-    Operation, Parameters, Phase, Prepare, Propose, PublicKey, ReplicaId, Request, RequestBody, Sealed,
+    Batch, Blob, Block, BoundedVec, Committee, Digest, Epoch, Hashed, Header, Member, Message, Mode, NewView,
+    Nonce, Operation, Parameters, Phase, Prepare, Propose, PublicKey, ReplicaId, Request, RequestBody,
     Sequence, Signature, Signed, SignedHeader, View, ViewChange, Vote, WallTime, merkle,
 };
 use std::sync::Arc;
@@ -70,11 +70,11 @@ pub fn block(
     parent: Digest,
     time: u64,
     requests: &[Request],
-) -> (SignedHeader, Vec<Sealed<Batch>>) {
+) -> (SignedHeader, Vec<Hashed<Batch>>) {
     let batches = if requests.is_empty() {
         Vec::new()
     } else {
-        vec![Sealed::new(Batch {
+        vec![Hashed::new(Batch {
             author: ReplicaId(leader),
             lane_sequence: sequence,
             requests: BoundedVec::truncated(requests.to_vec()),
@@ -88,7 +88,7 @@ pub fn block(
         parent,
         time: WallTime(time),
         leader: ReplicaId(leader),
-        batches: BoundedVec::truncated(batches.iter().map(Sealed::reference).collect()),
+        batches: BoundedVec::truncated(batches.iter().map(Hashed::reference).collect()),
         payload_root: merkle::root(&leaves),
         new_view_digest: None,
         control: None,
@@ -99,7 +99,7 @@ pub fn block(
 /// These blocks, one on the other above genesis, whatever their headers said of their places.
 pub fn chain(
     genesis: Digest,
-    blocks: impl Iterator<Item = (SignedHeader, Vec<Sealed<Batch>>)>,
+    blocks: impl Iterator<Item = (SignedHeader, Vec<Hashed<Batch>>)>,
 ) -> Vec<Arc<Block>> {
     let mut parent = genesis;
     let blocks = (1..).zip(blocks).map(|(sequence, (mut header, batches))| {
@@ -120,7 +120,7 @@ pub fn vote(phase: Phase, header: &Header, replica: u16) -> Signed<Vote> {
     })
 }
 
-pub fn propose(header: &SignedHeader, batches: &[Sealed<Batch>]) -> Message {
+pub fn propose(header: &SignedHeader, batches: &[Hashed<Batch>]) -> Message {
     Message::Propose(Box::new(Propose {
         header: header.clone(),
         prepare: vote(Phase::Prepare, &header.body, header.body.leader.0),

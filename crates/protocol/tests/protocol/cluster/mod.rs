@@ -14,9 +14,9 @@ pub use making::{
 
 use making::{committee, sign};
 use outvote_crypto::Checker;
-use outvote_protocol::{Draft, Input, Note, Output, Recipients, Record, Replica, Ticket, Tunables};
+use outvote_protocol::{Draft, Input, Note, Output, Recipients, Record, Replica, Tunables, WriteId};
 use outvote_types::{
-    BoundedVec, Committee, Data, Digest, Epoch, Fetch, FromLedger, Instant, Message, Mode, Ordered,
+    BoundedVec, Committee, Data, Digest, Epoch, Fetch, FromLedger, Instant, Message, Mode, OrderedBlock,
     Parameters, ReplicaId, Request, Sequence, SignedHeader, WallTime,
 };
 use std::collections::{BTreeMap, VecDeque};
@@ -51,16 +51,16 @@ pub struct Node {
     /// What is durable.
     pub disk: Vec<Record>,
     /// What was handed over and is not durable yet.
-    pub unsynced: VecDeque<(Ticket, Vec<Record>)>,
+    pub unsynced: VecDeque<(WriteId, Vec<Record>)>,
     pub holds_disk: bool,
-    durable: Ticket,
-    gated: Vec<(Ticket, Recipients, Draft)>,
+    durable: WriteId,
+    gated: Vec<(WriteId, Recipients, Draft)>,
     pub executed: (Sequence, Digest),
     pub executed_header: Option<SignedHeader>,
     /// Bytes of the executed blocks since the last checkpoint.
     bytes: u64,
-    pub commits: Vec<Arc<Ordered>>,
-    pub archive: BTreeMap<Sequence, Arc<Ordered>>,
+    pub commits: Vec<Arc<OrderedBlock>>,
+    pub archive: BTreeMap<Sequence, Arc<OrderedBlock>>,
     pub notes: Vec<Note>,
     pub others: Vec<Output>,
     /// Everything that it signed or passed on, in order.
@@ -86,7 +86,7 @@ pub struct Node {
 pub struct Cluster {
     pub committee: Committee,
     /// Where its epoch begins, unless that is genesis.
-    pub base: Option<outvote_types::Base>,
+    pub base: Option<outvote_types::EpochBase>,
     pub tunables: Tunables,
     pub nodes: Vec<Node>,
     pub now: u64,
@@ -110,7 +110,7 @@ impl Cluster {
             disk: Vec::new(),
             unsynced: VecDeque::new(),
             holds_disk: false,
-            durable: Ticket(0),
+            durable: WriteId(0),
             gated: Vec::new(),
             executed: (Sequence(0), genesis),
             executed_header: None,
@@ -145,16 +145,16 @@ impl Cluster {
     /// Before the start: what the members agree on.
     pub fn agree(&mut self, parameters: Parameters) {
         self.committee.parameters = parameters;
-        self.begin_anew();
+        self.reset();
     }
 
     /// Before the start: the members trust each other.
     pub fn trust(&mut self) {
         self.committee.mode = Mode::Federated;
-        self.begin_anew();
+        self.reset();
     }
 
-    fn begin_anew(&mut self) {
+    fn reset(&mut self) {
         let genesis = self.committee.genesis_id();
         self.nodes.iter_mut().for_each(|node| node.executed.1 = genesis);
     }
@@ -209,7 +209,7 @@ impl Cluster {
         }
     }
 
-    fn commit(&mut self, i: usize, block: Arc<Ordered>, inbox: &mut VecDeque<Input>) {
+    fn commit(&mut self, i: usize, block: Arc<OrderedBlock>, inbox: &mut VecDeque<Input>) {
         let parameters = self.committee.parameters;
         let node = &mut self.nodes[i];
         let header = block.block.header.clone();

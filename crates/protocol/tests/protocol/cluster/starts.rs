@@ -1,8 +1,8 @@
 //! How replicas of the cluster start, stop, and meet.
 
 use super::{Cluster, EPOCH_US};
-use outvote_protocol::{Config, Input, Recovered, Replica, Ticket, Voting};
-use outvote_types::{Base, Instant, ReplicaId, WallTime};
+use outvote_protocol::{Config, Input, Recovered, Replica, Voting, WriteId};
+use outvote_types::{EpochBase, Instant, ReplicaId, WallTime};
 
 impl Cluster {
     /// Starts all replicas for the first time.
@@ -40,7 +40,7 @@ impl Cluster {
     pub fn start_as(&mut self, i: usize, first_start: bool, voting: Voting) {
         let config = Config {
             committee: self.committee.clone(),
-            base: self.base.clone().unwrap_or_else(|| Base::genesis(&self.committee)),
+            base: self.base.clone().unwrap_or_else(|| EpochBase::genesis(&self.committee)),
             me: ReplicaId(i as u16),
             tunables: self.tunables.clone(),
         };
@@ -52,7 +52,7 @@ impl Cluster {
             voting,
             first_start,
         };
-        node.durable = Ticket(0);
+        node.durable = WriteId(0);
         let wall = WallTime(EPOCH_US + self.now);
         let (replica, outputs) = Replica::recover(config, recovered, Instant(self.now), wall);
         node.replica = Some(replica);

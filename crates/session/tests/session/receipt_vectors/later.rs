@@ -9,15 +9,15 @@ use outvote_session::receipt::{
     BlockProof, HeaderPart, Hex, HexBytes, LATER_FORMAT, LineagePart, Receipt, SignaturePart,
 };
 use outvote_types::{
-    BorderProof, BoundedVec, Certificate, Change, Committee, Control, Digest, Header, Member, Mode, Phase,
-    ReplicaId, Sequence, Signable as _, Signature, View, WallTime, encode,
+    BoundedVec, Certificate, Change, Committee, Digest, EpochChangeProof, Header, Member, Mode, Phase,
+    ReplicaId, Sequence, Signable as _, Signature, SignedChange, View, WallTime, encode,
 };
 
 /// A cluster's past, sound or not.
 #[derive(Clone)]
 struct Past {
     committees: Vec<Committee>,
-    borders: Vec<(BlockProof, BorderProof)>,
+    borders: Vec<(BlockProof, EpochChangeProof)>,
 }
 
 fn member(number: usize) -> Member {
@@ -43,7 +43,7 @@ impl Past {
     }
 
     /// One more change, at this sequence. `spoil` alters it once it is approved.
-    fn then(&self, sequence: u64, change: Change, spoil: impl FnOnce(&mut Control)) -> Self {
+    fn then(&self, sequence: u64, change: Change, spoil: impl FnOnce(&mut SignedChange)) -> Self {
         let (mut past, old) = (self.clone(), self.committees.last().unwrap());
         let forge = Forge::of(old);
         let approve = |id: ReplicaId| {
@@ -61,7 +61,7 @@ impl Past {
             pair_of(&one.consensus_key).sign_bytes(&change.consent_bytes(&old.domain(), &one.consensus_key))
         };
         let consents = BoundedVec::truncated(change.come.iter().map(consent).collect());
-        let mut control = Control { change, approvals, consents };
+        let mut control = SignedChange { change, approvals, consents };
         spoil(&mut control);
         let mut part = of_epoch(old.epoch.0, sequence).remove(0);
         part.control = Some(HexBytes(control.to_blob().unwrap().to_vec()));
@@ -88,7 +88,8 @@ impl Past {
             votes,
         };
         past.committees.push(old.after(&header).unwrap_or_else(|_| old.clone()));
-        past.borders.push((proof, BorderProof { headers: BoundedVec::truncated(vec![header]), certificate }));
+        past.borders
+            .push((proof, EpochChangeProof { headers: BoundedVec::truncated(vec![header]), certificate }));
         past
     }
 
@@ -166,8 +167,9 @@ pub fn all() -> Vec<Case> {
     let replace = || change(Mode::Byzantine, &[3], &[4]);
     let forged = BoundedVec::truncated(vec![Signature([1; 64])]);
     spoiled("a forged consent", first.then(20, replace(), |control| control.consents = forged));
-    let fewer =
-        |control: &mut Control| control.approvals = BoundedVec::truncated(control.approvals[1..].to_vec());
+    let fewer = |control: &mut SignedChange| {
+        control.approvals = BoundedVec::truncated(control.approvals[1..].to_vec())
+    };
     spoiled("one approval less", first.then(20, replace(), fewer));
     spoiled(
         "approvals of another change",

@@ -7,10 +7,10 @@ use outvote_crypto::{KeyPair, Keyring, Verifier, sign_body, sign_request};
 use outvote_session::{Outcome, Output, SharedVerify};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
 use outvote_types::{
-    Answer, Author, Batch, Blob, BoundedVec, Certificate, Committee, Digest, Epoch, Header, Instant, Member,
-    Mode, Nonce, Operation, Parameters, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, Request,
-    RequestBody, ResultKind, ResultLeaf, Sealed, Sequence, Signature, Signed, SignedHeader, ToClient,
-    ToReplica, View, Vote, WallTime, merkle,
+    Answer, Author, Batch, Blob, BoundedVec, Certificate, Committee, Digest, Epoch, Hashed, Header, Instant,
+    Member, Mode, Nonce, Operation, Parameters, PayloadLeaf, Phase, PublicKey, ReplicaId, Reply, Request,
+    RequestBody, ResultKind, ResultLeaf, Sequence, Signature, Signed, SignedHeader, ToClient, ToReplica,
+    View, Vote, WallTime, merkle,
 };
 use std::ops::Range;
 use std::sync::Arc;
@@ -105,7 +105,7 @@ impl Cluster {
 
     /// The next block of the chain.
     pub fn block(&mut self, requests: &[Request], results: Vec<Result>) -> Executed {
-        let batch = Sealed::new(Batch {
+        let batch = Hashed::new(Batch {
             author: ReplicaId(0),
             lane_sequence: 1,
             requests: BoundedVec::new(requests.to_vec()).unwrap(),

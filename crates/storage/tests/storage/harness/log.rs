@@ -1,7 +1,7 @@
 //! The log: appended groups, promises, seals, new segments, truncation.
 
 use super::{SharedDisk, Subject};
-use outvote_storage::{Log, LogEntry, LogOptions, Position, Promises, StorageError};
+use outvote_storage::{Log, LogEntry, LogOptions, Position, StorageError, VotingStatus};
 
 /// Whose log it is.
 pub const IDENTITY: [u8; 32] = [9; 32];
@@ -88,10 +88,10 @@ impl LogSubject {
             return Err(format!("{found} records found and {named} named, of {needed}"));
         }
         match self.log.promises() {
-            Promises::Held(held) if held.counter < model.acknowledged_promise => {
+            VotingStatus::Held(held) if held.counter < model.acknowledged_promise => {
                 Err(format!("promise {} was revived", held.counter))
             }
-            Promises::Held(held) if !model.promises.contains(&(held.counter, held.payload.clone())) => {
+            VotingStatus::Held(held) if !model.promises.contains(&(held.counter, held.payload.clone())) => {
                 Err(format!("promise {} was invented", held.counter))
             }
             _ => Ok(()),
@@ -129,7 +129,7 @@ impl Subject for LogSubject {
         let mut model = Model::default();
         let mut subject = Self::open(disk).unwrap();
         let first = model.payload(10);
-        let counter = subject.log.init_promise(&first).unwrap();
+        let counter = subject.log.init_voting_state(&first).unwrap();
         model.promises.push((counter, first));
         for step in [Step::Small, Step::Large, Step::Sync] {
             subject.run(&mut model, step).unwrap();
@@ -203,17 +203,17 @@ impl Subject for LogSubject {
             return Err(format!("the next index went back to {}", self.log.next_index()));
         }
         match self.log.promises() {
-            Promises::Held(held) if held.counter < model.acknowledged_promise => {
+            VotingStatus::Held(held) if held.counter < model.acknowledged_promise => {
                 return Err(format!("promise {} was revived", held.counter));
             }
-            Promises::Held(held) if !model.promises.contains(&(held.counter, held.payload.clone())) => {
+            VotingStatus::Held(held) if !model.promises.contains(&(held.counter, held.payload.clone())) => {
                 return Err(format!("promise {} was invented", held.counter));
             }
-            Promises::Held(held) => {
+            VotingStatus::Held(held) => {
                 model.promises.retain(|(counter, _)| *counter <= held.counter);
                 model.acknowledged_promise = held.counter;
             }
-            Promises::Lost(reason) => {
+            VotingStatus::Lost(reason) => {
                 return Err(format!("a crash has lost the promises: {reason}"));
             }
         }

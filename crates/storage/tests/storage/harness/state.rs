@@ -143,10 +143,10 @@ impl<const WHOLE: bool> Subject for StateSubject<WHOLE> {
         model.after.get_or_insert_with(|| after.clone());
         match step {
             Step::Put | Step::PutLarge | Step::Remove => self.commit(&after.0, &model.now.0)?,
-            Step::Mark => self.0.mark()?,
-            Step::Unmark => self.0.unmark()?,
+            Step::Mark => self.0.set_savepoint()?,
+            Step::Unmark => self.0.delete_savepoint()?,
             Step::GoBack => {
-                let had = self.0.go_back()?;
+                let had = self.0.restore_savepoint()?;
                 assert_eq!(had, model.now.1.is_some(), "a mark is there if one was made");
             }
         }
@@ -157,12 +157,12 @@ impl<const WHOLE: bool> Subject for StateSubject<WHOLE> {
 
     fn check(&self, model: &mut Model) -> Result<(), String> {
         let content = self.content()?;
-        let is_marked = self.0.is_marked().map_err(|error| error.to_string())?;
+        let has_savepoint = self.0.has_savepoint().map_err(|error| error.to_string())?;
         let mut legal = [Some(model.now.clone()), model.after.clone()].into_iter().flatten();
-        let found = legal.find(|(wanted, mark)| *wanted == content && mark.is_some() == is_marked);
+        let found = legal.find(|(wanted, mark)| *wanted == content && mark.is_some() == has_savepoint);
         model.now = found.ok_or_else(|| {
             format!(
-                "neither what was committed nor the commit under way: {} keys, mark {is_marked}",
+                "neither what was committed nor the commit under way: {} keys, mark {has_savepoint}",
                 content.len()
             )
         })?;

@@ -108,7 +108,7 @@ impl Member {
     }
 
     /// The next frames, with the connection that brought them.
-    pub async fn frames(&mut self) -> (ReplicaId, bool, Vec<Vec<u8>>, FrameHold) {
+    pub async fn frames(&mut self) -> (ReplicaId, bool, Vec<Vec<u8>>, FramePermit) {
         loop {
             if let LinkEvent::Frames { peer, urgent, frames, hold } = self.event().await {
                 return (peer, urgent, frames, hold);

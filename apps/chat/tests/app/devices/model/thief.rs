@@ -2,7 +2,7 @@
 
 use super::{Kept, Key, Life, promise};
 use crate::devices::home::{cluster, new, set, signed, signed_for};
-use outvote_chat::devices::{Chain, DeviceList, Known, Listed, PersonDevices, SignedList};
+use outvote_chat::devices::{Chain, DeviceEntry, DeviceList, DeviceRecord, PersonDevices, SignedList};
 use outvote_chat::{ChatOperation, SignedOperation};
 use outvote_types::{BoundedVec, Digest, PublicKey};
 
@@ -21,7 +21,7 @@ impl Life {
     fn any_list(&mut self, signer: &Key) -> (DeviceList, Option<Key>) {
         let (how, dice) = (self.below(6), self.draw());
         let is_his = |key: &PublicKey| self.his.iter().any(|his| his.public() == *key);
-        let stays = |key: &PublicKey, known: &Known| {
+        let stays = |key: &PublicKey, known: &DeviceRecord| {
             let (is_listed, is_drawn) =
                 (known.struck.is_none(), Digest::of_parts(&[&dice.0, &key.0]).0[0] < 128);
             match how {
@@ -35,14 +35,14 @@ impl Life {
         };
         let (mut devices, mut codes) = (Vec::new(), Vec::new());
         for (key, known) in self.home.chain.keys().filter(|(key, known)| stays(key, known)) {
-            if known.is_code { &mut codes } else { &mut devices }.push(Listed::again(*key));
+            if known.is_code { &mut codes } else { &mut devices }.push(DeviceEntry::again(*key));
         }
         let mut brought = None;
         match self.below(12) {
             0 => devices.iter_mut().for_each(|device| device.encryption_key = HIS_KEY),
             1 if !signer.is_code => {
                 devices.retain(|device| device.key != signer.public());
-                codes.push(Listed::again(signer.public()));
+                codes.push(DeviceEntry::again(signer.public()));
             }
             kind @ 2..=6 => {
                 let key = brought.insert(self.make(kind < 4));
@@ -136,9 +136,9 @@ impl Life {
         if let Some(told) = past.lists.get_mut(at).filter(|_| self.her_last > 1)
             && let Ok(ChatOperation::SetDevices { mut list }) = ChatOperation::decode(&told.signed.payload)
         {
-            let his_way = |listed: &Listed| match listed.encryption_key == [0; 32] {
+            let his_way = |listed: &DeviceEntry| match listed.encryption_key == [0; 32] {
                 true => listed.clone(),
-                false => Listed { encryption_key: HIS_KEY, ..listed.clone() },
+                false => DeviceEntry { encryption_key: HIS_KEY, ..listed.clone() },
             };
             list.devices = BoundedVec::truncated(list.devices.iter().map(his_way).collect());
             (told.signed, told.second) = (signed(&signer.keys, &set(&list)), None);

@@ -4,7 +4,7 @@
 use super::client::{Device, Trouble, den, drawn, refusal, submit};
 use super::forgeries::Forgery;
 use crate::rules::town::{DAY_US, Town, committee, person, refused, text};
-use outvote_chat::sealed::{FROM_NOW_ON, Lie, Look, RoomKey, Stop, room_digits};
+use outvote_chat::sealed::{FROM_NOW_ON, KeyStatus, Lie, RoomKey, VerificationError, safety_number_of};
 use outvote_chat::{Access, ChatOperation, Role};
 use outvote_ledger::Members;
 use outvote_types::{Blob, Committee, Digest};
@@ -35,8 +35,8 @@ fn an_old_state_gets_nothing_into_the_log() {
     assert_eq!(refusal(ada.act(&mut town, &line)), "key-outdated");
 
     // An honest replica that lags says the same, so it is no warning.
-    let (behind, now) = (Stop::Behind(Vec::new()), town.sandbox.context.time);
-    assert_eq!(ada.checked.look(&old_seal, now, &ada.chains), Err(behind.clone()));
+    let (behind, now) = (VerificationError::Behind(Vec::new()), town.sandbox.context.time);
+    assert_eq!(ada.checked.key_status(&old_seal, now, &ada.chains), Err(behind.clone()));
     assert_eq!(ada.checked.plan(&old_roster, &ada.chains).unwrap_err(), behind);
     let again = ada.rotations(&town, 1, ada.key).unwrap().remove(0);
     assert!(ada.checked.take(&again, &ada.chains).is_err());
@@ -121,7 +121,7 @@ fn two_owners_cannot_remove_each_other_and_one_goes_on_without_the_other() {
     let mut ada = ada.in_room(room);
     ada.rotate(&mut town).unwrap();
     ada.checked.check_founder(&ada.person).unwrap();
-    assert_eq!(ada.checked.check_founder(&ben.person), Err(Stop::Lie(Lie::Inviter)));
+    assert_eq!(ada.checked.check_founder(&ben.person), Err(VerificationError::Lie(Lie::Inviter)));
     ada.admit(&mut town, &eve, FROM_NOW_ON).unwrap();
     ada.write(&mut town, "without Ben").unwrap();
     eve = eve.in_room(room);
@@ -135,15 +135,19 @@ fn a_hidden_removal_shows_in_the_digits() {
     ada.admit(&mut town, &eve, FROM_NOW_ON).unwrap();
     eve.rotate(&mut town).unwrap();
     [&mut ada, &mut ben].into_iter().for_each(|device| device.catch_up(&town).unwrap());
-    assert_eq!(ada.checked.digits(), eve.checked.digits());
+    assert_eq!(ada.checked.safety_number(), eve.checked.safety_number());
     let hidden = Forgery::of(&eve, &eve.next_roster(&town).unwrap()).as_rotation(&ben, (ben.person, ben.key));
     town.remove(&person(1), "den", &person(2)).unwrap();
     ada.rotate(&mut town).unwrap();
     eve.checked.take(&hidden, &eve.chains).unwrap();
-    assert_ne!(ada.checked.digits(), eve.checked.digits());
-    assert_eq!(eve.is_ready(&town), Err(Trouble::Stopped(Stop::Lie(Lie::Fork))), "so does one honest answer");
+    assert_ne!(ada.checked.safety_number(), eve.checked.safety_number());
+    assert_eq!(
+        eve.is_ready(&town),
+        Err(Trouble::Stopped(VerificationError::Lie(Lie::Fork))),
+        "so does one honest answer"
+    );
     let counting = Digest(std::array::from_fn(|at| u8::try_from(at).unwrap()));
-    assert_eq!(room_digits(&counting), "09060 60585 12110 63635");
+    assert_eq!(safety_number_of(&counting), "09060 60585 12110 63635");
 }
 
 #[test]
@@ -172,7 +176,10 @@ fn an_absence_a_backup_and_two_who_invite_at_once_warn_nobody() {
     ada.write(&mut town, "restored").unwrap();
     assert_eq!(ada.read(&town).len(), 56);
     let seal = ada.seal(&town).unwrap();
-    assert_eq!(away.checked.look(&seal, town.sandbox.context.time, &away.chains), Ok(Look::Write(seal.id)));
+    assert_eq!(
+        away.checked.key_status(&seal, town.sandbox.context.time, &away.chains),
+        Ok(KeyStatus::Write(seal.id))
+    );
 }
 
 /// G48: the state keeps each admission with the cluster for which it was signed.

@@ -2,10 +2,10 @@
 //! formats.
 
 use crate::rules::town::{Town, code, committee, person};
-use outvote_chat::devices::{Chain, Listed};
+use outvote_chat::devices::{Chain, DeviceEntry};
 use outvote_chat::sealed::{
-    Chains, Checked, DecryptionKey, KeyRequest, Look, NextRoster, Plan, RoomKey, Rotation, Seal, Sealed,
-    Stop, guest_mark, share,
+    Chains, DecryptionKey, EncryptedMessage, EncryptionStatus, KeyHistory, KeyRequest, KeyStatus, NextRoster,
+    RoomKey, Rotation, RotationPlan, VerificationError, guest_mark, share,
 };
 use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, Opens, RoomName, SignedOperation,
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Trouble {
     Refused(String),
-    Stopped(Stop),
+    Stopped(VerificationError),
 }
 
 impl From<String> for Trouble {
@@ -27,8 +27,8 @@ impl From<String> for Trouble {
     }
 }
 
-impl From<Stop> for Trouble {
-    fn from(stop: Stop) -> Self {
+impl From<VerificationError> for Trouble {
+    fn from(stop: VerificationError) -> Self {
         Self::Stopped(stop)
     }
 }
@@ -101,7 +101,7 @@ pub(super) struct Device {
     pub(super) cluster: Digest,
     /// The newest is the last.
     pub(super) secrets: Vec<DecryptionKey>,
-    pub(super) checked: Checked,
+    pub(super) checked: KeyHistory,
     pub(super) chains: Chains,
     pub(super) room_keys: BTreeMap<u64, RoomKey>,
 }
@@ -109,7 +109,7 @@ pub(super) struct Device {
 impl Device {
     /// That of a person's first key. It is asleep.
     pub(super) fn first(keys: &KeyPair, room: &str) -> Self {
-        let (seed, key, checked) = (*keys.seed(), keys.public_key(), Checked::new(room));
+        let (seed, key, checked) = (*keys.seed(), keys.public_key(), KeyHistory::new(room));
         let (cluster, chains, room_keys) = (committee().cluster_id(), Chains::new(), BTreeMap::new());
         Self {
             seed,
@@ -126,7 +126,7 @@ impl Device {
 
     /// The same device in another room.
     pub(super) fn in_room(&self, room: &str) -> Self {
-        Self { room: room.into(), checked: Checked::new(room), room_keys: BTreeMap::new(), ..self.clone() }
+        Self { room: room.into(), checked: KeyHistory::new(room), room_keys: BTreeMap::new(), ..self.clone() }
     }
 
     pub(super) fn keys(&self) -> KeyPair {
@@ -164,7 +164,7 @@ impl Device {
         let mut new = Self { person: self.person, ..Self::first(&KeyPair::from_seed(seed), &self.room) };
         new.secrets.push(new.next_secret());
         let encryption_key = new.secrets[0].encryption_key();
-        let listed = vec![Listed { key: new.key, encryption_key, label: String::new() }];
+        let listed = vec![DeviceEntry { key: new.key, encryption_key, label: String::new() }];
         let (devices, codes) = if is_code { (Vec::new(), listed) } else { (listed, Vec::new()) };
         self.fetch(town, &[self.person])?;
         let list = self.chains[&self.person].next(|_, known| known.struck.is_none(), devices, codes);
@@ -200,17 +200,21 @@ impl Device {
     }
 
     /// Runs a check, and fetches the lists that it lacks.
-    pub(super) fn check<T>(&mut self, town: &Town, run: impl Fn(&mut Self) -> Result<T, Stop>) -> Done<T> {
+    pub(super) fn check<T>(
+        &mut self,
+        town: &Town,
+        run: impl Fn(&mut Self) -> Result<T, VerificationError>,
+    ) -> Done<T> {
         for _ in 0..2 {
             match run(self) {
-                Err(Stop::Behind(people)) => self.fetch(town, &people)?,
+                Err(VerificationError::Behind(people)) => self.fetch(town, &people)?,
                 outcome => return Ok(outcome?),
             }
         }
         Ok(run(self)?)
     }
 
-    pub(super) fn seal(&self, town: &Town) -> Done<Seal> {
+    pub(super) fn seal(&self, town: &Town) -> Done<EncryptionStatus> {
         seals(town, &self.keys(), &[&self.room])?.pop().ok_or_else(|| "no-such-room".to_string().into())
     }
 
@@ -247,7 +251,7 @@ impl Device {
         self.room_keys.extend(keys.into_iter().filter(|(number, key)| is_it(*number, key)));
     }
 
-    pub(super) fn plan(&mut self, town: &Town) -> Done<Plan> {
+    pub(super) fn plan(&mut self, town: &Town) -> Done<RotationPlan> {
         self.catch_up(town)?;
         let next = self.next_roster(town)?;
         self.check(town, |device| device.checked.plan(&next, &device.chains))
@@ -273,8 +277,8 @@ impl Device {
     /// Whether it has the newest key, and that is good.
     pub(super) fn is_ready(&mut self, town: &Town) -> Done<bool> {
         self.catch_up(town)?;
-        let look = self.checked.look(&self.seal(town)?, town.sandbox.context.time, &self.chains)?;
-        Ok(look == Look::Write(self.checked.id()) && self.room_keys.contains_key(&self.checked.number()))
+        let look = self.checked.key_status(&self.seal(town)?, town.sandbox.context.time, &self.chains)?;
+        Ok(look == KeyStatus::Write(self.checked.id()) && self.room_keys.contains_key(&self.checked.number()))
     }
 
     /// A content under the newest key that it has, however old that is.
@@ -295,7 +299,7 @@ impl Device {
     /// The texts among these contents that its keys open, whoever hands them over.
     pub(super) fn open<'a>(&self, contents: impl IntoIterator<Item = &'a Vec<u8>>) -> Vec<String> {
         let open = |content: &Vec<u8>| {
-            let line = Sealed::read(content)?;
+            let line = EncryptedMessage::read(content)?;
             self.room_keys.values().find_map(|key| line.open(&key.secret_of(&line)))
         };
         contents.into_iter().filter_map(open).map(|opened| Content::as_text(&opened.content)).collect()
@@ -406,7 +410,7 @@ impl Device {
     }
 }
 
-pub(super) fn seals(town: &Town, asker: &KeyPair, rooms: &[&str]) -> Done<Vec<Seal>> {
+pub(super) fn seals(town: &Town, asker: &KeyPair, rooms: &[&str]) -> Done<Vec<EncryptionStatus>> {
     let rooms = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
     match town.ask_as(asker, &ChatQuestion::Seals { rooms })? {
         ChatAnswer::Seals { seals } => Ok(seals),

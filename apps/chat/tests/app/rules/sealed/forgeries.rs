@@ -1,13 +1,15 @@
 //! What all replicas together can tell a member, with the keys of people who are not in the room.
 
 use super::client::{Device, drawn};
-use outvote_chat::sealed::{Admission, NextRoster, Roster, Rotation, RotationHeader, Seat, Step};
+use outvote_chat::sealed::{
+    Admission, NextRoster, Roster, RosterDiff, RosterEntry, Rotation, RotationHeader,
+};
 use outvote_chat::{ChatOperation, SignedOperation};
 use outvote_types::PublicKey;
 
 /// The roster that a step leads to, unchecked.
-pub(super) fn after(before: &Roster, step: &Step) -> Roster {
-    let is_kept = |seat: &&Seat| !step.gone.contains(&seat.person);
+pub(super) fn after(before: &Roster, step: &RosterDiff) -> Roster {
+    let is_kept = |seat: &&RosterEntry| !step.gone.contains(&seat.person);
     let all = before.seats.iter().filter(is_kept).chain(&step.seats);
     let seats: std::collections::BTreeMap<_, _> = all.map(|seat| (seat.person, seat.clone())).collect();
     Roster { seats: seats.into_values().collect(), links: step.links.clone() }
@@ -29,12 +31,12 @@ impl Forgery {
     }
 
     /// Gives somebody a seat, with a list that is really theirs, in place of the one they have.
-    pub(super) fn seat(&mut self, person: PublicKey, list: u32, first_key: u64) -> &mut Seat {
+    pub(super) fn seat(&mut self, person: PublicKey, list: u32, first_key: u64) -> &mut RosterEntry {
         let keys = self.victim.chains[&person].keys_at(list).unwrap().to_vec();
         let name = self.roster.seat(&person).map_or(person.to_hex(), |seat| seat.name.clone());
         self.roster.seats.retain(|seat| seat.person != person);
         let at = self.roster.seats.partition_point(|seat| seat.person < person);
-        self.roster.seats.insert(at, Seat { person, name, first_key, list, keys });
+        self.roster.seats.insert(at, RosterEntry { person, name, first_key, list, keys });
         &mut self.roster.seats[at]
     }
 
@@ -48,13 +50,13 @@ impl Forgery {
         self.admissions.push(Admission { signed, person, list });
     }
 
-    fn step(&self) -> Step {
+    fn step(&self) -> RosterDiff {
         self.victim.checked.roster().step_to(&self.roster, self.admissions.clone())
     }
 
     /// As the answer to a member who is about to rotate.
     pub(super) fn as_next(&self) -> NextRoster {
-        let of_seat = |seat: &Seat| {
+        let of_seat = |seat: &RosterEntry| {
             let known = |key| Some(self.victim.chains.get(&seat.person)?.key(key)?.encryption_key);
             seat.keys.iter().map(|key| known(key).unwrap_or_default()).collect::<Vec<_>>()
         };

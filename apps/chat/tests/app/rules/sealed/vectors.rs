@@ -7,7 +7,9 @@ use super::client::{Device, den, drawn, submit};
 use super::forgeries::Forgery;
 use crate::rules::town::{Town, committee, person};
 use outvote_chat::devices::{Chain, PersonDevices};
-use outvote_chat::sealed::{Chains, Checked, FROM_NOW_ON, Look, Roster, Rotation, Seal, Stop};
+use outvote_chat::sealed::{
+    Chains, EncryptionStatus, FROM_NOW_ON, KeyHistory, KeyStatus, Roster, Rotation, VerificationError,
+};
 use outvote_chat::{ChatAnswer, ChatOperation, ChatQuestion, Role, direct_name};
 use outvote_types::{Blob, BoundedVec, Digest, PublicKey, WallTime, decode, encode};
 use serde_json::{Value, json};
@@ -139,9 +141,9 @@ fn other_cases(story: &Story, truth: &Forgery) -> Vec<Value> {
         change(&mut next.readers);
         json!({ "name": name, "taken": 3, "roster": hex(&next), "outcome": outcome })
     };
-    let newest = Seal { is_outdated: false, until_us: 1000, ..ada.seal(&story.town).unwrap() };
-    let second = Seal { number: 2, id: ada.checked.key(2).unwrap().id, ..newest.clone() };
-    let look = |name: &str, outcome: &str, taken: u64, seal: &Seal, now: u64| json!({ "name": name, "taken": taken, "seal": hex(seal), "now_us": now, "outcome": outcome });
+    let newest = EncryptionStatus { is_outdated: false, until_us: 1000, ..ada.seal(&story.town).unwrap() };
+    let second = EncryptionStatus { number: 2, id: ada.checked.key(2).unwrap().id, ..newest.clone() };
+    let look = |name: &str, outcome: &str, taken: u64, seal: &EncryptionStatus, now: u64| json!({ "name": name, "taken": taken, "seal": hex(seal), "now_us": now, "outcome": outcome });
     let link = |name: &str, outcome: &str, link: u8, inviter: &Device| {
         let (roster, link) = (hex(&truth.as_next()), person(link).public_key().to_hex());
         json!({ "name": name, "taken": 3, "roster": roster, "link": link, "inviter": inviter.person.to_hex(), "outcome": outcome })
@@ -176,11 +178,11 @@ fn other_cases(story: &Story, truth: &Forgery) -> Vec<Value> {
         first("an existing room", "fine", "attic", &[ada, eve]),
         look("the key is good", "write", 3, &newest, 999),
         look("its week is over", "rotate", 3, &newest, 1000),
-        look("it is outdated", "rotate", 3, &Seal { is_outdated: true, ..newest.clone() }, 0),
+        look("it is outdated", "rotate", 3, &EncryptionStatus { is_outdated: true, ..newest.clone() }, 0),
         look("the lost phone has it", "rotate", 2, &second, 0),
         look("there is a newer one", "more", 2, &newest, 0),
         look("an answer that lags", "behind", 3, &second, 0),
-        look("another past", "fork", 3, &Seal { id: Digest([9; 32]), ..newest.clone() }, 0),
+        look("another past", "fork", 3, &EncryptionStatus { id: Digest([9; 32]), ..newest.clone() }, 0),
         link("the link is Ben's", "fine", 51, ben),
         link("an older one was Ada's", "fine", 50, ada),
         link("it names somebody else", "inviter", 51, ada),
@@ -197,7 +199,7 @@ fn written() -> Value {
     let rotations = (1..).zip(ada.rotations(town, 0, ada.key).unwrap()).map(|(number, rotation)| {
         let id = ada.checked.key(number).unwrap().id;
         let rotation = Rotation { wrapped: rotation.wrapped.map(|_| [7; 80]), ..rotation };
-        json!({ "rotation": hex(&rotation), "id": id.to_hex(), "digits": outvote_chat::sealed::room_digits(&id) })
+        json!({ "rotation": hex(&rotation), "id": id.to_hex(), "digits": outvote_chat::sealed::safety_number_of(&id) })
     });
     let vouches = [(2, ben, phone, true), (3, ben, phone, false), (1, ben, ben, false), (3, ben, ben, true)]
         .into_iter()
@@ -223,13 +225,21 @@ fn written() -> Value {
     })
 }
 
-fn outcome(case: &Value, mut checked: Checked, chains: &Chains) -> Result<&'static str, Stop> {
+fn outcome(
+    case: &Value,
+    mut checked: KeyHistory,
+    chains: &Chains,
+) -> Result<&'static str, VerificationError> {
     if case["seal"].is_string() {
         return Ok(
-            match checked.look(&read(&case["seal"]), WallTime(case["now_us"].as_u64().unwrap()), chains)? {
-                Look::More => "more",
-                Look::Rotate => "rotate",
-                Look::Write(_) => "write",
+            match checked.key_status(
+                &read(&case["seal"]),
+                WallTime(case["now_us"].as_u64().unwrap()),
+                chains,
+            )? {
+                KeyStatus::More => "more",
+                KeyStatus::Rotate => "rotate",
+                KeyStatus::Write(_) => "write",
             },
         );
     }
@@ -258,18 +268,21 @@ fn each_answer_has_the_outcome_that_the_vectors_state() {
         chain.extend(&told, &[read(&file["cluster"])]).unwrap();
     }
     let after = |room: &Value, taken: u64| {
-        let mut checked = Checked::new(room.as_str().unwrap_or("den"));
+        let mut checked = KeyHistory::new(room.as_str().unwrap_or("den"));
         for (_, one) in (0..taken).zip(all("rotations")) {
             checked.take(&read(&one["rotation"]), &chains).unwrap();
-            assert_eq!((checked.id(), json!(checked.digits())), (read(&one["id"]), one["digits"].clone()));
+            assert_eq!(
+                (checked.id(), json!(checked.safety_number())),
+                (read(&one["id"]), one["digits"].clone())
+            );
         }
         checked
     };
     for case in all("cases") {
         let outcome = match outcome(case, after(&case["room"], case["taken"].as_u64().unwrap()), &chains) {
             Ok(outcome) => outcome,
-            Err(Stop::Behind(_)) => "behind",
-            Err(Stop::Lie(lie)) => lie.code(),
+            Err(VerificationError::Behind(_)) => "behind",
+            Err(VerificationError::Lie(lie)) => lie.code(),
         };
         assert_eq!(case["outcome"], outcome, "{}", case["name"]);
     }

@@ -1,6 +1,6 @@
 /**
  * The handshake that links a new device, over replicas that may all lie. This mirrors
- * `devices/link.rs`, which explains the four steps and why they are needed.
+ * `devices/pairing.rs`, which explains the four steps and why they are needed.
  */
 
 import { hmac } from '@noble/hashes/hmac.js';

@@ -8,7 +8,7 @@ use super::super::client::{Device, drawn};
 use super::super::forgeries::Forgery;
 use super::world::{World, ordinary};
 use super::{Finding, ensure};
-use outvote_chat::sealed::{Checked, FROM_NOW_ON, Look, NextRoster, Roster, Seal};
+use outvote_chat::sealed::{EncryptionStatus, FROM_NOW_ON, KeyHistory, KeyStatus, NextRoster, Roster};
 use outvote_chat::{ChatOperation, SignedOperation};
 use outvote_types::{Blob, Digest, PublicKey};
 
@@ -18,7 +18,7 @@ const TRIES: usize = 12;
 /// What is true, as far as the victim can know it.
 struct Truth {
     forgery: Forgery,
-    seal: Seal,
+    seal: EncryptionStatus,
     /// Devices that the victim's roster has no reason to trust.
     outsiders: Vec<Device>,
 }
@@ -180,19 +180,23 @@ fn hide_and_fork(world: &mut World, truth: &Truth) -> Result<(), Finding> {
     // Nothing has changed, they say, to a member who has seen the list without the lost phone.
     let has_lost =
         checked.roster().seats.iter().flat_map(|seat| &seat.keys).any(|key| world.struck.contains(key));
-    let calm = Seal { is_outdated: false, until_us: u64::MAX, ..truth.seal.clone() };
-    let writes = |seal: &Seal| matches!(checked.look(seal, now, chains), Ok(Look::Write(_)));
+    let calm = EncryptionStatus { is_outdated: false, until_us: u64::MAX, ..truth.seal.clone() };
+    let writes =
+        |seal: &EncryptionStatus| matches!(checked.key_status(seal, now, chains), Ok(KeyStatus::Write(_)));
     ensure(!has_lost || !writes(&calm), "a member writes for a phone that they know is lost")?;
     let same = Forgery { admissions: Vec::new(), roster: checked.roster().clone(), ..truth.forgery.clone() };
     ensure(!has_lost || checked.plan(&same.as_next(), chains).is_err(), "a lost phone gets a new key")?;
-    ensure(!writes(&Seal { id: Digest([9; 32]), ..calm }), "a member goes on beside another past")?;
+    ensure(
+        !writes(&EncryptionStatus { id: Digest([9; 32]), ..calm }),
+        "a member goes on beside another past",
+    )?;
 
     // A newcomer is shown a room that an outsider founded under the same name.
     let Some(founder) = truth.outsiders.iter().find(|device| !world.lately.contains_key(&device.person))
     else {
         return Ok(());
     };
-    let newcomer = Device { checked: Checked::new(room.clone()), ..truth.forgery.victim.clone() };
+    let newcomer = Device { checked: KeyHistory::new(room.clone()), ..truth.forgery.victim.clone() };
     let mut other = Forgery { victim: newcomer.clone(), admissions: Vec::new(), roster: Roster::default() };
     let list = list_of(world, &other, &founder.person, founder);
     other.seat(founder.person, list, 1);

@@ -4,7 +4,7 @@
 use super::super::client::{Device, Done, Trouble, drawn, seals, submit};
 use super::{Dice, Finding, ensure};
 use crate::rules::town::{DAY_US, Town, person};
-use outvote_chat::sealed::{Checked, FROM_NOW_ON, Sealed};
+use outvote_chat::sealed::{EncryptedMessage, FROM_NOW_ON, KeyHistory};
 use outvote_chat::{Access, ChatOperation, Content, Restriction, Role, SignedOperation, direct_name};
 use outvote_crypto::KeyPair;
 use outvote_types::{PublicKey, WallTime};
@@ -216,7 +216,7 @@ impl World {
             0 => self.town.wait(365 * DAY_US),
             1 | 2 => self.town.wait(8 * DAY_US),
             3 => self.backups.push((at, self.devices[at].clone())),
-            4 => self.devices[at].checked = Checked::new(self.devices[at].room.clone()),
+            4 => self.devices[at].checked = KeyHistory::new(self.devices[at].room.clone()),
             _ => {
                 let (at, backup) = self.backups.pop()?;
                 self.devices[at] = Device { secrets: self.devices[at].secrets.clone(), ..backup };
@@ -239,7 +239,7 @@ impl World {
         ordinary(reader.catch_up(town))?;
         ordinary(reader.take_shares(town, &reader.clone()))?;
         for entry in town.entries(&reader.keys(), &reader.room).unwrap() {
-            let Some(line) = Sealed::read(&entry.content) else { continue };
+            let Some(line) = EncryptedMessage::read(&entry.content) else { continue };
             let number = reader.checked.number_of(&line.rotation).ok_or("a line has no rotation")?;
             let is_for_it = self.keys[usize::try_from(number).unwrap() - 1].1.contains(&reader.key);
             let opened = reader.room_keys.get(&number).and_then(|key| line.open(&key.secret_of(&line)));
@@ -303,7 +303,7 @@ impl World {
 
     /// A line stands in the log, where replicas hand it to whom they like.
     fn check_line(&mut self, content: &[u8]) -> Result<(), Finding> {
-        let (id, at) = (Sealed::read(content).unwrap().rotation, self.member());
+        let (id, at) = (EncryptedMessage::read(content).unwrap().rotation, self.member());
         ordinary(self.devices[at].catch_up(&self.town))?;
         let number = self.devices[at].checked.number_of(&id).ok_or("a line has no rotation")?;
         let (made, holders) = &self.keys[usize::try_from(number).unwrap() - 1];

@@ -1,0 +1,171 @@
+//! Access control for the HTTP routes of a chat that requires an invitation.
+//!
+//! The chat's rules authorise each query by its signature, but the older REST routes and the event
+//! streams have no signature per query. For those, this replica signs the query itself, and passes
+//! the response only to callers who have authenticated.
+
+use super::error::{ask_bytes, stopping};
+use crate::answer::ChatAnswer;
+use crate::question::ChatQuestion;
+use crate::rules::Registration;
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
+use outvote_crypto::KeyPair;
+use outvote_node::{ApiError, NodeHandle};
+use outvote_types::{Digest, PublicKey, Sequence};
+use std::collections::BTreeSet;
+use std::fs::OpenOptions;
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+/// The file in the replica directory that holds the bearer token for the operator's own programs.
+const TOKEN_FILE: &str = "keys/http.token";
+/// The minimum length of the bearer token in bytes.
+const TOKEN_BYTES: usize = 32;
+/// The hint in an `invitation-needed` error, which explains how to get access.
+pub(super) const ACCESS_HINT: &str = "open an invitation link. Programs can send a signed query to \
+    /api/v1/ask, or an `Authorization: Bearer` header with either a signed query for their rooms or the \
+    token from keys/http.token in this replica's directory";
+
+/// Returns true if the chat requires an invitation. It also returns true if this replica cannot
+/// tell.
+pub(super) async fn is_by_invitation(handle: &NodeHandle) -> bool {
+    let committee = &handle.committee().committee;
+    if committee.demo {
+        return false;
+    }
+    match ask_bytes(handle, ChatQuestion::Rules {}.encode()).await {
+        Ok((_, ChatAnswer::Rules { version, .. })) => {
+            Registration::of(version, committee) != Registration::Open
+        }
+        // Rules version 1 rejects the `Rules` query as unknown, and needs no invitations.
+        Err(error) => error.code() != "bad-operation",
+        Ok(_) => true,
+    }
+}
+
+/// Runs queries against this replica's own state, either unsigned or signed by the replica.
+#[derive(Clone)]
+pub(crate) struct LocalReader {
+    pub(super) handle: NodeHandle,
+    /// True if the replica signs the queries. The responses must then be passed only to
+    /// authenticated users.
+    pub(super) vouches: bool,
+}
+
+impl LocalReader {
+    /// Creates a querier with the replica's own access, which covers all data that every user of
+    /// the chat may read.
+    pub(super) async fn of(handle: &NodeHandle) -> Self {
+        Self { handle: handle.clone(), vouches: is_by_invitation(handle).await }
+    }
+
+    /// Encodes a query, adding the replica's signature if `vouches` is set.
+    pub(super) fn bytes(&self, question: &ChatQuestion) -> Result<Vec<u8>, ApiError> {
+        if !self.vouches {
+            return Ok(question.encode());
+        }
+        let vouched = question.vouched(|statement| self.handle.approve(statement).map(Into::into));
+        Ok(vouched.ok_or_else(stopping)?.encode())
+    }
+
+    /// G34: returns the exclusive upper bound on the indices of the entries that may be sent to
+    /// listeners. Entries after block `last` are held back, because a later block may have revoked
+    /// a listener whose stream has not processed that yet.
+    pub(super) async fn bound(&self, room: &str, last: Option<Sequence>) -> Option<u64> {
+        let sequence = last.filter(|_| self.vouches)?.next();
+        match self.ask(&ChatQuestion::IndexAt { room: room.into(), sequence }).await {
+            Ok(ChatAnswer::Head { next_index, .. }) => Some(next_index),
+            _ => None,
+        }
+    }
+
+    pub(super) async fn ask(&self, question: &ChatQuestion) -> Result<ChatAnswer, ApiError> {
+        ask_bytes(&self.handle, self.bytes(question)?).await.map(|(_, answer)| answer)
+    }
+}
+
+/// The state with which the older REST routes authenticate their callers.
+#[derive(Clone)]
+pub(crate) struct ReadAuthorizer {
+    handle: NodeHandle,
+    /// The digest of the bearer token. Comparing digests avoids leaking the token through timing.
+    token: Option<Digest>,
+}
+
+impl ReadAuthorizer {
+    pub(crate) fn new(handle: &NodeHandle) -> Self {
+        let path = handle.home().join(TOKEN_FILE);
+        let token = (!handle.committee().committee.demo).then(|| token(&path)).and_then(|token| {
+            token
+                .inspect_err(|error| {
+                    tracing::warn!(
+                        "bearer tokens are disabled, because {} cannot be used: {error}",
+                        path.display()
+                    )
+                })
+                .ok()
+        });
+        Self { handle: handle.clone(), token: token.map(|token| Digest::of(token.as_bytes())) }
+    }
+}
+
+/// Reads the bearer token from a file, and generates the file first if it does not exist.
+fn token(path: &Path) -> io::Result<String> {
+    if !path.try_exists()? {
+        let random = KeyPair::generate().map_err(|error| io::Error::other(error.to_string()))?;
+        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
+        writeln!(file, "{}", hex::encode(&random.seed()[..]))?;
+        outvote_fsync::sync_all(&file)?;
+    }
+    let token = outvote_node::text_file::read_small(path).map_err(io::Error::other)?.trim().to_string();
+    let is_long = token.len() >= TOKEN_BYTES;
+    is_long
+        .then_some(token)
+        .ok_or_else(|| io::Error::other("the token is too short; delete the file and restart the replica"))
+}
+
+/// G34: authenticates the caller by the `Authorization` header. Without that header the queries are
+/// unsigned, and the chat's rules reject them if an invitation is required.
+impl FromRequestParts<ReadAuthorizer> for LocalReader {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, authorizer: &ReadAuthorizer) -> Result<Self, ApiError> {
+        let authorization = parts.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+        let credentials = authorization.and_then(|authorization| authorization.split_once(' '));
+        let credentials = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+        let Some((_, credentials)) = credentials else {
+            return Ok(Self { handle: authorizer.handle.clone(), vouches: false });
+        };
+        let (local_reader, credentials) = (Self::of(&authorizer.handle).await, credentials.trim());
+        if local_reader.vouches && authorizer.token != Some(Digest::of(credentials.as_bytes())) {
+            let is_question = |bytes: &Vec<u8>| ChatQuestion::decode(bytes).is_ok();
+            let question = hex::decode(credentials).ok().filter(is_question).ok_or_else(|| {
+                let message = "the bearer token is neither this replica's token nor a signed query";
+                ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, ACCESS_HINT)
+            })?;
+            reader_of(&authorizer.handle, question).await?;
+        }
+        Ok(local_reader)
+    }
+}
+
+/// Authenticates a caller by running its signed `MyRooms` query. Returns the key that signed it and
+/// the user's rooms.
+pub(super) async fn reader_of(
+    handle: &NodeHandle,
+    question: Vec<u8>,
+) -> Result<(PublicKey, BTreeSet<String>), ApiError> {
+    let asked = ChatQuestion::decode(&question);
+    match (asked, ask_bytes(handle, question).await?.1) {
+        (Ok(ChatQuestion::Signed { reader, .. }), ChatAnswer::MyRooms { rooms, others }) => {
+            Ok((reader, rooms.into_iter().map(|room| room.room).chain(others).collect()))
+        }
+        _ => Err(ApiError::bad_input(
+            "this query is not a query for a user's rooms",
+            "send a signed query for your rooms",
+        )),
+    }
+}

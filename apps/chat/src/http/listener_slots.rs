@@ -1,0 +1,47 @@
+//! Limits the number of event stream listeners, and keeps a few IP addresses from occupying all
+//! slots.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::convert::Infallible;
+use std::net::IpAddr;
+use tokio::sync::oneshot;
+
+/// The maximum number of listeners per replica. It is half of the node's HTTP connection limit, so
+/// that streams cannot starve other requests.
+pub(crate) const LISTENERS_MAX: usize = 512;
+
+/// A listener's slot. It resolves when the listener is evicted, and dropping it frees the slot.
+pub(crate) type ListenerSlot = oneshot::Receiver<Infallible>;
+
+/// The occupied slots of each IP address, oldest first.
+#[derive(Debug, Default)]
+pub(crate) struct ListenerSlots(BTreeMap<IpAddr, VecDeque<oneshot::Sender<Infallible>>>);
+
+impl ListenerSlots {
+    /// Takes a slot for a listener from this address. Returns `None` if all slots are taken and no
+    /// listener can be evicted.
+    pub(crate) fn take(&mut self, from: IpAddr) -> Option<ListenerSlot> {
+        self.0.retain(|_, taken| {
+            taken.retain(|seat| !seat.is_closed());
+            !taken.is_empty()
+        });
+        let all: usize = self.0.values().map(VecDeque::len).sum();
+        if all >= LISTENERS_MAX && !self.make_room(from) {
+            return None;
+        }
+        let (taken, seat) = oneshot::channel();
+        self.0.entry(from).or_default().push_back(taken);
+        Some(seat)
+    }
+
+    /// B1: evicts the oldest listener of the address with the most listeners, if that address has
+    /// at least two more than `from`. Without eviction, two addresses could hold all slots forever.
+    /// Loopback listeners are never evicted, because a local proxy forwards all of its users from
+    /// that address.
+    fn make_room(&mut self, from: IpAddr) -> bool {
+        let own = self.0.get(&from).map_or(0, VecDeque::len);
+        let others = self.0.iter_mut().filter(|(other, _)| !other.is_loopback());
+        let crowd = others.map(|(_, taken)| taken).max_by_key(|taken| taken.len());
+        crowd.filter(|taken| taken.len() > own + 1).and_then(VecDeque::pop_front).is_some()
+    }
+}

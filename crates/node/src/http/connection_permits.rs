@@ -1,0 +1,176 @@
+//! Limits HTTP connections with a fixed number of slots ("places"). There is a global limit, a
+//! per-address limit, and a small reserve that serves only `/livez` and `/readyz`.
+
+use super::open_connections::{OpenConnection, OpenConnections, RequestActivity};
+use outvote_bounds::largest_above;
+use outvote_transport::limits::network;
+use std::collections::HashMap;
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::{Arc, Weak};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::task::AbortHandle;
+
+/// The maximum number of concurrent connections, enough for five hundred open browser tabs and
+/// their queries. When all slots are taken, the connection that has been idle longest is evicted.
+pub(crate) const CONNECTIONS_MAX: usize = 640;
+/// The maximum number of connections from one address, so that one client cannot lock out the
+/// others. Loopback addresses are exempt, because all traffic from a local proxy comes from them.
+pub(crate) const FROM_ONE_ADDRESS_MAX: usize = 256;
+/// The number of additional slots reserved for health checks.
+const HEALTH_SLOTS_MAX: usize = 32;
+/// The number of tracked addresses at which unused entries are pruned. It exceeds the connection
+/// limit, so pruning always frees some.
+const ADDRESSES_MAX: usize = 2 * CONNECTIONS_MAX;
+/// The maximum bytes of large unread responses, across all connections.
+pub(crate) const UNREAD_BYTES_MAX: u32 = 64 << 20;
+/// The maximum bytes of large unread responses for one address. Loopback addresses are exempt.
+pub(crate) const UNREAD_FROM_ONE_ADDRESS_MAX: u32 = UNREAD_BYTES_MAX / 4;
+
+/// Information about a connection, available to the middleware that handles its requests.
+#[derive(Clone)]
+pub(crate) struct Caller {
+    /// The client's IP address. For IPv6, this is only the network prefix.
+    pub(crate) from: IpAddr,
+    /// The connection's request activity.
+    pub(crate) activity: Arc<RequestActivity>,
+    /// True if the connection uses a slot that is reserved for health checks.
+    pub(crate) is_health_only: bool,
+    /// The budget for unread responses that this connection's address may use.
+    pub(crate) unread: Arc<Semaphore>,
+    /// Notified to close the connection when other clients need the budget that its unread
+    /// responses hold.
+    pub(crate) evict_signal: Arc<Notify>,
+    /// A weak reference that stays alive while the connection holds its slot.
+    place: Weak<()>,
+}
+
+impl Caller {
+    /// Creates a caller from the address `from` that holds no connection slot.
+    pub(crate) fn of(from: IpAddr) -> Self {
+        let unread = Arc::new(Semaphore::new(UNREAD_BYTES_MAX as usize));
+        let (activity, evict_signal) = (Arc::default(), Arc::default());
+        Self { from, activity, is_health_only: false, unread, evict_signal, place: Weak::new() }
+    }
+}
+
+impl Default for Caller {
+    /// Creates a caller from localhost.
+    fn default() -> Self {
+        Self::of(Ipv4Addr::LOCALHOST.into())
+    }
+}
+
+/// A connection's slot, which is released on drop.
+pub(crate) struct ConnectionPermit {
+    /// Declared first and so dropped first, so that a connection never appears to hold a slot that
+    /// is already free.
+    _mark: Arc<()>,
+    _in_all: Option<OwnedSemaphorePermit>,
+    _of_its_address: Option<OwnedSemaphorePermit>,
+}
+
+/// The connection slots and the response budget of one address.
+struct AddressShare {
+    pool: PermitPool,
+    unread: Arc<Semaphore>,
+}
+
+/// A pool of slots and the connections that hold them.
+struct PermitPool {
+    places: Arc<Semaphore>,
+    connections: OpenConnections,
+}
+
+/// All connection slots of the HTTP server.
+pub(crate) struct ConnectionPermits {
+    open: PermitPool,
+    for_health: PermitPool,
+    shares: HashMap<IpAddr, AddressShare>,
+}
+
+impl Default for ConnectionPermits {
+    fn default() -> Self {
+        let (open, for_health) = (PermitPool::new(CONNECTIONS_MAX), PermitPool::new(HEALTH_SLOTS_MAX));
+        Self { open, for_health, shares: HashMap::new() }
+    }
+}
+
+impl ConnectionPermits {
+    /// Acquires a slot for a connection from `from`, falling back to the slots for health checks.
+    /// This never waits long, because those slots are released quickly.
+    pub(crate) async fn take(&mut self, from: IpAddr) -> (ConnectionPermit, Caller) {
+        let from = network(from);
+        let share = self.share(from);
+        let unread = Arc::clone(&share.unread);
+        let own = if share.pool.has_room() { share.pool.take().await } else { None };
+        let is_health_only = own.is_none() || !(self.open.has_room() || self.evict_oldest(from));
+        if is_health_only {
+            // Evict an idle connection if necessary. If none is idle, one of the health checks will
+            // finish soon.
+            self.for_health.has_room();
+        }
+        let item = self.pool(is_health_only).take().await;
+        let mark = Arc::new(());
+        let caller = Caller { is_health_only, unread, place: Arc::downgrade(&mark), ..Caller::of(from) };
+        (ConnectionPermit { _mark: mark, _in_all: item, _of_its_address: own }, caller)
+    }
+
+    /// B1: evicts the oldest connection of the address with the most connections, provided that
+    /// `from` has at least two fewer. Otherwise, a few addresses could hold all slots forever.
+    /// Loopback addresses are never evicted, because all users behind a local proxy share them.
+    fn evict_oldest(&mut self, from: IpAddr) -> bool {
+        let own = self.shares.get_mut(&from).map_or(0, |share| share.pool.connections.count());
+        let others = self.shares.iter_mut().filter(|(other, _)| !other.is_loopback());
+        let crowds = others.map(|(_, share)| (share.pool.connections.count(), &mut share.pool.connections));
+        largest_above(crowds, own + 1).is_some_and(OpenConnections::dismiss_oldest)
+    }
+
+    /// Registers a connection so that it can be evicted later.
+    pub(crate) fn add(&mut self, task: AbortHandle, caller: &Caller) {
+        let connection = OpenConnection::new(task, Weak::clone(&caller.place), Arc::clone(&caller.activity));
+        if let Some(share) = self.shares.get_mut(&caller.from).filter(|_| !caller.is_health_only) {
+            share.pool.connections.add(connection.clone());
+        }
+        self.pool(caller.is_health_only).connections.add(connection);
+    }
+
+    fn pool(&mut self, is_health_only: bool) -> &mut PermitPool {
+        if is_health_only { &mut self.for_health } else { &mut self.open }
+    }
+
+    fn share(&mut self, from: IpAddr) -> &mut AddressShare {
+        if self.shares.len() >= ADDRESSES_MAX {
+            // Each outstanding permit also holds a reference, so this keeps the addresses that have
+            // connections.
+            self.shares.retain(|_, share| Arc::strong_count(&share.pool.places) > 1);
+        }
+        let (places, unread) = if from.is_loopback() {
+            // Do not limit loopback addresses at all. A limit equal to the global one would be
+            // reached first, and would hide that idle connections can be evicted.
+            (Semaphore::MAX_PERMITS, UNREAD_BYTES_MAX)
+        } else {
+            (FROM_ONE_ADDRESS_MAX, UNREAD_FROM_ONE_ADDRESS_MAX)
+        };
+        self.shares.entry(from).or_insert_with(|| AddressShare {
+            pool: PermitPool::new(places),
+            unread: Arc::new(Semaphore::new(unread as usize)),
+        })
+    }
+}
+
+impl PermitPool {
+    fn new(max: usize) -> Self {
+        Self { places: Arc::new(Semaphore::new(max)), connections: OpenConnections::default() }
+    }
+
+    /// Returns true if a slot is free or about to be. If none is free, evicts the connection that
+    /// has been idle longest.
+    fn has_room(&mut self) -> bool {
+        self.places.available_permits() > 0 || self.connections.dismiss_idle()
+    }
+
+    /// Waits for a free slot and takes it.
+    async fn take(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.places).acquire_owned().await.ok()
+    }
+}

@@ -1,0 +1,196 @@
+//! Decides when an approved membership change is passed to the consensus core (H6), and reports
+//! what it is waiting for until then.
+
+use super::MembershipState;
+use super::obstacles::{ClusterObstacle, ContactResult, Explanation, NewcomerFacts};
+use super::open::Entry;
+use crate::process::{ChangeReport, NewcomerReport};
+use outvote_types::{Digest, Member, PublicKey, Quorum, Sequence, SignedChange};
+
+/// The base-32 alphabet, which invitation links also use.
+const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
+/// The number of characters in a new machine's code.
+const CODE_LENGTH: u32 = 12;
+
+/// Returns a short fingerprint of a new machine's keys. Its owner reads the code aloud, so that the
+/// operators can confirm that they are approving the right keys.
+#[must_use]
+pub fn newcomer_code(member: &Member) -> String {
+    let digest = Digest::of_parts(&[&member.consensus_key.0, &member.link_key.0]);
+    let bits = digest.0.first_chunk().map_or(0, |first| u64::from_be_bytes(*first));
+    (1..=CODE_LENGTH).map(|sign| char::from(ALPHABET[(bits >> (64 - 5 * sign) & 31) as usize])).collect()
+}
+
+impl MembershipState {
+    /// H6: returns the change that is ready to be passed to the consensus core. If several are
+    /// ready, all members choose the same one.
+    pub(crate) fn complete_change(&self, me: &PublicKey) -> Option<SignedChange> {
+        let quorum = self.lineage.present().quorum().ok()?;
+        let mut ready = self.open.wanted().filter(|entry| self.obstacle(entry, quorum, me).is_none());
+        ready.find_map(|entry| entry.control(quorum.quorum()))
+    }
+
+    /// Returns true if a quorum of operators has approved a change, so that it only waits for
+    /// machines.
+    pub(crate) fn has_agreed_change(&self) -> bool {
+        let needed = self.lineage.present().quorum().map_or(usize::MAX, Quorum::quorum);
+        self.open.wanted().any(|entry| entry.approvals().count() >= needed)
+    }
+
+    /// Whether an open change adds this machine and lacks its consent.
+    pub(crate) fn awaits_consent_of(&self, machine: &Member) -> bool {
+        let mut changes = self.open.wanted().filter(|entry| entry.change.come.contains(machine));
+        changes.any(|entry| !entry.has_consent(&machine.consensus_key))
+    }
+
+    /// H3: whether a quorum of the members has reached this node at the address that it signed. One
+    /// liar can neither make up this quorum nor withhold it.
+    pub(crate) fn is_reached_by_quorum(&self, me: &PublicKey) -> bool {
+        let Some(address) = self.addresses.signed_address(me) else { return false };
+        self.is_quorum(|member| self.contacts.has_reached_us(member, address))
+    }
+
+    fn is_quorum(&self, counts: impl Fn(&Member) -> bool) -> bool {
+        let present = self.lineage.present();
+        let count = present.members.iter().filter(|member| counts(member)).count();
+        present.quorum().is_ok_and(|quorum| count >= quorum.quorum())
+    }
+
+    /// H18: the lowest block that a running new machine still has to copy. The change needs `f + 1`
+    /// approvals, so that a liar alone cannot make the members keep blocks.
+    pub(crate) fn blocks_needed_from(&self) -> Option<Sequence> {
+        let needed = self.lineage.present().quorum().ok()?.weak();
+        let changes = self.open.wanted().filter(|entry| entry.approvals().count() >= needed);
+        let running =
+            changes.flat_map(|entry| entry.change.come.iter()).filter_map(|member| self.heard(member));
+        running.filter(|heard| heard.standing.may_vote).map(|heard| heard.executed.next()).min()
+    }
+
+    fn newcomer_facts(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerFacts {
+        let (key, has_consented) = (&member.consensus_key, entry.has_consent(&member.consensus_key));
+        if key == me {
+            let reaches_quorum = self.is_quorum(|member| self.heard(member).is_some());
+            let (reach, may_vote) = (ContactResult::Reached, self.own.may_vote);
+            let reported = self.copy.obstacle(reaches_quorum, self.stable.is_some());
+            return NewcomerFacts { reach, may_vote, has_consented, has_caught_up: true, reported };
+        }
+        let heard = self.heard(member);
+        let reach = match self.contacts.reach(member, self.address_of(member)) {
+            ContactResult::Reached if heard.is_none() => ContactResult::NoAnswer,
+            reach => reach,
+        };
+        NewcomerFacts {
+            reach,
+            may_vote: heard.is_some_and(|heard| heard.standing.may_vote),
+            has_consented,
+            has_caught_up: heard.is_some_and(|heard| heard.has_caught_up),
+            reported: self.contacts.reported(member),
+        }
+    }
+
+    fn address_of(&self, member: &Member) -> &str {
+        self.addresses.place(&member.consensus_key).map_or("", |place| &place.address)
+    }
+
+    fn newcomer_obstacle(&self, entry: &Entry, member: &Member, me: &PublicKey) -> Option<Explanation> {
+        let obstacle = self.newcomer_facts(entry, member, me).obstacle()?;
+        Some(obstacle.explain(&newcomer_code(member), self.address_of(member)))
+    }
+
+    /// H6: the reason why a change has to wait, apart from missing approvals.
+    fn obstacle(&self, entry: &Entry, quorum: Quorum, me: &PublicKey) -> Option<Explanation> {
+        let (present, change) = (self.lineage.present(), &entry.change);
+        let answers = |member: &Member| member.consensus_key == *me || self.heard(member).is_some();
+        let numbers = |is_meant: &dyn Fn(&Member) -> bool| -> Vec<u16> {
+            (0..)
+                .zip(present.members.iter())
+                .filter(|(_, member)| is_meant(member))
+                .map(|(id, _)| id)
+                .collect()
+        };
+        // A quorum is enough, so a liar cannot delay its own removal.
+        if !self.is_quorum(answers) {
+            return Some(ClusterObstacle::TooFewMembers(numbers(&|member| !answers(member))).explain());
+        }
+        // A machine that needs help is named before one that only needs time.
+        let newcomers = change.come.iter().filter_map(|member| self.newcomer_obstacle(entry, member, me));
+        if let Some(obstacle) = newcomers.min_by_key(|obstacle| obstacle.remedy.is_empty()) {
+            return Some(obstacle);
+        }
+        if !self.is_flush_done() {
+            return Some(ClusterObstacle::PreviousChange.explain());
+        }
+        let Some((next, members)) = change.quorum_after(quorum).ok().zip(change.members_after(present).ok())
+        else {
+            return Some(ClusterObstacle::Forbidden.explain());
+        };
+        let is_ready = |member: &Member| match member.consensus_key == *me {
+            true => self.own.may_vote,
+            false => self.heard(member).is_some_and(|heard| heard.standing.may_vote && heard.has_caught_up),
+        };
+        let needed = if quorum.n() == 1 { next.n() } else { next.quorum() };
+        (members.iter().filter(|member| is_ready(member)).count() < needed).then(|| {
+            let unready = numbers(&|member| members.contains(member) && !is_ready(member));
+            ClusterObstacle::NextMembersNotReady(unready).explain()
+        })
+    }
+
+    /// Builds the status report's entries for the open changes. `executed` is this node's last
+    /// executed block.
+    pub(crate) fn change_reports(&self, me: &PublicKey, executed: Sequence) -> Vec<ChangeReport> {
+        let Ok(quorum) = self.lineage.present().quorum() else { return Vec::new() };
+        let members = self.lineage.present().members.iter().filter_map(|member| self.heard(member));
+        let goal = if self.own.entered.is_some() { None } else { members.map(|heard| heard.executed).max() };
+        let percent = |entry: &Entry, member: &Member| {
+            let key = &member.consensus_key;
+            let copied = if key == me {
+                executed
+            } else {
+                self.heard(member).map_or(Sequence(0), |heard| heard.executed)
+            };
+            let share = copied.0.saturating_mul(100) / goal.unwrap_or(executed).0.max(1);
+            if entry.has_consent(key) { 100 } else { u8::try_from(share.min(99)).unwrap_or(0) }
+        };
+        let report = |entry: &Entry| {
+            let (change, approved_by) =
+                (&entry.change, entry.approvals().map(|(id, _)| id.0).collect::<Vec<_>>());
+            let obstacle = (approved_by.len() >= quorum.quorum()).then(|| {
+                self.obstacle(entry, quorum, me).unwrap_or_else(|| ClusterObstacle::Ordering.explain())
+            });
+            let Explanation { code: obstacle, reason: waits_for, remedy } = obstacle.unwrap_or_default();
+            ChangeReport {
+                id: change.id().to_hex(),
+                mode: change.mode.name(),
+                leave: change.leave.iter().map(|id| id.0).collect(),
+                come: change.come.iter().map(|member| self.newcomer_report(entry, member, me)).collect(),
+                approved_by,
+                needed: quorum.quorum(),
+                expires_us: change.expires.0,
+                copied_percent: change.come.iter().map(|member| percent(entry, member)).min().unwrap_or(100),
+                waits_for,
+                obstacle,
+                remedy,
+            }
+        };
+        self.open.wanted().map(report).collect()
+    }
+
+    fn newcomer_report(&self, entry: &Entry, member: &Member, me: &PublicKey) -> NewcomerReport {
+        let Explanation { code: obstacle, reason: waits_for, remedy } =
+            self.newcomer_obstacle(entry, member, me).unwrap_or_default();
+        let place = self.addresses.place(&member.consensus_key).cloned().unwrap_or_default();
+        NewcomerReport {
+            consensus_key: member.consensus_key.to_hex(),
+            link_key: member.link_key.to_hex(),
+            code: newcomer_code(member),
+            address: place.address,
+            http: place.http,
+            name: place.name,
+            consented: entry.has_consent(&member.consensus_key),
+            reached: self.newcomer_facts(entry, member, me).reach == ContactResult::Reached,
+            waits_for,
+            obstacle,
+            remedy,
+        }
+    }
+}

@@ -1,0 +1,347 @@
+//! Signs this node's proposals, approvals, withdrawals, addresses and consents. Each is then
+//! processed like a statement received from any other node.
+
+use super::open::{OPEN_FOR_US, withdrawal_bytes};
+use super::{MembershipState, NodeAddress, SavedAddress, SharedMembership};
+use crate::process::Clock;
+use outvote_crypto::{Scheme, check_change, sign_body};
+use outvote_types::news::{Address, MAX_CHANGES_PER_MEMBER, MembershipGossip, OpenChange, SignedAddress};
+use outvote_types::{
+    Blob, BoundedVec, Change, ChangeError, Committee, Digest, Domain, Member, Mode, PublicKey, QuorumError,
+    ReplicaId, WallTime,
+};
+
+/// A new machine that is to join the committee.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Newcomer {
+    /// The machine's public keys.
+    pub member: Member,
+    /// The address on which the machine listens, as `host:port`.
+    pub address: String,
+    /// The address of the machine's HTTP server. May be empty.
+    pub http: String,
+    /// The name of the machine or its owner. May be empty.
+    pub name: String,
+}
+
+/// A membership change request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Wish {
+    /// The fault tolerance mode after the change, or `None` to keep the current mode.
+    pub mode: Option<Mode>,
+    /// The members that leave.
+    pub leave: Vec<ReplicaId>,
+    /// The machines that join. They take over the indices of the leaving members, and any further
+    /// ones are appended.
+    pub come: Vec<Newcomer>,
+}
+
+/// A membership change request that has been checked against the rules but not signed yet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Proposal {
+    /// The change that the operators will approve.
+    pub change: Change,
+    /// The digest of the committee to which the change's replica IDs refer.
+    committee: Digest,
+    come: Vec<Newcomer>,
+}
+
+/// An error in proposing, approving or withdrawing a membership change, or in announcing an
+/// address.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ChangeRefusal {
+    /// The membership rules do not allow the change.
+    #[error(transparent)]
+    Forbidden(#[from] ChangeError),
+    /// This replica is not a member of the current committee.
+    #[error("this replica is not a member of the current committee: run the command on a member's machine")]
+    NoMember,
+    /// An address or name is not valid in a committee file.
+    #[error(
+        "`{0}` is invalid: an address must be host:port, such as dee.example.org:4100, and a name must \
+         be one line of at most 64 bytes"
+    )]
+    BadAddress(String),
+    /// Another machine of the cluster has this address.
+    #[error(
+        "{address} is the address of {owner}, so nothing was announced: check the host and the port. If this replica really took \
+         over that address, start it there and run `outvote committee address` again"
+    )]
+    AddressTaken {
+        /// The address that was refused.
+        address: String,
+        /// The machine that has it, such as `replica 1`.
+        owner: String,
+    },
+    /// No open change has this ID.
+    #[error(
+        "change {0} is not open: it has expired or taken effect, or another change took effect first and cancelled it. Propose it again if it is still needed"
+    )]
+    Unknown(Digest),
+    /// The committee has changed since the proposal was drafted.
+    #[error(
+        "the members have changed in the meantime: check the current committee and propose the change again"
+    )]
+    Outdated,
+    /// This member has withdrawn its approval and cannot approve the same change again.
+    #[error("this member has withdrawn its approval, which cannot be undone: propose the change again")]
+    Withdrawn,
+    /// This member has no approval to withdraw.
+    #[error("this member has not approved the change")]
+    NotApproved,
+    /// This member has reached its limit of open changes.
+    #[error("this member already has {MAX_CHANGES_PER_MEMBER} open proposals: withdraw one first")]
+    TooMany,
+    /// This member announced another address too recently.
+    #[error("this member announced an address a moment ago: try again in a few seconds")]
+    TooSoon,
+    /// No member responded or accepted the message.
+    #[error(
+        "no member responded or accepted the message ({0}): check that they run a version that \
+        supports membership changes"
+    )]
+    Unheard(String),
+}
+
+fn place_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRefusal> {
+    let found =
+        (0..).map(ReplicaId).zip(committee.members.iter()).find(|(_, member)| member.consensus_key == *key);
+    found.map(|(id, _)| id).ok_or(ChangeRefusal::NoMember)
+}
+
+fn unsigned(change: &Change) -> OpenChange {
+    let (approvals, withdrawals, consents) = Default::default();
+    OpenChange { change: change.clone(), approvals, withdrawals, consents }
+}
+
+impl MembershipState {
+    /// Names the other machine that has this address. The key that answers there overrides the
+    /// announced addresses, so a liar cannot reserve an address by announcing it.
+    fn address_owner(&self, me: &PublicKey, address: &str, answered: Option<PublicKey>) -> Option<String> {
+        // A liar can propose this machine's link key together with another consensus key.
+        if self.newcomers().any(|own| own.consensus_key == *me && Some(own.link_key) == answered) {
+            return None;
+        }
+        let is_there = |member: &Member| match answered {
+            Some(link_key) => member.link_key == link_key,
+            None => {
+                let place = self.addresses.place(&member.consensus_key);
+                place.is_some_and(|place| place.address.eq_ignore_ascii_case(address))
+            }
+        };
+        // A new machine may take over the address of the member that it replaces.
+        let is_replaced =
+            |id| self.open.wanted().any(|entry| entry.brings(me) && entry.change.leave.contains(&id));
+        let members = (0..).map(ReplicaId).zip(self.lineage.present().members.iter());
+        let members =
+            members.filter(|(id, _)| !is_replaced(*id)).map(|(id, member)| (member, format!("replica {id}")));
+        let newcomers = self
+            .newcomers()
+            .map(|member| (member, format!("the new machine {}", super::newcomer_code(member))));
+        let mut machines = members.chain(newcomers);
+        machines.find(|(member, _)| member.consensus_key != *me && is_there(member)).map(|(_, name)| name)
+    }
+}
+
+impl SharedMembership {
+    fn present(&self) -> Committee {
+        self.known().lineage.present().clone()
+    }
+
+    /// Returns the committee index of the member with this key.
+    pub(crate) fn place_of(&self, key: &dyn Scheme) -> Result<ReplicaId, ChangeRefusal> {
+        place_in(&self.present(), &key.public_key())
+    }
+
+    fn take_own(&self, committee: &Committee, changes: Vec<OpenChange>, addresses: Vec<SignedAddress>) {
+        let (changes, addresses) = (BoundedVec::truncated(changes), BoundedVec::truncated(addresses));
+        // Ignore the result, because the caller checks whether the data was accepted.
+        let _ = self.take(&MembershipGossip {
+            committee: committee.config_digest(),
+            changes,
+            addresses,
+            ..MembershipGossip::default()
+        });
+    }
+
+    fn sign_address(
+        &self,
+        key: &dyn Scheme,
+        of: PublicKey,
+        place: &NodeAddress,
+    ) -> Result<SignedAddress, ChangeRefusal> {
+        let time = self.known().addresses.next_time(&of, Clock::wall());
+        let body = || {
+            let (address, http) =
+                (Blob::new(place.address.clone().into())?, Blob::new(place.http.clone().into())?);
+            Some(Address {
+                of,
+                by: key.public_key(),
+                time,
+                address,
+                http,
+                name: Blob::new(place.name.clone().into())?,
+            })
+        };
+        let body = body().filter(|_| place.is_sound()).ok_or_else(|| bad_address(place))?;
+        let signature = key.sign(&body.signing_bytes(&Domain::clients(&self.present().cluster_id())));
+        Ok(SignedAddress { body, signature })
+    }
+
+    /// H1, H4: builds the change for a request, and checks it against the membership rules.
+    pub(crate) fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
+        let Wish { mode, mut leave, come } = wish;
+        if let Some(place) = come.iter().map(place_of).find(|place| !place.is_sound()) {
+            return Err(bad_address(&place));
+        }
+        let lineage = std::sync::Arc::clone(&self.known().lineage);
+        let (present, too_many) = (lineage.present(), ChangeError::from(QuorumError::TooMany(come.len())));
+        leave.sort_unstable();
+        let change = Change {
+            mode: mode.unwrap_or(present.mode),
+            expires: WallTime(Clock::wall().0.saturating_add(OPEN_FOR_US)),
+            leave: BoundedVec::new(leave).ok_or(ChangeError::Strangers)?,
+            come: BoundedVec::new(come.iter().map(|newcomer| newcomer.member).collect()).ok_or(too_many)?,
+        };
+        check_change(&self.verifier, present, &lineage.base(), &change)?;
+        Ok(Proposal { change, committee: present.config_digest(), come })
+    }
+
+    /// Opens a change with this member's approval, and announces the new machines' addresses.
+    pub(crate) fn propose(&self, key: &dyn Scheme, proposal: &Proposal) -> Result<Digest, ChangeRefusal> {
+        let present = self.present();
+        if present.config_digest() != proposal.committee {
+            return Err(ChangeRefusal::Outdated);
+        }
+        let address =
+            |newcomer: &Newcomer| self.sign_address(key, newcomer.member.consensus_key, &place_of(newcomer));
+        let addresses = proposal.come.iter().map(address).collect::<Result<_, _>>()?;
+        self.take_own(&present, vec![approved(key, &present, &proposal.change)?], addresses);
+        let id = proposal.change.id();
+        self.known().open.get(&id).map(|_| id).ok_or(ChangeRefusal::TooMany)
+    }
+
+    /// Returns an open change, the current committee, and this member's index in it.
+    fn find(
+        &self,
+        key: &dyn Scheme,
+        id: Digest,
+    ) -> Result<(super::open::Entry, Committee, ReplicaId), ChangeRefusal> {
+        let known = self.known();
+        let present = known.lineage.present().clone();
+        let me = place_in(&present, &key.public_key())?;
+        Ok((known.open.get(&id).cloned().ok_or(ChangeRefusal::Unknown(id))?, present, me))
+    }
+
+    /// H2: signs this member's approval of a change.
+    pub(crate) fn approve(&self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
+        let (entry, present, me) = self.find(key, id)?;
+        if entry.has_withdrawn(me) {
+            return Err(ChangeRefusal::Withdrawn);
+        }
+        self.take_own(&present, vec![approved(key, &present, &entry.change)?], Vec::new());
+        Ok(())
+    }
+
+    /// Withdraws this member's approval. Honest members stop counting it, but anyone who kept the
+    /// signature can still use it.
+    pub(crate) fn withdraw(&self, key: &dyn Scheme, id: Digest) -> Result<(), ChangeRefusal> {
+        let (entry, present, me) = self.find(key, id)?;
+        if !entry.has_withdrawn(me) && entry.approvals().all(|(member, _)| member != me) {
+            return Err(ChangeRefusal::NotApproved);
+        }
+        let withdrawals =
+            BoundedVec::truncated(vec![(me, key.sign(&withdrawal_bytes(&present, &entry.change)))]);
+        self.take_own(&present, vec![OpenChange { withdrawals, ..unsigned(&entry.change) }], Vec::new());
+        Ok(())
+    }
+
+    /// Refuses an address that belongs to another machine. `answered` is the link key that was just
+    /// seen at the address, if the caller connected to it.
+    pub(crate) fn check_address(
+        &self,
+        key: &dyn Scheme,
+        address: &str,
+        answered: Option<PublicKey>,
+    ) -> Result<(), ChangeRefusal> {
+        match self.known().address_owner(&key.public_key(), address, answered) {
+            Some(owner) => Err(ChangeRefusal::AddressTaken { address: address.into(), owner }),
+            None => Ok(()),
+        }
+    }
+
+    /// H25: signs the new address of this member or new machine. Without `http`, the address of its
+    /// web app stays the same.
+    pub(crate) fn announce(
+        &self,
+        key: &dyn Scheme,
+        address: &str,
+        http: Option<&str>,
+    ) -> Result<SignedAddress, ChangeRefusal> {
+        let of = key.public_key();
+        let before = {
+            let known = self.known();
+            known.peers().get(&of).ok_or(ChangeRefusal::NoMember)?;
+            known.addresses.place(&of).cloned().unwrap_or_default()
+        };
+        let place = NodeAddress {
+            address: address.into(),
+            http: http.map_or(before.http, Into::into),
+            name: before.name,
+        };
+        let signed = self.sign_address(key, of, &place)?;
+        self.take_own(&self.present(), Vec::new(), vec![signed.clone()]);
+        let is_taken = self.known().addresses.place(&of) == Some(&place);
+        if is_taken { Ok(signed) } else { Err(ChangeRefusal::TooSoon) }
+    }
+
+    /// H25: a proposed new machine signs its own address, so that the members can check it.
+    pub(crate) fn confirm_address(&self, key: &dyn Scheme, noted: Option<&SavedAddress>) {
+        let of = key.public_key();
+        let place = {
+            let known = self.known();
+            known.addresses.unconfirmed(&of, noted).filter(|_| known.peers().contains_key(&of))
+        };
+        if let Some(address) = place.and_then(|place| self.sign_address(key, of, &place).ok()) {
+            self.take_own(&self.present(), Vec::new(), vec![address]);
+        }
+    }
+
+    /// H3: signs this new machine's consent to each open change that adds it.
+    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member) {
+        let of = own.consensus_key;
+        let (present, changes) = {
+            let known = self.known();
+            let waiting = known
+                .open
+                .wanted()
+                .filter(|entry| entry.change.come.contains(&own) && !entry.has_consent(&of));
+            let changes: Vec<Change> = waiting.map(|entry| entry.change.clone()).collect();
+            (known.lineage.present().clone(), changes)
+        };
+        let consent = |change: &Change| {
+            let consents =
+                BoundedVec::truncated(vec![(of, key.sign(&change.consent_bytes(&present.domain(), &of)))]);
+            OpenChange { consents, ..unsigned(change) }
+        };
+        self.take_own(&present, changes.iter().map(consent).collect(), Vec::new());
+    }
+}
+
+fn approved(key: &dyn Scheme, present: &Committee, change: &Change) -> Result<OpenChange, ChangeRefusal> {
+    let me = place_in(present, &key.public_key())?;
+    let signature = sign_body(key, &present.domain(), change.approval_of(me)).signature;
+    Ok(OpenChange { approvals: BoundedVec::truncated(vec![(me, signature)]), ..unsigned(change) })
+}
+
+fn place_of(newcomer: &Newcomer) -> NodeAddress {
+    let Newcomer { address, http, name, .. } = newcomer.clone();
+    NodeAddress { address, http, name }
+}
+
+fn bad_address(place: &NodeAddress) -> ChangeRefusal {
+    let parts = [&place.address, &place.http, &place.name].into_iter().filter(|part| !part.is_empty());
+    let parts: Vec<String> = parts.map(|part| part.escape_debug().to_string()).collect();
+    ChangeRefusal::BadAddress(parts.join(", "))
+}

@@ -1,0 +1,105 @@
+//! Verifies data that a node copies outside the consensus protocol. Each block is verified against
+//! the committee of its epoch (H18).
+
+use outvote_crypto::{Keyring, Lineage, Verifier, check_certificate, check_checkpoint, check_header};
+use outvote_types::{
+    Block, Certificate, Digest, Header, OrderedBlock, Phase, Sequence, SignedHeader, Snapshot,
+};
+use std::sync::Arc;
+
+/// Verifies blocks and checkpoints against all known committees. It checks every signature, even
+/// for committees in crash-tolerant mode.
+pub(super) struct CopyVerifier {
+    lineage: Arc<Lineage>,
+    /// The committees' public keys, indexed by epoch.
+    keyrings: Vec<Keyring>,
+    verifier: Verifier,
+}
+
+impl CopyVerifier {
+    pub(super) fn new(lineage: Arc<Lineage>) -> Self {
+        let keyrings =
+            lineage.committees().into_iter().map(|(_, committee)| Keyring::new(committee)).collect();
+        Self { lineage, keyrings, verifier: Verifier::default() }
+    }
+
+    /// Returns the header of the first block after `sequence` that ends an epoch.
+    pub(super) fn next_epoch_end(&self, sequence: Sequence) -> Option<&Header> {
+        self.lineage
+            .proofs()
+            .iter()
+            .filter_map(|proof| proof.border())
+            .find(|border| border.sequence > sequence)
+    }
+
+    /// H9: returns true if the block ends the latest known epoch. The proof for that membership
+    /// change has not arrived yet, so later blocks cannot be verified.
+    pub(super) fn is_open_end(&self, header: &Header) -> bool {
+        header.is_change() && header.epoch == self.lineage.epoch()
+    }
+
+    fn keyring_of(&self, sequence: Sequence) -> Option<&Keyring> {
+        self.keyrings.get(usize::try_from(self.lineage.committee_of_block(sequence).epoch().0).ok()?)
+    }
+
+    /// H9: verifies a header's signature and position. Each sequence number belongs to one epoch,
+    /// and an epoch's final sequence number belongs to the proven final block.
+    fn is_header(&self, header: &SignedHeader) -> bool {
+        let body = &header.body;
+        let border = self.next_epoch_end(Sequence(body.sequence.0.saturating_sub(1)));
+        let is_placed = border.is_none_or(|border| border.sequence != body.sequence || border == body);
+        let keyring = self.keyring_of(body.sequence).filter(|keyring| keyring.epoch() == body.epoch);
+        is_placed && keyring.is_some_and(|keyring| check_header(&self.verifier, keyring, header))
+    }
+
+    /// Returns the block if it is valid and has the ID `id`.
+    pub(super) fn block(&self, id: Digest, block: Block) -> Option<OrderedBlock> {
+        let holds = block.header.body.id() == id && block.is_consistent() && self.is_header(&block.header);
+        let mut own = self.lineage.proofs().iter().map(|proof| &proof.certificate);
+        let certificate = own.find(|certificate| certificate.id == id).cloned();
+        holds.then(|| OrderedBlock { id, block: block.into(), certificate })
+    }
+
+    /// C5: returns the blocks if they form a valid chain and `certificate` commits the last one.
+    pub(super) fn range(&self, blocks: Vec<Block>, certificate: Certificate) -> Option<Vec<OrderedBlock>> {
+        let last = &blocks.last()?.header.body;
+        let is_final = certificate.phase == Phase::Commit && certificate.rank() == last.rank();
+        if !is_final || !check_certificate(&self.verifier, self.keyring_of(last.sequence)?, &certificate) {
+            return None;
+        }
+        let (mut id, mut chain) = (certificate.id, Vec::<OrderedBlock>::new());
+        for block in blocks.into_iter().rev() {
+            let ordered = self.block(id, block)?;
+            // Reject gaps in the sequence numbers, which former members' keys could sign. H9: also
+            // reject blocks after an epoch's final block. An empty one may be certified, but is
+            // never executed.
+            if let Some(child) = chain.last()
+                && (child.sequence().0.checked_sub(1) != Some(ordered.sequence().0)
+                    || self.is_open_end(ordered.header()))
+            {
+                return None;
+            }
+            id = ordered.header().parent;
+            chain.push(ordered);
+        }
+        chain.first_mut()?.certificate = Some(certificate);
+        chain.reverse();
+        Some(chain)
+    }
+
+    /// C6, H20: returns true if the current committee has certified this checkpoint. The previous
+    /// committee is accepted only until the current one has certified a checkpoint, and older
+    /// committees never are, because their keys may have leaked.
+    pub(super) fn is_manifest(&self, manifest: &Snapshot, is_settled: bool) -> bool {
+        let (certificate, header, base) =
+            (&manifest.certificate, &manifest.header, self.lineage.base().sequence);
+        let is_by = |back: usize| {
+            let keyring = self.keyrings.iter().rev().nth(back);
+            keyring.is_some_and(|keyring| check_checkpoint(&self.verifier, keyring, certificate))
+        };
+        (header.body.sequence, header.body.id()) == (certificate.sequence, certificate.id)
+            && self.is_header(header)
+            && (certificate.sequence >= base && is_by(0)
+                || !is_settled && certificate.sequence < base && is_by(1))
+    }
+}

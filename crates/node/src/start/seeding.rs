@@ -1,0 +1,91 @@
+//! Initialises new replica directories with the state from an earlier cluster's snapshot.
+
+use super::home::Home;
+use crate::execution::RedbBackend;
+use crate::process::{Clock, DataLock, DiskWatch, NodeError};
+use outvote_ledger::{PendingBlocks, SnapshotError, SnapshotReader, import_state};
+use outvote_storage::{StateOptions, StateStore};
+use outvote_types::{Committee, Origin};
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// An error in writing a snapshot's state to new replica directories.
+#[derive(Debug, thiserror::Error)]
+pub enum SeedError {
+    /// The snapshot cannot be used.
+    #[error(transparent)]
+    Snapshot(#[from] SnapshotError),
+    /// A replica directory already has a state.
+    #[error(
+        "{path} already exists: if this replica has lost its state, stop it and move this file away first"
+    )]
+    Taken {
+        /// The path of the existing state database.
+        path: PathBuf,
+    },
+    /// A replica directory cannot be written.
+    #[error(transparent)]
+    Home(#[from] NodeError),
+}
+
+/// Writes a snapshot's state into replica directories that have no state yet, and assigns them to
+/// the snapshot's application. `committee` is the successor that continues from the snapshot.
+/// Periodically calls `progress` with the number of bytes written. Each directory receives either
+/// the whole state or none of it.
+///
+/// # Errors
+/// Fails if the snapshot is incomplete or corrupt, or if a directory already has a state or cannot
+/// be written.
+pub fn seed_directories(
+    homes: &[Home],
+    committee: &Committee,
+    snapshot: SnapshotReader<impl Read>,
+    origin: Origin,
+    progress: impl FnMut(u64),
+) -> Result<(), SeedError> {
+    let Some((first, others)) = homes.split_first() else { return Ok(()) };
+    let application = String::from_utf8_lossy(&snapshot.head().application).into_owned();
+    let directory = found(first, &application, |path| {
+        let store = StateStore::open(path, StateOptions::default()).map_err(NodeError::from)?;
+        let watch = Arc::new(DiskWatch::new(Clock::start()));
+        let backend = RedbBackend::new(store, PendingBlocks::default(), watch, Duration::ZERO);
+        // The database file is complete only after it has been closed.
+        let mut backend = backend.map_err(NodeError::Thread)?;
+        Ok(import_state(snapshot, &mut backend, (committee.genesis_id(), origin), progress)?)
+    })?;
+    for home in others {
+        found(home, &application, |path| {
+            let copied = fs::copy(directory.state_path(), path)
+                .and_then(|_| outvote_fsync::sync_all(&File::open(path)?));
+            Ok(copied.map_err(|source| NodeError::Write { path: path.into(), source })?)
+        })?;
+    }
+    Ok(())
+}
+
+/// Locks a replica directory, calls `write` to create a temporary state database, and moves that
+/// database into place.
+fn found(
+    home: &Home,
+    application: &str,
+    write: impl FnOnce(&Path) -> Result<(), SeedError>,
+) -> Result<DataLock, SeedError> {
+    let (directory, _) = DataLock::open(home.root()).map_err(NodeError::from)?;
+    let taken = || SeedError::Taken { path: directory.state_path() };
+    if directory.has_state() {
+        return Err(taken());
+    }
+    if !application.is_empty() && home.application()?.is_none() {
+        home.set_application(application)?;
+    }
+    let draft = directory.state_draft();
+    let is_in_place =
+        write(&draft).and_then(|()| Ok(directory.take_state_draft().map_err(NodeError::from)?));
+    if !matches!(is_in_place, Ok(true)) {
+        let _ = fs::remove_file(&draft);
+    }
+    if is_in_place? { Ok(directory) } else { Err(taken()) }
+}

@@ -1,0 +1,111 @@
+//! Membership change: orders the change and ends the epoch (H7 to H10).
+//!
+//! The change goes through consensus like any other block, so that all replicas switch committees
+//! at the same point in the log. That final block of the epoch is called the border.
+
+use crate::agreement::current_view::AllowedChildren;
+use crate::limits::CHANGE_TIMEOUT_US;
+use crate::output::{Output, Recipients};
+use crate::replica::Replica;
+use crate::suspicion::Suspicion;
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+use outvote_types::block::MAX_CONTROL_BYTES;
+use outvote_types::planted::{self, Bug};
+use outvote_types::{
+    Blob, BoundedVec, Certificate, Digest, EpochChangeProof, Header, Instant, Message, ReplicaId,
+    SignedChange, WallTime,
+};
+
+/// The progress of the membership change that ends this epoch.
+#[derive(Debug, Default)]
+pub(crate) struct EpochEnd {
+    /// The fully signed change that is waiting to be proposed.
+    wanted: Option<Box<Wanted>>,
+    /// The most recent certificate from which a border proof was built.
+    proven: Option<Box<Certificate>>,
+}
+
+#[derive(Debug)]
+struct Wanted {
+    control: Blob<MAX_CONTROL_BYTES>,
+    expires: WallTime,
+    /// The time since which some change has been pending without interruption.
+    since: Instant,
+}
+
+impl Replica {
+    pub(crate) fn on_change(&mut self, control: Option<&SignedChange>) {
+        let since = self.ending.wanted.as_ref().map_or(self.now, |wanted| wanted.since);
+        self.ending.wanted = control.and_then(|control| {
+            Some(Box::new(Wanted { control: control.to_blob()?, expires: control.change.expires, since }))
+        });
+    }
+
+    /// H5: handles a header with an invalid change. An honest replica verifies a change before
+    /// forwarding its header, so the sender is faulty.
+    pub(crate) fn on_invalid_change(&mut self, from: ReplicaId) {
+        if from == self.leader() {
+            self.suspect(Suspicion::LeaderMisbehaved);
+        }
+    }
+
+    /// H7: returns the pending change for a block with this timestamp, unless it has expired.
+    pub(super) fn change_for(&self, time: WallTime) -> Option<&Blob<MAX_CONTROL_BYTES>> {
+        let wanted = self.ending.wanted.as_ref().filter(|wanted| time <= wanted.expires)?;
+        Some(&wanted.control)
+    }
+
+    /// H8: returns which blocks may extend block `id`, which must be stored with all its ancestors.
+    /// Returns `if_closed` if that chain contains a membership change of this epoch.
+    pub(crate) fn above_held(&self, id: Digest, if_closed: AllowedChildren) -> AllowedChildren {
+        let is_base_a_change = planted::is_on(Bug::BorderClosesNextEpoch) && self.config.base.sequence.0 > 0;
+        if self.chain.has_change_up_to(id) || is_base_a_change {
+            if_closed
+        } else {
+            AllowedChildren::Anything
+        }
+    }
+
+    /// H8: returns true if the chain contains a membership change and so takes no more requests.
+    pub(crate) fn is_closing(&self) -> bool {
+        self.chain.border.is_some()
+            || self.current.voted.is_some_and(|tip| tip.above != AllowedChildren::Anything)
+    }
+
+    /// H7: returns the deadline after which the leader is suspected of delaying a change.
+    pub(crate) fn change_overdue_at(&self) -> Option<Instant> {
+        let since = if self.chain.border.is_some() {
+            // H10: the border is committed, so only a valid border proof is missing. The next view
+            // will produce another proof.
+            self.timers.committed_at
+        } else {
+            let wanted = self.ending.wanted.as_ref().filter(|wanted| self.wall <= wanted.expires)?;
+            (!self.is_leader() && !self.is_closing()).then_some(wanted.since)?
+        };
+        // Restart the wait in each view, or every new leader would be suspected immediately.
+        Some(since.max(self.current.entered_at).plus(CHANGE_TIMEOUT_US))
+    }
+
+    /// H10: outputs a border proof if the border is committed. `certificate` must be for the border
+    /// or for a stored descendant of it.
+    pub(crate) fn try_end(&mut self, certificate: &Certificate) {
+        let Some(border) = self.chain.border.as_deref() else { return };
+        if certificate.sequence < border.sequence || self.ending.proven.as_deref() == Some(certificate) {
+            return;
+        }
+        let above = self.chain.way_down(certificate.id).map(|(_, entry)| entry.header.body.clone());
+        let above = above.filter(|header| header.sequence > border.sequence);
+        let mut headers: Vec<Header> = above.chain([border.clone()]).collect();
+        headers.reverse();
+        let Some(headers) = BoundedVec::new(headers) else { return };
+        if self.ending.proven.replace(certificate.clone().into()).is_none() {
+            // The epoch's retransmissions (T5, T6) end now, so broadcast the certificate.
+            self.send_ready(Recipients::Others, Message::Certificate(certificate.clone()));
+        }
+        self.out.push_back(Output::Ended(Box::new(EpochChangeProof {
+            headers,
+            certificate: certificate.clone(),
+        })));
+    }
+}

@@ -1,0 +1,75 @@
+//! The log directories, one per epoch: `log` for the first and `log-N` for later ones. Each is
+//! created and deleted atomically.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use crate::data_dir::DataDir;
+use crate::disk::real::{RealDisk, sync_dir};
+use crate::error::StorageError;
+
+/// The temporary name of a log that is being created. A crash may leave it behind.
+const DRAFT: &str = "log.new";
+/// The temporary name of a log that is being deleted. A crash may leave it behind.
+const DISCARDED: &str = "log.old";
+
+impl DataDir {
+    /// Returns the path of an epoch's log directory.
+    pub fn log_path(&self, epoch: u64) -> PathBuf {
+        self.path().join(if epoch == 0 { "log".into() } else { format!("log-{epoch}") })
+    }
+
+    /// Opens an epoch's log directory, creating it if necessary.
+    pub fn log_disk_of(&self, epoch: u64) -> Result<RealDisk, StorageError> {
+        RealDisk::open(self.log_path(epoch))
+    }
+
+    /// Returns the epochs that have a log, in ascending order.
+    pub fn log_epochs(&self) -> Result<Vec<u64>, StorageError> {
+        let failed = |error| StorageError::io("list", self.path().display(), &error);
+        let mut epochs = Vec::new();
+        for entry in fs::read_dir(self.path()).map_err(failed)? {
+            let entry = entry.map_err(failed)?;
+            let name = entry.file_name();
+            let number = name.to_str().and_then(|name| name.strip_prefix("log-")?.parse().ok());
+            epochs.extend(Some(number.unwrap_or(0)).filter(|epoch| self.log_path(*epoch) == entry.path()));
+        }
+        epochs.sort_unstable();
+        Ok(epochs)
+    }
+
+    /// Atomically creates an epoch's log, which must not exist yet. `fill` writes and syncs its
+    /// initial contents.
+    pub fn begin_log(
+        &self,
+        epoch: u64,
+        fill: impl FnOnce(RealDisk) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
+        let draft = self.path().join(DRAFT);
+        remove(&draft)?;
+        fill(RealDisk::open(&draft)?)?;
+        self.rename(&draft, &self.log_path(epoch))
+    }
+
+    /// Deletes an epoch's log. The directory is renamed first, because a partly deleted log could
+    /// lack its last voting state record and appear to allow voting.
+    pub fn delete_log(&self, epoch: u64) -> Result<(), StorageError> {
+        let discarded = self.path().join(DISCARDED);
+        remove(&discarded)?;
+        self.rename(&self.log_path(epoch), &discarded)?;
+        remove(&discarded)
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> Result<(), StorageError> {
+        fs::rename(from, to).map_err(|error| StorageError::io("rename", from.display(), &error))?;
+        sync_dir(self.path())
+    }
+}
+
+fn remove(directory: &Path) -> Result<(), StorageError> {
+    let is_gone = |error: io::Error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) };
+    fs::remove_dir_all(directory)
+        .or_else(is_gone)
+        .map_err(|error| StorageError::io("remove", directory.display(), &error))
+}

@@ -1,0 +1,83 @@
+//! An immutable value with a cached digest.
+
+use crate::digest::Digest;
+use alloc::sync::Arc;
+use borsh::io::{Read, Result, Write};
+use borsh::{BorshDeserialize, BorshSerialize};
+use core::fmt;
+use core::ops::Deref;
+
+/// An immutable, reference-counted value with a cached digest. ("Sealed" does not mean encrypted
+/// here.)
+///
+/// The digest is computed once, when the value is created or decoded, and clones are cheap. This
+/// matters because a request passes through the gateway, the pool, a block, the log, the executor
+/// and the archive, and its batch through most of them.
+pub struct Hashed<T>(Arc<Inner<T>>);
+
+struct Inner<T> {
+    value: T,
+    digest: Digest,
+}
+
+impl<T: BorshSerialize> Hashed<T> {
+    /// Wraps `value` and computes its digest.
+    #[must_use]
+    pub fn new(value: T) -> Self {
+        let digest = Digest::of_canonical(&value);
+        Self(Arc::new(Inner { value, digest }))
+    }
+}
+
+impl<T> Hashed<T> {
+    /// Returns the SHA-256 digest of the value's canonical encoding, which serves as its ID (M5).
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        self.0.digest
+    }
+}
+
+impl<T> Clone for Hashed<T> {
+    fn clone(&self) -> Self {
+        Self(Arc::clone(&self.0))
+    }
+}
+
+impl<T> Deref for Hashed<T> {
+    type Target = T;
+    fn deref(&self) -> &T {
+        &self.0.value
+    }
+}
+
+impl<T: BorshSerialize> From<T> for Hashed<T> {
+    fn from(value: T) -> Self {
+        Self::new(value)
+    }
+}
+
+impl<T: PartialEq> PartialEq for Hashed<T> {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0) || self.0.digest == other.0.digest && self.0.value == other.0.value
+    }
+}
+
+impl<T: Eq> Eq for Hashed<T> {}
+
+impl<T: fmt::Debug> fmt::Debug for Hashed<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.value.fmt(f)
+    }
+}
+
+impl<T: BorshSerialize> BorshSerialize for Hashed<T> {
+    fn serialize<W: Write>(&self, writer: &mut W) -> Result<()> {
+        self.0.value.serialize(writer)
+    }
+}
+
+impl<T: BorshSerialize + BorshDeserialize> BorshDeserialize for Hashed<T> {
+    fn deserialize_reader<R: Read>(reader: &mut R) -> Result<Self> {
+        T::deserialize_reader(reader).map(Self::new)
+    }
+}
