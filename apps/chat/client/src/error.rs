@@ -151,6 +151,11 @@ impl Error {
         self.kind == ErrorKind::Pending
     }
 
+    /// Returns true if the request is saved in the outbox, and will be sent later.
+    pub(crate) fn is_queued(&self) -> bool {
+        matches!(&self.cause, Cause::Directory(error) if matches!(**error, DirError::Queued { .. }))
+    }
+
     pub(crate) fn has_code(&self, code: &str) -> bool {
         self.rejection_code() == Some(code)
     }

@@ -16,7 +16,7 @@ use tokio::time::{sleep, timeout};
 /// How long each device waits for the other.
 pub(crate) const LINK_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
-const OLDER_PROGRAM: &str = "the new device runs an older version of Outvote, which cannot be linked safely, so it \
+const OLDER_VERSION: &str = "the new device runs an older version of Outvote, which cannot be linked safely, so it \
     was not added. Upgrade it (for a browser, the replica that serves its web app) and try again. If it is up to \
     date, the replicas have tampered with its response";
 
@@ -89,7 +89,7 @@ impl LinkOffer {
         let reader = session.reader().await?;
         let commitment = wait_for_answer(&reader, self.code.keys().public_key()).await?;
         if commitment.label != COMMITMENT_LABEL {
-            return Err(Error::refused(OLDER_PROGRAM));
+            return Err(Error::refused(OLDER_VERSION));
         }
         let (nonce, second) = (PairingNonce::generate(), self.code.second_keys().public_key());
         make_offer(session, second, nonce.deadline(self.limit_us)).await?;

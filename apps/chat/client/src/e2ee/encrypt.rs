@@ -3,7 +3,7 @@
 use super::device::Device;
 use super::rotations::{stale_response, verification_failed};
 use crate::error::Error;
-use crate::session::{ChatSession, Moment, Sent, unexpected_response};
+use crate::session::{ChatSession, DualInstant, Sent, unexpected_response};
 use crate::store::is_direct;
 use outvote_chat::sealed::{
     EncryptionStatus, FileKey, KeyHistory, Lie, MAX_SEALED_FILE_BYTES, RoomKey, Roster, TitleEntry,
@@ -18,7 +18,7 @@ use outvote_client_dir::clock::now_us;
 use outvote_types::{Blob, BoundedVec, Digest, Sequence, WallTime};
 
 /// How many key rotations are tried for one operation before backing off.
-const ROTATIONS_TRIED: usize = 4;
+const ROTATION_ATTEMPTS: usize = 4;
 
 /// A recent view of an encrypted room's key state, signed by `f + 1` replicas.
 pub struct KeyState {
@@ -28,7 +28,7 @@ pub struct KeyState {
     pub checked: KeyHistory,
     /// The room key to encrypt with, or `None` if the key must be rotated first.
     key: Option<RoomKey>,
-    asked: Moment,
+    asked: DualInstant,
     pub(crate) sequence: Sequence,
 }
 
@@ -36,7 +36,7 @@ impl Device {
     /// K4: fetches and verifies a room's current key state. Returns `None` if the room is not
     /// encrypted.
     pub async fn key_state(&self, room: &str) -> Result<Option<KeyState>, Error> {
-        let asked = Moment::now();
+        let asked = DualInstant::now();
         let (mut seals, sequence) = self.seals(&[room]).await?;
         let Some(seal) = seals.pop() else { return Ok(None) };
         let checked = self.catch_up(&seal).await?;
@@ -70,7 +70,7 @@ impl Device {
             self.reader.query(&ChatQuestion::Room { room: room.into() }).await?;
             return Err(stale_response());
         }
-        if self.is_sealed_from_the_start(room).await? {
+        if self.must_start_encrypted(room).await? {
             self.rotate(session, room).await.map(Some)
         } else {
             Ok(None)
@@ -79,10 +79,10 @@ impl Device {
 
     /// Returns true if messages to this room must be encrypted.
     pub async fn requires_encryption(&self, room: &str) -> Result<bool, Error> {
-        Ok(!self.seals(&[room]).await?.0.is_empty() || self.is_sealed_from_the_start(room).await?)
+        Ok(!self.seals(&[room]).await?.0.is_empty() || self.must_start_encrypted(room).await?)
     }
 
-    async fn is_sealed_from_the_start(&self, room: &str) -> Result<bool, Error> {
+    async fn must_start_encrypted(&self, room: &str) -> Result<bool, Error> {
         let (ChatAnswer::Room { room: view }, _) =
             self.reader.query(&ChatQuestion::Room { room: room.into() }).await?
         else {
@@ -137,7 +137,7 @@ impl Device {
         mut state: KeyState,
     ) -> Result<KeyState, Error> {
         let (room, me) = (state.seal.room.clone(), self.person().await?);
-        for _ in 0..=ROTATIONS_TRIED {
+        for _ in 0..=ROTATION_ATTEMPTS {
             let title = self
                 .keyring
                 .room(&room, |data| data.title().filter(|_| data.progress.titled < state.seal.number));

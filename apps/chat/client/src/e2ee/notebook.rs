@@ -11,7 +11,7 @@ use outvote_chat::{ChatOperation, MAX_PAGE, ReadMark, direct_name};
 use std::collections::BTreeMap;
 
 /// How many of the latest notebook entries a new device reads.
-const READ_BACK: u64 = 1000;
+const INITIAL_ENTRIES: u64 = 1000;
 /// The notification levels, indexed by their number in a note.
 const LEVELS: [Option<NotifyLevel>; 4] =
     [None, Some(NotifyLevel::Always), Some(NotifyLevel::Mentions), Some(NotifyLevel::Never)];
@@ -115,8 +115,11 @@ impl Device {
                 self.reader.stored_entries(&room, (None, Some(from.wrapping_sub(1))), MAX_PAGE).await?;
             let entries = self.decrypt_with_notes(&room, entries).await?;
             let Some(last) = entries.last() else { break };
-            let next =
-                if from == 0 && end > READ_BACK + last.index { end - READ_BACK } else { last.index + 1 };
+            let next = if from == 0 && end > INITIAL_ENTRIES + last.index {
+                end - INITIAL_ENTRIES
+            } else {
+                last.index + 1
+            };
             let before = Preferences::of(session)?;
             // Local changes win over incoming notes, because they will be written next and so
             // become the latest.

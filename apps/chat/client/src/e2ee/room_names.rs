@@ -80,7 +80,7 @@ impl Device {
         }
     }
 
-    /// Resolves a typed room name by querying the replicas, for names that [`Keyring::known_room`]
+    /// Resolves a typed room name by querying the replicas, for names that `Keyring::known_room`
     /// cannot resolve.
     pub async fn find_room(&self, typed: &str) -> Result<Option<String>, Error> {
         let unencrypted = typed.strip_suffix(UNENCRYPTED_SUFFIX);

@@ -14,7 +14,7 @@ use outvote_chat::{ChatAnswer, ChatQuestion, RoomName};
 use outvote_types::{BoundedVec, PublicKey, Sequence};
 
 /// How many of the newest rotations are searched for a title.
-const TITLED_WITHIN: u64 = 8;
+const TITLE_SEARCH_ROTATIONS: u64 = 8;
 /// How many times a roster is fetched while its members keep changing their keys.
 const ROSTER_ATTEMPTS: usize = 3;
 
@@ -329,7 +329,7 @@ impl Device {
     /// Searches for the room's title in the first entries after each of the newest rotations.
     pub(crate) async fn find_title(&self, room: &str, checked: &KeyHistory) -> Result<(), Error> {
         let newest = checked.number();
-        for number in (newest.saturating_sub(TITLED_WITHIN) + 1..=newest).rev() {
+        for number in (newest.saturating_sub(TITLE_SEARCH_ROTATIONS) + 1..=newest).rev() {
             let Some(rotation) = checked.key(number).filter(|_| !room.starts_with('@')) else { break };
             let (is_found, has_key) = self.keyring.room(room, |data| {
                 // A title taken from an invitation link has no number, and may be outdated.

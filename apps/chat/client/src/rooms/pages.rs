@@ -52,15 +52,15 @@ impl<'r> Pages<'r> {
         let (updates, authors) = (BTreeMap::new(), BTreeMap::new());
         let mut pages = Self { reader, room, next: 0, end, first: None, updates, authors };
         if limit >= end && newest.first().is_some_and(|first| first.index > 0) {
-            pages.survey_all().await?;
+            pages.scan_all().await?;
         } else {
-            pages.survey_backwards(newest, limit).await?;
+            pages.scan_backwards(newest, limit).await?;
         }
         Ok(pages)
     }
 
     /// The first pass over a whole room. Nothing has to be counted, so few messages are decrypted.
-    async fn survey_all(&mut self) -> Result<(), Error> {
+    async fn scan_all(&mut self) -> Result<(), Error> {
         let (mut next, mut seen) = (0, BTreeSet::new());
         loop {
             let mut stored = self.fetch(next).await?;
@@ -73,7 +73,7 @@ impl<'r> Pages<'r> {
     }
 
     /// The first pass from the newest page back to the one with the first message that is wanted.
-    async fn survey_backwards(&mut self, mut stored: Vec<EntryView>, mut wanted: u64) -> Result<(), Error> {
+    async fn scan_backwards(&mut self, mut stored: Vec<EntryView>, mut wanted: u64) -> Result<(), Error> {
         loop {
             let mut entries = self.reader.decrypt(self.room, stored.clone()).await?;
             let is_wanted = |entry: &&EntryView| {

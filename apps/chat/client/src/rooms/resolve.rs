@@ -93,7 +93,7 @@ impl ChatSession {
     /// (K13). The name is refused without its tag if it looks like a verified name, and it is
     /// pinned, so that the next roster must agree with it.
     pub async fn resolve_recipient(&self, text: &str) -> Result<PublicKey, Error> {
-        let Found { key, first_contact, has_tag } = self.look_up(text).await?;
+        let PersonLookup { key, first_contact, has_tag } = self.look_up(text).await?;
         let (Some(name), Some(keyring)) = (first_contact, self.keyring()?) else { return Ok(key) };
         if let Some(known) = keyring.verified_names().look_alike(&name).filter(|_| !has_tag) {
             let mut people = self.reader().await?.known_people();
@@ -117,10 +117,10 @@ impl ChatSession {
         Ok(self.look_up(text).await?.key)
     }
 
-    async fn look_up(&self, text: &str) -> Result<Found, Error> {
+    async fn look_up(&self, text: &str) -> Result<PersonLookup, Error> {
         let typed = text.strip_prefix('@').unwrap_or(text);
         if let Some(key) = PublicKey::from_hex(typed) {
-            return Ok(Found { key, first_contact: None, has_tag: false });
+            return Ok(PersonLookup { key, first_contact: None, has_tag: false });
         }
         check_name(typed)?;
         let whole = composed(typed);
@@ -137,7 +137,7 @@ impl ChatSession {
             )));
         }
         self.resolved_names.lock().unwrap_or_else(PoisonError::into_inner).insert(key, name.clone());
-        Ok(Found { key, first_contact: Some(name).filter(|_| !is_verified), has_tag: !tag.is_empty() })
+        Ok(PersonLookup { key, first_contact: Some(name).filter(|_| !is_verified), has_tag: !tag.is_empty() })
     }
 
     /// Looks for a name on the verified rosters, including those that this device has not seen yet.
@@ -182,7 +182,7 @@ impl ChatSession {
 }
 
 /// The result of looking up a user.
-struct Found {
+struct PersonLookup {
     key: PublicKey,
     /// The name, if only the replicas say that it belongs to this key.
     first_contact: Option<String>,

@@ -7,7 +7,7 @@ use outvote_chat::{Change, Content, EntryView, ReadMark, RoomSummary};
 use std::sync::PoisonError;
 
 /// How many of the latest entries are examined. Replicas count at most 100 unread messages.
-const EXAMINED: u32 = 200;
+const ENTRIES_EXAMINED: u32 = 200;
 
 /// Returns `marks`, completed for the rooms of which nothing has been read. Messages from before
 /// the user joined, or before the user's own last message, are not unread.
@@ -36,7 +36,7 @@ async fn first_unread(reader: &Reader, room: &str) -> Result<u64, Error> {
         return Ok(index);
     }
     let me = reader.person().await?;
-    let entries = match reader.stored_entries(room, (None, None), EXAMINED).await {
+    let entries = match reader.stored_entries(room, (None, None), ENTRIES_EXAMINED).await {
         // The user was removed after the rooms were listed.
         Err(error) if error.is_rejection() => return Ok(0),
         page => page?.0,

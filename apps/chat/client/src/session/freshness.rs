@@ -3,20 +3,20 @@
 use std::time::{Duration, Instant, SystemTime};
 
 /// A response is fresh for this long after its query was signed.
-pub(crate) const FRESH: Duration = Duration::from_secs(5);
+pub(crate) const FRESHNESS_LIMIT: Duration = Duration::from_secs(5);
 
 /// A point in time by two clocks. The monotonic clock stops while the computer sleeps, and the wall
 /// clock can be set back, so neither is enough alone.
 #[derive(Clone, Copy)]
-pub(crate) struct Moment(Instant, SystemTime);
+pub(crate) struct DualInstant(Instant, SystemTime);
 
-impl Moment {
+impl DualInstant {
     pub(crate) fn now() -> Self {
         Self(Instant::now(), SystemTime::now())
     }
 
-    /// Returns true if at most [`FRESH`] has passed by both clocks.
+    /// Returns true if at most [`FRESHNESS_LIMIT`] has passed by both clocks.
     pub(crate) fn is_fresh(self) -> bool {
-        self.0.elapsed() <= FRESH && self.1.elapsed().is_ok_and(|age| age <= FRESH)
+        self.0.elapsed() <= FRESHNESS_LIMIT && self.1.elapsed().is_ok_and(|age| age <= FRESHNESS_LIMIT)
     }
 }

@@ -11,7 +11,7 @@ mod responses;
 
 pub use chat_session::{ChatSession, check_name};
 pub(crate) use chat_session::{LastReview, no_identity};
-pub(crate) use freshness::Moment;
+pub(crate) use freshness::DualInstant;
 pub use frontend::Frontend;
 pub use outbox::Sent;
 pub use queries::without_role;

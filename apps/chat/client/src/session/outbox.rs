@@ -1,9 +1,9 @@
 //! Submits operations unchanged through the user's outbox, which executes each exactly once.
 
 use super::chat_session::ChatSession;
-use super::freshness::FRESH;
+use super::freshness::FRESHNESS_LIMIT;
 use super::responses::{complete_outcome, parse_answer, unexpected_response, upgrade_required};
-use crate::error::{Error, ErrorKind, Remedy};
+use crate::error::{Error, Remedy};
 use crate::notice::Notice;
 use crate::store::QueueDir;
 use outvote_chat::sealed::EncryptedMessage;
@@ -98,8 +98,9 @@ impl ChatSession {
             _ => {}
         };
         let sender = Sender::new(&self.dir, identity, self.connection.get().cloned(), on_event)?;
-        let sender =
-            Arc::new(sender.completing(person, complete_outcome).expiring(FRESH, expired_substitute));
+        let sender = Arc::new(
+            sender.completing(person, complete_outcome).expiring(FRESHNESS_LIMIT, expired_substitute),
+        );
         Ok(Arc::clone(self.sender.get_or_init(|| sender)))
     }
 
@@ -150,7 +151,7 @@ impl ChatSession {
     /// queue holds a pending request.
     fn explain(&self, error: Error) -> Error {
         let Some(sender) = self.sender.get() else { return error };
-        if error.kind() == ErrorKind::Pending {
+        if error.is_queued() {
             let (directory, user) = (self.dir.path().into(), sender.name().into());
             return error.with_remedy(Remedy::SendQueued {
                 directory,

@@ -6,6 +6,7 @@ mod keyring;
 mod preferences;
 mod queue;
 mod replies;
+mod reply_id;
 mod room_names;
 mod verified_names;
 
@@ -16,6 +17,6 @@ pub(crate) use keyring::{Hex, KeyringData, OwnSecret, RoomRecord};
 pub(crate) use preferences::load_by_room;
 pub use preferences::{NotifyLevel, NotifyLevels};
 pub(crate) use queue::{Attempt, QueueDir, QueuedOperation};
-pub(crate) use replies::ReplyId;
+pub(crate) use reply_id::ReplyId;
 pub use room_names::RoomNames;
 pub(crate) use room_names::{TAG_DIGITS, UNENCRYPTED_SUFFIX, free_name, is_direct, is_plain_title, tagged};

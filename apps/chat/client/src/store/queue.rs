@@ -4,7 +4,7 @@
 //! A sender holds its file's lock until the operation is sent or the process exits. Senders
 //! therefore take turns in order, and take over operations that earlier processes left behind.
 
-use super::replies::ReplyId;
+use super::reply_id::ReplyId;
 use crate::error::{Error, ErrorKind, Remedy};
 use outvote_chat::ChatOperation;
 use outvote_client_dir::clock::now_us;
@@ -29,7 +29,7 @@ const UNRESOLVED: &str = "unplaced";
 /// The start of the line that holds a reply's ID. Older versions ignore the line.
 const REPLY: &str = "reply=";
 /// The file with the digests of rejected contents. It is deleted when the queue becomes empty.
-const REFUSED: &str = "refused.txt";
+const REJECTIONS_FILE: &str = "refused.txt";
 
 /// The queue directory of one identity.
 pub(crate) struct QueueDir(pub(crate) PathBuf);
@@ -71,14 +71,15 @@ impl QueueDir {
     /// Records that a content was rejected. Any process may learn this, not only the one that sent
     /// it.
     pub(crate) fn record_rejection(&self, content: &Digest) {
-        let file = File::options().append(true).create(true).mode(0o600).open(self.0.join(REFUSED));
+        let file = File::options().append(true).create(true).mode(0o600).open(self.0.join(REJECTIONS_FILE));
         // If the write fails, the attempt merely counts as having an unknown outcome.
         let _ = file.and_then(|mut file| file.write_all(format!("{}\n", content.to_hex()).as_bytes()));
     }
 
     /// Returns the attempts that are not known to have been rejected.
     pub(crate) fn unrejected(&self, attempts: &[Attempt]) -> Vec<Attempt> {
-        let refused = files::read(&self.0.join(REFUSED), files::SECRETS_BYTES_MAX).unwrap_or_default();
+        let refused =
+            files::read(&self.0.join(REJECTIONS_FILE), files::SECRETS_BYTES_MAX).unwrap_or_default();
         attempts.iter().copied().filter(|attempt| !refused.contains(&attempt.content.to_hex())).collect()
     }
 
@@ -208,7 +209,7 @@ impl QueuedOperation {
         fs::remove_file(&path).map_err(|error: io::Error| files::cannot("remove", &path, &error))?;
         let queue = QueueDir(path.parent().unwrap_or(&path).into());
         if queue.numbers().is_empty() {
-            let _ = fs::remove_file(queue.0.join(REFUSED));
+            let _ = fs::remove_file(queue.0.join(REJECTIONS_FILE));
         }
         Ok(())
     }

@@ -6,47 +6,16 @@
 
 use super::json_file::write_json;
 use super::queue::QueueDir;
+use super::reply_id::ReplyId;
 use crate::error::{Error, ErrorKind};
 use outvote_client_dir::files;
 use outvote_types::Digest;
-use std::fmt::Display;
+use std::fs;
 use std::path::PathBuf;
-use std::{fmt, fs};
 
 const EXTENSION: &str = ".sent";
 /// The size limit of a record, which contains one message index.
 const RECORD_BYTES_MAX: u64 = 64;
-
-/// Identifies the n-th reply of this device to one message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ReplyId {
-    /// The digest of the room's ID, which is safe in a file name.
-    room: Digest,
-    index: u64,
-    ordinal: u32,
-}
-
-impl ReplyId {
-    pub(crate) fn new(room: &str, index: u64, ordinal: u32) -> Self {
-        Self { room: Digest::of(room.as_bytes()), index, ordinal }
-    }
-
-    pub(crate) fn parse(text: &str) -> Option<Self> {
-        let (room, rest) = text.split_once('-')?;
-        let (index, ordinal) = rest.split_once('-')?;
-        Some(Self {
-            room: Digest::from_hex(room)?,
-            index: index.parse().ok()?,
-            ordinal: ordinal.parse().ok()?,
-        })
-    }
-}
-
-impl Display for ReplyId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}-{}", self.room.to_hex(), self.index, self.ordinal)
-    }
-}
 
 impl QueueDir {
     fn record_path(&self, reply: &ReplyId) -> PathBuf {
