@@ -10,7 +10,7 @@ use outvote_chat_client::{ChatClient, Event};
 
 /// Joins the chat, and answers until it is stopped.
 #[tokio::main]
-pub async fn main() -> Result<(), Box<dyn std::error::Error>> {
+pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let invitation = std::env::var("INVITATION").map_err(|_| "set INVITATION to an invitation link")?;
     let chat = ChatClient::open_or_join("bot-data", &invitation, "dice").await?;
     let mut events = chat.events();

@@ -3,6 +3,7 @@
 
 mod access;
 mod all_lie;
+mod bot;
 mod devices;
 mod devices_all_lie;
 mod import;
