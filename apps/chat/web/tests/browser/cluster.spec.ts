@@ -243,7 +243,7 @@ test('a replica told to lie is outvoted, the evidence opens, and the chat goes o
   const { id: traitor } = await demo.leader();
   const machines = await openMachines(page);
   await marker(page, traitor).getByRole('button').click();
-  await machines.getByRole('button', { name: /^tell two stories/ }).click();
+  await machines.getByRole('button', { name: /^vote both ways/ }).click();
   await expect(marker(page, traitor)).toHaveAttribute('data-side', 'lies');
   await expect(marker(page, traitor)).toContainText('You made it lie');
   await expect(page.locator('.chip')).toHaveAccessibleName('One machine lies and is outvoted');

@@ -102,7 +102,7 @@ test('a line is replayed in a frame, and a leader’s death plays although nobod
   // A second one is refused.
   await atNow(page, async () => {
     await choose(page, page.locator('.machine:not(.away)').last(), 'fall silent');
-    await expect(notice(page)).toContainText('the most that four can bear', { timeout: 15_000 });
+    await expect(notice(page)).toContainText('Four machines can tolerate only one', { timeout: 15_000 });
   });
   await press(page, /^Start machine \d again/);
   await expectNow(page, 'is back, and has caught up.');
