@@ -2,7 +2,7 @@
   import { midSentence } from '../lib/machine-names.ts';
   import { saveBytes } from '../lib/save.ts';
   import { conflictingBlocksIn } from '../lib/conflicting-blocks.ts';
-  import type { Told } from '../stage/lines.ts';
+  import type { SentVote } from '../stage/messages.ts';
   import { getChat } from '../state/context.ts';
   import Dialog from './Dialog.svelte';
 
@@ -17,7 +17,7 @@
 
   const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
   /** The recipients of each conflicting message, if the web app recorded them. */
-  let told = $state.raw<Told[] | null>(null);
+  let told = $state.raw<SentVote[] | null>(null);
   let stories = $derived(
     (ids ?? ['', '']).map((hash, at) => ({
       hash,
@@ -30,7 +30,7 @@
   $effect(() => {
     const [liar, both] = [proven?.accused, ids];
     if (chat.hasStage && liar !== undefined && both !== null) {
-      void import('../stage/lines.ts').then(({ storiesOf }) => (told = storiesOf(chat, liar, both)));
+      void import('../stage/messages.ts').then(({ conflictingVotesOf }) => (told = conflictingVotesOf(chat, liar, both)));
     }
   });
 

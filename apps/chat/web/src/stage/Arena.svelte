@@ -1,12 +1,12 @@
 <script lang="ts">
-  import { type Answers, initial, machineName, type Picture, type Vote, wordOn } from '../lib/stage/film.ts';
+  import { type Labels, initial, machineName, type Picture, type Vote, wordOn } from '../lib/stage/film.ts';
   import Ballot from './Ballot.svelte';
-  import Box from './Box.svelte';
+  import ReplicaBox from './ReplicaBox.svelte';
 
   /** Draws the replicas and the votes that travel between them. CSS performs the animation. */
   type Props = {
     picture: Picture;
-    answers: Answers;
+    answers: Labels;
     /** The seats (received votes) in the previous step. Votes are animated only if this is set. */
     before?: readonly string[] | undefined;
     /**
@@ -83,7 +83,7 @@
     {#if comparison}<g class="plain"><path d={comparison.path} /></g>{/if}
   </svg>
   {#key picture}
-    {#each picture.seats as _, id (id)}<Box {id} {picture} {answers} waiting={waitingIn(id)} />{/each}
+    {#each picture.seats as _, id (id)}<ReplicaBox {id} {picture} {answers} waiting={waitingIn(id)} />{/each}
     {#each flights as { from, to, card, leavesMs } (leavesMs)}
       <span
         class="flight"

@@ -1,10 +1,10 @@
 <script lang="ts">
   import { DINNER } from '../lib/stage/film.ts';
-  import { ENOUGH_TRIES, type Game, LIARS, outcomeOf, QUORUM, turnCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
+  import { ENOUGH_TRIES, type Game, LIARS, outcomeOf, QUORUM, flipCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
   import Arena from './Arena.svelte';
   import Ballot from './Ballot.svelte';
   import Frame from './Frame.svelte';
-  import Words from './Words.svelte';
+  import Caption from './Caption.svelte';
 
   let { title, game = $bindable(), onnext }: { title: string; game: Game; onnext: () => void } = $props();
 
@@ -14,14 +14,14 @@
   let [label, isMain, press] = $derived<[string, boolean, () => void]>(
     isAlone
       ? ['Add a second liar', tries >= ENOUGH_TRIES, () => (game = TWO_LIARS)]
-      : outcome.isSplit && !game.hasMet
-        ? ['Let them compare', true, () => (game = { ...game, hasMet: true })]
+      : outcome.isSplit && !game.hasCompared
+        ? ['Let them compare', true, () => (game = { ...game, hasCompared: true })]
         : ['Next scene', outcome.isSplit, onnext],
   );
 </script>
 
 <Frame {title} how="a game, not your chat">
-  <Arena picture={outcome} answers={DINNER} onturn={(to) => (game = turnCard(game, to))} isCompared={game.hasMet} />
+  <Arena picture={outcome} answers={DINNER} onturn={(to) => (game = flipCard(game, to))} isCompared={game.hasCompared} />
   <ul class="tally" aria-label="Votes for each dinner">
     {#each outcome.tally as { answer, voters, result } (answer)}
       <li>
@@ -34,13 +34,13 @@
       </li>
     {/each}
   </ul>
-  <div class="narrator"><div class="current"><Words what={outcome.what} why={outcome.why} /></div></div>
+  <div class="narrator"><div class="current"><Caption what={outcome.what} why={outcome.why} /></div></div>
   <div class="controls">
     <span class="tries">
       {#if isAlone}
         {#each { length: WAYS }, way (way)}<i class={{ on: way < tries }}></i>{/each}
         <span>{tries} of {WAYS} <span class="desk">ways tried</span></span>
-      {:else if game.hasMet}
+      {:else if game.hasCompared}
         Four machines tolerate one liar. Two liars require seven.
       {/if}
     </span>

@@ -1,14 +1,14 @@
 <script lang="ts">
   import Icon from '../components/Icon.svelte';
-  import { aboutMachine, type Action, type Facts, isLiar, type Notice } from '../lib/stage/present.ts';
+  import { machineStatus, type Action, type ClusterFacts, isLiar, type Notice } from '../lib/stage/live-view.ts';
   import { capital } from '../lib/english.ts';
   import Heading from './Heading.svelte';
   import Scenes from './Scenes.svelte';
-  import Words from './Words.svelte';
+  import Caption from './Caption.svelte';
 
   /** The live view of the replicas. It has a plain background and no frame. */
   type Props = {
-    facts: Facts;
+    facts: ClusterFacts;
     notices: readonly Notice[];
     /** The ID of the replica whose menu is open. */
     menu: number | null;
@@ -35,13 +35,13 @@
         role={isLiar(machine) ? 'liar' : state === 'away' ? 'offline' : leads ? 'leader' : ''}
         isLiar={isLiar(machine)}
       />
-      <span class="remark">{aboutMachine(machine, facts)}</span>
+      <span class="remark">{machineStatus(machine, facts)}</span>
       <Icon name="more" small />
     </button>
   {/each}
 </div>
 {#each notices as notice, at (at)}<div class="notice">
-    <Words what={notice.what} why={notice.why} />
+    <Caption what={notice.what} why={notice.why} />
     {#each notice.actions as action (action.label)}
       <button class="btn small" onclick={() => onact(action)}>
         {#if action.kind !== 'write'}<Icon name="play" small />{/if}{action.label}

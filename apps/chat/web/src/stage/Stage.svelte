@@ -9,7 +9,7 @@
   import { ONE_LIAR, outcomeOf } from '../lib/stage/game.ts';
   import { replay } from '../lib/stage/narrator.ts';
   import { Player } from '../lib/stage/player.ts';
-  import { type Action, footerOf, inShort, isLiar, type Notice, noticeOf, QUESTION } from '../lib/stage/present.ts';
+  import { type Action, footerOf, shortStatus, isLiar, type Notice, noticeOf, QUESTION } from '../lib/stage/live-view.ts';
   import { titleOf } from '../lib/stage/scenes.ts';
   import type { Story } from '../lib/stage/story.ts';
   import { clock } from '../lib/times.ts';
@@ -18,17 +18,17 @@
   import { demo } from '../state/demo.svelte.ts';
   import { setReplicaBehaviour } from '../state/behaviours.ts';
   import { view } from '../state/view.svelte.ts';
-  import Doors from './Doors.svelte';
+  import NextSteps from './NextSteps.svelte';
   import { noticeOfTrace } from './dropped.ts';
   import { factsOf } from './facts.ts';
   import Game from './Game.svelte';
-  import { lineAt, placeOf } from './lines.ts';
+  import { messageAt, sequenceOf } from './messages.ts';
   import MachineMenu from './MachineMenu.svelte';
   import Now from './Now.svelte';
   import type { StageProps } from './panel.ts';
   import { recorder } from './recorder.svelte.ts';
   import Scenes from './Scenes.svelte';
-  import Screening from './Screening.svelte';
+  import Playback from './Playback.svelte';
   import './stage.css';
   import { SCENES } from './tour.ts';
 
@@ -57,10 +57,10 @@
   let region = $state<HTMLElement>();
 
   let facts = $derived({ ...factsOf(chat), back, told });
-  let isHeard = $derived(chat.cluster.isLive && facts.machines.length > 0);
+  let isConnected = $derived(chat.cluster.isLive && facts.machines.length > 0);
   let notice = $derived(
     aside ??
-      (isHeard
+      (isConnected
         ? noticeOf(facts)
         : { what: 'No machine is responding.', why: 'You can still watch the scenes below.', actions: [] }),
   );
@@ -107,10 +107,10 @@
     untrack(() => {
       const line = proven ?? (wanted === 'agree' ? chat.agreed : null);
       if (line !== null) {
-        player.backToNow();
+        player.backToLive();
         // Skip view changes. They have the same position as the first block after them, and that
         // block's replay is the one to show.
-        const isOfLine = ({ kind, place }: Story) => kind !== 'dies' && place === placeOf(chat, line);
+        const isOfLine = ({ kind, place }: Story) => kind !== 'dies' && place === sequenceOf(chat, line);
         sought = () => [...recorder.news, ...recorder.plain].find(isOfLine);
         aside = {
           what: 'The votes on this message were not recorded.',
@@ -118,7 +118,7 @@
           actions: [],
         };
       } else if (wanted !== null) {
-        player.backToNow();
+        player.backToLive();
         sought = () => recorder.news.find(({ kind }) => wanted !== 'lies' || kind === 'lies' || kind === 'leader');
       }
       [view.scene, view.line, demo.news] = [null, null, null];
@@ -131,7 +131,7 @@
   });
 
   function filmOf(story: Story, isNow = false): Film {
-    const line = lineAt(chat, story.place);
+    const line = messageAt(chat, story.place);
     const { agreed } = chat;
     const known = { line, waitedMs: agreed?.room === line?.room && agreed?.index === line?.index ? agreed?.tookMs : undefined };
     const whose = story.kind === 'agree' ? `${line?.isMine === true ? 'your' : 'a'} message at ` : '';
@@ -170,7 +170,7 @@
     const file = event.dataTransfer?.files[0];
     if (file !== undefined) {
       dropped = await noticeOfTrace(file);
-      player.backToNow();
+      player.backToLive();
       dropped.actions.slice(0, 1).forEach(act);
     }
   }
@@ -186,7 +186,7 @@
     if (key === 'Escape' && showing.kind === 'now') {
       onclose();
     } else if (key === 'Escape') {
-      player.backToNow();
+      player.backToLive();
     } else if (key === 'ArrowLeft' || key === 'ArrowRight') {
       player.stepBy(key === 'ArrowLeft' ? -1 : 1);
     } else if (key === ' ' && showing.kind === 'film' && !(target instanceof HTMLButtonElement)) {
@@ -243,14 +243,14 @@
     <div class="now-line">
       <b class="live">Your chat</b>
       <StatusIcon
-        marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isHeard ? 'agrees' : 'away'))}
+        marks={facts.machines.map((one) => (isLiar(one) ? 'lies' : one.state === 'here' && isConnected ? 'agrees' : 'away'))}
       />
-      <span class="grow">{isHeard ? inShort(facts.machines) : 'No machine responds'}</span>
+      <span class="grow">{isConnected ? shortStatus(facts.machines) : 'No machine responds'}</span>
       {#if offered !== null}<button class="link" onclick={() => offered && player.replay(offered)}>New replay</button>{/if}
-      <button class="link" onclick={() => player.backToNow()}>Back to live</button>
+      <button class="link" onclick={() => player.backToLive()}>Back to live</button>
     </div>
     {#if showing.kind === 'film'}
-      <Screening
+      <Playback
         screening={showing}
         {player}
         onward={scene === null ? 'Back to live' : scene === SCENES.length - 1 ? 'Next steps' : 'Next scene'}
@@ -258,12 +258,12 @@
     {:else if showing.kind === 'game'}
       <Game title={titleOf(SCENES, showing.scene)} bind:game onnext={() => player.next()} />
     {:else}
-      <Doors />
+      <NextSteps />
     {/if}
     {#if scene !== null}<Scenes current={scene} onopen={(scene) => player.openScene(scene)} />{/if}
   {/if}
 </div>
-{#if showing.kind === 'now' && isHeard}
+{#if showing.kind === 'now' && isConnected}
   <div class="try">
     <span class="t13 dim">{footer.text}</span>
     {#each footer.actions as action (action.label)}

@@ -1,9 +1,9 @@
 /** Reads simulator trace files that the user drops on the Stage. */
 
 import { escapeName } from '../lib/escape.ts';
-import { findStories, isNews } from '../lib/stage/chronicle.ts';
+import { findStories, isNews } from '../lib/stage/story-log.ts';
 import { replay } from '../lib/stage/narrator.ts';
-import type { Action, Notice } from '../lib/stage/present.ts';
+import type { Action, Notice } from '../lib/stage/live-view.ts';
 import { readTrace } from '../lib/stage/record.ts';
 import { summary } from '../lib/stage/story.ts';
 

@@ -1,11 +1,11 @@
 /** Collects the current state of the replicas for the live ("Now") view. */
 
-import type { Facts, Machine } from '../lib/stage/present.ts';
+import type { ClusterFacts, Machine } from '../lib/stage/live-view.ts';
 import type { ReplicaStatus } from '../lib/status.ts';
 import { clock } from '../lib/times.ts';
 import { isLying } from '../lib/trust.ts';
 import type { Chat } from '../state/chat.svelte.ts';
-import { placeOf } from './lines.ts';
+import { sequenceOf } from './messages.ts';
 import { recorder } from './recorder.svelte.ts';
 
 /**
@@ -22,11 +22,11 @@ function stateOf({ cluster }: Chat, replica: ReplicaStatus): Machine['state'] {
   return side === 'away' || side === 'voteless' ? side : replica.behaviour === 'corrupt-answers' && hasMadeUp ? 'lies' : 'here';
 }
 
-export function factsOf(chat: Chat): Omit<Facts, 'back' | 'told'> {
+export function factsOf(chat: Chat): Omit<ClusterFacts, 'back' | 'told'> {
   const { cluster, rooms } = chat;
   const room = rooms.current;
   const messages = room?.items.filter((item) => item.kind === 'message' && !item.isDeleted) ?? [];
-  const place = (index: number) => placeOf(chat, { room: room?.name ?? '', index }) ?? 0;
+  const place = (index: number) => sequenceOf(chat, { room: room?.name ?? '', index }) ?? 0;
   const machines = (cluster.status?.replicas ?? []).map((replica): Machine => {
     const sinceMs = cluster.offlineSince(replica.id);
     return {

@@ -5,7 +5,7 @@
 
 import { toHex } from '../lib/bytes.ts';
 import { SharedStream } from '../lib/shared-stream.ts';
-import { Chronicle } from '../lib/stage/chronicle.ts';
+import { StoryLog } from '../lib/stage/story-log.ts';
 import { type Story, summary } from '../lib/stage/story.ts';
 import type { Chat } from '../state/chat.svelte.ts';
 import { demo } from '../state/demo.svelte.ts';
@@ -25,7 +25,7 @@ class Recorder {
   begin({ committee, replicas, hasStage }: Chat): void {
     const cluster = toHex(committee.cluster);
     const key = `outvote.stage.${cluster}`;
-    const chronicle = new Chronicle(
+    const chronicle = new StoryLog(
       committee.n,
       stored(() => localStorage.getItem(key)),
     );
@@ -46,7 +46,7 @@ class Recorder {
     look();
   }
 
-  #hear(chronicle: Chronicle, key: string, lines: string): void {
+  #hear(chronicle: StoryLog, key: string, lines: string): void {
     const known = this.news;
     chronicle.take(lines);
     [this.news, this.plain] = [chronicle.news, chronicle.plain];

@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { findStories } from '../../src/lib/stage/chronicle.ts';
-import { aboutMachine, type Facts, footerOf, inShort, type Machine, noticeOf } from '../../src/lib/stage/present.ts';
+import { findStories } from '../../src/lib/stage/story-log.ts';
+import {
+  machineStatus,
+  type ClusterFacts,
+  footerOf,
+  shortStatus,
+  type Machine,
+  noticeOf,
+} from '../../src/lib/stage/live-view.ts';
 import { readTrace } from '../../src/lib/stage/record.ts';
 import { trace } from '../support/traces.ts';
 
@@ -9,14 +16,18 @@ const DIED = findStories(readTrace(trace('leader-dies')), 4);
 const MUTE: Partial<Machine> = { state: 'away', behaviour: 'mute' };
 
 /** Machine 1 leads, and all is well but for these changes. */
-function facts(changes: Record<number, Partial<Machine>>, more: Partial<Facts> = {}, length = 4): Facts {
+function facts(changes: Record<number, Partial<Machine>>, more: Partial<ClusterFacts> = {}, length = 4): ClusterFacts {
   const well = { state: 'here', behaviour: '', behind: 0, since: '' } as const;
   const machines = Array.from({ length }, (_, id) => ({ ...well, id, leads: id === 1, ...changes[id] }));
   return { machines, lines: 12, news: [], own: undefined, back: null, told: null, ...more };
 }
 
 /** The line above frames, the news, and the buttons of the footer. */
-const shown = (now: Facts) => [inShort(now.machines), noticeOf(now).what, ...footerOf(now).actions.map(({ label }) => label)];
+const shown = (now: ClusterFacts) => [
+  shortStatus(now.machines),
+  noticeOf(now).what,
+  ...footerOf(now).actions.map(({ label }) => label),
+];
 
 test('the footer offers only what is still possible', () => {
   assert.deepEqual(shown(facts({})), [
@@ -66,7 +77,7 @@ test('a machine that was told to lie looks honest until it has lied', () => {
 test('a machine that is back has learned what it missed only once it has', () => {
   const behind = facts({ 0: { behind: 2 } }, { back: 0 });
   assert.equal(noticeOf(behind).what, 'Machine 0 is back, and is catching up.');
-  assert.equal(aboutMachine(behind.machines[0] as Machine, behind), 'has 10 messages');
+  assert.equal(machineStatus(behind.machines[0] as Machine, behind), 'has 10 messages');
   assert.equal(noticeOf(facts({}, { back: 0 })).what, 'Machine 0 is back, and has caught up.');
 });
 

@@ -89,7 +89,7 @@ test('what happens plays by itself, unless the visitor is busy: then it is offer
 test('nothing plays on after the visitor has left it', (context) => {
   const { player, after } = begin(context);
   player.replay(film('mine'));
-  player.backToNow();
+  player.backToLive();
   assert.equal(after(60_000), 'now');
   player.replay(film('mine'));
   player.stop();

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { contradictions } from '../../src/lib/stage/block-story.ts';
-import { Chronicle, findStories } from '../../src/lib/stage/chronicle.ts';
+import { StoryLog, findStories } from '../../src/lib/stage/story-log.ts';
 import { type Film, verdict } from '../../src/lib/stage/film.ts';
-import { type Known, replay } from '../../src/lib/stage/narrator.ts';
-import { type Heard, inOrder, readLine, readTrace } from '../../src/lib/stage/record.ts';
+import { type ReplayContext, replay } from '../../src/lib/stage/narrator.ts';
+import { type TraceEvent, inOrder, readLine, readTrace } from '../../src/lib/stage/record.ts';
 import { isVote } from '../../src/lib/stage/seats.ts';
 import { recording, trace } from '../support/traces.ts';
 
-const MINE: Known = { line: { text: 'Dinner?', isMine: true, room: 'lobby', index: 0 }, waitedMs: 72 };
+const MINE: ReplayContext = { line: { text: 'Dinner?', isMine: true, room: 'lobby', index: 0 }, waitedMs: 72 };
 
 /** The replay of the only story in these lines. */
-function filmOf(lines: string | Heard[], members = 4): Film {
+function filmOf(lines: string | TraceEvent[], members = 4): Film {
   const [story, ...more] = findStories(typeof lines === 'string' ? readTrace(lines) : lines, members);
   assert.ok(story !== undefined);
   assert.deepEqual(more, []);
@@ -25,8 +25,8 @@ const answers = (...ids: string[]) => ids.map((id, by) => `1 ${100 + by} ${by} $
 test('lines are read as the simulator and the replicas write them', () => {
   const { atUs, from, to, word, place, id } = readLine('41 10002383 2 0 COMMIT v0 s1 d08a1a8c by 2') ?? {};
   assert.deepEqual([atUs, from, to, word, place, id], [10002383, 2, 0, 'COMMIT', 1, 'd08a1a8c']);
-  assert.equal(readLine('136 10532537 0 2 PROPOSE v0 s4 29e6d64a batches 1/1')?.hasLines, true);
-  assert.equal(readLine('22 10000903 0 3 PROPOSE v0 s1 40054797 batches 0/0')?.hasLines, false);
+  assert.equal(readLine('136 10532537 0 2 PROPOSE v0 s4 29e6d64a batches 1/1')?.hasRequests, true);
+  assert.equal(readLine('22 10000903 0 3 PROPOSE v0 s1 40054797 batches 0/0')?.hasRequests, false);
   assert.equal(readLine('30 10500383 3 3 note Entered { view: View(1), leader: ReplicaId(1) }')?.view, 1);
   assert.deepEqual(readTrace('step time_us from to what\n\nPREPARE v0\n9 9e99 0 1 PREPARE v0 s1 00000000 by 0'), []);
 });
@@ -124,7 +124,7 @@ test('a record that lacks too much makes no story', () => {
 });
 
 test('a story is told once, when it has ended, and is there at the next visit', () => {
-  const chronicle = new Chronicle(4);
+  const chronicle = new StoryLog(4);
   chronicle.take(recording('lies'));
   chronicle.take(signOfLife(10_300_000));
   assert.equal(chronicle.news.length, 0);
@@ -135,20 +135,20 @@ test('a story is told once, when it has ended, and is there at the next visit', 
     [chronicle.news, chronicle.plain].map((stories) => stories.map(({ kind }) => kind)),
     [['lies'], ['agree']],
   );
-  assert.deepEqual(new Chronicle(4, chronicle.save()).news, chronicle.news);
-  assert.deepEqual(new Chronicle(4, '{').news, []);
+  assert.deepEqual(new StoryLog(4, chronicle.save()).news, chronicle.news);
+  assert.deepEqual(new StoryLog(4, '{').news, []);
 });
 
 test('a story is told although one machine’s lines come seconds after the others’', () => {
   const [ofLiar, ...ofOthers] = answers('b', 'a', 'a', 'a').split('\n');
   const lies = readTrace(recording('lies'));
-  const isLate = (one: Heard) => contradictions(lies.filter(isVote)).includes(one);
-  const text = (heard: Heard[]) => heard.map(({ line }) => line).join('\n');
+  const isLate = (one: TraceEvent) => contradictions(lies.filter(isVote)).includes(one);
+  const text = (heard: TraceEvent[]) => heard.map(({ line }) => line).join('\n');
   for (const [kind, early, late] of [
     ['made', ofOthers.join('\n'), ofLiar],
     ['lies', text(lies.filter((one) => !isLate(one))), text(lies.filter(isLate))],
   ]) {
-    const chronicle = new Chronicle(4);
+    const chronicle = new StoryLog(4);
     const lives = (...seconds: number[]) => seconds.map((second) => signOfLife(second * 1_000_000));
     [early, ...lives(11, 12, 13), late, ...lives(14, 15)].forEach((lines) => chronicle.take(lines ?? ''));
     assert.deepEqual([chronicle.news.map((story) => story.kind), chronicle.plain], [[kind], []]);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { readDocuments } from '../../src/lib/stage/documents.ts';
 import { duration, readingMs, wordCount } from '../../src/lib/stage/film.ts';
-import { type Game, ONE_LIAR, outcomeOf, turnCard, TWO_LIARS } from '../../src/lib/stage/game.ts';
+import { type Game, ONE_LIAR, outcomeOf, flipCard, TWO_LIARS } from '../../src/lib/stage/game.ts';
 import { SCENES } from '../support/traces.ts';
 
 const films = SCENES.flatMap(({ film }) => film ?? []);
@@ -55,14 +55,14 @@ test('an honest machine has its own vote before a copy of it flies', () => {
 test('one liar splits nobody in any of the eight ways', () => {
   let game: Game = ONE_LIAR;
   for (const to of [1, 2, 1, 3, 1, 2, 1, 3]) {
-    game = turnCard(game, to);
+    game = flipCard(game, to);
     const { tally, verdicts = {} } = outcomeOf(game);
     assert.equal(tally.filter(({ result }) => result === 'quorum').length, 1);
     assert.equal(new Set(Object.values(verdicts).map((said) => said.slice(-5))).size, 1);
   }
   assert.equal(outcomeOf(game).what, 'You tried all 8 ways. One liar cannot split them.');
-  assert.match(outcomeOf([1, 2, 1].reduce(turnCard, ONE_LIAR)).why, /^Two quorums need six votes/);
-  const { what, why, tally } = outcomeOf(turnCard(ONE_LIAR, 3));
+  assert.match(outcomeOf([1, 2, 1].reduce(flipCard, ONE_LIAR)).why, /^Two quorums need six votes/);
+  const { what, why, tally } = outcomeOf(flipCard(ONE_LIAR, 3));
   assert.equal(what, 'Sushi is one vote short. All decide on pizza.');
   assert.match(why, /^Dan learns the decision from the others/);
   assert.deepEqual(tally[1], { answer: 'b', voters: ['Dan', 'you'], result: 'one short' });
@@ -70,8 +70,8 @@ test('one liar splits nobody in any of the eight ways', () => {
 
 test('two liars split the machines before these compare', () => {
   assert.equal(outcomeOf(TWO_LIARS).isSplit, false);
-  const game = turnCard(TWO_LIARS, 2);
-  const [before, after] = [outcomeOf(game), outcomeOf({ ...game, hasMet: true })];
+  const game = flipCard(TWO_LIARS, 2);
+  const [before, after] = [outcomeOf(game), outcomeOf({ ...game, hasCompared: true })];
   assert.deepEqual(
     [before.seats, after.seats],
     [

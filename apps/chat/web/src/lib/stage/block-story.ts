@@ -5,17 +5,17 @@
 
 import { replacement } from './change-story.ts';
 import { quorumOf } from './film.ts';
-import { type Heard, inOrder } from './record.ts';
-import { type Cast, isCommit, isVote, machines, momentAt, quorumTimes } from './seats.ts';
+import { type TraceEvent, inOrder } from './record.ts';
+import { type Participants, isCommit, isVote, machines, momentAt, quorumTimes } from './seats.ts';
 import type { Plot, Story } from './story.ts';
 
 /** The time within which evidence of a lie reaches all replicas. */
 const EVIDENCE_US = 500_000;
 
-const isProposal = ({ word }: Heard) => word === 'PROPOSE';
-const lastUs = (heard: readonly Heard[]) => heard.at(-1)?.atUs ?? 0;
+const isProposal = ({ word }: TraceEvent) => word === 'PROPOSE';
+const lastUs = (heard: readonly TraceEvent[]) => heard.at(-1)?.atUs ?? 0;
 
-function mostCommon(heard: readonly Heard[]): string | undefined {
+function mostCommon(heard: readonly TraceEvent[]): string | undefined {
   const backers = (id: string) => new Set(heard.filter((one) => one.id === id).map(({ from }) => from)).size;
   return [...new Set(heard.map(({ id }) => id))].sort((a, b) => backers(b) - backers(a))[0];
 }
@@ -24,7 +24,7 @@ function mostCommon(heard: readonly Heard[]): string | undefined {
  * Returns the votes that contradict an earlier vote of the same signer. A proposal counts as a
  * first-round vote.
  */
-export function contradictions(votes: readonly Heard[]): Heard[] {
+export function contradictions(votes: readonly TraceEvent[]): TraceEvent[] {
   const said = new Map<string, string>();
   return votes.filter((one) => {
     const question = [one.from, one.view, one.place, isCommit(one)].join();
@@ -33,7 +33,7 @@ export function contradictions(votes: readonly Heard[]): Heard[] {
   });
 }
 
-function agreed(votes: readonly Heard[], cast: Cast): Plot | null {
+function agreed(votes: readonly TraceEvent[], cast: Participants): Plot | null {
   const commits = votes.filter(isCommit);
   const times = quorumTimes(commits, cast);
   const [firstUs, keptUs] = [times[0], times.at(-1)];
@@ -50,8 +50,8 @@ function agreed(votes: readonly Heard[], cast: Cast): Plot | null {
   return { kind: 'agree', proposed, heard, counting, kept: momentAt(keptUs, votes, cast, heard) };
 }
 
-function lied(votes: readonly Heard[], evidence: readonly Heard[], cast: Cast): Plot | null {
-  const isLiars = ({ from }: Heard) => cast.liars.includes(from);
+function lied(votes: readonly TraceEvent[], evidence: readonly TraceEvent[], cast: Participants): Plot | null {
+  const isLiars = ({ from }: TraceEvent) => cast.liars.includes(from);
   const lies = votes.filter((one) => isCommit(one) && isLiars(one));
   // The first picture shows one of the liar's votes per recipient, preferring the false vote.
   const storyFor = (id: number) => lies.find((one) => one.to === id && one.id !== cast.id) ?? lies.find(({ to }) => to === id);
@@ -70,7 +70,7 @@ function lied(votes: readonly Heard[], evidence: readonly Heard[], cast: Cast): 
   return { kind: 'lies', told, kept, shown };
 }
 
-function split(votes: readonly Heard[], cast: Cast): Plot | null {
+function split(votes: readonly TraceEvent[], cast: Participants): Plot | null {
   const [oneUs, otherUs] = [true, false].map(
     (isKept) =>
       quorumTimes(
@@ -90,7 +90,7 @@ function split(votes: readonly Heard[], cast: Cast): Plot | null {
  * Returns the story of the block at `place`, or `null` if the record is incomplete or the block is
  * empty and had no lie.
  */
-export function blockStory(heard: readonly Heard[], place: number, members: number): Story | null {
+export function blockStory(heard: readonly TraceEvent[], place: number, members: number): Story | null {
   const all = heard.filter((one) => isVote(one) && one.place === place);
   const view = contradictions(all)[0]?.view ?? Math.max(...all.map((one) => one.view));
   const votes = all.filter((one) => one.view === view);
@@ -104,13 +104,13 @@ export function blockStory(heard: readonly Heard[], place: number, members: numb
   const honest = machines(members).filter((id) => isThere(id) && !liars.includes(id));
   const backed = votes.filter(({ from }) => honest.includes(from));
   const [first] = votes;
-  if (first === undefined || (liars.length === 0 && !votes.some(({ hasLines }) => hasLines))) {
+  if (first === undefined || (liars.length === 0 && !votes.some(({ hasRequests }) => hasRequests))) {
     return null;
   }
   const id = mostCommon(backed.filter(isCommit)) ?? mostCommon(backed) ?? first.id;
   const silent = machines(members).filter((id) => !isThere(id));
   const cast = { members, leader, liars, silent, honest, id, startUs: first.atUs };
-  const story = (plot: Plot | null, more: readonly Heard[] = []) =>
+  const story = (plot: Plot | null, more: readonly TraceEvent[] = []) =>
     plot && { ...plot, machine: liars[0] ?? leader, place, id, atUs: first.atUs, record: inOrder([...votes, ...more]) };
   const apart = split(votes, cast);
   if (apart !== null || liars.length === 0) {
@@ -137,7 +137,7 @@ export function blockStory(heard: readonly Heard[], place: number, members: numb
  * Returns the story of a replica whose response was contradicted by enough others, or `null` if
  * there is none.
  */
-export function answerStory(heard: readonly Heard[], place: number, members: number): Story | null {
+export function answerStory(heard: readonly TraceEvent[], place: number, members: number): Story | null {
   const record = heard.filter((one) => one.word === 'ANSWER' && one.place === place);
   const id = mostCommon(record);
   const liar = record.find((one) => one.id !== id);

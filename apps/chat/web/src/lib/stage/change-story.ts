@@ -1,7 +1,7 @@
 /** Extracts the replayable events ("story") of a view change from the record. */
 
-import { type Heard, inOrder } from './record.ts';
-import { type Cast, isCommit, machines, type Moment, momentAt, quorumTimes } from './seats.ts';
+import { type TraceEvent, inOrder } from './record.ts';
+import { type Participants, isCommit, machines, type Moment, momentAt, quorumTimes } from './seats.ts';
 import type { Story } from './story.ts';
 
 /** How long replicas wait before they suspect a silent leader. */
@@ -12,18 +12,18 @@ const SILENCE_US = 500_000;
  */
 const AWAKE_US = 300_000;
 
-type Replacement = { replaced: Moment; kept: Moment | undefined; place: number; record: Heard[] };
+type Replacement = { replaced: Moment; kept: Moment | undefined; place: number; record: TraceEvent[] };
 
 /**
  * Returns the view change that ended `view`, and the commit of the next leader's first block that
  * matches `isWanted`. Returns `null` if the view has not ended.
  */
 export function replacement(
-  heard: readonly Heard[],
+  heard: readonly TraceEvent[],
   view: number,
-  cast: Cast,
+  cast: Participants,
   before: Moment,
-  isWanted: (proposal: Heard) => boolean,
+  isWanted: (proposal: TraceEvent) => boolean,
 ): Replacement | null {
   const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view);
   const entered = heard.filter((one) => one.word === 'ENTERED' && one.view === view + 1);
@@ -49,11 +49,11 @@ export function replacement(
  * Returns the story of a view change that replaced a silent or slow leader, or `null` if the record
  * is incomplete.
  */
-export function changeStory(heard: readonly Heard[], view: number, members: number): Story | null {
+export function changeStory(heard: readonly TraceEvent[], view: number, members: number): Story | null {
   const leader = view % members;
   const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view && one.from !== leader);
   const missedUs = wishes[0]?.atUs ?? 0;
-  const isLeaders = ({ from, to }: Heard) => from === leader && to !== leader;
+  const isLeaders = ({ from, to }: TraceEvent) => from === leader && to !== leader;
   const last = heard.findLast((one) => isLeaders(one) && one.atUs < missedUs);
   const again = heard.find((one) => isLeaders(one) && one.atUs >= missedUs && one.atUs < missedUs + AWAKE_US);
   const isLate = last !== undefined && again !== undefined && last.atUs > missedUs - AWAKE_US;
@@ -63,7 +63,7 @@ export function changeStory(heard: readonly Heard[], view: number, members: numb
   const silent = machines(members).filter((id) => !honest.includes(id) && !(isLate && id === leader));
   const cast = { members, leader: isLate ? leader : -1, liars: [], silent, honest, id: '', startUs };
   const missed = momentAt(startUs, [], cast, () => false);
-  const change = replacement(heard, view, cast, missed, ({ hasLines }) => hasLines);
+  const change = replacement(heard, view, cast, missed, ({ hasRequests }) => hasRequests);
   if (change === null) {
     return null;
   }

@@ -60,20 +60,20 @@ export type Step = Picture & {
  * The labels of the two competing values: `a` and `b` on cards, and `spokenA` and `spokenB` in
  * sentences. The tour also gives the machines `names`, while a real cluster uses its own numbers.
  */
-export type Answers = { a: string; b: string; spokenA: string; spokenB: string; names?: readonly string[] };
+export type Labels = { a: string; b: string; spokenA: string; spokenB: string; names?: readonly string[] };
 const FRIENDS = ['Ada', 'Ben', 'Cleo', 'Dan'];
-export const DINNER: Answers = { a: 'pizza', b: 'sushi', spokenA: 'pizza', spokenB: 'sushi', names: FRIENDS };
-export const LINE: Answers = { a: 'this', b: 'other', spokenA: 'the message', spokenB: 'something else' };
-export const FRIENDS_MESSAGE: Answers = { ...LINE, names: FRIENDS };
+export const DINNER: Labels = { a: 'pizza', b: 'sushi', spokenA: 'pizza', spokenB: 'sushi', names: FRIENDS };
+export const LINE: Labels = { a: 'this', b: 'other', spokenA: 'the message', spokenB: 'something else' };
+export const FRIENDS_MESSAGE: Labels = { ...LINE, names: FRIENDS };
 
 /** Returns a machine's name for a heading or the start of a sentence. */
-export const machineName = ({ names }: Answers, id: number) => names?.[id] ?? `Machine ${id}`;
+export const machineName = ({ names }: Labels, id: number) => names?.[id] ?? `Machine ${id}`;
 
 /** Returns a machine's name for a list, such as "Ada" or "0". */
-export const shortName = ({ names }: Answers, id: number) => names?.[id] ?? String(id);
+export const shortName = ({ names }: Labels, id: number) => names?.[id] ?? String(id);
 
 /** Returns the label that identifies a voter on a card: an initial or a number. */
-export const initial = ({ names }: Answers, id: number) => names?.[id]?.charAt(0) ?? String(id);
+export const initial = ({ names }: Labels, id: number) => names?.[id]?.charAt(0) ?? String(id);
 
 /** A chat message. */
 export type Line = { text: string; isMine: boolean; room: string; index: number };
@@ -82,7 +82,7 @@ export type Film = {
   /** The frame's header: `title` names the film, and `how` says where it came from. */
   title: string;
   how: string;
-  answers: Answers;
+  answers: Labels;
   /** The subject of the votes, unless the film uses the dinner example. */
   subject: string;
   steps: readonly Step[];
@@ -101,12 +101,12 @@ export function duration(ms: number): string {
   return ms >= 1_000 ? `${(ms / 1_000).toFixed(1)} s` : `${ms >= 10 || ms === 0 ? Math.round(ms) : ms.toFixed(1)} ms`;
 }
 
-export function wordOn(card: string, { a, b }: Answers): string {
+export function wordOn(card: string, { a, b }: Labels): string {
   return { a, A: a, b, B: b, D: 'both', k: 'next', n: 'none' }[card] ?? '';
 }
 
 /** Describes the votes that a replica has received, for screen readers. */
-export function spokenSeats(seats: string, answers: Answers): string {
+export function describeVotes(seats: string, answers: Labels): string {
   const { spokenA, spokenB } = answers;
   const spoken: Record<string, string> = {
     a: `${spokenA} in round one`,
@@ -126,7 +126,7 @@ export function spokenSeats(seats: string, answers: Answers): string {
  * Returns the conclusion that a replica draws from its votes, where a quorum of matching votes
  * decides.
  */
-export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, id: number, answers: Answers): string {
+export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, id: number, answers: Labels): string {
   const quorum = quorumOf(seats.length);
   const counted = [...(seats[id] ?? '')].filter((_, from) => isStruck !== true || !liars.includes(from));
   const [a = 0, A = 0, b = 0, B = 0, k = 0] = [...'aAbBk'].map((card) => counted.filter((one) => one === card).length);
@@ -147,7 +147,7 @@ export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, i
  * Returns the replicas to which the first liar sent one of these cards. Uses the votes on the wires
  * if there are any, and otherwise the received votes.
  */
-export function whoWasTold({ liars: [liar = 0], rest, seats }: Picture, cards: string): number[] {
+export function recipientsOf({ liars: [liar = 0], rest, seats }: Picture, cards: string): number[] {
   const told = rest ?? seats.map((seat, to) => ({ from: liar, to, card: seat[liar] ?? '.' }));
   return told
     .filter(({ from, card }) => from === liar && cards.includes(card))
@@ -156,9 +156,9 @@ export function whoWasTold({ liars: [liar = 0], rest, seats }: Picture, cards: s
 }
 
 /** Returns the note for a liar's box, which lists the value that it sent to each replica. */
-export function twoStories(picture: Picture, answers: Answers, a = answers.a, b = answers.b): ByMachine {
+export function conflictNotes(picture: Picture, answers: Labels, a = answers.a, b = answers.b): ByMachine {
   const lines = Object.entries({ aA: a, bB: b, D: 'both' }).flatMap(([cards, what]) => {
-    const whom = whoWasTold(picture, cards);
+    const whom = recipientsOf(picture, cards);
     return whom.length === 0 ? [] : [`To ${list(whom.map((id) => shortName(answers, id)))}: ${what}`];
   });
   return { [picture.liars[0] ?? 0]: lines.join('\n') };

@@ -12,7 +12,7 @@ export type Game = {
   /** The value that the liars send to each honest replica. */
   told: Readonly<Record<number, Answer>>;
   /** In the game with two liars, whether the honest replicas have compared their votes. */
-  hasMet: boolean;
+  hasCompared: boolean;
   /** The combinations that the user has tried in the game with one liar. */
   tried: readonly string[];
 };
@@ -34,25 +34,25 @@ export const WAYS = 8;
 export const ENOUGH_TRIES = 3;
 export const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
 
-export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasMet: false, tried: [] };
-export const TWO_LIARS: Game = { told: { 1: 'a', 2: 'a' }, hasMet: false, tried: [] };
+export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasCompared: false, tried: [] };
+export const TWO_LIARS: Game = { told: { 1: 'a', 2: 'a' }, hasCompared: false, tried: [] };
 
 /** Flips the value that the liars send to replica `to`. */
-export function turnCard(game: Game, to: number): Game {
+export function flipCard(game: Game, to: number): Game {
   const told = { ...game.told, [to]: game.told[to] === 'a' ? 'b' : 'a' } as const;
-  return { told, hasMet: false, tried: [...new Set([...game.tried, Object.values(told).join('')])] };
+  return { told, hasCompared: false, tried: [...new Set([...game.tried, Object.values(told).join('')])] };
 }
 
-function wordsForTwo(isSplit: boolean, hasMet: boolean): [string, string] {
+function captionForTwoLiars(isSplit: boolean, hasCompared: boolean): [string, string] {
   if (!isSplit) {
     return ['Now Dan lies with you.', 'He copies your votes. Can you make Ben and Cleo decide on different dinners?'];
   }
-  return hasMet
+  return hasCompared
     ? ['When Ben and Cleo compare votes, it is too late.', 'Both decisions are final. Two liars have split the chat.']
     : ['Ben and Cleo decide on different dinners.', 'Each sees a quorum: their own vote and the votes of two liars.'];
 }
 
-function wordsForOne(tries: number, winner: Answer, misled: number | undefined): [string, string] {
+function captionForOneLiar(tries: number, winner: Answer, misled: number | undefined): [string, string] {
   if (tries === 0) {
     return [
       'You are a lying leader. Can you make two machines decide differently?',
@@ -74,7 +74,7 @@ function wordsForOne(tries: number, winner: Answer, misled: number | undefined):
   return [what, tries < ENOUGH_TRIES ? why : count];
 }
 
-export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
+export function outcomeOf({ told, hasCompared, tried }: Game): Outcome {
   const [honest, liars] = [MACHINES.filter((id) => id in told), MACHINES.filter((id) => !(id in told))];
   const tally = (['a', 'b'] as const).map((answer) => {
     const backers = honest.filter((id) => told[id] === answer).map((id) => machineName(DINNER, id));
@@ -86,7 +86,7 @@ export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
   const isSplit = kept.length > 1;
   // In a split, the honest replicas decide without waiting for each other's vote.
   const seat = (to: number, from: number) =>
-    liars.includes(from) ? told[to] : isSplit && !hasMet && from !== to ? '.' : told[from];
+    liars.includes(from) ? told[to] : isSplit && !hasCompared && from !== to ? '.' : told[from];
   const seats = MACHINES.map((to) => (to in told ? MACHINES.map((from) => seat(to, from)).join('') : ''));
   const verdictOf = (id: number) => {
     const answer = told[id] ?? 'a';
@@ -95,7 +95,7 @@ export function outcomeOf({ told, hasMet, tried }: Game): Outcome {
   };
   const isAlone = liars.length === 1;
   const misled = honest.find((id) => told[id] !== winner);
-  const [what, why] = isAlone ? wordsForOne(tried.length, winner, misled) : wordsForTwo(isSplit, hasMet);
+  const [what, why] = isAlone ? captionForOneLiar(tried.length, winner, misled) : captionForTwoLiars(isSplit, hasCompared);
   const own = isAlone ? 'Press a card to change what you propose.' : 'Press a card to change both of your votes.';
   return {
     ...{ leader: -1, liars, silent: [], seats, what, why, isSplit, tally },

@@ -1,18 +1,18 @@
 /** Generates the captions of a replay from the recorded messages. */
 
 import { capital, list, number } from '../english.ts';
-import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, twoStories, whoWasTold } from './film.ts';
+import { duration, type Film, LINE, type Line, proven, quorumOf, type Step, conflictNotes, recipientsOf } from './film.ts';
 import type { Moment } from './seats.ts';
 import { type Story, summary } from './story.ts';
 
 /** Context that is not in the record: the chat message, and how long its author waited for it. */
-export type Known = { line: Line | null; waitedMs?: number | undefined };
+export type ReplayContext = { line: Line | null; waitedMs?: number | undefined };
 
 const machinesOf = (ids: readonly number[]) => `machine${ids.length === 1 ? '' : 's'} ${list(ids)}`;
 const begin = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
 const step = (moment: Moment, what: string, why: string, more: Partial<Step> = {}): Step => ({ ...moment, what, why, ...more });
 
-function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedMs = 0 }: Known): Step[] {
+function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedMs = 0 }: ReplayContext): Step[] {
   const { proposed, heard, kept } = story;
   const members = kept.seats.length;
   const three = number(quorumOf(members));
@@ -37,7 +37,7 @@ function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedM
 }
 
 function lie({ told, kept, machine }: Story & { kind: 'lies' }, it: string): Step[] {
-  const [one, other, both] = [whoWasTold(told, 'A'), whoWasTold(told, 'B'), whoWasTold(kept, 'D')];
+  const [one, other, both] = [recipientsOf(told, 'A'), recipientsOf(told, 'B'), recipientsOf(kept, 'D')];
   const truth = one.length === 0 ? '' : `a vote for ${it} to ${machinesOf(one)}, and `;
   const witness = both.length === 0 ? 'Together they hold' : `Machine ${both[0]} holds`;
   return [
@@ -45,7 +45,7 @@ function lie({ told, kept, machine }: Story & { kind: 'lies' }, it: string): Ste
       told,
       `In round two, machine ${machine} casts two conflicting votes.`,
       `It sends ${truth}a vote for an invented message to ${machinesOf(other)}.`,
-      { notes: twoStories(told, LINE, it, 'an invented message') },
+      { notes: conflictNotes(told, LINE, it, 'an invented message') },
     ),
     step(
       kept,
@@ -57,7 +57,7 @@ function lie({ told, kept, machine }: Story & { kind: 'lies' }, it: string): Ste
 }
 
 function leadersLie({ proposed, heard, replaced, kept, machine }: Story & { kind: 'leader' }, it: string): Step[] {
-  const notes = twoStories(proposed, LINE, it, 'another version');
+  const notes = conflictNotes(proposed, LINE, it, 'another version');
   const asked = `This view change needed ${number(quorumOf(heard.seats.length))} requests, so a liar cannot force one alone.`;
   const last = kept && step(kept, 'The machines vote again.', 'They all commit the same version.', { notes: proven(kept) });
   return [
@@ -130,7 +130,7 @@ function split({ proposed, kept }: Story & { kind: 'split' }): Step[] {
   ];
 }
 
-function stepsOf(story: Story, known: Known): Step[] {
+function stepsOf(story: Story, known: ReplayContext): Step[] {
   const it = known.line?.isMine === true ? 'your message' : 'the message';
   switch (story.kind) {
     case 'agree':
@@ -152,7 +152,7 @@ function stepsOf(story: Story, known: Known): Step[] {
  * Turns a story into a film with the header `title` and `how`. Omit `known` if the story did not
  * happen in this chat.
  */
-export function replay(story: Story, title: string, how: string, known?: Known): Film {
+export function replay(story: Story, title: string, how: string, known?: ReplayContext): Film {
   const text = known?.line?.text ?? '';
   const subject = text !== '' ? `“${text}”` : story.kind === 'dies' ? summary(story) : 'a chat message';
   const film = { title, how, answers: LINE, subject, steps: stepsOf(story, known ?? { line: null }) };

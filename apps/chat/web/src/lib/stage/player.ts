@@ -9,8 +9,8 @@ export type Scene = { name: string; film: Film | null };
  * A film being shown. `scene` is its position in the tour, or `null` for a replay. Votes are
  * animated only when stepping forward.
  */
-export type Screening = { kind: 'film'; film: Film; scene: number | null; at: number; isPlaying: boolean; isFlying: boolean };
-export type Showing = { kind: 'now' | 'doors' } | { kind: 'game'; scene: number } | Screening;
+export type Playback = { kind: 'film'; film: Film; scene: number | null; at: number; isPlaying: boolean; isFlying: boolean };
+export type Showing = { kind: 'now' | 'doors' } | { kind: 'game'; scene: number } | Playback;
 
 export class Player {
   showing: Showing = { kind: 'now' };
@@ -27,7 +27,7 @@ export class Player {
     [this.#scenes, this.#changed] = [scenes, changed];
   }
 
-  backToNow(): void {
+  backToLive(): void {
     this.offered = null;
     this.#show({ kind: 'now' });
   }
@@ -88,7 +88,7 @@ export class Player {
     } else if ('scene' in showing && showing.scene !== null) {
       this.openScene(showing.scene + 1);
     } else {
-      this.backToNow();
+      this.backToLive();
     }
   }
 

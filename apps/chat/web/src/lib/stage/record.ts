@@ -7,27 +7,27 @@
  * The kind of a traced message. `ANSWER` is a replica's reply to a client about a block, and
  * `WROTE` is the arrival of a client's request.
  */
-export type Word = 'PROPOSE' | 'PREPARE' | 'COMMIT' | 'SUSPECT' | 'EVIDENCE' | 'ENTERED' | 'ANSWER' | 'WROTE' | 'OTHER';
+export type EventKind = 'PROPOSE' | 'PREPARE' | 'COMMIT' | 'SUSPECT' | 'EVIDENCE' | 'ENTERED' | 'ANSWER' | 'WROTE' | 'OTHER';
 
-export type Heard = {
+export type TraceEvent = {
   atUs: number;
   /** The sender and the recipient. They are equal for a replica's local events. */
   from: number;
   to: number;
-  word: Word;
+  word: EventKind;
   view: number;
   /** The block's sequence number, or -1 if the message is not about a block. */
   place: number;
   /** The first eight digits of the block's ID or the reply's digest. */
   id: string;
   /** Whether the block contains any client requests. */
-  hasLines: boolean;
+  hasRequests: boolean;
   /** The original trace line. */
   line: string;
 };
 
 const LINE = /^\d+ (\d{1,16}) (\d{1,3}|client) (\d{1,3}) ([A-Z]+|note Entered|note Suspected)\b(.*)$/;
-const WORDS: Readonly<Record<string, [Word, RegExp]>> = {
+const WORDS: Readonly<Record<string, [EventKind, RegExp]>> = {
   PROPOSE: ['PROPOSE', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) batches \d+\/(?<batches>\d+)/],
   PREPARE: ['PREPARE', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) by (?<by>\d+)/],
   COMMIT: ['COMMIT', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) by (?<by>\d+)/],
@@ -39,7 +39,7 @@ const WORDS: Readonly<Record<string, [Word, RegExp]>> = {
 };
 
 /** Parses one trace line, or returns `null` if it does not have the trace format. */
-export function readLine(line: string): Heard | null {
+export function readLine(line: string): TraceEvent | null {
   const [, at, from, to, name, rest = ''] = LINE.exec(line) ?? [];
   if (name === undefined) {
     return null;
@@ -58,14 +58,14 @@ export function readLine(line: string): Heard | null {
     view: Number(view),
     place: Number(place),
     id,
-    hasLines: Number(batches) > 0,
+    hasRequests: Number(batches) > 0,
     line,
   };
 }
 
-export const inOrder = (heard: readonly Heard[]) => heard.toSorted((a, b) => a.atUs - b.atUs);
+export const inOrder = (heard: readonly TraceEvent[]) => heard.toSorted((a, b) => a.atUs - b.atUs);
 
 /** Parses a whole trace and sorts it by time. */
-export function readTrace(text: string): Heard[] {
+export function readTrace(text: string): TraceEvent[] {
   return inOrder(text.split('\n').flatMap((line) => readLine(line.trim()) ?? []));
 }

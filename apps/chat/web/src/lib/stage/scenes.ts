@@ -4,8 +4,8 @@
  * recording.
  */
 
-import { findStories } from './chronicle.ts';
-import { type Answers, type Card, DINNER, FRIENDS_MESSAGE, proven, type Step, twoStories, type Vote } from './film.ts';
+import { findStories } from './story-log.ts';
+import { type Labels, type Card, DINNER, FRIENDS_MESSAGE, proven, type Step, conflictNotes, type Vote } from './film.ts';
 import type { Scene } from './player.ts';
 import { readTrace } from './record.ts';
 import type { Story } from './story.ts';
@@ -57,13 +57,13 @@ function oneLies(recordings: Recordings): Step[] {
   return [
     {
       ...told,
-      notes: twoStories(told, DINNER),
+      notes: conflictNotes(told, DINNER),
       what: 'Cleo lies: she casts two different votes in round two.',
       why: 'She sends “pizza” to Ben and “sushi” to Ada. A machine that can lie is called Byzantine.',
     },
     {
       ...kept,
-      notes: twoStories(kept, DINNER),
+      notes: conflictNotes(kept, DINNER),
       what: 'Her signatures prove the lie.',
       why: 'Ada now has both votes, each signed by Cleo, and forwards this evidence to the others.',
       more: 'signatures',
@@ -80,7 +80,7 @@ function oneLies(recordings: Recordings): Step[] {
 
 function leaderLies(recordings: Recordings): Step[] {
   const { proposed, heard, replaced, kept } = recorded(recordings, 'leader');
-  const notes = twoStories(proposed, DINNER);
+  const notes = conflictNotes(proposed, DINNER);
   return [
     {
       ...proposed,
@@ -215,7 +215,7 @@ function twoAreSilent(): Step[] {
 export const titleOf = (scenes: readonly { name: string }[], at: number) => `${at + 1} of ${scenes.length}: ${scenes[at]?.name}`;
 
 export function scenesOf(recordings: Recordings): Scene[] {
-  const tour: { name: string; film?: [how: string, Answers, Step[]] }[] = [
+  const tour: { name: string; film?: [how: string, Labels, Step[]] }[] = [
     { name: 'Four machines agree', film: [RECORDED, DINNER, theyAgree(recordings)] },
     { name: 'A machine lies', film: [RECORDED, DINNER, oneLies(recordings)] },
     { name: 'Now you lie' },

@@ -1,13 +1,13 @@
 /** Turns recorded votes into pictures of what each honest replica had received at a given time. */
 
 import { type Card, type Picture, quorumOf, type Vote } from './film.ts';
-import type { Heard } from './record.ts';
+import type { TraceEvent } from './record.ts';
 
 /** A picture with its time since the start of the story. */
 export type Moment = Picture & { ms: number };
 
 /** The replicas in a story, and their roles. */
-export type Cast = {
+export type Participants = {
   members: number;
   leader: number;
   liars: readonly number[];
@@ -18,23 +18,23 @@ export type Cast = {
   startUs: number;
 };
 
-export const isCommit = ({ word }: Heard) => word === 'COMMIT';
-export const isVote = (one: Heard) => one.word === 'PROPOSE' || one.word === 'PREPARE' || isCommit(one);
+export const isCommit = ({ word }: TraceEvent) => word === 'COMMIT';
+export const isVote = (one: TraceEvent) => one.word === 'PROPOSE' || one.word === 'PREPARE' || isCommit(one);
 export const machines = (members: number) => Array.from({ length: members }, (_, id) => id);
 
 /**
  * Matches the votes that replica `id` has. Its own vote counts from the moment another replica
  * first receives it.
  */
-const has = (id: number) => (one: Heard) => one.to === id || one.from === id;
+const has = (id: number) => (one: TraceEvent) => one.to === id || one.from === id;
 
-export function cardOf(one: Heard, { id }: Cast): Card {
+export function cardOf(one: TraceEvent, { id }: Participants): Card {
   const [first, second] = one.id === id ? (['a', 'A'] as const) : (['b', 'B'] as const);
   return one.word === 'SUSPECT' ? 'k' : isCommit(one) ? second : first;
 }
 
 /** Returns the times at which each honest replica had these votes from a quorum, earliest first. */
-export function quorumTimes(votes: readonly Heard[], { honest, members }: Cast): number[] {
+export function quorumTimes(votes: readonly TraceEvent[], { honest, members }: Participants): number[] {
   const times = honest.flatMap((id) => {
     const voters = new Set<number>();
     return votes.find((one) => has(id)(one) && voters.add(one.from).size >= quorumOf(members))?.atUs ?? [];
@@ -42,7 +42,7 @@ export function quorumTimes(votes: readonly Heard[], { honest, members }: Cast):
   return times.sort((a, b) => a - b);
 }
 
-function seatOf(votes: readonly Heard[], cast: Cast): Card | undefined {
+function seatOf(votes: readonly TraceEvent[], cast: Participants): Card | undefined {
   const cards = new Set(votes.map((one) => cardOf(one, cast)));
   const [one, other] = cards.has('A') || cards.has('B') ? (['A', 'B'] as const) : (['a', 'b'] as const);
   return cards.has(one) && cards.has(other) ? 'D' : (['k', one, other] as const).find((card) => cards.has(card));
@@ -55,9 +55,9 @@ function seatOf(votes: readonly Heard[], cast: Cast): Card | undefined {
  */
 export function momentAt(
   atUs: number,
-  votes: readonly Heard[],
-  cast: Cast,
-  since: Moment | ((vote: Heard) => boolean),
+  votes: readonly TraceEvent[],
+  cast: Participants,
+  since: Moment | ((vote: TraceEvent) => boolean),
   absent = cast.silent,
 ): Moment {
   const { members, leader, liars, silent, honest, startUs } = cast;
@@ -74,7 +74,7 @@ export function momentAt(
   const seats = machines(members).map((to) => (honest.includes(to) ? seatsOf(to).join('') : ''));
   const sent = come.filter(({ from, to }) => from !== to && honest.includes(to));
   // Each wire shows only its latest vote.
-  const onWires = (these: Heard[]): Vote[] =>
+  const onWires = (these: TraceEvent[]): Vote[] =>
     these
       .filter((one) => these.findLast(({ from, to }) => from === one.from && to === one.to) === one)
       .map((one) => ({ from: one.from, to: one.to, card: cardOf(one, cast) }));

@@ -1,6 +1,6 @@
 /** A story is an event in the cluster, such as a commit or a lie, reduced to a few key moments. */
 
-import type { Heard } from './record.ts';
+import type { TraceEvent } from './record.ts';
 import type { Moment } from './seats.ts';
 
 /** The key moments of each kind of story. An optional moment may not have happened. */
@@ -30,7 +30,7 @@ export type Story = Plot & {
   /** The story's start time, in microseconds since 1970. */
   atUs: number;
   /** The trace lines from which the story can be rebuilt. */
-  record: readonly Heard[];
+  record: readonly TraceEvent[];
 };
 
 /** Summarises a story in one sentence, for lists and replay offers. */

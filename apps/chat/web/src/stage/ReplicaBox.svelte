@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { type Answers, initial, machineName, type Picture, spokenSeats, verdict, wordOn } from '../lib/stage/film.ts';
+  import { type Labels, initial, machineName, type Picture, describeVotes, verdict, wordOn } from '../lib/stage/film.ts';
   import Ballot from './Ballot.svelte';
   import Heading from './Heading.svelte';
 
@@ -9,7 +9,7 @@
   type Props = {
     id: number;
     picture: Picture;
-    answers: Answers;
+    answers: Labels;
     /**
      * Returns the content of a slot while its vote is still in transit, and the vote's arrival
      * time.
@@ -65,6 +65,6 @@
       {/each}
     </span>
     <span class={['verdict', decision, { open: /^(\d+ of|Waits)/.test(said) }]}>{said}</span>
-    <span class="sr">{spokenSeats(seats, answers)}</span>
+    <span class="sr">{describeVotes(seats, answers)}</span>
   {/if}
 </div>

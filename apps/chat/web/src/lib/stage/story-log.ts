@@ -5,7 +5,7 @@
 
 import { answerStory, blockStory, contradictions } from './block-story.ts';
 import { changeStory } from './change-story.ts';
-import { type Heard, inOrder, readTrace } from './record.ts';
+import { type TraceEvent, inOrder, readTrace } from './record.ts';
 import { isVote } from './seats.ts';
 import type { Story } from './story.ts';
 
@@ -28,7 +28,7 @@ const MAX_PLAIN = 30;
  * Returns a finder function for each possible story, with a key that stays stable as more messages
  * arrive.
  */
-function candidates(heard: readonly Heard[], members: number): [string, () => Story | null][] {
+function candidates(heard: readonly TraceEvent[], members: number): [string, () => Story | null][] {
   const places = new Set(heard.filter(({ place }) => place >= 0).map(({ place }) => place));
   const ended = new Set(heard.filter(({ word }) => word === 'ENTERED').map(({ view }) => view - 1));
   // The view change after a leader's lie belongs to the story of that lie.
@@ -43,7 +43,7 @@ function candidates(heard: readonly Heard[], members: number): [string, () => St
 }
 
 /** Returns all stories in a trace, earliest first. */
-export function findStories(heard: readonly Heard[], members: number): Story[] {
+export function findStories(heard: readonly TraceEvent[], members: number): Story[] {
   return candidates(heard, members)
     .flatMap(([, find]) => find() ?? [])
     .sort((a, b) => a.atUs - b.atUs);
@@ -51,13 +51,13 @@ export function findStories(heard: readonly Heard[], members: number): Story[] {
 
 export const isNews = ({ kind }: Story) => kind !== 'agree';
 
-export class Chronicle {
+export class StoryLog {
   /** The stories of lies and view changes, latest first. */
   news: readonly Story[] = [];
   /** The stories of blocks that were committed normally, latest first. */
   plain: readonly Story[] = [];
   readonly #members: number;
-  #heard: Heard[] = [];
+  #heard: TraceEvent[] = [];
   #told = new Set<string>();
   #lookedUs = 0;
   /** The time until which received messages may still become a story. */

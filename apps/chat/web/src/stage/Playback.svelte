@@ -9,20 +9,20 @@
     readingMs,
     shortName,
     type Step,
-    whoWasTold,
+    recipientsOf,
     wordOn,
   } from '../lib/stage/film.ts';
-  import type { Player, Screening } from '../lib/stage/player.ts';
+  import type { Player, Playback } from '../lib/stage/player.ts';
   import { list } from '../lib/english.ts';
   import { getChat } from '../state/context.ts';
   import { view } from '../state/view.svelte.ts';
   import Arena from './Arena.svelte';
   import Ballot from './Ballot.svelte';
   import Frame from './Frame.svelte';
-  import Words from './Words.svelte';
+  import Caption from './Caption.svelte';
 
   /** Shows one step of a replay (a "film"), with the playback controls. */
-  let { screening, player, onward }: { screening: Screening; player: Player; onward: string } = $props();
+  let { screening, player, onward }: { screening: Playback; player: Player; onward: string } = $props();
 
   const chat = getChat();
   let { film, at, isPlaying, isFlying } = $derived(screening);
@@ -79,7 +79,7 @@
   <div class="narrator">
     {#each steps as one (one)}
       <div class={{ current: one === step }}>
-        <Words what={one.what} why={one.why} />
+        <Caption what={one.what} why={one.why} />
         {#if one.more === 'order'}
           {@const order = orderOf(one)}
           <div
@@ -133,7 +133,7 @@
       {#each ['aAD', 'bBD'] as cards (cards)}
         <li>
           <Ballot card={cards.charAt(0)} word={wordOn(cards.charAt(0), answers)} />
-          <b>To {list(whoWasTold(signed, cards).map((id) => shortName(answers, id)))}</b>
+          <b>To {list(recipientsOf(signed, cards).map((id) => shortName(answers, id)))}</b>
           <span><Icon name="pen" small />{liar}</span>
         </li>
       {/each}

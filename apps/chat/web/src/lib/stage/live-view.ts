@@ -24,7 +24,7 @@ export type Machine = {
   since: string;
 };
 
-export type Facts = {
+export type ClusterFacts = {
   machines: readonly Machine[];
   /** The number of messages in the current room, or `null` if not all of them are loaded. */
   lines: number | null;
@@ -59,7 +59,7 @@ const replay = (story: Story | undefined, label: string): Action[] =>
 const isStuck = (machines: readonly Machine[]) => machines.filter((one) => !isGone(one)).length < quorumOf(machines.length);
 
 /** Returns the short cluster status that is shown above each frame. */
-export function inShort(machines: readonly Machine[]): string {
+export function shortStatus(machines: readonly Machine[]): string {
   const [liar, gone] = [machines.find(isLiar), machines.find(isGone)];
   if (isStuck(machines)) {
     return 'New messages wait';
@@ -68,7 +68,7 @@ export function inShort(machines: readonly Machine[]): string {
 }
 
 /** Returns the status text for a replica's box. */
-export function aboutMachine({ state, behind, since }: Machine, { lines, machines }: Facts): string {
+export function machineStatus({ state, behind, since }: Machine, { lines, machines }: ClusterFacts): string {
   const keeps =
     lines === null
       ? behind === 0
@@ -84,7 +84,7 @@ export function aboutMachine({ state, behind, since }: Machine, { lines, machine
   }[state];
 }
 
-function ofTrouble({ machines, news, own }: Facts): Notice | null {
+function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   const quorum = quorumOf(machines.length);
   const [liar, gone, leader] = [machines.find(isLiar), machines.filter(isGone), machines.find(({ leads }) => leads)];
   const told = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
@@ -131,10 +131,10 @@ function ofTrouble({ machines, news, own }: Facts): Notice | null {
 }
 
 /** Returns the most important notice about the cluster's current state. */
-export function noticeOf(facts: Facts): Notice {
+export function noticeOf(facts: ClusterFacts): Notice {
   const { machines, lines, news, own, back } = facts;
   const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
-  const trouble = ofTrouble(facts);
+  const trouble = faultNotice(facts);
   if (trouble !== null) {
     return trouble;
   }
@@ -155,16 +155,16 @@ export function noticeOf(facts: Facts): Notice {
 }
 
 /** Returns the footer's text, and the actions that are currently possible. */
-export function footerOf({ machines, told }: Facts): { text: string; actions: Action[] } {
+export function footerOf({ machines, told }: ClusterFacts): { text: string; actions: Action[] } {
   const [broken, well] = [machines.filter(isBroken), machines.filter((one) => !isBroken(one))];
   const [all, quorum] = [number(machines.length), quorumOf(machines.length)];
   const most = machines.length - quorum;
   const tell = (label: string, machine: Machine | undefined, behaviour: string): Action[] =>
     machine === undefined ? [] : [{ kind: 'tell', label, id: machine.id, behaviour }];
-  const mendable = broken.find(({ state, behaviour }) => behaviour !== '' && state !== 'proven' && state !== 'voteless');
+  const restorable = broken.find(({ state, behaviour }) => behaviour !== '' && state !== 'proven' && state !== 'voteless');
   const mend = tell(
-    mendable?.behaviour === 'mute' ? `Start machine ${mendable.id} again` : 'Make it honest again',
-    mendable,
+    restorable?.behaviour === 'mute' ? `Start machine ${restorable.id} again` : 'Make it honest again',
+    restorable,
     'honest',
   );
   if (well.length > quorum) {
@@ -179,8 +179,8 @@ export function footerOf({ machines, told }: Facts): { text: string; actions: Ac
     const text = `${capital(machines.length)} machines tolerate only ${number(most)} ${most === 1 ? 'liar' : 'liars'}.`;
     return { text, actions: [{ kind: 'start-over', label: 'Start over' }] };
   }
-  if (mendable !== undefined && mendable.behaviour !== 'mute') {
-    const { id } = mendable;
+  if (restorable !== undefined && restorable.behaviour !== 'mute') {
+    const { id } = restorable;
     return { text: told === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`, actions: mend };
   }
   return { text: `Only ${number(most)} of ${all} machines may be offline.`, actions: mend };
