@@ -7,7 +7,7 @@ import { Marked } from 'marked';
 import type { Plugin } from 'vite';
 
 /** The pages of `docs/` that are served, as `manual/NAME.html`. */
-export const PAGES = ['your-application', 'deploy', 'performance', 'trust'];
+export const PAGES = ['tutorial', 'your-application', 'deploy', 'performance', 'trust'];
 
 const STYLE = `:root { color-scheme: light dark; font: 16px/1.55 system-ui, sans-serif; }
 body { max-width: 46rem; margin: 0 auto; padding: 1rem; overflow-wrap: break-word; }

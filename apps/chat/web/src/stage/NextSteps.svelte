@@ -55,7 +55,7 @@
             ? 'Copied'
             : 'Select the code above and copy it'}
       </button>
-      {@render onward('Read the guide', 'your-application')}
+      {@render onward('Read the tutorial', 'tutorial')}
     </p>
   </div>
 </details>

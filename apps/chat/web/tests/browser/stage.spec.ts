@@ -210,9 +210,9 @@ test('on a phone the tour fits its sheet, and leads through the game to the door
   await expect(button(page, 'Copied')).toBeVisible();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toContain('Cluster::start(4, || Notes.into_application())');
   const opened = page.waitForEvent('popup');
-  await page.getByRole('link', { name: 'Read the guide' }).click();
+  await page.getByRole('link', { name: 'Read the tutorial' }).click();
   const manual = await opened;
-  await expect(manual.getByRole('heading', { level: 1 })).toHaveText('Build your own application');
+  await expect(manual.getByRole('heading', { level: 1 })).toHaveText('Build a messaging app');
   await manual.close();
   await page.getByText('See what it costs').click();
   await expect(page.locator('.door[open]')).toHaveText(/^See what it costs.*etcd, 3 replicas, crashes only\s*\d/);
