@@ -106,7 +106,7 @@ pub fn read_secret(path: &Path) -> Result<Option<String>, Error> {
     text_file::read_open(file, SECRETS_BYTES_MAX).map(Some).map_err(|error| match error {
         TextFileError::System(error) => read_error(path, error),
         defect => {
-            invalid(path, format!("it is damaged ({defect}). Restore it from a copy, or its keys are lost"))
+            invalid(path, format!("it is damaged ({defect}). Restore it from a backup, or its keys are lost"))
         }
     })
 }

@@ -118,7 +118,7 @@ fn a_name_comes_to_a_second_terminal_and_back_from_paper() {
     );
     assert!(!friends.0.path(PHONE).join("client/identities/ada.key").exists());
     let (add, join) = friends.add_phone("y");
-    assert!(add.out == "Phone is ada, too\n" && join.code == 0, "{add:?} {join:?}");
+    assert!(add.out == "Phone is now linked to ada\n" && join.code == 0, "{add:?} {join:?}");
     the_phone_is_ada(&friends);
 
     let first = friends.json(PHONE, &["devices"])["person"].as_str().unwrap()[..8].to_string();
