@@ -195,6 +195,8 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[SIM, BENCH, CHAT, KV],
     },
+    // The project of the tutorial uses only the crates that a user would.
+    Row { name: "my-chat", may_name: &[OUTVOTE, OPERATOR], may_use: None, must_not_reach: &[SIM, CHAT, KV] },
     // Bots and other programs use it, so it must not depend on the command line.
     Row {
         name: CHAT_CLIENT,

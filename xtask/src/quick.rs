@@ -68,7 +68,9 @@ pub fn folders_of(paths: &BTreeSet<String>) -> BTreeSet<String> {
             ("crates", "command") => Some("crates/cli".to_owned()),
             ("apps", "chat") if parts.next() == Some("terminal") => Some("crates/cli".to_owned()),
             ("apps", "chat") if path.starts_with("apps/chat/web/") => None,
-            (top @ ("crates" | "apps" | "testing" | "bench"), name) => Some(format!("{top}/{name}")),
+            (top @ ("crates" | "apps" | "testing" | "bench" | "examples"), name) => {
+                Some(format!("{top}/{name}"))
+            }
             ("xtask", _) => Some("xtask".to_owned()),
             _ => None,
         }

@@ -20,3 +20,4 @@ mod rust_source;
 mod scenario_book;
 mod tidy;
 mod tree;
+mod tutorial;

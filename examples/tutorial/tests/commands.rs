@@ -1,0 +1,170 @@
+//! Runs the tutorial's commands as real processes. A test in `xtask` checks that the tutorial shows
+//! the same transcripts as this file.
+#![allow(clippy::unwrap_used, reason = "a test stops at the first failure")]
+
+mod liar;
+
+use std::io::{BufRead as _, BufReader};
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::{Duration, Instant};
+
+const MY_CHAT: &str = env!("CARGO_BIN_EXE_my-chat");
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+const FIRST_STEPS: &str = "\
+$ cargo run --quiet
+ben cannot be ada: NameTaken
+history: [lobby 1] ada: Hello!
+live: [lobby 2] ben: Hi, Ada.
+";
+
+const TESTNET: &str = "\
+$ my-chat testnet -o net
+cluster ...
+start each replica:
+  my-chat start --home net/replica-0
+  my-chat start --home net/replica-1
+  my-chat start --home net/replica-2
+  my-chat start --home net/replica-3
+";
+
+const FIRST_MESSAGE: &str = r#"
+$ my-chat join ada
+Welcome, ada.
+$ my-chat send ada lobby "Is anybody here?"
+[lobby 1] ada: Is anybody here?
+$ my-chat send ben lobby "I am."
+my-chat: the application returned an error: NotJoined
+"#;
+
+const MORE_MESSAGES: &str = r#"
+$ my-chat join ben
+Welcome, ben.
+$ my-chat send ben kitchen "Lunch is ready."
+[kitchen 1] ben: Lunch is ready.
+$ my-chat send ben lobby "I am."
+[lobby 2] ben: I am.
+"#;
+
+const WATCH: &str = "\
+$ my-chat watch lobby
+[lobby 1] ada: Is anybody here?
+[lobby 2] ben: I am.
+";
+
+const ONE_OFFLINE: &str = r#"
+$ my-chat send ada lobby "Three are enough."
+[lobby 3] ada: Three are enough.
+"#;
+
+/// A running program, which is killed when this value is dropped.
+struct Process {
+    child: Child,
+    /// Standard output and standard error, merged as in a terminal.
+    lines: Receiver<String>,
+}
+
+impl Process {
+    /// Starts `program`. As in a shell, double quotes join several words into one argument.
+    fn start(program: &str, directory: &Path, arguments: &str) -> Self {
+        let mut command = Command::new(program);
+        for (index, part) in arguments.split('"').enumerate() {
+            match index % 2 {
+                0 => command.args(part.split_whitespace()),
+                _ => command.arg(part),
+            };
+        }
+        let (reader, writer) = std::io::pipe().unwrap();
+        command.current_dir(directory).env_remove("OUTVOTE_HOME").stdin(Stdio::piped());
+        let child = command.stdout(writer.try_clone().unwrap()).stderr(writer).spawn().unwrap();
+        let (sender, lines) = channel();
+        std::thread::spawn(move || {
+            BufReader::new(reader).lines().map_while(Result::ok).try_for_each(|line| sender.send(line))
+        });
+        Self { child, lines }
+    }
+
+    /// Waits for the next line. Returns `None` if the program has exited.
+    fn next_line(&self) -> Option<String> {
+        let line = self.lines.recv_timeout(TIMEOUT);
+        assert_ne!(line, Err(RecvTimeoutError::Timeout), "the program printed nothing");
+        line.ok()
+    }
+
+    /// Checks the whole output and the exit status. The cluster's random ID is written as `...`.
+    fn expect_output(mut self, expected: &str) {
+        let hide_id = |line: String| if line.starts_with("cluster ") { "cluster ...".into() } else { line };
+        let lines: Vec<String> = std::iter::from_fn(|| self.next_line()).map(hide_id).collect();
+        assert_eq!(lines.join("\n"), expected.trim_end());
+        assert_eq!(self.child.wait().unwrap().success(), !expected.starts_with("my-chat: "));
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+/// Splits a transcript into the arguments and the output of each command.
+fn commands(transcript: &str) -> impl Iterator<Item = (&str, &str)> {
+    transcript.split("$ my-chat ").skip(1).map(|step| step.split_once('\n').unwrap())
+}
+
+fn replay(directory: &Path, transcript: &str) {
+    for (arguments, output) in commands(transcript) {
+        Process::start(MY_CHAT, directory, arguments).expect_output(output);
+    }
+}
+
+/// Finds a `--starting-port` below the ephemeral range, where no outgoing connection can take it.
+fn free_starting_port() -> u16 {
+    let first = 2000 + u16::try_from(std::process::id() % 1500).unwrap();
+    let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
+    (first..3890).find(|start| (*start..start + 4).all(|port| is_free(port) && is_free(port + 100))).unwrap()
+}
+
+fn wait_until_listening(replica: &Process, port: u16) {
+    let deadline = Instant::now() + TIMEOUT;
+    while TcpStream::connect(("127.0.0.1", port)).is_err() {
+        let log = || replica.lines.try_iter().collect::<Vec<_>>();
+        assert!(Instant::now() < deadline, "the replica does not listen on port {port}: {:#?}", log());
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+#[test]
+fn the_first_program_prints_what_the_tutorial_shows() {
+    let (_, output) = FIRST_STEPS.split_once('\n').unwrap();
+    Process::start(env!("CARGO_BIN_EXE_first-steps"), Path::new("."), "").expect_output(output);
+}
+
+#[test]
+fn the_commands_print_what_the_tutorial_shows() {
+    let (directory, port) = (tempfile::tempdir().unwrap(), free_starting_port());
+    let directory = directory.path();
+    let start = |arguments: &str| Process::start(MY_CHAT, directory, arguments);
+
+    let (testnet, output) = commands(TESTNET).next().unwrap();
+    start(&format!("{testnet} --starting-port {port}")).expect_output(output);
+    // With `--with-parent`, a replica cannot outlive a test that is killed.
+    let starts = output.lines().filter_map(|line| line.strip_prefix("  my-chat "));
+    let mut replicas: Vec<Process> = starts.map(|line| start(&format!("{line} --with-parent"))).collect();
+    replicas.iter().zip(port..).for_each(|(replica, port)| wait_until_listening(replica, port));
+    std::fs::copy(directory.join("net/committee.toml"), directory.join("committee.toml")).unwrap();
+
+    replay(directory, FIRST_MESSAGE);
+    let (arguments, output) = commands(WATCH).next().unwrap();
+    let (watch, mut expected) = (start(arguments), output.lines());
+    assert_eq!(watch.next_line().as_deref(), expected.next());
+    replay(directory, MORE_MESSAGES);
+    assert_eq!(watch.next_line().as_deref(), expected.next());
+
+    drop(replicas.remove(0));
+    replay(directory, ONE_OFFLINE);
+    assert_eq!(watch.next_line().as_deref(), ONE_OFFLINE.lines().last());
+}
