@@ -17,7 +17,7 @@ use serde_json::json;
 /// invitation links stop working, and members need this version of Outvote or a newer one. New
 /// private rooms and direct messages are encrypted automatically.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat seal plans")]
+#[command(visible_alias = "encrypt", after_help = "Example: outvote chat seal plans")]
 pub(crate) struct Seal {
     /// The room to encrypt.
     room: String,
@@ -28,7 +28,7 @@ pub(crate) struct Seal {
 /// Compare the digits with another member in person or by phone. If they match, no replica has
 /// secretly added a reader or hidden a member's removal from either of you.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat digits plans")]
+#[command(visible_alias = "safety-number", after_help = "Example: outvote chat digits plans")]
 pub(crate) struct Digits {
     /// The room, or @NAME for your direct messages with that person.
     room: String,
@@ -39,7 +39,7 @@ pub(crate) struct Digits {
 /// No messages are copied. Use this if the replicas lie about who is in a room, or if you cannot
 /// remove somebody from it.
 #[derive(Debug, Args)]
-#[command(after_help = "Example: outvote chat go-on plans --without mallory")]
+#[command(visible_alias = "recreate", after_help = "Example: outvote chat go-on plans --without mallory")]
 pub(crate) struct GoOn {
     /// The encrypted room to replace.
     room: String,

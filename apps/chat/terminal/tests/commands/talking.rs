@@ -79,7 +79,7 @@ fn people_answer_mend_report_and_are_kept_quiet() {
     demo.done(&["chat", "reply", "plans", &number, "no, thank you"]);
     demo.done(&["chat", "react", "plans", &number, "\u{1f44e}"]);
     let foreign = demo.run(&["chat", "edit", "plans", &number, "buy nothing"]);
-    assert!(foreign.code == 2 && foreign.err.contains("eve's"), "{foreign:?}");
+    assert!(foreign.code == 2 && foreign.err.contains("written by eve"), "{foreign:?}");
     demo.done(&["chat", "edit", "plans", &number, "buy clocks", "--as", "eve"]);
     let told = demo.done(&["chat", "report", "plans", &number, "sells things", "--as", "ada"]);
     assert!(told.out.starts_with("your report was sent to ben as"), "the owner reports it: {told:?}");
