@@ -16,7 +16,12 @@
 //!     let mut events = chat.events();
 //!     while let Some(event) = events.next().await {
 //!         if let Event::Message(message) = event? && message.text() == "!ping" {
-//!             message.reply("pong").await?;
+//!             match message.reply("pong").await {
+//!                 // For example, the bot is muted in this room.
+//!                 Err(error) if error.is_rejection() => eprintln!("not answered: {error}"),
+//!                 Err(error) => return Err(error),
+//!                 Ok(_) => {}
+//!             }
 //!         }
 //!     }
 //!     Ok(())
@@ -28,8 +33,8 @@
 //!
 //! # Stability
 //!
-//! The items at the top level of this crate stay compatible in future versions. The module
-//! [`low_level`] does not.
+//! The items at the top level of this crate stay compatible in future versions. The hidden module
+//! `low_level`, which the `outvote chat` command uses, does not.
 
 // Each module uses only those that are declared above it.
 mod error;
@@ -48,6 +53,7 @@ mod rooms;
 mod devices;
 
 mod client;
+#[doc(hidden)]
 pub mod low_level;
 
 pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room};

@@ -39,6 +39,9 @@ pub enum Event {
 /// Each room's messages arrive in order, starting from when the user joined it. The exception is a
 /// message whose key has not reached this device yet, which is delivered when the key arrives. The
 /// user's own messages, edits, reactions and messages that are already deleted are skipped.
+///
+/// Members sign their messages, but not their order. If more replicas lie than the cluster
+/// tolerates, they can withhold a message, or present an old one as new after a restart.
 pub struct Events {
     handle: Arc<Handle>,
     /// Opened by the first call of `next`.
