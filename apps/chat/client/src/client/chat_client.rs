@@ -34,7 +34,9 @@ pub struct ChatClient {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Room {
-    /// The room's permanent ID. The ID of an encrypted room is random.
+    /// The room's ID. It is random for a room that was encrypted from the start, and otherwise the
+    /// room's original name. If that name would select an encrypted room or a direct message
+    /// instead, the ID ends in `~open`.
     pub id: String,
     /// The name to show. For direct messages, it is `@` followed by the other user's name.
     pub name: String,
@@ -122,7 +124,7 @@ impl ChatClient {
             is_encrypted: device.keyring.is_encrypted(&summary.room),
             is_direct: summary.direct.is_some(),
             member_count: summary.members,
-            id: summary.room,
+            id: names.unambiguous_id(&summary.room),
         };
         Ok(device.reader.every_joined_room().await?.into_iter().map(describe).collect())
     }
@@ -159,7 +161,7 @@ impl ChatClient {
         let room = session.resolve_room(room).await?;
         let (timeline, ..) = session.reader().await?.latest_messages(&room, None, limit as u64).await?;
         let as_message = |item| match item {
-            Item::Message(item) if !item.is_deleted => {
+            Item::Message(item) if !item.is_deleted && !item.is_unknown => {
                 Some(Message::from_history(Arc::clone(&self.handle), room.clone(), *item))
             }
             _ => None,

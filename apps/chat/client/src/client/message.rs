@@ -13,7 +13,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// been verified.
 pub struct Message {
     handle: Arc<Handle>,
+    /// The name under which the replicas know the room.
     room: String,
+    room_id: String,
     item: MessageItem,
     /// For a message from the event stream, the number of replies that have been started.
     replies: Option<AtomicU32>,
@@ -21,18 +23,19 @@ pub struct Message {
 
 impl Message {
     pub(super) fn from_history(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
-        Self { handle, room, item, replies: None }
+        let room_id = handle.session.room_names().unambiguous_id(&room);
+        Self { handle, room, room_id, item, replies: None }
     }
 
     pub(super) fn from_event(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
-        Self { handle, room, item, replies: Some(AtomicU32::new(0)) }
+        Self { replies: Some(AtomicU32::new(0)), ..Self::from_history(handle, room, item) }
     }
 
-    /// Returns the ID of the message's room, which [`ChatClient::send`](crate::ChatClient::send)
-    /// accepts.
+    /// Returns the [ID](crate::Room::id) of the message's room, which
+    /// [`ChatClient::send`](crate::ChatClient::send) accepts.
     #[must_use]
     pub fn room_id(&self) -> &str {
-        &self.room
+        &self.room_id
     }
 
     /// Returns the message's position in its room. The room ID and the index identify a message.
@@ -75,7 +78,9 @@ impl Message {
     ///
     /// # Errors
     /// Fails if the text is empty or too long, if the reply cannot be saved, or if the chat rejects
-    /// it, for example because the user is muted.
+    /// it, for example because the user is muted. A bot should log a
+    /// [rejection](Error::is_rejection) and continue. If it exits instead, it receives the same
+    /// message after every restart.
     pub async fn reply(&self, text: impl Into<String>) -> Result<u64, Error> {
         let ordinal = self.replies.as_ref().map(|count| count.fetch_add(1, Ordering::Relaxed));
         let operation = self.handle.compose(&self.room, text.into(), Some(self.index())).await?;
@@ -92,7 +97,7 @@ impl Message {
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Message")
-            .field("room_id", &self.room)
+            .field("room_id", &self.room_id)
             .field("index", &self.index())
             .field("author", &self.author())
             .field("text", &self.text())

@@ -45,6 +45,18 @@ impl RoomNames {
         called(typed).or_else(|| called(&composed(typed))).or_else(unencrypted)
     }
 
+    /// Returns an ID for a room that never resolves to another room. Anybody can create a room that
+    /// is named like an encrypted room or like `@NAME`, and a program that passed that name back
+    /// would read or write the private conversation instead.
+    pub(crate) fn unambiguous_id(&self, room: &str) -> String {
+        let looks_like_user = room.starts_with('@') && !is_direct(room);
+        if looks_like_user || self.room(room).is_some_and(|other| other != room) {
+            format!("{room}{UNENCRYPTED_SUFFIX}")
+        } else {
+            room.into()
+        }
+    }
+
     /// Replaces the room IDs in a text with local names.
     pub fn replace_in_text(&self, text: &str) -> String {
         self.0.iter().fold(text.into(), |text: String, (room, name)| text.replace(room, &escape_name(name)))
