@@ -1,18 +1,18 @@
 //! Measures all systems in turn, round by round, so that background activity on the machine affects
 //! them all alike.
 
+use crate::bft_comparison::is_rival;
+use crate::concurrency::STEPS;
 use crate::error::PeerError;
-use crate::figures::{Measure, Round};
 use crate::install::Tools;
-use crate::ladder::STEPS;
 use crate::plan::{Plan, Table};
 use crate::progress::Progress;
 use crate::reads;
 use crate::report::{EACH, Row, Skipped};
-use crate::rivals::is_rival;
-use crate::stage::{Stage, fresh};
-use crate::systems::{self, About, Bench, Kind, Programs, System};
-use crate::work::{Point, Share, Work, machine};
+use crate::statistics::{Measurement, Round};
+use crate::system_runner::{SystemRunner, fresh};
+use crate::systems::{self, Bench, Kind, Programs, System, SystemInfo};
+use crate::workload::{CpuShare, Point, Workload, machine};
 use std::path::PathBuf;
 
 /// Loads that a row of the table of systems takes: three, and the kills.
@@ -22,7 +22,7 @@ const FAILURES_MAX: usize = 2;
 
 /// What a run stands on.
 #[derive(Clone, Debug)]
-pub struct Ground {
+pub struct Environment {
     /// The `outvote` program.
     pub outvote: PathBuf,
     /// Where others' programs come from.
@@ -32,7 +32,7 @@ pub struct Ground {
 }
 
 /// A system that can be run here.
-struct Ready {
+struct InstalledSystem {
     system: System,
     /// The members' program and the load's; ours brings its own.
     programs: Option<(Programs, PathBuf)>,
@@ -45,19 +45,19 @@ struct Ready {
 }
 
 /// What a system does on one kind of machine.
-enum Turn {
+enum SystemRun {
     /// Its row of the table of systems.
     Row,
     /// Single loads.
-    Works(Vec<Work>),
+    Works(Vec<Workload>),
 }
 
-impl Turn {
-    fn of(table: Table, about: &About, share: Share) -> Self {
+impl SystemRun {
+    fn of(table: Table, about: &SystemInfo, share: CpuShare) -> Self {
         let mut works = match table {
             Table::Systems if share.is_none() => return Self::Row,
             Table::Systems if is_rival(about.name, about.system, about.tolerates) => {
-                vec![Work::Saturated, Work::writers(1)]
+                vec![Workload::Saturated, Workload::writers(1)]
             }
             Table::Systems => Vec::new(),
             Table::Ladder => {
@@ -80,7 +80,7 @@ impl Turn {
 /// What loads a system.
 enum Driver<'a> {
     Ours(Bench<'a>),
-    Foreign(Stage<'a>),
+    Foreign(SystemRunner<'a>),
 }
 
 impl Driver<'_> {
@@ -91,7 +91,7 @@ impl Driver<'_> {
         }
     }
 
-    async fn work(&mut self, work: Work) -> Result<Measure, PeerError> {
+    async fn work(&mut self, work: Workload) -> Result<Measurement, PeerError> {
         match self {
             Self::Ours(bench) => bench.work(work).await,
             Self::Foreign(stage) => stage.work(work).await,
@@ -105,21 +105,24 @@ impl Driver<'_> {
 /// When nothing is called as asked, or the folder cannot be used. A system that fails is reported
 /// as skipped.
 pub async fn run(
-    ground: &Ground,
+    ground: &Environment,
     plan: &Plan,
     say: &dyn Fn(&str),
 ) -> Result<(Vec<Row>, Vec<Skipped>), PeerError> {
     let mut skipped = Vec::new();
     let mut ready = Vec::new();
-    let chosen =
-        if plan.table == Table::Systems { systems::chosen(&plan.only)? } else { systems::on_the_ladder() };
+    let chosen = if plan.table == Table::Systems {
+        systems::select(&plan.only)?
+    } else {
+        systems::concurrency_systems()
+    };
     for system in chosen {
         // Building takes minutes: after a Ctrl-C no other one is wanted.
         tokio::task::yield_now().await;
         say(&format!("getting {}", system.about.name));
         match get(ground, &system) {
             Ok((programs, version)) => {
-                ready.push(Ready {
+                ready.push(InstalledSystem {
                     system,
                     programs,
                     version,
@@ -135,8 +138,8 @@ pub async fn run(
         }
     }
     let machines = plan.machines();
-    let loads = |one: &Ready| -> usize {
-        machines.iter().map(|share| Turn::of(plan.table, &one.system.about, *share).loads()).sum()
+    let loads = |one: &InstalledSystem| -> usize {
+        machines.iter().map(|share| SystemRun::of(plan.table, &one.system.about, *share).loads()).sum()
     };
     let progress = Progress::new(plan.rounds * ready.iter().map(loads).sum::<usize>(), say);
     let campaign = Campaign { ground, plan, progress };
@@ -159,7 +162,7 @@ pub async fn run(
     Ok((rows, skipped))
 }
 
-fn get(ground: &Ground, system: &System) -> Result<(Option<(Programs, PathBuf)>, String), PeerError> {
+fn get(ground: &Environment, system: &System) -> Result<(Option<(Programs, PathBuf)>, String), PeerError> {
     match system.kind {
         Kind::Ours(_) => Ok((None, env!("CARGO_PKG_VERSION").to_owned())),
         Kind::Foreign(foreign) => {
@@ -171,16 +174,16 @@ fn get(ground: &Ground, system: &System) -> Result<(Option<(Programs, PathBuf)>,
 }
 
 struct Campaign<'a> {
-    ground: &'a Ground,
+    ground: &'a Environment,
     plan: &'a Plan,
     progress: Progress<'a>,
 }
 
 impl Campaign<'_> {
     /// Whatever fails, what was measured before stays.
-    async fn take_turn(&self, one: &mut Ready, number: usize, share: Share) {
+    async fn take_turn(&self, one: &mut InstalledSystem, number: usize, share: CpuShare) {
         let (plan, about) = (self.plan, &one.system.about);
-        let turn = Turn::of(plan.table, about, share);
+        let turn = SystemRun::of(plan.table, about, share);
         if one.is_out || turn.loads() == 0 {
             return self.progress.leave_out(turn.loads());
         }
@@ -195,7 +198,7 @@ impl Campaign<'_> {
             }
             (Kind::Foreign(foreign), Some((programs, load))) => {
                 let (members, folder) = (about.members, &folder);
-                Driver::Foreign(Stage {
+                Driver::Foreign(SystemRunner {
                     foreign,
                     programs,
                     load,
@@ -211,8 +214,8 @@ impl Campaign<'_> {
         };
         let (round, failures) = match (fresh(&folder), turn) {
             (Err(why), _) => (None, vec![why.to_string()]),
-            (Ok(()), Turn::Row) => row(&mut driver, &tell).await,
-            (Ok(()), Turn::Works(works)) => points(&mut driver, share, works, &tell).await,
+            (Ok(()), SystemRun::Row) => row(&mut driver, &tell).await,
+            (Ok(()), SystemRun::Works(works)) => points(&mut driver, share, works, &tell).await,
         };
         drop(driver);
         one.is_out = share.is_none() && round.is_none();
@@ -253,13 +256,13 @@ async fn row(driver: &mut Driver<'_>, tell: &dyn Fn(usize, &str)) -> Outcome {
 
 async fn points(
     driver: &mut Driver<'_>,
-    share: Share,
-    works: Vec<Work>,
+    share: CpuShare,
+    works: Vec<Workload>,
     tell: &dyn Fn(usize, &str),
 ) -> Outcome {
     let (mut points, mut failures) = (Vec::new(), Vec::new());
     for work in works {
-        let what = work.in_words();
+        let what = work.to_text();
         if failures.len() >= FAILURES_MAX {
             tell(1, &format!("{what}: left out"));
             continue;

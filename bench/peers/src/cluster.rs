@@ -1,8 +1,8 @@
 //! Runs a cluster of another system's processes in a fresh directory.
 
 use crate::error::PeerError;
-use crate::processes::{last_words, start, tied};
-use crate::work::Share;
+use crate::processes::{last_log_line, start, tied};
+use crate::workload::CpuShare;
 use outvote_bench::cluster::{ControlGroup, Process};
 use std::path::{Path, PathBuf};
 
@@ -34,7 +34,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When one cannot be started.
-    pub(crate) fn start(members: Vec<Member>, share: Share, folder: &Path) -> Result<Self, PeerError> {
+    pub(crate) fn start(members: Vec<Member>, share: CpuShare, folder: &Path) -> Result<Self, PeerError> {
         let group = |number| Some(ControlGroup::share(&format!("member-{number}"), share?));
         let groups = (0..members.len()).filter_map(group).collect::<Result<_, _>>()?;
         let mut cluster = Self { members, processes: Vec::new(), groups, folder: folder.to_path_buf() };
@@ -47,7 +47,7 @@ impl Cluster {
 
     fn launch(&self, number: usize) -> Result<Process, PeerError> {
         let member = &self.members[number];
-        let mut command = match self.groups.get(number).map(ControlGroup::entrance) {
+        let mut command = match self.groups.get(number).map(ControlGroup::command_prefix) {
             Some([shell, words @ ..]) => {
                 let mut command = tied(Path::new(&shell));
                 command.args(words).arg(&member.program);
@@ -92,7 +92,7 @@ impl Cluster {
         for (process, member) in self.processes.iter_mut().zip(&self.members) {
             if let Some(status) = process.ended() {
                 let program = member.program.display().to_string();
-                let why = format!("ended ({status}): {}", last_words(&process.said()));
+                let why = format!("ended ({status}): {}", last_log_line(&process.said()));
                 return Err(PeerError::Program { program, why });
             }
         }

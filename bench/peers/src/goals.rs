@@ -1,8 +1,8 @@
 //! The performance goals of crash-tolerant ("federated") mode, expressed relative to other systems
 //! in the same run.
 
-use crate::figures::ratio;
 use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE, REFERENCE, Row, row, some};
+use crate::statistics::ratio;
 use serde::Serialize;
 
 /// The row without signatures and TLS that ours is held against.
@@ -59,7 +59,7 @@ impl Goal {
 
     /// A measured figure, for people; a ratio to two places.
     #[must_use]
-    pub fn in_words(&self, measured: Option<f64>) -> String {
+    pub fn to_text(&self, measured: Option<f64>) -> String {
         match measured {
             None => "not measured".to_owned(),
             Some(measured) if self.unit.is_empty() => format!("{measured:.2}"),

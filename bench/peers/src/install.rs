@@ -2,7 +2,7 @@
 //! the rest of the host.
 
 use crate::error::PeerError;
-use crate::processes::last_words;
+use crate::processes::last_log_line;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -28,7 +28,7 @@ fn done(command: &mut Command) -> Result<(), String> {
     let output = command.stdin(Stdio::null()).output().map_err(|error| format!("{name}: {error}"))?;
     let words =
         String::from_utf8_lossy(&output.stderr).into_owned() + &String::from_utf8_lossy(&output.stdout);
-    if output.status.success() { Ok(()) } else { Err(format!("{name}: {}", last_words(&words))) }
+    if output.status.success() { Ok(()) } else { Err(format!("{name}: {}", last_log_line(&words))) }
 }
 
 /// The first line that a program prints.

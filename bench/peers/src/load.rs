@@ -2,10 +2,10 @@
 
 use crate::cluster::Cluster;
 use crate::error::PeerError;
-use crate::figures::Measure;
 use crate::plan::{PAYLOAD_BYTES, Plan};
 use crate::processes::{answer_of, tied};
-use crate::work::Reads;
+use crate::statistics::Measurement;
+use crate::workload::Reads;
 use serde_json::Value;
 use std::path::Path;
 use std::process::Command;
@@ -16,7 +16,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 
 /// How a system is loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shape {
+pub struct LoadProfile {
     /// What the load program calls the way it speaks to it.
     pub kind: &'static str,
     /// Clients with one operation in flight each, when it does all it can.
@@ -27,7 +27,7 @@ pub struct Shape {
 
 /// What clients do besides a closed loop of writes.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Besides {
+pub(crate) enum ExtraLoad {
     /// Nothing.
     Nothing,
     /// They begin so many a second, however the others fare.
@@ -38,7 +38,7 @@ pub(crate) enum Besides {
 
 /// How long a load runs before it is measured, and then. CometBFT's blocks are a second or more
 /// apart under load, and a rate takes several.
-fn spans(shape: Shape, plan: &Plan) -> (Duration, Duration) {
+fn spans(shape: LoadProfile, plan: &Plan) -> (Duration, Duration) {
     let (warm_up, measured) = match (shape.kind, shape.clients) {
         ("cometbft", 1) => (0, 3),
         ("cometbft", _) => (2, 4),
@@ -47,7 +47,7 @@ fn spans(shape: Shape, plan: &Plan) -> (Duration, Duration) {
     (plan.warm_up.max(Duration::from_secs(warm_up)), plan.measured.max(Duration::from_secs(measured)))
 }
 
-fn command(program: &Path, cluster: &Cluster, shape: Shape) -> Command {
+fn command(program: &Path, cluster: &Cluster, shape: LoadProfile) -> Command {
     let mut command = tied(program);
     command.args([shape.kind, "--addresses", &cluster.addresses()]);
     command.args(["--payload", &PAYLOAD_BYTES.to_string()]);
@@ -62,27 +62,27 @@ fn command(program: &Path, cluster: &Cluster, shape: Shape) -> Command {
 pub(crate) async fn load(
     program: &Path,
     cluster: &mut Cluster,
-    shape: Shape,
-    besides: Besides,
+    shape: LoadProfile,
+    besides: ExtraLoad,
     plan: &Plan,
     folder: &Path,
-) -> Result<Measure, PeerError> {
+) -> Result<Measurement, PeerError> {
     let mut command = command(program, cluster, shape);
     command.args(["--clients", &shape.clients.to_string()]);
     let (warm_up, measured) = spans(shape, plan);
     command.args(["--warm-up-ms", &warm_up.as_millis().to_string()]);
     command.args(["--measured-ms", &measured.as_millis().to_string()]);
     match besides {
-        Besides::Nothing => {}
-        Besides::Rate(rate) => _ = command.args(["--rate", &format!("{rate:.1}")]),
-        Besides::Readers(readers, reads) => {
+        ExtraLoad::Nothing => {}
+        ExtraLoad::Rate(rate) => _ = command.args(["--rate", &format!("{rate:.1}")]),
+        ExtraLoad::Readers(readers, reads) => {
             command.args(["--readers", &readers.to_string()]);
             command.args((reads == Reads::Agreed).then_some("--serializable"));
         }
     }
     let answer = answer_of(program, command, folder, warm_up + measured + PATIENCE).await;
     cluster.check()?;
-    Measure::read(&parsed(&answer?)?)
+    Measurement::read(&parsed(&answer?)?)
 }
 
 /// Kills who leads, starts it again, and answers the milliseconds until the next commit.
@@ -92,7 +92,7 @@ pub(crate) async fn load(
 pub(crate) async fn kill_leader(
     program: &Path,
     cluster: &mut Cluster,
-    shape: Shape,
+    shape: LoadProfile,
     folder: &Path,
 ) -> Result<f64, PeerError> {
     let mut command = command(program, cluster, shape);

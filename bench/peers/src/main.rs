@@ -1,9 +1,9 @@
 //! The program behind `cargo xtask bench peers`.
 
 use clap::{Parser, ValueEnum};
-use outvote_bench::cluster::{ControlGroup, told_to_end};
+use outvote_bench::cluster::{ControlGroup, shutdown_signal};
 use outvote_bench::document::{host, today};
-use outvote_peers::{Ground, PeerError, Plan, Table, Tools, page, report::PeersReport, run, systems};
+use outvote_peers::{Environment, PeerError, Plan, Table, Tools, page, report::PeersReport, run, systems};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -76,7 +76,7 @@ fn main() -> ExitCode {
             runtime.block_on(async {
                 tokio::select! {
                     biased;
-                    _ = told_to_end() => Ok(false),
+                    _ = shutdown_signal() => Ok(false),
                     done = measure(&arguments, &folder) => done.map(|()| true),
                 }
             })
@@ -116,7 +116,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     plan.measured = arguments.seconds.map_or(plan.measured, Duration::from_secs);
     plan.warm_up = arguments.warm_up.map_or(plan.warm_up, Duration::from_secs);
     std::fs::create_dir_all(folder).map_err(|source| PeerError::File { path: folder.into(), source })?;
-    let ground = Ground {
+    let ground = Environment {
         outvote: arguments.program.clone(),
         tools: Tools { folder: arguments.tools.clone(), sources: arguments.sources.clone() },
         folder: folder.into(),
@@ -125,7 +125,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     let is_whole = found.1.is_empty();
     let report = PeersReport::new(&plan, found, host(), command(arguments), today());
     let words = match arguments.output {
-        Output::Text => report.in_words(),
+        Output::Text => report.to_text(),
         Output::Json => serde_json::json!(report).to_string(),
     };
     // The terminal may be gone; the page is written all the same.

@@ -1,16 +1,16 @@
 //! Writes a run's results and plots into the performance documentation. The explanations above the
 //! results are not generated.
 
+use crate::concurrency::ThroughputPair;
 use crate::error::PeerError;
-use crate::figures::Milliseconds;
 use crate::goals::Goal;
-use crate::ladder::Pair;
 use crate::plan::Table;
 use crate::plots::{bars, ratios};
 use crate::report::{PeersReport, Row};
+use crate::statistics::Milliseconds;
 use crate::tables::{self, number};
-use crate::work::machine;
-use outvote_bench::document::{cell, grouped, milliseconds, replaced, table, wrapped};
+use crate::workload::machine;
+use outvote_bench::document::{cell, group_digits, milliseconds, replace_section, table, wrap_text};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -66,7 +66,7 @@ fn goals(report: &PeersReport) -> String {
         return String::new();
     }
     let cells = |goal: &Goal| {
-        let [own, byzantine] = [goal.measured, goal.byzantine].map(|figure| goal.in_words(figure));
+        let [own, byzantine] = [goal.measured, goal.byzantine].map(|figure| goal.to_text(figure));
         vec![goal.what.to_owned(), own, goal.allowed(), goal.verdict().to_owned(), byzantine]
     };
     let head = ["", "3 federated replicas", "goal", "", "4 byzantine replicas"];
@@ -76,7 +76,7 @@ fn goals(report: &PeersReport) -> String {
 /// A table, its drawing, and how both were made.
 fn beside_etcd(report: &PeersReport, table: &str) -> String {
     let made = format!("{}. Made on {} by `{}`.", report.host, report.date, report.command);
-    format!("{table}{}\n{}\n{}", shown(report), wrapped(&made, ""), lacking(report))
+    format!("{table}{}\n{}\n{}", shown(report), wrap_text(&made, ""), lacking(report))
 }
 
 fn shown(report: &PeersReport) -> String {
@@ -101,7 +101,7 @@ fn lacking(report: &PeersReport) -> String {
 
 /// A list, each entry in lines of its own.
 fn list(entries: impl Iterator<Item = String>) -> String {
-    entries.map(|entry| wrapped(&format!("- {entry}"), "  ") + "\n").collect()
+    entries.map(|entry| wrap_text(&format!("- {entry}"), "  ") + "\n").collect()
 }
 
 /// The section of what was measured, without its markers.
@@ -125,7 +125,7 @@ fn systems(report: &PeersReport) -> String {
         report.date,
         report.command
     );
-    let mut text = wrapped(&about, "") + "\n\n" + &table(&HEAD, report.rows.iter().map(cells));
+    let mut text = wrap_text(&about, "") + "\n\n" + &table(&HEAD, report.rows.iter().map(cells));
     if !report.rivals.is_empty() {
         text += &format!("\n{}", tables::rivals(report));
     }
@@ -205,17 +205,18 @@ fn drawings(report: &PeersReport) -> Vec<(&'static str, &'static str, String)> {
 }
 
 /// For each crowd both kinds of reads, machine by machine.
-fn crowds(report: &PeersReport) -> Vec<(String, Vec<Pair>)> {
-    let mut crowds: BTreeMap<_, Vec<Pair>> = BTreeMap::new();
+fn crowds(report: &PeersReport) -> Vec<(String, Vec<ThroughputPair>)> {
+    let mut crowds: BTreeMap<_, Vec<ThroughputPair>> = BTreeMap::new();
     for line in &report.reads {
         let pairs = crowds.entry((line.writers, line.readers)).or_default();
         // A machine on which this crowd was not measured keeps its place in the legend.
         if line.latest.share.is_some() && pairs.is_empty() {
-            pairs.extend([Pair::default(); 2]);
+            pairs.extend([ThroughputPair::default(); 2]);
         }
         pairs.extend([line.latest, line.agreed]);
     }
-    let name = |writers, readers: usize| format!("{} reading, {writers} writing", grouped(readers as f64));
+    let name =
+        |writers, readers: usize| format!("{} reading, {writers} writing", group_digits(readers as f64));
     crowds.into_iter().map(|((writers, readers), pairs)| (name(writers, readers), pairs)).collect()
 }
 
@@ -235,7 +236,7 @@ pub fn write(report: &PeersReport, docs: &Path) -> Result<(), PeerError> {
     };
     let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
-    let page = replaced(&page, markers, &section(report), &path)?;
+    let page = replace_section(&page, markers, &section(report), &path)?;
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;
     std::fs::write(&path, page).map_err(failed(&path))?;
     for (file, _, drawing) in drawings(report) {

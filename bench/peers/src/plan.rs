@@ -1,6 +1,6 @@
 //! Selects the benchmarks to run, and their duration.
 
-use crate::work::Share;
+use crate::workload::CpuShare;
 use std::time::Duration;
 
 /// Bytes of an operation, for everybody.
@@ -66,7 +66,7 @@ impl Plan {
 
     /// One shared machine, and then each size.
     #[must_use]
-    pub fn machines(&self) -> Vec<Share> {
+    pub fn machines(&self) -> Vec<CpuShare> {
         [None].into_iter().chain(self.shares.iter().copied().map(Some)).collect()
     }
 

@@ -1,6 +1,6 @@
 //! Draws bar charts, with one bar per system or per ratio to etcd.
 
-use crate::ladder::Pair;
+use crate::concurrency::ThroughputPair;
 use crate::report::{PeersReport, Row};
 use outvote_bench::svg::{Anchor, Svg};
 
@@ -47,7 +47,7 @@ pub(crate) fn bars(
 }
 
 /// Ratios to etcd in named groups, each with a bar for every entry of the legend.
-pub(crate) fn ratios(title: &str, legend: &[String], groups: &[(String, Vec<Pair>)]) -> String {
+pub(crate) fn ratios(title: &str, legend: &[String], groups: &[(String, Vec<ThroughputPair>)]) -> String {
     let (left, length) = (190.0, LEFT + LENGTH - 130.0);
     let all = groups.iter().flat_map(|(_, pairs)| pairs).filter_map(|pair| pair.ratio);
     let unit = length / all.fold(1.0, f64::max);

@@ -15,11 +15,11 @@ const LAST_MOMENTS: Duration = Duration::from_secs(2);
 
 /// A process that is asked to end before it is killed: `outvote bench` has control groups to
 /// remove.
-struct Asked(Process);
+struct GracefulProcess(Process);
 
-impl Drop for Asked {
+impl Drop for GracefulProcess {
     fn drop(&mut self) {
-        self.0.ask_to_end(LAST_MOMENTS);
+        self.0.terminate(LAST_MOMENTS);
     }
 }
 
@@ -55,7 +55,7 @@ pub(crate) async fn answer_of(
 ) -> Result<String, PeerError> {
     let log = folder.join("answer.txt");
     std::fs::write(&log, "").map_err(|source| PeerError::File { path: log.clone(), source })?;
-    let mut process = Asked(start(command, &log)?);
+    let mut process = GracefulProcess(start(command, &log)?);
     let status = process.0.end(patience).await;
     let words = process.0.said();
     let how = match status {
@@ -64,11 +64,11 @@ pub(crate) async fn answer_of(
         None => "is still busy".to_owned(),
     };
     let program = program.display().to_string();
-    Err(PeerError::Program { program, why: format!("{how}: {}", last_words(&words)) })
+    Err(PeerError::Program { program, why: format!("{how}: {}", last_log_line(&words)) })
 }
 
 /// The end of what a program said.
-pub(crate) fn last_words(words: &str) -> String {
+pub(crate) fn last_log_line(words: &str) -> String {
     let lines: Vec<&str> = words.lines().collect();
     lines[lines.len().saturating_sub(3)..].join(" / ")
 }

@@ -1,12 +1,12 @@
 //! The output format of the comparison. Fields may be added freely, but renaming or removing one
 //! requires a changelog entry.
 
-use crate::figures::{Medians, Milliseconds, Round, medians, ratio};
+use crate::bft_comparison::{BftRow, bft_rows};
+use crate::concurrency::{ConcurrencyRow, concurrency_rows};
 use crate::goals::{Goal, figures, goals};
-use crate::ladder::{Rung, rungs};
 use crate::plan::{PAYLOAD_BYTES, Plan, Table};
-use crate::reads::{Reading, readings};
-use crate::rivals::{Rival, rivals};
+use crate::reads::{ReadRow, read_rows};
+use crate::statistics::{Medians, Milliseconds, Round, medians, ratio};
 use crate::systems::System;
 use crate::tables;
 use serde::Serialize;
@@ -159,11 +159,11 @@ pub struct PeersReport {
     /// What the federated mode is held to.
     pub goals: Vec<Goal>,
     /// Both, while more and more is under way.
-    pub ladder: Vec<Rung>,
+    pub ladder: Vec<ConcurrencyRow>,
     /// Both, read.
-    pub reads: Vec<Reading>,
+    pub reads: Vec<ReadRow>,
     /// Who outvotes a liar.
-    pub rivals: Vec<Rival>,
+    pub rivals: Vec<BftRow>,
     /// The sizes of members' machines, in percent of a core; none without control groups.
     pub shares: Vec<u16>,
     /// What was measured.
@@ -211,9 +211,9 @@ impl PeersReport {
             date,
             ratios_to_etcd: ratios(&rows),
             goals: goals(&rows),
-            ladder: if is_ladder { rungs(ours, reference, &plan.shares) } else { Vec::new() },
-            reads: readings(ours, reference, &machines),
-            rivals: rivals(&rows, &machines),
+            ladder: if is_ladder { concurrency_rows(ours, reference, &plan.shares) } else { Vec::new() },
+            reads: read_rows(ours, reference, &machines),
+            rivals: bft_rows(&rows, &machines),
             shares: plan.shares.clone(),
             table: plan.table,
             rows,
@@ -223,7 +223,7 @@ impl PeersReport {
 
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let mut words = match self.table {
             Table::Systems => self.systems_in_words() + "\n" + &tables::rivals(self),
             Table::Ladder => tables::ladder(self),
@@ -257,7 +257,7 @@ impl PeersReport {
             value.map_or_else(String::new, |value| format!("  {name} {value:.2}"))
         };
         for goal in &self.goals {
-            let found = format!("{} ({})", goal.in_words(goal.measured), goal.allowed());
+            let found = format!("{} ({})", goal.to_text(goal.measured), goal.allowed());
             words += &format!("{:<58} {found:<24} {}\n", goal.what, goal.verdict());
         }
         words += "four byzantine replicas by etcd with three members:";

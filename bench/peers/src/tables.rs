@@ -1,25 +1,25 @@
 //! Formats tables that compare Outvote with other systems, both on a shared machine and with a CPU
 //! limit per replica, for the documentation and the terminal.
 
-use crate::ladder::{Pair, Rung};
-use crate::reads::Reading;
+use crate::bft_comparison::BftRow;
+use crate::concurrency::{ConcurrencyRow, ThroughputPair};
+use crate::reads::ReadRow;
 use crate::report::{PeersReport, row};
-use crate::rivals::Rival;
-use crate::work::machine;
-use outvote_bench::document::{grouped, milliseconds, table};
+use crate::workload::machine;
+use outvote_bench::document::{group_digits, milliseconds, table};
 
 const ABSENT: &str = "not measured";
 
 /// A rate, if there is one.
 pub(crate) fn number(value: Option<f64>) -> String {
-    value.map_or_else(|| ABSENT.to_owned(), grouped)
+    value.map_or_else(|| ABSENT.to_owned(), group_digits)
 }
 
 fn times(ratio: Option<f64>) -> String {
     ratio.map_or_else(|| ABSENT.to_owned(), |ratio| format!("{ratio:.2}"))
 }
 
-fn pair(pair: &Pair) -> String {
+fn pair(pair: &ThroughputPair) -> String {
     let rates = format!("{} / {}", number(pair.outvote), number(pair.etcd));
     match pair.ratio {
         Some(ratio) => format!("{rates} = **{ratio:.2}**"),
@@ -42,7 +42,7 @@ pub(crate) fn ladder(report: &PeersReport) -> String {
         _ => format!("{percent} %"),
     }));
     head.extend(is_held.then(|| "goal".to_owned()));
-    let cells = |rung: &Rung| {
+    let cells = |rung: &ConcurrencyRow| {
         let pairs = [&rung.shared].into_iter().chain(&rung.held).map(pair);
         let goal = is_held.then(|| verdict(rung.goal, rung.is_met));
         [rung.clients.to_owned()].into_iter().chain(pairs).chain(goal).collect()
@@ -52,11 +52,11 @@ pub(crate) fn ladder(report: &PeersReport) -> String {
 
 /// Reads a second, crowd by crowd.
 pub(crate) fn reads(report: &PeersReport) -> String {
-    let cells = |line: &Reading| {
+    let cells = |line: &ReadRow| {
         let [ours, theirs] = line.writes_per_s.map(number);
         vec![
             machine(line.latest.share),
-            grouped(line.readers as f64),
+            group_digits(line.readers as f64),
             line.writers.to_string(),
             pair(&line.latest),
             pair(&line.agreed),
@@ -79,7 +79,7 @@ pub(crate) fn rivals(report: &PeersReport) -> String {
     if report.rivals.is_empty() {
         return String::new();
     }
-    let cells = |rival: &Rival| {
+    let cells = |rival: &BftRow| {
         let name = row(&report.rows, rival.name).map(|row| row.short_name()).unwrap_or_default();
         let is_met = rival.writes_ratio.zip(rival.goal).map(|(ratio, goal)| ratio >= goal);
         vec![

@@ -1,20 +1,20 @@
 //! Medians, ratios, and what loads print.
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic like a test")]
 
-use outvote_peers::figures::{Measure, Milliseconds, Round, median, medians, ratio};
+use outvote_peers::bft_comparison::bft_rows;
+use outvote_peers::concurrency::{STEPS, concurrency_rows};
 use outvote_peers::goals::{Goal, goals};
-use outvote_peers::ladder::{STEPS, rungs};
 use outvote_peers::report::{Row, ratios};
-use outvote_peers::rivals::rivals;
+use outvote_peers::statistics::{Measurement, Milliseconds, Round, median, medians, ratio};
 use outvote_peers::systems::all;
-use outvote_peers::work::{Point, Share, Work};
+use outvote_peers::workload::{CpuShare, Point, Workload};
 use serde_json::json;
 
-fn measure(ops_per_s: f64, p50: f64, p99: f64) -> Measure {
-    Measure { ops_per_s, latency_ms: Milliseconds { p50, p99 }, ..Measure::default() }
+fn measure(ops_per_s: f64, p50: f64, p99: f64) -> Measurement {
+    Measurement { ops_per_s, latency_ms: Milliseconds { p50, p99 }, ..Measurement::default() }
 }
 
-fn point(share: Share, work: Work, rate: f64) -> Point {
+fn point(share: CpuShare, work: Workload, rate: f64) -> Point {
     Point { share, work, measure: measure(rate, 1000.0 / rate, 2.0) }
 }
 
@@ -91,7 +91,7 @@ fn the_ladder_holds_medians_against_each_other() {
     };
     let ours = row("outvote", vec![climbed(&[10.0, 60.0]), climbed(&[30.0, 80.0]), climbed(&[20.0, 70.0])]);
     let reference = row("etcd-3", vec![climbed(&[40.0])]);
-    let rungs = rungs(Some(&ours), Some(&reference), &[40]);
+    let rungs = concurrency_rows(Some(&ours), Some(&reference), &[40]);
     let figures =
         rungs.iter().map(|rung| (rung.clients, rung.shared.outvote, rung.shared.etcd, rung.shared.ratio));
     let expected = [("1", Some(20.0), Some(40.0), Some(0.5)), ("16", Some(70.0), None, None)];
@@ -106,12 +106,12 @@ fn a_goal_of_the_ladder_is_held_against_the_middle_ratio_of_the_shares() {
             let points = [20, 30, 40]
                 .into_iter()
                 .zip(rates)
-                .map(|(share, rate)| point(Some(share), Work::writers(64), rate));
-            let points = points.chain([point(None, Work::writers(64), 1.0)]).collect();
+                .map(|(share, rate)| point(Some(share), Workload::writers(64), rate));
+            let points = points.chain([point(None, Workload::writers(64), 1.0)]).collect();
             row(name, vec![Round { points, ..Round::default() }])
         };
         let (ours, reference) = (climbed("outvote", ours), climbed("etcd-3", [100.0, 200.0, 300.0]));
-        rungs(Some(&ours), Some(&reference), &[20, 30, 40])[0].is_met
+        concurrency_rows(Some(&ours), Some(&reference), &[20, 30, 40])[0].is_met
     };
     assert_eq!(is_met([100.0, 400.0, 900.0]), Some(true));
     assert_eq!(is_met([900.0, 390.0, 590.0]), Some(false));
@@ -120,8 +120,10 @@ fn a_goal_of_the_ladder_is_held_against_the_middle_ratio_of_the_shares() {
 #[test]
 fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
     let held = |scale, saturated, alone| {
-        let points =
-            vec![point(Some(40), Work::Saturated, saturated), point(Some(40), Work::writers(1), alone)];
+        let points = vec![
+            point(Some(40), Workload::Saturated, saturated),
+            point(Some(40), Workload::writers(1), alone),
+        ];
         vec![Round { points, ..round(scale, Vec::new()) }]
     };
     let rows = [
@@ -130,7 +132,7 @@ fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
         row("etcd-3", held(1.0, 1.0, 1.0)),
         row("cometbft-tuned", held(0.5, 300.0, 10.0)),
     ];
-    let found = rivals(&rows, &[None, Some(40)]);
+    let found = bft_rows(&rows, &[None, Some(40)]);
     let found = found.iter().map(|rival| (rival.name, rival.writes_ratio, rival.wait_ratio, rival.goal));
     let expected = [
         ("outvote", Some(1.0), Some(1.0), None),
@@ -139,7 +141,7 @@ fn who_outvotes_a_liar_is_held_against_ours_on_the_same_machines() {
         ("cometbft-tuned", Some(3.0), Some(50.0), Some(3.0)),
     ];
     assert_eq!(found.collect::<Vec<_>>(), expected);
-    assert!(rivals(&rows[..3], &[None]).is_empty(), "no other was measured");
+    assert!(bft_rows(&rows[..3], &[None]).is_empty(), "no other was measured");
 }
 
 // Round for round: 1,000 writes a second, p50 1 ms, p99 at 70 % 5 ms, each times the scale.
@@ -152,7 +154,7 @@ fn the_federated_mode_is_held_to_what_others_do_in_the_same_run() {
         row("outvote", vec![round(1.0, Vec::new())]),
         row("etcd-3", vec![round(1.0, vec![1000.0])]),
     ];
-    let told = |goal: &Goal| (goal.allowed(), goal.in_words(goal.measured), goal.is_met);
+    let told = |goal: &Goal| (goal.allowed(), goal.to_text(goal.measured), goal.is_met);
     let told: Vec<_> = goals(&rows).iter().map(told).collect();
     let expected = [
         ("at least 2", "2.00", Some(true)),
@@ -178,6 +180,6 @@ fn without_etcd_there_is_no_ratio() {
 #[test]
 fn what_a_load_prints_is_read_and_what_lacks_a_field_is_not() {
     let good = json!({"ops_per_s": 12.5, "latency_ms": {"p50": 1.0, "p90": 2.0, "p99": 3.0, "max": 4.0}});
-    assert_eq!(Measure::read(&good).unwrap(), measure(12.5, 1.0, 3.0));
-    assert!(Measure::read(&json!({"ops_per_s": 12.5})).is_err());
+    assert_eq!(Measurement::read(&good).unwrap(), measure(12.5, 1.0, 3.0));
+    assert!(Measurement::read(&json!({"ops_per_s": 12.5})).is_err());
 }

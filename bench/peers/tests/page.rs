@@ -1,12 +1,12 @@
 //! The section of the page, and the table of systems.
 #![allow(clippy::unwrap_used, reason = "a helper of tests may panic like a test")]
 
-use outvote_bench::document::replaced;
-use outvote_peers::figures::{Measure, Milliseconds, Round};
+use outvote_bench::document::replace_section;
 use outvote_peers::page::{BEGIN, END, LADDER_BEGIN, LADDER_END, READS_BEGIN, READS_END, section, write};
 use outvote_peers::report::{PeersReport, Row, Skipped};
-use outvote_peers::systems::{all, chosen};
-use outvote_peers::work::{Point, Reads, Work};
+use outvote_peers::statistics::{Measurement, Milliseconds, Round};
+use outvote_peers::systems::{all, select};
+use outvote_peers::workload::{Point, Reads, Workload};
 use outvote_peers::{Plan, Table, locked_version};
 use std::path::Path;
 use std::process::Command;
@@ -17,10 +17,10 @@ fn report() -> PeersReport {
 
 fn report_of(plan: &Plan) -> PeersReport {
     let latency_ms = Milliseconds { p50: 0.93, p99: 17.2 };
-    let measure = Measure { ops_per_s: 12_345.6, latency_ms, writes_per_s: 700.0 };
-    let read = Work::Reads { readers: 1024, writers: 16, reads: Reads::Latest };
+    let measure = Measurement { ops_per_s: 12_345.6, latency_ms, writes_per_s: 700.0 };
+    let read = Workload::Reads { readers: 1024, writers: 16, reads: Reads::Latest };
     let points =
-        |share| [Work::Saturated, Work::writers(16), read].map(|work| Point { share, work, measure });
+        |share| [Workload::Saturated, Workload::writers(16), read].map(|work| Point { share, work, measure });
     let round = Round {
         saturated: measure,
         one_in_flight: measure,
@@ -83,10 +83,10 @@ fn a_run_that_could_measure_nothing_is_no_success() {
 #[test]
 fn only_what_stands_between_the_markers_is_replaced() {
     let page = format!("# Page\n\nbefore\n\n{BEGIN}\nold\n{END}\n\nafter\n");
-    let fresh = replaced(&page, (BEGIN, END), "new\n", Path::new("page.md")).unwrap();
+    let fresh = replace_section(&page, (BEGIN, END), "new\n", Path::new("page.md")).unwrap();
     assert_eq!(fresh, format!("# Page\n\nbefore\n\n{BEGIN}\n\nnew\n\n{END}\n\nafter\n"));
-    assert_eq!(replaced(&fresh, (BEGIN, END), "new\n", Path::new("page.md")).unwrap(), fresh);
-    assert!(replaced("# Page\n", (BEGIN, END), "new\n", Path::new("page.md")).is_err());
+    assert_eq!(replace_section(&fresh, (BEGIN, END), "new\n", Path::new("page.md")).unwrap(), fresh);
+    assert!(replace_section("# Page\n", (BEGIN, END), "new\n", Path::new("page.md")).is_err());
 }
 
 #[test]
@@ -176,7 +176,7 @@ fn the_report_has_the_fields_that_scripts_read() {
 fn names_choose_rows_and_beginnings_choose_all_that_begin_so() {
     let names = |only: &[&str]| {
         let only: Vec<String> = only.iter().map(|name| (*name).to_owned()).collect();
-        chosen(&only).map(|found| found.iter().map(|system| system.about.name).collect::<Vec<_>>())
+        select(&only).map(|found| found.iter().map(|system| system.about.name).collect::<Vec<_>>())
     };
     assert_eq!(names(&["etcd"]).unwrap(), ["etcd-3", "etcd-4"]);
     assert!(names(&[]).unwrap().contains(&"commonware"));

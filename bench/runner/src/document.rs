@@ -11,7 +11,7 @@ const COLUMNS: usize = 100;
 ///
 /// # Errors
 /// When it lacks them.
-pub fn replaced(
+pub fn replace_section(
     page: &str,
     (begin, end): (&'static str, &'static str),
     section: &str,
@@ -25,7 +25,7 @@ pub fn replaced(
 
 /// Digits in groups of three.
 #[must_use]
-pub fn grouped(value: f64) -> String {
+pub fn group_digits(value: f64) -> String {
     let digits = format!("{:.0}", value.abs());
     let mut text = String::with_capacity(digits.len() * 2);
     for (place, digit) in digits.chars().enumerate() {
@@ -65,7 +65,7 @@ pub fn table(head: &[&str], lines: impl IntoIterator<Item = Vec<String>>) -> Str
 
 /// Words in lines of at most 100 columns; those after the first begin with this.
 #[must_use]
-pub fn wrapped(words: &str, indent: &str) -> String {
+pub fn wrap_text(words: &str, indent: &str) -> String {
     let mut whole: Vec<String> = Vec::new();
     for word in words.split(' ') {
         match whole.last_mut() {

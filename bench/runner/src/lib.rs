@@ -34,15 +34,16 @@ pub mod growth;
 pub mod library;
 
 pub use costs::{
-    Breakdown, Call, Cost, Deed, Kind, Usage, calls_of, cpu_seconds_of_stat, kib_of_status, kind_of, kinds_of,
+    Breakdown, Cost, Kind, Syscall, SyscallEffect, Usage, cpu_seconds_of_stat, kib_of_status, kind_of,
+    kinds_of, parse_syscalls,
 };
 pub use error::BenchError;
-pub use limit::{HostRates, Limit, Work};
+pub use limit::{HostRates, Limit, Workload};
 pub use measurements::{
-    Asked, CpuSeconds, FailoverReport, Fall, FirstCommitReport, IdleReport, Measuring, Progress, ReadsPlan,
-    ReadsReport, Step, ThroughputReport, TimelineReport, failover, first_commit, idle, reads, throughput,
-    timeline,
+    CpuSeconds, FailoverReport, FirstCommitReport, IdleReport, LeaderFault, MeasurementFuture, Progress,
+    ReadsPlan, ReadsReport, Step, SyscallCounts, ThroughputReport, TimelineReport, failover, first_commit,
+    idle, reads, throughput, timeline,
 };
 pub use options::{Options, Signatures};
-pub use pages::{Guest, LettingIn, PagesReport, Phrases, Plan as PagesPlan, pages};
-pub use signing::{CostOf, SigningReport, SigningRun, signing};
+pub use pages::{ChatOperations, Guest, PagesReport, Plan as PagesPlan, Registrations, pages};
+pub use signing::{SignedPart, SigningReport, SigningRun, signing};

@@ -36,7 +36,7 @@ impl Signatures {
 
     /// The word for it in reports.
     #[must_use]
-    pub const fn in_words(self) -> &'static str {
+    pub const fn to_text(self) -> &'static str {
         match self {
             Self::Each => "each",
             Self::Envelope(_) => "envelope",
@@ -99,7 +99,7 @@ impl Options {
 
     /// Requests of a client that may be under way: in an open loop as many as a session may have.
     #[must_use]
-    pub fn under_way(&self) -> usize {
+    pub fn max_in_flight(&self) -> usize {
         if self.rate.is_some() { NONCE_WINDOW as usize } else { self.in_flight }
     }
 

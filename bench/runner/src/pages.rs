@@ -11,8 +11,8 @@ use crate::error::BenchError;
 use crate::http::question;
 use crate::load::loops::{self, Schedule};
 use crate::load::recorder::{Latency, Recorder};
-use crate::load::{Crowd, connect, open_sessions, outcome, reach_all};
-use crate::measurements::{CpuSeconds, Measuring, Progress};
+use crate::load::{LoadGenerator, connect, open_sessions, outcome, reach_all};
+use crate::measurements::{CpuSeconds, MeasurementFuture, Progress};
 use outvote_client::{Client, Outcome, Tunables};
 use outvote_crypto::KeyPair;
 use outvote_types::limits::NONCE_WINDOW;
@@ -38,14 +38,14 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// Which stream pages hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reading {
+pub(crate) enum StreamKind {
     /// One replica's word, as older pages take it.
     Unsigned,
     /// Signed answers.
     Signed,
 }
 
-impl Reading {
+impl StreamKind {
     /// The numbers of the messages in these events.
     fn numbers(self, events: &str) -> impl Iterator<Item = usize> {
         // In hexadecimal a digit has a 3 before it, and a blank is 20.
@@ -68,14 +68,14 @@ impl Reading {
 /// A session, its key, and the name that it is to have.
 pub type Guest = (Client, PublicKey, String);
 /// People on their way in.
-pub type LettingIn<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
+pub type Registrations<'a> = Pin<Box<dyn Future<Output = Result<(), String>> + Send + 'a>>;
 
 /// What people do and ask, in the chat's words.
 #[derive(Clone, Copy, Debug)]
-pub struct Phrases {
+pub struct ChatOperations {
     /// Brings these sessions into the lobby under their names, by the link of the replica with this
     /// home.
-    pub let_in: for<'a> fn(&'a Path, &'a [Guest]) -> LettingIn<'a>,
+    pub let_in: for<'a> fn(&'a Path, &'a [Guest]) -> Registrations<'a>,
     /// The question for the rooms of this person, who has read all of this room, as the page with
     /// this number asks it; in hexadecimal.
     pub own_rooms: fn(&KeyPair, &Domain, &str, u32) -> String,
@@ -128,7 +128,7 @@ pub struct PagesReport {
 impl PagesReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let latency = |latency: &Latency| {
             format!("p50 {:.1} ms, p99 {:.1} ms, max {:.1} ms", latency.p50, latency.p99, latency.max)
         };
@@ -168,14 +168,14 @@ type Sent = Arc<RwLock<Vec<Instant>>>;
 /// When the cluster does not serve, or a page is turned away.
 pub fn pages<'a>(
     cluster: &'a mut Cluster,
-    phrases: Phrases,
+    phrases: ChatOperations,
     plan: Plan,
     progress: Progress<'a>,
-) -> Measuring<'a, PagesReport> {
+) -> MeasurementFuture<'a, PagesReport> {
     Box::pin(async move {
         progress("letting people in");
         let people = people(cluster, phrases).await?;
-        Ok(measure(cluster, &people, phrases, (plan, Reading::Signed), |_| (), progress).await?.0)
+        Ok(measure(cluster, &people, phrases, (plan, StreamKind::Signed), |_| (), progress).await?.0)
     })
 }
 
@@ -184,9 +184,9 @@ pub fn pages<'a>(
 pub(crate) async fn measure(
     cluster: &mut Cluster,
     people: &[(Client, Arc<KeyPair>)],
-    phrases: Phrases,
-    (plan, reading): (Plan, Reading),
-    meanwhile: impl FnOnce(&mut Crowd),
+    phrases: ChatOperations,
+    (plan, reading): (Plan, StreamKind),
+    meanwhile: impl FnOnce(&mut LoadGenerator),
     progress: Progress<'_>,
 ) -> Result<(PagesReport, f64), BenchError> {
     let rss_before = rss_mib(cluster);
@@ -201,7 +201,7 @@ pub(crate) async fn measure(
     let from = Instant::now() + plan.warm_up;
     let until = from + plan.measured;
     let (seen, answered) = (Arc::new(Recorder::new(from, until)), Arc::new(Recorder::new(from, until)));
-    let (mut looking, mut writing) = (Crowd::default(), Crowd::default());
+    let (mut looking, mut writing) = (LoadGenerator::default(), LoadGenerator::default());
     for stream in streams {
         looking.add(look(stream, reading, Arc::clone(&sent), Arc::clone(&seen)));
     }
@@ -261,7 +261,7 @@ fn rss_mib(cluster: &Cluster) -> f64 {
 /// People with a name, in the lobby.
 pub(crate) async fn people(
     cluster: &Cluster,
-    phrases: Phrases,
+    phrases: ChatOperations,
 ) -> Result<Vec<(Client, Arc<KeyPair>)>, BenchError> {
     let client = connect(&cluster.files.committee, Tunables::default()).await?;
     reach_all(&client).await?;
@@ -283,7 +283,7 @@ async fn say(person: &Client, payload: Vec<u8>) -> Result<Outcome, BenchError> {
 /// Writes by this schedule.
 async fn write(
     person: Client,
-    phrases: Phrases,
+    phrases: ChatOperations,
     schedule: Schedule,
     sent: Sent,
     answered: Arc<Recorder>,
@@ -308,9 +308,9 @@ async fn write(
 }
 
 /// Opens the stream of events.
-async fn open_page(address: &str, reading: Reading, own_rooms: &str) -> Result<TcpStream, BenchError> {
+async fn open_page(address: &str, reading: StreamKind, own_rooms: &str) -> Result<TcpStream, BenchError> {
     let mut stream = TcpStream::connect(address).await?;
-    let path = if reading == Reading::Signed { "/api/v1/live" } else { "/api/v1/events" };
+    let path = if reading == StreamKind::Signed { "/api/v1/live" } else { "/api/v1/events" };
     let asked = question(address, &format!("{path}?question={own_rooms}"), "Accept: text/event-stream\r\n");
     stream.write_all(asked.as_bytes()).await?;
     let mut head = [0; 12];
@@ -324,7 +324,7 @@ async fn open_page(address: &str, reading: Reading, own_rooms: &str) -> Result<T
 /// Sees what comes, for ever.
 async fn look(
     mut stream: TcpStream,
-    reading: Reading,
+    reading: StreamKind,
     sent: Sent,
     seen: Arc<Recorder>,
 ) -> Result<(), BenchError> {

@@ -8,9 +8,9 @@
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::http::get;
-use crate::load::Crowd;
-use crate::measurements::{Measuring, Progress, median};
-use crate::pages::{PagesReport, Phrases, Plan, ROOM, Reading, measure, page_address, people};
+use crate::load::LoadGenerator;
+use crate::measurements::{MeasurementFuture, Progress, median};
+use crate::pages::{ChatOperations, PagesReport, Plan, ROOM, StreamKind, measure, page_address, people};
 use outvote_crypto::KeyPair;
 use outvote_types::Domain;
 use serde::Serialize;
@@ -27,7 +27,7 @@ const BETWEEN_RUNS: Duration = Duration::from_millis(2500);
 /// What is signed in one run of a pair, and not in the other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum CostOf {
+pub enum SignedPart {
     /// The answers.
     #[default]
     Answers,
@@ -53,7 +53,7 @@ pub struct SigningRun {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct SigningReport {
     /// What the runs differ in.
-    pub cost_of: CostOf,
+    pub cost_of: SignedPart,
     /// Pages that take one replica's word, or share a question.
     pub unsigned: Vec<SigningRun>,
     /// Pages that get everything signed, in the same order.
@@ -63,7 +63,7 @@ pub struct SigningReport {
 impl SigningReport {
     /// For people: medians, and the median of what each pair differs by.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let row = |name: &str, of: fn(&SigningRun) -> f64| {
             let [unsigned, signed] =
                 [&self.unsigned, &self.signed].map(|runs| runs.iter().map(of).collect::<Vec<_>>());
@@ -79,7 +79,7 @@ impl SigningReport {
             self.signed.len(),
             first.seconds,
             first.load_average.1,
-            if self.cost_of == CostOf::Answers { "answers" } else { "questions" }
+            if self.cost_of == SignedPart::Answers { "answers" } else { "questions" }
         );
         let rows = [
             row("replica that they look at, % of a core", |run| run.looked_at_percent),
@@ -99,11 +99,11 @@ impl SigningReport {
 /// When the cluster does not serve, or a page is turned away.
 pub fn signing<'a>(
     cluster: &'a mut Cluster,
-    (phrases, cost_of): (Phrases, CostOf),
+    (phrases, cost_of): (ChatOperations, SignedPart),
     plan: Plan,
     pairs: usize,
     progress: Progress<'a>,
-) -> Measuring<'a, SigningReport> {
+) -> MeasurementFuture<'a, SigningReport> {
     Box::pin(async move {
         progress("letting people in");
         let people = people(cluster, phrases).await?;
@@ -114,20 +114,20 @@ pub fn signing<'a>(
         for (run, is_signed) in (1..=2 * pairs).zip([false, true, true, false].into_iter().cycle()) {
             let seconds = (plan.warm_up + plan.measured + BETWEEN_RUNS).as_secs_f64();
             progress(&format!("run {run} of {}, each of {seconds:.0} s at least", 2 * pairs));
-            let is_shared = !is_signed && cost_of == CostOf::Questions;
-            let reading = if is_signed || is_shared { Reading::Signed } else { Reading::Unsigned };
+            let is_shared = !is_signed && cost_of == SignedPart::Questions;
+            let reading = if is_signed || is_shared { StreamKind::Signed } else { StreamKind::Unsigned };
             let paths_of = |((_, key), page): (&(_, Arc<KeyPair>), u32)| {
                 let (asker, number) = if is_shared { (&people[0].1, 0) } else { (key, page) };
                 let public = (phrases.public_rooms)(asker, &clients, number);
                 let asked = [(phrases.own_rooms)(key, &clients, ROOM, page), public];
                 asked.map(|question| match reading {
-                    Reading::Unsigned => format!("/api/v1/ask?question={question}"),
-                    Reading::Signed => format!("/api/v1/answers?question={question}&from=0"),
+                    StreamKind::Unsigned => format!("/api/v1/ask?question={question}"),
+                    StreamKind::Signed => format!("/api/v1/answers?question={question}&from=0"),
                 })
             };
             let all: Vec<_> = people.iter().cycle().zip(0u32..).take(plan.pages).map(paths_of).collect();
             let unanswered = Arc::new(AtomicU64::new(0));
-            let asking = |pages: &mut Crowd| {
+            let asking = |pages: &mut LoadGenerator| {
                 for (page, paths) in all.into_iter().enumerate() {
                     let first = Instant::now() + ASK_EVERY.mul_f64(page as f64 / plan.pages as f64);
                     pages.add(ask(address.clone(), paths, first, Arc::clone(&unanswered)));

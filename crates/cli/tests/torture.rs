@@ -4,7 +4,8 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 use outvote_torture::{
-    Answer, Call, HistoryOperation, Nemesis, Played, Round, RoundError, RoundResult, all_nemeses, play,
+    Call, HistoryOperation, Nemesis, NemesisResult, Response, Round, RoundError, RoundResult, all_nemeses,
+    run_round,
 };
 use outvote_types::Mode;
 use std::fs;
@@ -31,9 +32,9 @@ fn kill_all() -> Nemesis {
 async fn a_cluster_that_is_killed_whole_again_and_again_loses_nothing_that_was_acknowledged() {
     let _turn = TURN.lock().await;
     let folder = tempfile::tempdir().unwrap();
-    let outcome = play(&kill_all(), 4, 1, Path::new(PROGRAM), folder.path().join("net")).await;
-    assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.in_words());
-    assert!(outcome.operations > 100, "{}", outcome.in_words());
+    let outcome = run_round(&kill_all(), 4, 1, Path::new(PROGRAM), folder.path().join("net")).await;
+    assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.to_text());
+    assert!(outcome.operations > 100, "{}", outcome.to_text());
 }
 
 // Faults: F-P02, F-T04, F-T08
@@ -44,14 +45,14 @@ async fn replicas_that_trust_each_other_lose_nothing_either_whoever_is_killed_or
         let folder = tempfile::tempdir().unwrap();
         let mut nemesis = named(name);
         nemesis.setting.mode = Mode::Federated;
-        let outcome = play(&nemesis, n, 1, Path::new(PROGRAM), folder.path().join("net")).await;
-        assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.in_words());
-        assert!(outcome.operations > 100, "{}", outcome.in_words());
+        let outcome = run_round(&nemesis, n, 1, Path::new(PROGRAM), folder.path().join("net")).await;
+        assert!(matches!(outcome.verdict, RoundResult::Passed), "{}", outcome.to_text());
+        assert!(outcome.operations > 100, "{}", outcome.to_text());
     }
 }
 
 /// Kills everybody, lets a client hear what nobody wrote, and finds that the host can do no more.
-fn hears_a_lie(round: &mut Round) -> Played<'_> {
+fn hears_a_lie(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let held = round.cluster.peak_mib();
         for id in 0..round.cluster.n() {
@@ -64,7 +65,7 @@ fn hears_a_lie(round: &mut Round) -> Played<'_> {
         let read =
             HistoryOperation { client: 99, key: u64::MAX, call: Call::Get, invoked: 0, returned: None };
         let number = round.record.invoked(read);
-        round.record.returned(number, Instant::now(), Answer::Value(Some(7)));
+        round.record.returned(number, Instant::now(), Response::Value(Some(7)));
         Err(RoundError::Skipped("way to go on".into()))
     })
 }
@@ -74,8 +75,8 @@ async fn a_round_that_ends_early_is_judged_by_what_was_heard_until_then() {
     let _turn = TURN.lock().await;
     let folder = tempfile::tempdir().unwrap();
     let nemesis = Nemesis { name: "hears-a-lie", play: hears_a_lie, ..kill_all() };
-    let outcome = play(&nemesis, 4, 2, Path::new(PROGRAM), folder.path().join("net")).await;
-    let RoundResult::Failed(problems) = &outcome.verdict else { panic!("{}", outcome.in_words()) };
+    let outcome = run_round(&nemesis, 4, 2, Path::new(PROGRAM), folder.path().join("net")).await;
+    let RoundResult::Failed(problems) = &outcome.verdict else { panic!("{}", outcome.to_text()) };
     let has = |words: &str| problems[0].contains(words);
     assert!(has("no order explains") && has("host has no way to go on"), "{problems:?}");
 }
@@ -101,7 +102,7 @@ async fn a_round_that_is_broken_off_leaves_no_process_and_no_file() {
     };
     let nemesis = kill_all();
     tokio::select! {
-        outcome = play(&nemesis, 4, 3, Path::new(PROGRAM), net.clone()) => panic!("{}", outcome.in_words()),
+        outcome = run_round(&nemesis, 4, 3, Path::new(PROGRAM), net.clone()) => panic!("{}", outcome.to_text()),
         () = all_started => {}
     }
     assert_eq!((processes_of(&net), net.exists()), (0, false));

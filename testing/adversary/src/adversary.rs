@@ -1,23 +1,23 @@
 //! The wrapper that makes an honest replica lie.
 
-use crate::asker::Asker;
 use crate::behaviour::Behaviour;
 use crate::censor::Censor;
+use crate::context::LiarContext;
 use crate::corruptor::Corruptor;
 use crate::delayer::Delayer;
 use crate::equivocator::Equivocator;
 use crate::flooder::Flooder;
 use crate::forger::Forger;
 use crate::half_batch::HalfBatch;
-use crate::hoarder::Hoarder;
-use crate::laggard::Laggard;
 use crate::liar::Liar;
 use crate::mute::Mute;
 use crate::omitter::Omitter;
 use crate::replayer::Replayer;
-use crate::stormer::{Jumper, Stormer};
+use crate::slow_leader::SlowLeader;
+use crate::state_requester::StateRequester;
 use crate::tiny_batcher::TinyBatcher;
-use crate::toolkit::Toolkit;
+use crate::view_change_spammer::{ViewChangeSpammer, ViewJumper};
+use crate::withholder::Withholder;
 use outvote_crypto::Scheme;
 use outvote_replica::{Action, Event};
 use outvote_types::{Committee, Instant, PublicKey, QuorumError, ReplicaId, ToClient};
@@ -33,7 +33,7 @@ use std::sync::Arc;
 pub struct Adversary {
     behaviour: Behaviour,
     liar: Option<Box<dyn Liar>>,
-    toolkit: Toolkit,
+    toolkit: LiarContext,
 }
 
 impl Adversary {
@@ -48,7 +48,7 @@ impl Adversary {
         me: ReplicaId,
         seed: u64,
     ) -> Result<Self, QuorumError> {
-        let toolkit = Toolkit::new(scheme, committee, committee.quorum()?, me, seed);
+        let toolkit = LiarContext::new(scheme, committee, committee.quorum()?, me, seed);
         let mut adversary = Self { behaviour: Behaviour::Honest, liar: None, toolkit };
         adversary.behave(behaviour);
         Ok(adversary)
@@ -71,7 +71,7 @@ impl Adversary {
             Behaviour::Equivocate => Some(Box::<Equivocator>::default()),
             Behaviour::Forge => Some(Box::new(Forger)),
             Behaviour::HalfBatch => Some(Box::<HalfBatch>::default()),
-            Behaviour::Slow => Some(Box::<Laggard>::default()),
+            Behaviour::Slow => Some(Box::<SlowLeader>::default()),
             Behaviour::Censor => Some(Box::<Censor>::default()),
             Behaviour::CorruptAnswers => Some(Box::new(Corruptor)),
             Behaviour::Replay => Some(Box::<Replayer>::default()),
@@ -82,11 +82,11 @@ impl Adversary {
             Behaviour::TinyBatches => Some(Box::<TinyBatcher>::default()),
             Behaviour::LateVotes => Some(Box::new(Delayer::of_votes())),
             Behaviour::Flood => Some(Box::<Flooder>::default()),
-            Behaviour::Storm => Some(Box::<Stormer>::default()),
-            Behaviour::Jump => Some(Box::new(Jumper)),
-            Behaviour::AskForState => Some(Box::<Asker>::default()),
+            Behaviour::Storm => Some(Box::<ViewChangeSpammer>::default()),
+            Behaviour::Jump => Some(Box::new(ViewJumper)),
+            Behaviour::AskForState => Some(Box::<StateRequester>::default()),
             Behaviour::Omit => Some(Box::<Omitter>::default()),
-            Behaviour::Hoard => Some(Box::<Hoarder>::default()),
+            Behaviour::Hoard => Some(Box::<Withholder>::default()),
         };
     }
 

@@ -1,7 +1,7 @@
 //! A leader that never proposes one client's requests.
 
+use crate::context::{LiarContext, hear_some};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, hear_some};
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, PublicKey};
 
@@ -25,11 +25,11 @@ impl Censor {
 }
 
 impl Liar for Censor {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         hear_some(event, |request| !self.is_victim(request.body.session))
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         out.push(action);
     }
 }

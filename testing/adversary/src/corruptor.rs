@@ -1,7 +1,7 @@
 //! A liar that sends false data to clients and peers.
 
+use crate::context::{LiarContext, read, send};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::Action;
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult};
 use outvote_types::fetch::Snapshot;
@@ -18,7 +18,11 @@ pub struct Corruptor;
 
 /// Builds a false but self-consistent result, with a valid Merkle proof and signature. Only a
 /// comparison with other replicas' replies exposes it.
-fn falsified(toolkit: &Toolkit, reply: &Signed<Reply>, mut result: ProvenResult) -> (Signed<Reply>, Bundle) {
+fn falsified(
+    toolkit: &LiarContext,
+    reply: &Signed<Reply>,
+    mut result: ProvenResult,
+) -> (Signed<Reply>, Bundle) {
     let answer = Answer::done(b"all is well".to_vec());
     let kinds = result.operations.iter().map(|operation| operation.kind);
     let operations = kinds.map(|kind| OperationOutcome { kind, answer: answer.clone() }).collect();
@@ -75,7 +79,7 @@ fn corrupted(data: Data) -> Data {
 }
 
 impl Liar for Corruptor {
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         match read(frame) {
             Some(Message::Data(data)) => out.push(send(*to, &Message::Data(corrupted(data)))),
@@ -83,7 +87,7 @@ impl Liar for Corruptor {
         }
     }
 
-    fn answer(&mut self, toolkit: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
+    fn answer(&mut self, toolkit: &mut LiarContext, answer: ToClient) -> Option<ToClient> {
         match &answer {
             ToClient::Results { reply, hint, bundle } => {
                 let Some(first) = bundle.results.first() else { return Some(answer) };

@@ -1,7 +1,7 @@
 //! A liar that delays its proposals or votes by a fixed time.
 
+use crate::context::{LiarContext, read};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read};
 use outvote_replica::Action;
 use outvote_types::{Instant, Message};
 
@@ -13,15 +13,15 @@ const SMART_LATE_BY_US: u64 = 400_000;
 
 /// The kind of message to delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum What {
+enum DelayedMessage {
     Proposals,
     Votes,
 }
 
-/// Delays messages independently of each other. `Laggard` instead lets its delays accumulate.
+/// Delays messages independently of each other. `SlowLeader` instead lets its delays accumulate.
 #[derive(Debug)]
 pub struct Delayer {
-    what: What,
+    what: DelayedMessage,
     late_by_us: u64,
     /// One in this many messages is delayed.
     one_in: u64,
@@ -32,20 +32,20 @@ impl Delayer {
     /// Creates a leader that delays every proposal by `late_by_us` microseconds.
     #[must_use]
     pub const fn of_proposals(late_by_us: u64) -> Self {
-        Self { what: What::Proposals, late_by_us, one_in: 1, seen: 0 }
+        Self { what: DelayedMessage::Proposals, late_by_us, one_in: 1, seen: 0 }
     }
 
     /// Creates a leader that is as slow as the slow-leader rule allows. It delays every other
     /// proposal by almost the view timeout.
     #[must_use]
     pub const fn smart() -> Self {
-        Self { what: What::Proposals, late_by_us: SMART_LATE_BY_US, one_in: 2, seen: 0 }
+        Self { what: DelayedMessage::Proposals, late_by_us: SMART_LATE_BY_US, one_in: 2, seen: 0 }
     }
 
     /// Creates a replica that always votes last.
     #[must_use]
     pub const fn of_votes() -> Self {
-        Self { what: What::Votes, late_by_us: VOTES_LATE_BY_US, one_in: 1, seen: 0 }
+        Self { what: DelayedMessage::Votes, late_by_us: VOTES_LATE_BY_US, one_in: 1, seen: 0 }
     }
 
     fn is_meant(&self, action: &Action) -> bool {
@@ -54,15 +54,15 @@ impl Delayer {
         let is_near = frame.first().is_some_and(|tag| *tag <= 2);
         is_near
             && match read(frame) {
-                Some(Message::Propose(_)) => self.what == What::Proposals,
-                Some(Message::Prepare(_) | Message::Commit(_)) => self.what == What::Votes,
+                Some(Message::Propose(_)) => self.what == DelayedMessage::Proposals,
+                Some(Message::Prepare(_) | Message::Commit(_)) => self.what == DelayedMessage::Votes,
                 _ => false,
             }
     }
 }
 
 impl Liar for Delayer {
-    fn act(&mut self, toolkit: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         if !self.is_meant(&action) {
             out.push(action);
             return;

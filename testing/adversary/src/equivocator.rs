@@ -1,7 +1,7 @@
 //! A liar that equivocates: it sends conflicting signed messages to two halves of the cluster.
 
+use crate::context::{LiarContext, read, send_each};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send_each};
 use outvote_replica::{Action, Event, Recipients};
 use outvote_types::{
     BoundedVec, Digest, Instant, Message, NewView, NewViewBody, Phase, Prepare, Propose, Rank, ReplicaId,
@@ -29,7 +29,7 @@ impl Equivocator {
         }
     }
 
-    fn propose(&mut self, toolkit: &Toolkit, propose: Box<Propose>, out: &mut Vec<Action>) {
+    fn propose(&mut self, toolkit: &LiarContext, propose: Box<Propose>, out: &mut Vec<Action>) {
         let view = propose.header.body.view;
         let mut body = propose.header.body.clone();
         let mut batches = propose.batches.clone();
@@ -62,7 +62,7 @@ impl Equivocator {
         }
     }
 
-    fn prepare(&mut self, toolkit: &Toolkit, prepare: Box<Prepare>, out: &mut Vec<Action>) {
+    fn prepare(&mut self, toolkit: &LiarContext, prepare: Box<Prepare>, out: &mut Vec<Action>) {
         self.remember(&prepare.header);
         let view = prepare.header.body.view;
         let slot = self.seen.get(&(view, prepare.header.body.sequence));
@@ -78,7 +78,7 @@ impl Equivocator {
         });
     }
 
-    fn new_view(&self, toolkit: &Toolkit, opened: Box<NewView>, out: &mut Vec<Action>) {
+    fn new_view(&self, toolkit: &LiarContext, opened: Box<NewView>, out: &mut Vec<Action>) {
         let body = &opened.signed.body;
         let view = body.view;
         // Build a second NEWVIEW in which this replica's head claims a lower lock. It is used only
@@ -106,7 +106,7 @@ impl Equivocator {
 
 /// Returns true in crash-tolerant mode, where replicas trust each other and one lie can fork the
 /// log.
-const fn is_believed(toolkit: &Toolkit) -> bool {
+const fn is_believed(toolkit: &LiarContext) -> bool {
     toolkit.quorum.f() == 0
 }
 
@@ -116,7 +116,7 @@ fn other_commit(vote: &Vote) -> Vote {
 }
 
 impl Liar for Equivocator {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         // Check the tag first, to avoid decoding other messages.
         if event.bytes().and_then(<[u8]>::first).is_some_and(|tag| *tag < 2) {
             match event.message().as_deref() {
@@ -128,7 +128,7 @@ impl Liar for Equivocator {
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to: Recipients::Others, frame, .. } = &action else {
             out.push(action);
             return;

@@ -1,7 +1,7 @@
 //! A liar that floods its peers with well-formed, validly signed but useless messages.
 
+use crate::context::{LiarContext, read, send};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::{Action, Recipients};
 use outvote_types::{
     BoundedVec, Digest, Fetch, Instant, Message, Rank, Sequence, Signed, Status, View, Vote,
@@ -36,7 +36,7 @@ impl Flooder {
         }
     }
 
-    fn useless(&self, toolkit: &mut Toolkit) -> Message {
+    fn useless(&self, toolkit: &mut LiarContext) -> Message {
         let number = toolkit.dice.number();
         match (number % 3, self.votes.is_empty()) {
             (0, false) => Message::Commit(self.votes[(number as usize / 3) % self.votes.len()].clone()),
@@ -57,7 +57,7 @@ impl Flooder {
 }
 
 impl Liar for Flooder {
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action {
             self.learn(frame);
             for _ in 0..toolkit.burden(PER_ACTION) {

@@ -1,7 +1,7 @@
 //! A liar that sends invalid signatures, votes in other replicas' names, and wrong timestamps.
 
+use crate::context::{LiarContext, read, send};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::{Action, Recipients};
 use outvote_types::{Digest, Instant, Message, Phase, Propose, Signature, Signed, Suspect, Vote, WallTime};
 
@@ -13,7 +13,7 @@ const WRONG_BY_US: u64 = 3_600_000_000;
 pub struct Forger;
 
 impl Forger {
-    fn mistimed(toolkit: &mut Toolkit, mut propose: Box<Propose>) -> Message {
+    fn mistimed(toolkit: &mut LiarContext, mut propose: Box<Propose>) -> Message {
         let late = toolkit.dice.chance(50);
         let body = &mut propose.header.body;
         body.time = if late {
@@ -27,7 +27,7 @@ impl Forger {
         Message::Propose(propose)
     }
 
-    fn forge(toolkit: &mut Toolkit, message: Message, out: &mut Vec<Action>) -> Message {
+    fn forge(toolkit: &mut LiarContext, message: Message, out: &mut Vec<Action>) -> Message {
         match message {
             Message::Propose(propose) if toolkit.dice.chance(30) => Self::mistimed(toolkit, propose),
             Message::Propose(mut propose) if toolkit.dice.chance(20) => {
@@ -36,7 +36,7 @@ impl Forger {
             }
             Message::Commit(vote) => {
                 // Sign a vote and a SUSPECT in another replica's name with this replica's key.
-                let Some(other) = toolkit.somebody_else() else { return Message::Commit(vote) };
+                let Some(other) = toolkit.random_peer() else { return Message::Commit(vote) };
                 let stolen = Vote { replica: other, ..vote.body };
                 out.push(send(Recipients::Others, &Message::Commit(toolkit.sign(stolen))));
                 let suspect = Suspect { view: vote.body.view, replica: other };
@@ -75,7 +75,7 @@ fn broken(signature: Signature) -> Signature {
 }
 
 impl Liar for Forger {
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else {
             out.push(action);
             return;

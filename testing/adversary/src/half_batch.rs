@@ -1,8 +1,8 @@
 //! A leader that sends its batches to only half of the replicas, refuses fetches for them, and then
 //! goes offline.
 
+use crate::context::{LiarContext, read, send_each};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send_each};
 use outvote_replica::{Action, Recipients};
 use outvote_types::{BoundedVec, Data, Instant, Message};
 
@@ -19,7 +19,7 @@ pub struct HalfBatch {
 }
 
 impl Liar for HalfBatch {
-    fn act(&mut self, toolkit: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else {
             out.push(action);
             return;

@@ -1,6 +1,6 @@
 //! The trait that every Byzantine behaviour implements.
 
-use crate::toolkit::Toolkit;
+use crate::context::LiarContext;
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, ToClient};
 
@@ -10,15 +10,15 @@ pub trait Liar: Send {
     /// Intercepts an event, and may change or drop it before the replica sees it. The simulator
     /// uses shared frames, so read a frame through its [bytes](Event::bytes) or its
     /// [message](Event::message).
-    fn hear(&mut self, _toolkit: &mut Toolkit, _now: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _toolkit: &mut LiarContext, _now: Instant, event: Event) -> Option<Event> {
         Some(event)
     }
 
     /// Intercepts an action, and pushes the actions to perform instead onto `out`.
-    fn act(&mut self, toolkit: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>);
+    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>);
 
     /// Intercepts a message to a client, and may change or drop it.
-    fn answer(&mut self, _toolkit: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
+    fn answer(&mut self, _toolkit: &mut LiarContext, answer: ToClient) -> Option<ToClient> {
         Some(answer)
     }
 }

@@ -6,11 +6,10 @@
 //! the same code. A liar has its own replica's key, but cannot sign for any other replica.
 
 pub mod behaviour;
-pub mod dice;
+pub mod context;
 pub mod liar;
-pub mod toolkit;
+pub mod rng;
 
-pub mod asker;
 pub mod censor;
 pub mod corruptor;
 pub mod delayer;
@@ -18,19 +17,20 @@ pub mod equivocator;
 pub mod flooder;
 pub mod forger;
 pub mod half_batch;
-pub mod hoarder;
-pub mod laggard;
 pub mod mutator;
 pub mod mute;
 pub mod omitter;
 pub mod replayer;
-pub mod stormer;
+pub mod slow_leader;
+pub mod state_requester;
 pub mod tiny_batcher;
+pub mod view_change_spammer;
+pub mod withholder;
 
 pub mod adversary;
 
 pub use adversary::Adversary;
 pub use behaviour::Behaviour;
+pub use context::LiarContext;
 pub use liar::Liar;
 pub use mutator::Mutator;
-pub use toolkit::Toolkit;

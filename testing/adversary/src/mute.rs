@@ -1,7 +1,7 @@
 //! A liar that sends nothing to replicas or clients.
 
+use crate::context::LiarContext;
 use crate::liar::Liar;
-use crate::toolkit::Toolkit;
 use outvote_replica::Action;
 use outvote_types::{Instant, ToClient};
 
@@ -10,13 +10,13 @@ use outvote_types::{Instant, ToClient};
 pub struct Mute;
 
 impl Liar for Mute {
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if !matches!(action, Action::Send { .. } | Action::Refuse { .. }) {
             out.push(action);
         }
     }
 
-    fn answer(&mut self, _: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
+    fn answer(&mut self, _: &mut LiarContext, answer: ToClient) -> Option<ToClient> {
         // Let through only the acknowledgement of the command that made this replica mute.
         matches!(answer, ToClient::Behaved { .. }).then_some(answer)
     }

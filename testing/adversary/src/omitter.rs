@@ -1,7 +1,7 @@
 //! A liar that omits one kind of message, and periodically switches to another kind.
 
+use crate::context::LiarContext;
 use crate::liar::Liar;
-use crate::toolkit::Toolkit;
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, ToClient};
 
@@ -73,7 +73,7 @@ impl Omitter {
 }
 
 impl Liar for Omitter {
-    fn hear(&mut self, _: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // While omitting COMMIT, also drop incoming ones. Otherwise its replica would keep
         // committing while the others are stuck, and would never help to end the view.
         let is_deaf = self.left_out(now).contains(&COMMIT);
@@ -81,7 +81,7 @@ impl Liar for Omitter {
         (!is_unheard).then_some(event)
     }
 
-    fn act(&mut self, _: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let left_out = self.left_out(now);
         let is_left_out = match &action {
             Action::Send { frame, .. } => frame.first().is_some_and(|kind| left_out.contains(kind)),
@@ -92,7 +92,7 @@ impl Liar for Omitter {
         }
     }
 
-    fn answer(&mut self, _: &mut Toolkit, answer: ToClient) -> Option<ToClient> {
+    fn answer(&mut self, _: &mut LiarContext, answer: ToClient) -> Option<ToClient> {
         if !matches!(answer, ToClient::Results { .. } | ToClient::Answer { .. } | ToClient::Answers { .. }) {
             return Some(answer);
         }

@@ -1,7 +1,7 @@
 //! A liar that resends old messages, both its own and other replicas'.
 
+use crate::context::LiarContext;
 use crate::liar::Liar;
-use crate::toolkit::Toolkit;
 use outvote_replica::{Action, Event, Recipients};
 use outvote_types::Instant;
 use std::collections::VecDeque;
@@ -26,17 +26,17 @@ impl Replayer {
 }
 
 impl Liar for Replayer {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             self.remember(Arc::from(bytes));
         }
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action {
             self.remember(Arc::clone(frame));
-            if let Some(peer) = toolkit.somebody_else() {
+            if let Some(peer) = toolkit.random_peer() {
                 let old = &self.frames[toolkit.dice.below(self.frames.len() as u64) as usize];
                 let frame = Arc::clone(old);
                 out.push(Action::Send { to: Recipients::One(peer), urgent: true, frame });

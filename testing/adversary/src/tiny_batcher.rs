@@ -1,7 +1,7 @@
 //! A leader that proposes only one request at a time.
 
+use crate::context::{LiarContext, hear_some, read};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, hear_some, read};
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, Message};
 
@@ -27,12 +27,12 @@ impl TinyBatcher {
 }
 
 impl Liar for TinyBatcher {
-    fn hear(&mut self, _: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // At most one request is admitted, and the rest are dropped.
         hear_some(event, |_| self.has_room(now))
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action
             && frame.first() == Some(&0)
             && matches!(read(frame), Some(Message::Propose(propose)) if !propose.batches.is_empty())

@@ -72,13 +72,13 @@ pub struct Conditions {
 impl Conditions {
     /// The same with another flow.
     #[must_use]
-    pub const fn flowing(self, flow: Flow) -> Self {
+    pub const fn with_flow(self, flow: Flow) -> Self {
         Self { flow, ..self }
     }
 
     /// Fair but for a delay.
     #[must_use]
-    pub fn late(delay: Delay) -> Self {
+    pub fn with_delay(delay: Delay) -> Self {
         Self { delay, ..Self::default() }
     }
 }

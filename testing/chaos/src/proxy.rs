@@ -2,7 +2,7 @@
 
 use crate::conditions::{Direction, Link};
 use crate::control::{Control, Settings, Shared};
-use crate::relay::{Broken, Relay};
+use crate::relay::{Relay, RelayError};
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -91,19 +91,19 @@ async fn join(
     shared: &Shared,
     stop: watch::Receiver<()>,
     seed: u64,
-) -> Result<(), Broken> {
+) -> Result<(), RelayError> {
     let settings = shared.settings.clone();
     let Settings { link, generation } = *settings.borrow();
     // Closing with nothing lingering is what sends a reset; undone if both sides end in peace.
     near.set_zero_linger()?;
     if link.is_down {
-        return Err(Broken);
+        return Err(RelayError);
     }
     let ends = reset_wanted(settings, stop, generation, link.reset_after);
     tokio::pin!(ends);
     let mut far = tokio::select! {
         far = dial(link.target) => far?,
-        () = &mut ends => return Err(Broken),
+        () = &mut ends => return Err(RelayError),
     };
     for socket in [&near, &far] {
         // A slice must not wait for the next one.
@@ -114,7 +114,7 @@ async fn join(
     let back = Relay::new(shared, Direction::Back, !seed).run(far_reader, near_writer);
     tokio::select! {
         done = async { tokio::try_join!(there, back) } => done.map(drop)?,
-        () = ends => return Err(Broken),
+        () = ends => return Err(RelayError),
     }
     // Both ends have said goodbye: what is still in the kernel's buffers is to arrive.
     for socket in [near, far] {

@@ -20,16 +20,16 @@ const QUEUED_BYTES_MAX: usize = 4 << 20;
 const PACES_PER_SECOND: u64 = 50;
 
 /// Why a direction ended early: the connection is to be reset.
-pub(crate) struct Broken;
+pub(crate) struct RelayError;
 
-impl From<io::Error> for Broken {
+impl From<io::Error> for RelayError {
     fn from(_: io::Error) -> Self {
         Self
     }
 }
 
 /// Bytes read together, and when they may leave.
-struct Piece {
+struct Chunk {
     due: Instant,
     bytes: Vec<u8>,
     sent: usize,
@@ -41,7 +41,7 @@ pub(crate) struct Relay<'a> {
     direction: Direction,
     settings: watch::Receiver<Settings>,
     random: Random,
-    queue: VecDeque<Piece>,
+    queue: VecDeque<Chunk>,
     queued: usize,
     /// Bytes up to the next flipped bit.
     until_flip: Option<u64>,
@@ -69,13 +69,13 @@ impl<'a> Relay<'a> {
         mut self,
         mut reader: ReadHalf<'_>,
         mut writer: WriteHalf<'_>,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), RelayError> {
         let mut buffer = vec![0; READ_BYTES];
         let mut is_over = false;
         loop {
             let conditions = *self.settings.borrow_and_update().link.conditions(self.direction);
             if self.has_swallowed && conditions.flow != Flow::Swallowed {
-                return Err(Broken);
+                return Err(RelayError);
             }
             // A swallowed stream keeps its connection, whatever its ends do: a hole says nothing.
             if is_over && self.queue.is_empty() && conditions.flow != Flow::Swallowed {
@@ -98,7 +98,7 @@ impl<'a> Relay<'a> {
             };
             tokio::select! {
                 // A dropped control changes nothing any more.
-                changed = self.settings.changed() => if changed.is_err() { return Err(Broken) },
+                changed = self.settings.changed() => if changed.is_err() { return Err(RelayError) },
                 read = reader.read(&mut buffer), if reads => match read {
                     // That one end is gone is lost like all that it said.
                     Ok(0) | Err(_) if conditions.flow == Flow::Swallowed => {
@@ -106,7 +106,7 @@ impl<'a> Relay<'a> {
                     }
                     Ok(0) => is_over = true,
                     Ok(count) => self.take(&buffer[..count], &conditions),
-                    Err(_) => return Err(Broken),
+                    Err(_) => return Err(RelayError),
                 },
                 written = write, if writes => self.passed(written?, &conditions),
             }
@@ -129,7 +129,7 @@ impl<'a> Relay<'a> {
             due = self.next_lump(due, period);
         }
         self.queued += bytes.len();
-        self.queue.push_back(Piece { due, bytes, sent: 0 });
+        self.queue.push_back(Chunk { due, bytes, sent: 0 });
     }
 
     fn flip(&mut self, bytes: &mut [u8], mean: u64) {
@@ -150,7 +150,7 @@ impl<'a> Relay<'a> {
         due + Duration::from_nanos(late)
     }
 
-    fn leaves_at(&self, piece: &Piece, conditions: &Conditions) -> Instant {
+    fn leaves_at(&self, piece: &Chunk, conditions: &Conditions) -> Instant {
         let free_at = conditions.bytes_per_second.and_then(|_| self.shared.free_at(self.direction));
         free_at.map_or(piece.due, |free_at| free_at.max(piece.due))
     }

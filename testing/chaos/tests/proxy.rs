@@ -93,7 +93,7 @@ async fn a_fair_line_changes_nothing_and_passes_the_end_of_the_stream_on() {
 async fn a_delay_makes_each_direction_as_late_as_it_says() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::late(Delay::Fixed(Duration::from_millis(30))));
+    stage.control.set_both(Conditions::with_delay(Delay::Fixed(Duration::from_millis(30))));
     let begun = Instant::now();
     near.write_all(b"ping").await.unwrap();
     assert_eq!(received(&mut far, 4).await, b"ping");
@@ -109,7 +109,7 @@ async fn what_comes_after_a_late_piece_keeps_its_place() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
     let (least, most) = (Duration::from_micros(10), Duration::from_millis(20));
-    stage.control.set_both(Conditions::late(Delay::HeavyTail { least, shape: 1.1, most }));
+    stage.control.set_both(Conditions::with_delay(Delay::HeavyTail { least, shape: 1.1, most }));
     let bytes = content(20_000);
     for piece in bytes.chunks(100) {
         near.write_all(piece).await.unwrap();
@@ -123,7 +123,7 @@ async fn what_comes_after_a_late_piece_keeps_its_place() {
 async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::There, Conditions::default().flowing(Flow::Stalled));
+    stage.control.set(Direction::There, Conditions::default().with_flow(Flow::Stalled));
     near.write_all(b"heard later").await.unwrap();
     far.write_all(b"heard at once").await.unwrap();
     assert_eq!(received(&mut near, 13).await, b"heard at once");
@@ -137,7 +137,7 @@ async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
 async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::default().flowing(Flow::Swallowed));
+    stage.control.set_both(Conditions::default().with_flow(Flow::Swallowed));
     near.write_all(b"into nowhere").await.unwrap();
     stage.until("it is swallowed", |counts| counts.swallowed == 12).await;
     assert_eq!(stage.control.counts().bytes_there, 0);
@@ -151,7 +151,7 @@ async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
 async fn a_hole_does_not_say_that_the_other_end_hung_up() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::default().flowing(Flow::Swallowed));
+    stage.control.set_both(Conditions::default().with_flow(Flow::Swallowed));
     near.write_all(b"into nowhere").await.unwrap();
     stage.until("it is swallowed", |counts| counts.swallowed == 12).await;
     drop(near);

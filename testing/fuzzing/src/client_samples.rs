@@ -1,6 +1,6 @@
 //! One valid sample of every message exchanged between clients and replicas.
 
-use crate::samples::{blob, certificate, committee, fetches, few, header, request, signed, stable};
+use crate::samples::{blob, bounded_list, certificate, committee, fetches, header, request, signed, stable};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
 use outvote_types::news::{
     Address, CopyRequest, CopyResponse, GossipResponse, MembershipGossip, OpenChange, SignedAddress,
@@ -20,8 +20,8 @@ const NONCE: Nonce = Nonce(7);
 #[must_use]
 pub fn to_replica() -> Vec<ToReplica> {
     vec![
-        ToReplica::Submit(few(vec![request(1), request(2)])),
-        ToReplica::Watch(few(vec![SESSION])),
+        ToReplica::Submit(bounded_list(vec![request(1), request(2)])),
+        ToReplica::Watch(bounded_list(vec![SESSION])),
         ToReplica::Ask { session: SESSION, nonce: NONCE },
         ToReplica::Session(SESSION),
         ToReplica::Query { id: 1, min_sequence: Sequence(2), question: blob(b"what?") },
@@ -42,14 +42,15 @@ pub fn to_replica() -> Vec<ToReplica> {
 }
 
 fn gossip() -> MembershipGossip {
-    let (committee, time, by_one) = (committee(), WallTime(5), || few(vec![(ReplicaId(1), SIGNATURE)]));
-    let (leave, come) = (few(vec![ReplicaId(0)]), few(committee.members[..1].to_vec()));
+    let (committee, time, by_one) =
+        (committee(), WallTime(5), || bounded_list(vec![(ReplicaId(1), SIGNATURE)]));
+    let (leave, come) = (bounded_list(vec![ReplicaId(0)]), bounded_list(committee.members[..1].to_vec()));
     let change = Change { mode: committee.mode, expires: time, leave, come };
     let change = OpenChange {
         change,
         approvals: by_one(),
         withdrawals: by_one(),
-        consents: few(vec![(SESSION, SIGNATURE)]),
+        consents: bounded_list(vec![(SESSION, SIGNATURE)]),
     };
     let body = Address {
         of: SESSION,
@@ -61,12 +62,12 @@ fn gossip() -> MembershipGossip {
     };
     MembershipGossip {
         committee: committee.config_digest(),
-        borders: few(vec![EpochChangeProof {
-            headers: few(vec![header().body]),
+        borders: bounded_list(vec![EpochChangeProof {
+            headers: bounded_list(vec![header().body]),
             certificate: certificate(Phase::Commit),
         }]),
-        changes: few(vec![change]),
-        addresses: few(vec![SignedAddress { body, signature: SIGNATURE }]),
+        changes: bounded_list(vec![change]),
+        addresses: bounded_list(vec![SignedAddress { body, signature: SIGNATURE }]),
         stable: Some(stable()),
     }
 }
@@ -105,9 +106,9 @@ fn receipt_parts() -> ReceiptParts {
         payload: blob(b"hello"),
         payload_leaf,
         payload_path: path(),
-        headers: few(vec![header()]),
+        headers: bounded_list(vec![header()]),
         certificate: certificate(Phase::Commit),
-        released: Some((few(vec![header()]), certificate(Phase::Commit))),
+        released: Some((bounded_list(vec![header()]), certificate(Phase::Commit))),
         result_leaf,
         result_path: path(),
         answer,
@@ -121,9 +122,10 @@ pub fn to_client() -> Vec<ToClient> {
     let (leaf, answer) = leaf();
     let hint = Hint { view: View(2), window_ms: 500, is_crowded: true };
     let (session, nonce) = (SESSION, NONCE);
-    let operations = few(vec![OperationOutcome { kind: leaf.kind, answer: answer.clone() }]);
+    let operations = bounded_list(vec![OperationOutcome { kind: leaf.kind, answer: answer.clone() }]);
     let result = ProvenResult { position: 1, session, nonce, request: leaf.request, operations };
-    let bundle = Bundle { results: few(vec![result]), paths: tree().paths(&[1]).unwrap_or_default() };
+    let bundle =
+        Bundle { results: bounded_list(vec![result]), paths: tree().paths(&[1]).unwrap_or_default() };
     let operation = StreamedOperation {
         position: 1,
         leaf,
@@ -133,7 +135,7 @@ pub fn to_client() -> Vec<ToClient> {
     };
     let (question, sequence, replica) = (Digest([4; 32]), Sequence(9), ReplicaId(2));
     let outcome = signed(QueryResponse { question, sequence, answer: answer.digest(), replica });
-    let outcomes = signed(QueryResponses { each: few(vec![(1, outcome.body)]), replica });
+    let outcomes = signed(QueryResponses { each: bounded_list(vec![(1, outcome.body)]), replica });
     vec![
         ToClient::Results { reply: reply(), hint, bundle },
         ToClient::Busy { session, nonce, retry_after_ms: 50 },
@@ -141,7 +143,11 @@ pub fn to_client() -> Vec<ToClient> {
         ToClient::Session { session, next: nonce, sequence },
         ToClient::Answer { id: 1, outcome, answer: answer.clone() },
         ToClient::Receipt { id: 1, parts: Some(Box::new(receipt_parts())) },
-        ToClient::Block { header: Box::new(header()), reply: reply(), operations: few(vec![operation]) },
+        ToClient::Block {
+            header: Box::new(header()),
+            reply: reply(),
+            operations: bounded_list(vec![operation]),
+        },
         ToClient::StreamGone { oldest: Sequence(2) },
         ToClient::Report { id: 1, json: blob(b"{}") },
         ToClient::Behaved { id: 1, refusal: blob(b"no demo") },
@@ -153,6 +159,6 @@ pub fn to_client() -> Vec<ToClient> {
             ..GossipResponse::default()
         })),
         ToClient::Copied(Box::new(CopyResponse::Digest(sequence, Digest([4; 32])))),
-        ToClient::Answers { outcomes, answers: few(vec![answer]) },
+        ToClient::Answers { outcomes, answers: bounded_list(vec![answer]) },
     ]
 }

@@ -20,5 +20,5 @@ pub mod target;
 
 mod targets;
 
-pub use target::{Pace, Target, all, find, find_decoder, run};
+pub use target::{ExecutionCost, Target, all, find, find_decoder, run};
 pub use targets::http::answer as http_answer;

@@ -26,7 +26,7 @@ pub fn scheme(actor: u64) -> TagScheme {
 
 /// At most `MAX` items.
 #[must_use]
-pub fn few<T, const MAX: usize>(items: Vec<T>) -> BoundedVec<T, MAX> {
+pub fn bounded_list<T, const MAX: usize>(items: Vec<T>) -> BoundedVec<T, MAX> {
     BoundedVec::truncated(items)
 }
 
@@ -49,7 +49,7 @@ pub fn committee() -> Committee {
         mode: Mode::Byzantine,
         demo: false,
         parameters: Parameters::default(),
-        members: few((0..4).map(member).collect()),
+        members: bounded_list((0..4).map(member).collect()),
     }
 }
 
@@ -66,7 +66,7 @@ pub fn request(nonce: u64) -> Request {
     let others = Operation { author: Some(author.into()), query: false, payload: blob(b"from somebody") };
     let question = Operation { query: true, ..own.clone() };
     let session = scheme(CLIENT);
-    let operations = few(vec![own, others, question]);
+    let operations = bounded_list(vec![own, others, question]);
     let body = RequestBody { session: session.public_key(), nonce: Nonce(nonce), operations };
     sign_request(&session, &Domain::clients(&committee().cluster_id()), body)
 }
@@ -74,7 +74,7 @@ pub fn request(nonce: u64) -> Request {
 /// A batch with two requests.
 #[must_use]
 pub fn batch() -> Hashed<Batch> {
-    let requests = few(vec![request(1), request(2)]);
+    let requests = bounded_list(vec![request(1), request(2)]);
     Hashed::new(Batch { author: ReplicaId(0), lane_sequence: 1, requests })
 }
 
@@ -87,7 +87,7 @@ fn header_at(view: u64, sequence: u64) -> Header {
         parent: committee().genesis_id(),
         time: WallTime(1_700_000_000_000_000 + sequence),
         leader: ReplicaId(u16::try_from(view % 4).unwrap_or(0)),
-        batches: few(vec![batch.reference()]),
+        batches: bounded_list(vec![batch.reference()]),
         payload_root: merkle::root(&batch.payload_leaves()),
         new_view_digest: None,
         control: None,
@@ -103,7 +103,7 @@ pub fn header() -> SignedHeader {
 /// The first block.
 #[must_use]
 pub fn block() -> Block {
-    Block { header: header(), batches: few(vec![batch()]) }
+    Block { header: header(), batches: bounded_list(vec![batch()]) }
 }
 
 /// A vote for the first block.
@@ -119,7 +119,7 @@ pub fn vote(phase: Phase, replica: u16) -> Signed<Vote> {
 pub fn certificate(phase: Phase) -> Certificate {
     let vote = |replica| vote(phase, replica);
     let Vote { view, sequence, id, .. } = vote(0).body;
-    let votes = few((0..3).map(|at| (ReplicaId(at), vote(at).signature)).collect());
+    let votes = bounded_list((0..3).map(|at| (ReplicaId(at), vote(at).signature)).collect());
     Certificate { phase, view, sequence, id, votes }
 }
 
@@ -132,7 +132,7 @@ fn suspect(replica: u16) -> Signed<Suspect> {
 pub fn timeout() -> TimeoutCertificate {
     TimeoutCertificate {
         view: View(0),
-        votes: few((0..3).map(|at| (ReplicaId(at), suspect(at).signature)).collect()),
+        votes: bounded_list((0..3).map(|at| (ReplicaId(at), suspect(at).signature)).collect()),
     }
 }
 
@@ -151,7 +151,8 @@ pub fn view_change() -> ViewChange {
 /// The opening of view 1.
 #[must_use]
 pub fn new_view() -> NewView {
-    let body = NewViewBody { view: View(1), leader: ReplicaId(1), heads: few((0..3).map(head).collect()) };
+    let body =
+        NewViewBody { view: View(1), leader: ReplicaId(1), heads: bounded_list((0..3).map(head).collect()) };
     NewView { signed: signed(body), certificate: Some(certificate(Phase::Prepare)) }
 }
 
@@ -164,7 +165,7 @@ fn checkpoint_vote(replica: u16) -> Signed<CheckpointVote> {
 #[must_use]
 pub fn stable() -> CheckpointCertificate {
     let CheckpointVote { sequence, id, state_root, .. } = checkpoint_vote(0).body;
-    let votes = few((0..3).map(|at| (ReplicaId(at), checkpoint_vote(at).signature)).collect());
+    let votes = bounded_list((0..3).map(|at| (ReplicaId(at), checkpoint_vote(at).signature)).collect());
     CheckpointCertificate { sequence, id, state_root, votes }
 }
 
@@ -175,7 +176,8 @@ pub fn evidence() -> Vec<Evidence> {
     let forbidden = signed(Header { control: Some(blob(b"control")), ..header_at(0, 1) });
     let other_vote = signed(Vote { id: Digest([1; 32]), ..vote(Phase::Commit, 2).body });
     let opening = new_view().signed;
-    let fewer = signed(NewViewBody { heads: few(opening.body.heads[..2].to_vec()), ..opening.body.clone() });
+    let fewer =
+        signed(NewViewBody { heads: bounded_list(opening.body.heads[..2].to_vec()), ..opening.body.clone() });
     let ahead = Rank { view: View(1), sequence: Sequence(1) };
     vec![
         Evidence::Headers(Box::new(header()), Box::new(other)),
@@ -192,7 +194,7 @@ pub fn evidence() -> Vec<Evidence> {
 pub fn fetches() -> Vec<Fetch> {
     let replica = ReplicaId(3);
     vec![
-        Fetch::Batches { digests: few(vec![batch().digest()]), replica },
+        Fetch::Batches { digests: bounded_list(vec![batch().digest()]), replica },
         Fetch::Block { id: header_at(0, 1).id(), replica },
         Fetch::Range { first: Sequence(1), last: Sequence(9), replica },
         Fetch::Manifest { replica },
@@ -203,12 +205,12 @@ pub fn fetches() -> Vec<Fetch> {
 /// An answer of each kind.
 #[must_use]
 pub fn data() -> Vec<Data> {
-    let pairs = few(vec![(blob(b"key"), blob(b"value")), (blob(b"other"), blob(b""))]);
-    let buckets = few((0..=255).map(|at| Digest([at; 32])).collect());
+    let pairs = bounded_list(vec![(blob(b"key"), blob(b"value")), (blob(b"other"), blob(b""))]);
+    let buckets = bounded_list((0..=255).map(|at| Digest([at; 32])).collect());
     vec![
-        Data::Batches(few(vec![batch()])),
+        Data::Batches(bounded_list(vec![batch()])),
         Data::Block(Box::new(block())),
-        Data::Range { blocks: few(vec![block()]), certificate: certificate(Phase::Commit) },
+        Data::Range { blocks: bounded_list(vec![block()]), certificate: certificate(Phase::Commit) },
         Data::Manifest(Box::new(Snapshot { certificate: stable(), header: header(), buckets })),
         Data::Bucket { checkpoint: Sequence(1), bucket: 7, after: blob(b""), pairs, last: true },
         Data::Gone { oldest: Sequence(2) },
@@ -230,7 +232,11 @@ pub fn messages() -> Vec<Message> {
         head: Some(head(1)),
     };
     let mut all = vec![
-        Message::Propose(Box::new(Propose { header: header(), prepare, batches: few(vec![batch()]) })),
+        Message::Propose(Box::new(Propose {
+            header: header(),
+            prepare,
+            batches: bounded_list(vec![batch()]),
+        })),
         Message::Prepare(Box::new(echo)),
         Message::Commit(vote(Phase::Commit, 2)),
         Message::Certificate(certificate(Phase::Prepare)),
@@ -242,7 +248,7 @@ pub fn messages() -> Vec<Message> {
         Message::Status(signed(status)),
         Message::Checkpoint(checkpoint_vote(1).into()),
         Message::Stable(stable()),
-        Message::Relay(few(vec![request(1)])),
+        Message::Relay(bounded_list(vec![request(1)])),
         Message::Reminder(Box::new(reminder)),
     ];
     all.extend(evidence().into_iter().map(|proof| Message::Evidence(proof.into())));

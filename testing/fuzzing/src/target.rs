@@ -1,13 +1,13 @@
 //! The list of all fuzz targets.
 
 use crate::targets::{
-    applications, archive, certificates, client_words, committee, frames, greetings, http, import, log,
+    applications, archive, certificates, client_messages, committee, frames, handshake, http, import, log,
     messages, operations, peer, receipts, records, requests, snapshots, state, text_files, tls, transfer,
 };
 
 /// How much one execution does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Pace {
+pub enum ExecutionCost {
     /// A decoder: a hundred thousand executions a second.
     Decoder,
     /// A state machine, a file system in memory, or a server around it.
@@ -24,7 +24,7 @@ pub struct Target {
     /// The rows of the catalogue of faults that it plays.
     pub rows: &'static [&'static str],
     /// How much one execution does.
-    pub pace: Pace,
+    pub pace: ExecutionCost,
     /// Bytes of an input at most.
     pub longest: usize,
     /// Real inputs to begin with.
@@ -37,7 +37,7 @@ const fn decoder(name: &'static str, run: fn(&[u8]), seeds: fn() -> Vec<Vec<u8>>
     Target {
         name,
         rows: &["F-M01", "F-M02", "F-M05", "F-M19"],
-        pace: Pace::Decoder,
+        pace: ExecutionCost::Decoder,
         longest: 4096,
         seeds,
         run,
@@ -50,7 +50,7 @@ const fn machine(
     run: fn(&[u8]),
     seeds: fn() -> Vec<Vec<u8>>,
 ) -> Target {
-    Target { name, rows, pace: Pace::Machine, longest: 8192, seeds, run }
+    Target { name, rows, pace: ExecutionCost::Machine, longest: 8192, seeds, run }
 }
 
 /// Readers that do nothing but decode. They have a program of the fuzzer to themselves: it looks at
@@ -58,14 +58,14 @@ const fn machine(
 /// far longer than to decode.
 pub const DECODERS: &[Target] = &[
     decoder("messages", messages::run, messages::seeds),
-    decoder("client_words", client_words::run, client_words::seeds),
+    decoder("client_words", client_messages::run, client_messages::seeds),
     decoder("requests", requests::run, requests::seeds),
     decoder("certificates", certificates::run, certificates::seeds),
     decoder("committee", committee::run, committee::seeds),
     decoder("records", records::run, records::seeds),
     decoder("archive", archive::run, archive::seeds),
     decoder("frames", frames::run, frames::seeds),
-    decoder("greetings", greetings::run, greetings::seeds),
+    decoder("greetings", handshake::run, handshake::seeds),
     decoder("receipts", receipts::run, receipts::seeds),
     decoder("evidence_files", receipts::run_evidence, receipts::evidence_seeds),
     decoder("operations", operations::run, operations::seeds),
@@ -86,7 +86,7 @@ const OTHERS: &[Target] = &[
     Target {
         name: "peer",
         rows: &["F-M17", "F-M18", "F-M20"],
-        pace: Pace::Cluster,
+        pace: ExecutionCost::Cluster,
         longest: 512,
         seeds: peer::seeds,
         run: peer::run,

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "tests")]
 
 use outvote_fuzzing::mutation::mutated;
-use outvote_fuzzing::{Pace, Target, all, corpus};
+use outvote_fuzzing::{ExecutionCost, Target, all, corpus};
 use outvote_sim::random::Random;
 use std::panic::catch_unwind;
 use std::time::Instant;
@@ -14,12 +14,12 @@ const WRITE: &str = "OUTVOTE_WRITE_SEEDS";
 const COUNT: &str = "OUTVOTE_BENT_INPUTS";
 
 /// Bent inputs of each target.
-fn bent_inputs(pace: Pace) -> u64 {
+fn bent_inputs(pace: ExecutionCost) -> u64 {
     let of_decoders = std::env::var(COUNT).ok().and_then(|count| count.parse().ok()).unwrap_or(4_000);
     match pace {
-        Pace::Decoder => of_decoders,
-        Pace::Machine => of_decoders / 8,
-        Pace::Cluster => of_decoders / 200,
+        ExecutionCost::Decoder => of_decoders,
+        ExecutionCost::Machine => of_decoders / 8,
+        ExecutionCost::Cluster => of_decoders / 200,
     }
 }
 

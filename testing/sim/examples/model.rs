@@ -1,7 +1,7 @@
 //! The model at its full sizes: `cargo run --release -p outvote-sim --example model`.
 #![allow(clippy::print_stdout, reason = "the output is what it is for")]
 
-use outvote_sim::model::{Configuration, Mutant, Search, search, walk};
+use outvote_sim::model::{Configuration, Mutant, SearchLimits, search, walk};
 use outvote_types::Mode;
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         ("3 views, 2 blocks, fast-forward, restarts", Configuration::honest(4, 3, 2)?.free()),
     ];
     let show = |name: &str, configuration| {
-        let found = search(&Search { configuration, states_max, time_max });
+        let found = search(&SearchLimits { configuration, states_max, time_max });
         println!(
             "{name}: {} states, depth {}, {}, {:.1} s",
             found.states,

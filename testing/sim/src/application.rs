@@ -3,12 +3,12 @@
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 
 /// Appends operations to one line per author, counts them, and refuses what begins with `no`.
-pub(crate) struct Cells;
+pub(crate) struct TestApplication;
 
 /// Keys that it spreads its counters over.
 const CELLS: u64 = 97;
 
-impl Application for Cells {
+impl Application for TestApplication {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
         if operation.starts_with(b"no") {
             return Answer::refused("no", "it was told to refuse this");

@@ -1,6 +1,6 @@
 //! Injects disk faults into the simulation.
 
-use crate::event_queue::{Happening, Local};
+use crate::event_queue::{LocalEvent, SimEvent};
 use crate::fault::Fault;
 use crate::plan::STUCK_US;
 use crate::world::World;
@@ -47,16 +47,16 @@ impl World {
     pub(crate) fn fail_flush(&mut self, id: ReplicaId, down_us: u64) {
         self.crash(id);
         self.coverage.moment("flush_fails", self.now_us);
-        self.schedule(self.now_us + down_us, Happening::Fault(Box::new(Fault::Restart(id))));
+        self.schedule(self.now_us + down_us, SimEvent::Fault(Box::new(Fault::Restart(id))));
     }
 
     /// A flush begins. One that takes too long is noticed, as in a node.
     pub(crate) fn time_flush(&mut self, id: ReplicaId) {
         let takes_us = self.machines[id.index()].disk_us;
-        self.schedule_local(id, takes_us, Local::Flushed);
+        self.schedule_local(id, takes_us, LocalEvent::Flushed);
         if takes_us > HANGS_US {
             // No simulated flush lasts longer and ends all the same, so nothing is said of its end.
-            self.schedule_local(id, HANGS_US, Local::Event(Box::new(Event::Disk { is_stuck: true })));
+            self.schedule_local(id, HANGS_US, LocalEvent::Event(Box::new(Event::Disk { is_stuck: true })));
         }
     }
 

@@ -11,7 +11,7 @@ const NOTICE_US: u64 = 2_000;
 
 impl World {
     /// Something goes wrong, or right again.
-    pub fn strike(&mut self, fault: &Fault) {
+    pub fn inject_fault(&mut self, fault: &Fault) {
         // Its disks are elsewhere.
         if fault.damaged().is_some_and(|id| self.machines[id.index()].is_away) {
             return;
@@ -21,7 +21,7 @@ impl World {
             Fault::Behave(id, _) => Some(self.machines[id.index()].adversary.behaviour()),
             _ => None,
         };
-        self.coverage.strike(fault, before, self.plan.disk_us, self.now_us);
+        self.coverage.inject_fault(fault, before, self.plan.disk_us, self.now_us);
         let what = format!("{fault:?}");
         self.trace.note(self.now_us, &"fault", 0, &what, what.as_bytes());
         match fault {
@@ -32,9 +32,9 @@ impl World {
             Fault::Link(a, b, up) => self.link(*a, *b, *up),
             Fault::Ring => self.links.ring(self.quorum),
             Fault::Bridge(id) => self.links.bridge(self.quorum, *id),
-            Fault::Mend => self.links.mend(),
-            Fault::Clog(from, to) => self.links.clog(*from, *to),
-            Fault::Unclog(from, to) => self.unclog(*from, *to),
+            Fault::Mend => self.links.heal_links(),
+            Fault::Clog(from, to) => self.links.hold_link(*from, *to),
+            Fault::Unclog(from, to) => self.release_link(*from, *to),
             Fault::Blip => self.links.is_silent = true,
             Fault::BlipOver => self.links.is_silent = false,
             Fault::ClientsLoseLeader => self.clients_lose_leader(),
@@ -117,7 +117,7 @@ impl World {
         for peer in self.quorum.members().filter(|peer| *peer != id) {
             self.schedule_link(peer, id, false);
             if self.plan.waits_for_absent {
-                self.links.clog(peer, id);
+                self.links.hold_link(peer, id);
             }
         }
         self.notice_sessions(id, false);
@@ -135,7 +135,7 @@ impl World {
                 self.schedule_link(id, peer, true);
             }
             if self.plan.waits_for_absent {
-                self.unclog(peer, id);
+                self.release_link(peer, id);
             }
         }
         self.notice_sessions(id, true);
@@ -143,7 +143,7 @@ impl World {
 
     fn schedule_link(&mut self, at: ReplicaId, peer: ReplicaId, up: bool) {
         let event = Event::Link { peer, up };
-        self.schedule_local(at, NOTICE_US, crate::event_queue::Local::Event(Box::new(event)));
+        self.schedule_local(at, NOTICE_US, crate::event_queue::LocalEvent::Event(Box::new(event)));
     }
 
     fn link(&mut self, a: ReplicaId, b: ReplicaId, up: bool) {
@@ -159,8 +159,8 @@ impl World {
     }
 
     /// Messages on this link wait no more.
-    fn unclog(&mut self, from: ReplicaId, to: ReplicaId) {
-        for frame in self.links.unclog(from, to) {
+    fn release_link(&mut self, from: ReplicaId, to: ReplicaId) {
+        for frame in self.links.release_link(from, to) {
             self.deliver(from, to, frame);
         }
     }
@@ -183,17 +183,17 @@ impl World {
     /// Everything is mended: links, power, disks, clocks. Liars go on lying.
     pub fn heal(&mut self) {
         self.show_clocks();
-        self.links.mend();
+        self.links.heal_links();
         self.links.mood = Network::calm();
         self.links.is_silent = false;
         self.links.zones.clear();
-        self.links.clogged().into_iter().for_each(|(from, to)| self.unclog(from, to));
+        self.links.held_links().into_iter().for_each(|(from, to)| self.release_link(from, to));
         self.clients_back();
         self.traps.clear();
         let lies = self.plan.liars.iter().map(|(id, _)| lie(self.machines[id.index()].adversary.behaviour()));
         let lasting: Vec<&str> = lies.chain(["timers_drift", "real_signatures"]).collect();
         self.coverage.heal(&lasting);
-        self.lift_rules();
+        self.clear_rules();
         let takes = self.plan.disk_us;
         for id in self.quorum.members() {
             self.resume(id);

@@ -22,12 +22,12 @@ use std::collections::BTreeMap;
 
 /// What replicas hold that can name a liar.
 #[derive(Clone, Debug, Default)]
-pub struct Held {
+pub struct SignedRecords {
     certificates: Vec<Certificate>,
     openings: Vec<Signed<NewViewBody>>,
 }
 
-impl Held {
+impl SignedRecords {
     /// Adds what is in one replica's log.
     pub fn add(&mut self, records: &[Record]) {
         for record in records {
@@ -72,7 +72,7 @@ struct Audit<'a> {
 
 /// The members that the held signatures convict, with one proof each. Never a correct one.
 #[must_use]
-pub fn culprits(keyring: &Keyring, scheme: &dyn Scheme, held: &Held) -> BTreeMap<ReplicaId, Proof> {
+pub fn culprits(keyring: &Keyring, scheme: &dyn Scheme, held: &SignedRecords) -> BTreeMap<ReplicaId, Proof> {
     let mut audit = Audit {
         keyring,
         scheme,

@@ -6,7 +6,7 @@
 //! peers. Beyond the limit ([`Plan::beyond_bound`](crate::Plan::beyond_bound)), a replica may stop
 //! permanently, but it must report which data is missing, and replicas must never diverge.
 
-use crate::disk::Rotten;
+use crate::disk::CorruptedDisk;
 use crate::machine::Machine;
 use crate::random::Random;
 use crate::world::World;
@@ -38,7 +38,7 @@ impl World {
         true
     }
 
-    fn is_bounded(&self, machine: &Machine, rotten: &Rotten) -> bool {
+    fn is_bounded(&self, machine: &Machine, rotten: &CorruptedDisk) -> bool {
         // What rots in the last write is taken for never written, and what was said under it is
         // forgotten.
         !rotten.looks_torn

@@ -90,7 +90,7 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report, &Outcome)) 
         report.wall_seconds = started.elapsed().as_secs_f64();
         report.seeds_per_s = report.seeds as f64 / report.wall_seconds.max(1e-9);
         progress(&report, &outcome);
-        if !outcome.is_good() && report.failures.len() < MAX_FAILURES {
+        if !outcome.passed() && report.failures.len() < MAX_FAILURES {
             report.failures.push(outcome);
         }
         options.time.is_none_or(|time| started.elapsed() < time)
@@ -123,7 +123,11 @@ const FEDERATED_MAX: u64 = 7;
 /// How far the replicas of a seed trust each other, and how many they are. Fewer than four can only
 /// trust each other.
 #[must_use]
-pub const fn cluster_of(seed: u64, trust: Option<Trust>, replicas: Option<usize>) -> (Trust, usize) {
+pub const fn cluster_mode_for_seed(
+    seed: u64,
+    trust: Option<Trust>,
+    replicas: Option<usize>,
+) -> (Trust, usize) {
     let draws = seed % FEDERATED_EVERY == 2;
     match (trust, replicas) {
         (Some(Trust::Federated), Some(replicas)) | (None, Some(replicas @ ..4)) => {
@@ -131,7 +135,7 @@ pub const fn cluster_of(seed: u64, trust: Option<Trust>, replicas: Option<usize>
         }
         (Some(Trust::Federated), None) => (Trust::Federated, federated_of(seed)),
         (None, None) if draws => (Trust::Federated, federated_of(seed)),
-        (_, replicas) => (Trust::Byzantine, replicas_of(seed, replicas)),
+        (_, replicas) => (Trust::Byzantine, replicas_for_seed(seed, replicas)),
     }
 }
 
@@ -141,7 +145,7 @@ const fn federated_of(seed: u64) -> usize {
 
 /// The size of the cluster that a seed runs with where replicas may lie.
 #[must_use]
-pub const fn replicas_of(seed: u64, wanted: Option<usize>) -> usize {
+pub const fn replicas_for_seed(seed: u64, wanted: Option<usize>) -> usize {
     match wanted {
         Some(replicas) => replicas,
         None if seed % 128 == 21 => 10,

@@ -16,14 +16,14 @@ const PATIENCE_US: u64 = 1_500_000;
 const PATIENCE_MAX_US: u64 = 4_000_000;
 
 /// What one replica says became of a request: block, its identity, the result root, the leaf.
-type Word = (Sequence, Digest, Digest, (Digest, u8, Digest));
+type ReportedOutcome = (Sequence, Digest, Digest, (Digest, u8, Digest));
 
 struct Pending {
     request: Request,
     digest: Digest,
     tries: u32,
     again_at: u64,
-    words: BTreeMap<ReplicaId, Word>,
+    words: BTreeMap<ReplicaId, ReportedOutcome>,
 }
 
 /// An answer that `f + 1` replicas gave alike.
@@ -116,12 +116,12 @@ impl Client {
     }
 
     /// The names of these.
-    pub fn waiting_names(&self) -> impl Iterator<Item = Nonce> + '_ {
+    pub fn pending_ids(&self) -> impl Iterator<Item = Nonce> + '_ {
         self.pending.keys().copied()
     }
 
     /// Wants so many more requests.
-    pub fn want(&mut self, more: u64) {
+    pub fn add_requests(&mut self, more: u64) {
         self.total += more;
     }
 
@@ -170,7 +170,7 @@ impl Client {
     }
 
     /// A replica's word on a block; what is accepted because of it.
-    pub fn weigh(&mut self, reply: &Signed<Reply>, bundle: &Bundle) -> Vec<Accepted> {
+    pub fn on_reply(&mut self, reply: &Signed<Reply>, bundle: &Bundle) -> Vec<Accepted> {
         let Some(member) = self.committee.member(reply.body.replica) else { return Vec::new() };
         // Half of all answers come when enough others have said the same.
         if !bundle.results.iter().any(|result| self.pending.contains_key(&result.nonce)) {

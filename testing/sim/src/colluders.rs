@@ -7,7 +7,7 @@
 //! which causes a fork. An [audit](crate::audit) of the honest replicas' combined logs must then
 //! identify `f + 1` of the liars, and no honest replica.
 
-use crate::audit::{Held, culprits};
+use crate::audit::{SignedRecords, culprits};
 use crate::checkers::Violation;
 use crate::fault::{Fault, Step, Trap};
 use crate::keys;
@@ -26,14 +26,14 @@ const APART_US: u64 = 4_000_000;
 const SALT: u64 = 0x636f_6c6c_7564_6572;
 
 /// Who is on which side; who is on none lies on both.
-struct Sides {
+struct Partition {
     first: Vec<ReplicaId>,
     second: Vec<ReplicaId>,
     liars: BTreeSet<ReplicaId>,
 }
 
 /// Draws liars and sides such that each side has a quorum with the liars.
-fn sides(quorum: Quorum, random: &mut Random) -> Sides {
+fn sides(quorum: Quorum, random: &mut Random) -> Partition {
     let mut everybody: Vec<ReplicaId> = quorum.members().collect();
     let mut take = |count: usize| -> Vec<ReplicaId> {
         (0..count).map(|_| everybody.remove(random.below(everybody.len() as u64) as usize)).collect()
@@ -46,7 +46,7 @@ fn sides(quorum: Quorum, random: &mut Random) -> Sides {
     let liars = take(lying).into_iter().collect();
     let first = take((quorum.n() - lying) / 2);
     let second = take(quorum.n() - lying - first.len());
-    Sides { first, second, liars }
+    Partition { first, second, liars }
 }
 
 /// One side's world: all as planned, but the other side is cut off.
@@ -103,7 +103,7 @@ pub(crate) fn play(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
         outcome.coverage.merge(&world.coverage);
     }
     let is_forked = is_forked(&first, &sides.first, &second, &sides.second);
-    let mut held = Held::default();
+    let mut held = SignedRecords::default();
     for (world, honest) in [(&first, &sides.first), (&second, &sides.second)] {
         honest.iter().for_each(|id| held.add(&world.machines[id.index()].disk.records()));
     }
@@ -120,7 +120,7 @@ pub(crate) fn play(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
 pub(crate) fn judge(
     outcome: &mut Outcome,
     world: &World,
-    held: &Held,
+    held: &SignedRecords,
     liars: &BTreeSet<ReplicaId>,
     is_forked: bool,
 ) {

@@ -202,7 +202,13 @@ impl Coverage {
     }
 
     /// A fault strikes.
-    pub(crate) fn strike(&mut self, fault: &Fault, before: Option<Behaviour>, disk_us: u64, now_us: u64) {
+    pub(crate) fn inject_fault(
+        &mut self,
+        fault: &Fault,
+        before: Option<Behaviour>,
+        disk_us: u64,
+        now_us: u64,
+    ) {
         match fault {
             Fault::Mend => ["partition", "one_way", "ring", "bridge"].iter().for_each(|word| self.end(word)),
             Fault::Link(_, _, true) => self.end("link_flap"),

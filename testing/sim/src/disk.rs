@@ -3,7 +3,7 @@
 
 mod damage;
 
-pub(crate) use damage::Rotten;
+pub(crate) use damage::CorruptedDisk;
 
 use crate::digest_tables::{Digests, id_of};
 use crate::random::Random;
@@ -34,7 +34,7 @@ pub struct Disk {
     waiting: VecDeque<(WriteId, Vec<Record>)>,
     flushing: usize,
     /// What becomes of the next write, if it does not land in its place.
-    next_write: Option<damage::Astray>,
+    next_write: Option<damage::MisdirectedWrite>,
     /// Blocks that were on this disk and rotted, and the sectors that broke.
     rotted: Digests,
     broken: Vec<damage::Sector>,

@@ -10,12 +10,12 @@ use std::sync::Arc;
 
 /// Something that will happen. What is large is boxed: thousands of these are moved about while
 /// they wait.
-pub(crate) enum Happening {
+pub(crate) enum SimEvent {
     /// A frame arrives. What stands for its bytes in the trace is worked out once for all who get
     /// it.
     Frame { from: ReplicaId, to: ReplicaId, frame: Arc<SharedFrame>, mixed: u64 },
     /// Something inside one replica's process; void if it restarted since.
-    Local { at: ReplicaId, incarnation: u64, what: Local },
+    Local { at: ReplicaId, incarnation: u64, what: LocalEvent },
     /// A client's request arrives.
     Submit { to: ReplicaId, request: Box<Request> },
     /// A replica's answer arrives.
@@ -35,7 +35,7 @@ pub(crate) enum Happening {
 }
 
 /// Something inside one replica's process.
-pub(crate) enum Local {
+pub(crate) enum LocalEvent {
     /// The flush is done.
     Flushed,
     /// An event for the replica.
@@ -69,7 +69,7 @@ pub(crate) struct EventQueue {
     soon: Vec<u128>,
     /// Whatever happens after all that.
     later: BinaryHeap<Reverse<u128>>,
-    waiting: Vec<Option<Happening>>,
+    waiting: Vec<Option<SimEvent>>,
     /// Places where nothing waits any more.
     free: Vec<usize>,
     entered: u64,
@@ -84,7 +84,7 @@ const fn place(key: u128) -> usize {
 }
 
 impl EventQueue {
-    pub(crate) fn add(&mut self, at_us: u64, happening: Happening) {
+    pub(crate) fn add(&mut self, at_us: u64, happening: SimEvent) {
         let place = self.free.pop().unwrap_or_else(|| {
             self.waiting.push(None);
             self.waiting.len() - 1
@@ -117,7 +117,7 @@ impl EventQueue {
     /// Whether anything will happen but replicas' timers.
     pub(crate) fn has_work(&self) -> bool {
         let is_timer =
-            |happening: &Happening| matches!(happening, Happening::Local { what: Local::Wake, .. });
+            |happening: &SimEvent| matches!(happening, SimEvent::Local { what: LocalEvent::Wake, .. });
         !self.waiting.iter().flatten().all(is_timer)
     }
 
@@ -127,7 +127,7 @@ impl EventQueue {
     }
 
     /// The next thing to happen.
-    pub(crate) fn pop(&mut self) -> Option<(u64, Happening)> {
+    pub(crate) fn pop(&mut self) -> Option<(u64, SimEvent)> {
         let key = self.soon.pop()?;
         self.look_ahead();
         self.free.push(place(key));
@@ -135,7 +135,7 @@ impl EventQueue {
     }
 
     /// Drops all others.
-    pub(crate) fn retain(&mut self, keep: impl Fn(&Happening) -> bool) {
+    pub(crate) fn retain(&mut self, keep: impl Fn(&SimEvent) -> bool) {
         let (waiting, free) = (&mut self.waiting, &mut self.free);
         let mut stays = |key: u128| {
             let happening = &mut waiting[place(key)];

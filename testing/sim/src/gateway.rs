@@ -1,11 +1,11 @@
 //! Simulates the connections between client sessions and replicas, and how a replica's gateway
 //! handles a session's messages.
 
-use crate::event_queue::Happening;
+use crate::event_queue::SimEvent;
 use crate::keys;
-use crate::ledger_driver::Asker;
+use crate::ledger_driver::QuerySender;
 use crate::requests::CLIENT_US;
-use crate::session_client::{SessionClient, Wish};
+use crate::session_client::{SessionAction, SessionClient};
 use crate::world::World;
 use outvote_ledger::Input;
 use outvote_session::SignedStatement;
@@ -37,7 +37,7 @@ impl World {
 
     fn schedule_session_link(&mut self, client: usize, peer: ReplicaId, up: bool) {
         let at_us = self.now_us + self.random.between(CLIENT_US.0, CLIENT_US.1);
-        self.schedule(at_us, Happening::SessionLink { client, peer, up });
+        self.schedule(at_us, SimEvent::SessionLink { client, peer, up });
     }
 
     /// A replica's process began or ended: all sessions notice.
@@ -71,20 +71,22 @@ impl World {
         self.sessions[client].told_to_any = told.unwrap_or_default();
         for wish in self.sessions[client].act(self.now_us) {
             match wish {
-                Wish::Send(to, message) => {
+                SessionAction::Send(to, message) => {
                     if let ToReplica::Submit(requests) = &*message {
                         requests.iter().for_each(|request| self.checkers.on_signed(request));
                     }
                     let at_us = self.session_arrival(client, to);
-                    self.schedule(at_us, Happening::Asked { client, to, message });
+                    self.schedule(at_us, SimEvent::Asked { client, to, message });
                 }
-                Wish::Accepted(accepted) => self.checkers.on_accepted(&accepted),
-                Wish::Refused(nonce, request) => {
+                SessionAction::Accepted(accepted) => self.checkers.on_accepted(&accepted),
+                SessionAction::Refused(nonce, request) => {
                     let key = self.sessions[client].key();
                     self.checkers.on_refused(key, nonce, request);
                 }
-                Wish::Fault(name, what) => self.checkers.report(name, format!("session {client}: {what}")),
-                Wish::Distrust(replica, why) => {
+                SessionAction::Fault(name, what) => {
+                    self.checkers.report(name, format!("session {client}: {what}"))
+                }
+                SessionAction::Distrust(replica, why) => {
                     if !self.plan.lies(replica) {
                         let what = format!("session {client} distrusts {replica}, which is correct: {why}");
                         self.checkers.report("honest-accused", what);
@@ -96,7 +98,7 @@ impl World {
         let at_us = at_us.max(self.now_us + 1);
         if self.session_wakes[client].is_none_or(|scheduled| at_us < scheduled) {
             self.session_wakes[client] = Some(at_us);
-            self.schedule(at_us, Happening::SessionWake { client });
+            self.schedule(at_us, SimEvent::SessionWake { client });
         }
     }
 
@@ -126,7 +128,7 @@ impl World {
     pub(crate) fn tell(&mut self, client: usize, from: ReplicaId, message: ToClient) {
         let Some(message) = self.machines[from.index()].adversary.answer(message) else { return };
         let at_us = self.session_arrival(client, from);
-        self.schedule(at_us, Happening::Told { client, from, message: Box::new(message) });
+        self.schedule(at_us, SimEvent::Told { client, from, message: Box::new(message) });
     }
 
     /// R8: where one answer is enough, sessions hear of a new leader at once.
@@ -158,10 +160,13 @@ impl World {
                 }
             }
             ToReplica::Session(key) => {
-                self.hand_over(to, Input::Session { key, to: Asker::Standing { client, session: key } });
+                self.hand_over(
+                    to,
+                    Input::Session { key, to: QuerySender::Standing { client, session: key } },
+                );
             }
             ToReplica::Query { id, min_sequence, question } => {
-                let asker = Asker::Question { client, id, question: Digest::of(&question) };
+                let asker = QuerySender::Question { client, id, question: Digest::of(&question) };
                 let (question, whom) = (question.into_inner(), Some(client as u64));
                 self.hand_over(to, Input::Query { asker: whom, question, min_sequence, to: asker });
             }

@@ -7,7 +7,7 @@ use outvote_types::{Digest, Nonce, PublicKey, Sequence};
 impl Machine {
     /// What its ledger has come to, for whoever looks into a stall.
     #[must_use]
-    pub fn state_in_words(&self) -> String {
+    pub fn describe_state(&self) -> String {
         let executed = self.executor().map(Executor::executed);
         let (waiting, is_fetching) = (self.inputs.len(), self.is_fetching());
         format!("(state {executed:?}, {waiting} waiting, fetching {is_fetching}) ")
@@ -32,7 +32,7 @@ impl Machine {
 
     /// Whether it can tell what became of this request.
     #[must_use]
-    pub fn can_tell(&self, key: &PublicKey, nonce: Nonce) -> bool {
+    pub fn knows_outcome(&self, key: &PublicKey, nonce: Nonce) -> bool {
         self.executed_in(key, nonce).is_some()
     }
 

@@ -89,9 +89,9 @@ thread_local! {
 }
 
 /// Ed25519 as shipped.
-struct Real(Ed25519);
+struct RealScheme(Ed25519);
 
-impl Scheme for Real {
+impl Scheme for RealScheme {
     fn sign(&self, bytes: &[u8; 65]) -> Signature {
         self.0.sign(bytes)
     }
@@ -124,11 +124,11 @@ pub fn session(seed: u64, actor: u64, real: bool) -> (SessionKey, SharedVerify) 
     }
 }
 
-fn ed25519(seed: u64, actor: u64) -> Real {
+fn ed25519(seed: u64, actor: u64) -> RealScheme {
     let mut bytes = [7; 32];
     bytes[..8].copy_from_slice(&seed.to_le_bytes());
     bytes[8..16].copy_from_slice(&actor.to_le_bytes());
-    Real(Ed25519::new(KeyPair::from_seed(bytes)))
+    RealScheme(Ed25519::new(KeyPair::from_seed(bytes)))
 }
 
 /// An actor's scheme: real Ed25519 or the stand-in.

@@ -1,6 +1,6 @@
 //! Feeds inputs to each replica's ledger one at a time, as the ledger thread of a real node does.
 
-use crate::event_queue::Local;
+use crate::event_queue::LocalEvent;
 use crate::world::World;
 use outvote_ledger::{ExecutionError, Input, LookupResult, Output};
 use outvote_replica::{Event, Replica};
@@ -11,7 +11,7 @@ use outvote_types::{Digest, FromLedger, PublicKey, ReplicaId, ToLedger};
 pub(crate) const SERVE_US: u64 = 100;
 
 /// A session that asked a replica something.
-pub enum Asker {
+pub enum QuerySender {
     /// The application.
     Question {
         /// The session.
@@ -30,13 +30,13 @@ pub enum Asker {
     },
 }
 
-fn is_block(input: &Input<Asker>) -> bool {
+fn is_block(input: &Input<QuerySender>) -> bool {
     matches!(input, Input::FromOrdering(ToLedger::Ordered(_)))
 }
 
 impl World {
     /// Hands something to a replica's ledger, behind what waits there.
-    pub(crate) fn hand_over(&mut self, at: ReplicaId, input: Input<Asker>) {
+    pub(crate) fn hand_over(&mut self, at: ReplicaId, input: Input<QuerySender>) {
         self.machines[at.index()].inputs.push_back(input);
         self.begin_execution(at);
     }
@@ -48,7 +48,7 @@ impl World {
         if let Some(next) = machine.inputs.front().filter(|_| !machine.is_executing) {
             let after_us = if is_block(next) { takes } else { 0 };
             machine.is_executing = true;
-            self.schedule_local(at, after_us, Local::Execute);
+            self.schedule_local(at, after_us, LocalEvent::Execute);
         }
     }
 
@@ -95,7 +95,7 @@ impl World {
         }
     }
 
-    fn step_ledger(&mut self, at: ReplicaId, input: Input<Asker>) {
+    fn step_ledger(&mut self, at: ReplicaId, input: Input<QuerySender>) {
         let machine = &mut self.machines[at.index()];
         let now = machine.monotonic(self.now_us);
         machine.was_installing = machine.is_installing();
@@ -105,7 +105,11 @@ impl World {
         self.carry_out_of_ledger(at, stepped);
     }
 
-    fn carry_out_of_ledger(&mut self, at: ReplicaId, outputs: Result<Vec<Output<Asker>>, ExecutionError>) {
+    fn carry_out_of_ledger(
+        &mut self,
+        at: ReplicaId,
+        outputs: Result<Vec<Output<QuerySender>>, ExecutionError>,
+    ) {
         let incarnation = self.machines[at.index()].incarnation;
         match outputs {
             Ok(outputs) => {
@@ -121,7 +125,7 @@ impl World {
         }
     }
 
-    fn carry_out_one_of_ledger(&mut self, at: ReplicaId, output: Output<Asker>) {
+    fn carry_out_one_of_ledger(&mut self, at: ReplicaId, output: Output<QuerySender>) {
         match output {
             Output::Executed(block) => {
                 self.checkers.on_executed(at, &block);
@@ -139,16 +143,16 @@ impl World {
                 let (client, message) = match (to, found) {
                     _ if is_diverged => return,
                     // R12
-                    (Asker::Question { client, id, question }, LookupResult::Answer(answer))
+                    (QuerySender::Question { client, id, question }, LookupResult::Answer(answer))
                         if id & SHARES_SIGNATURE != 0 =>
                     {
                         (client, machine.word.sign_query_responses(vec![(id, question, sequence, answer)]))
                     }
-                    (Asker::Question { client, id, question }, LookupResult::Answer(answer)) => {
+                    (QuerySender::Question { client, id, question }, LookupResult::Answer(answer)) => {
                         let outcome = machine.word.sign_query_response(question, sequence, &answer);
                         (client, ToClient::Answer { id, outcome, answer })
                     }
-                    (Asker::Standing { client, session }, LookupResult::Session(standing)) => {
+                    (QuerySender::Standing { client, session }, LookupResult::Session(standing)) => {
                         (client, ToClient::Session { session, next: standing.next, sequence })
                     }
                     _ => unreachable!("a ledger answers what it was asked"),
@@ -163,7 +167,7 @@ impl World {
             Output::ReadState { to, state, bucket, after } => {
                 if let Ok(data) = state.chunk(bucket, &after) {
                     let served = Event::FromLedger(FromLedger::Served { to, data });
-                    self.schedule_local(at, SERVE_US, Local::Event(Box::new(served)));
+                    self.schedule_local(at, SERVE_US, LocalEvent::Event(Box::new(served)));
                 }
             }
             Output::Blame { from, why } => {

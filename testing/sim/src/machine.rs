@@ -1,11 +1,11 @@
 //! A simulated machine: one replica with the disk, ledger and gateway that its process would have.
 
-use crate::application::Cells;
+use crate::application::TestApplication;
 use crate::coverage::State;
 use crate::disk::Disk;
-use crate::event_queue::Happening;
+use crate::event_queue::SimEvent;
 use crate::keys;
-use crate::ledger_driver::Asker;
+use crate::ledger_driver::QuerySender;
 use crate::old_disk_copies::Backup;
 use crate::plan::{Plan, START_US, STUCK_US, TIMER_RATE_TRUE};
 use outvote_adversary::omitter::{Omitter, TURN_US};
@@ -31,7 +31,7 @@ const WALL_US: u64 = 1_700_000_000_000_000;
 
 /// What a wall clock that is right shows.
 #[must_use]
-pub const fn wall_of(now: Instant) -> WallTime {
+pub const fn wall_clock_at(now: Instant) -> WallTime {
     WallTime(WALL_US + now.0)
 }
 
@@ -55,9 +55,9 @@ pub struct Machine {
     /// Its executed blocks, as whoever reads beside the ledger sees them.
     pub archive: Archive,
     /// What executes and keeps them; `None` while it is down.
-    pub ledger: Option<Ledger<Asker>>,
+    pub ledger: Option<Ledger<QuerySender>>,
     /// What waits for that.
-    pub(crate) inputs: VecDeque<Input<Asker>>,
+    pub(crate) inputs: VecDeque<Input<QuerySender>>,
     /// Whether the first of these is being dealt with.
     pub(crate) is_executing: bool,
     /// When the ledger wants its next tick, as of its last step.
@@ -90,7 +90,7 @@ pub struct Machine {
     /// Where it stands, as of its last step.
     pub(crate) state: State,
     /// What waits while the process is stopped; `None` while it is not.
-    pub(crate) inbox: Option<Vec<Happening>>,
+    pub(crate) inbox: Option<Vec<SimEvent>>,
     /// Whether the next flush fails, and for how long the process is down then.
     pub(crate) flush_fails: Option<u64>,
     /// Whether nothing can be written.
@@ -216,7 +216,7 @@ impl Machine {
     /// Its wall clock.
     #[must_use]
     pub const fn wall(&self, now_us: u64) -> WallTime {
-        let WallTime(true_us) = wall_of(Instant(now_us));
+        let WallTime(true_us) = wall_clock_at(Instant(now_us));
         WallTime(true_us.saturating_add_signed(self.clock_us))
     }
 
@@ -258,13 +258,14 @@ impl Machine {
     }
 
     /// As a node does, on memory.
-    pub(crate) fn open_ledger(&self, backend: MemoryBackend) -> Option<Ledger<Asker>> {
+    pub(crate) fn open_ledger(&self, backend: MemoryBackend) -> Option<Ledger<QuerySender>> {
         let mut config = ExecutorConfig::new(&self.committee);
         config.execute_twice = false;
         config.restarts_at_checkpoint = self.gives_up_blocks;
         let (pending, store) = (backend.pending_blocks(), backend.archive_store());
         let memo = self.memo.clone();
-        let executor = Executor::open_with(Box::new(backend), Box::new(Cells), config, memo).ok()?;
+        let executor =
+            Executor::open_with(Box::new(backend), Box::new(TestApplication), config, memo).ok()?;
         let archive = Archive::open(pending, store, executor.executed()).ok()?;
         let config = LedgerConfig {
             me: self.id,

@@ -177,7 +177,7 @@ pub struct Links {
 }
 
 /// What becomes of one message.
-pub enum Fate {
+pub enum Delivery {
     /// It arrives at these times; none if it is lost.
     Arrives([Option<u64>; 2]),
     /// It waits for a rule to be lifted.
@@ -261,23 +261,23 @@ impl Links {
     }
 
     /// Messages from `from` to `to` wait.
-    pub fn clog(&mut self, from: ReplicaId, to: ReplicaId) {
+    pub fn hold_link(&mut self, from: ReplicaId, to: ReplicaId) {
         self.clogs.entry((from, to)).or_default();
     }
 
     /// Messages from `from` to `to` wait no more; these have waited.
-    pub fn unclog(&mut self, from: ReplicaId, to: ReplicaId) -> VecDeque<Arc<SharedFrame>> {
+    pub fn release_link(&mut self, from: ReplicaId, to: ReplicaId) -> VecDeque<Arc<SharedFrame>> {
         self.clogs.remove(&(from, to)).unwrap_or_default()
     }
 
     /// All links on which messages wait.
     #[must_use]
-    pub fn clogged(&self) -> Vec<(ReplicaId, ReplicaId)> {
+    pub fn held_links(&self) -> Vec<(ReplicaId, ReplicaId)> {
         self.clogs.keys().copied().collect()
     }
 
     /// Everybody hears everybody.
-    pub fn mend(&mut self) {
+    pub fn heal_links(&mut self) {
         self.cuts.clear();
     }
 
@@ -289,20 +289,20 @@ impl Links {
         from: ReplicaId,
         to: ReplicaId,
         frame: &Arc<SharedFrame>,
-    ) -> Fate {
+    ) -> Delivery {
         if let Some(rule) = self.rules.iter().find(|rule| rule.fits(from, to, frame)) {
             match rule.verdict {
-                RuleEffect::Drop => return Fate::Arrives([None, None]),
-                RuleEffect::Hold => return Fate::Held,
+                RuleEffect::Drop => return Delivery::Arrives([None, None]),
+                RuleEffect::Hold => return Delivery::Held,
                 RuleEffect::DropFirst if self.seen.insert((from, to, Digest::of(frame))) => {
-                    return Fate::Arrives([None, None]);
+                    return Delivery::Arrives([None, None]);
                 }
                 RuleEffect::DropFirst => {}
             }
         }
         if self.is_cut(from, to) || random.chance(self.mood.loss) {
             self.lost += 1;
-            return Fate::Arrives([None, None]);
+            return Delivery::Arrives([None, None]);
         }
         if !self.clogs.is_empty()
             && let Some(queue) = self.clogs.get_mut(&(from, to))
@@ -312,12 +312,12 @@ impl Links {
                 queue.pop_front();
                 self.lost += 1;
             }
-            return Fate::Arrives([None, None]);
+            return Delivery::Arrives([None, None]);
         }
         let first = self.arrival(random, now_us, from, to);
         let second = random.chance(self.mood.duplication).then(|| self.arrival(random, now_us, from, to));
         self.doubled += u64::from(second.is_some());
-        Fate::Arrives([Some(first), second])
+        Delivery::Arrives([Some(first), second])
     }
 
     fn arrival(&mut self, random: &mut Random, now_us: u64, from: ReplicaId, to: ReplicaId) -> u64 {

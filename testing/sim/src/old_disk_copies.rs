@@ -68,7 +68,7 @@ impl World {
             if let Action::Send { frame, .. } = action
                 && let Ok(message) = decode::<Message>(frame)
             {
-                self.checkers.on_old_copy_speaks(from, &message);
+                self.checkers.on_old_copy_message(from, &message);
             }
         }
     }

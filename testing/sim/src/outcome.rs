@@ -1,7 +1,7 @@
 //! Runs one seed and reports its outcome: builds the plan, injects the faults, repairs them, and
 //! waits for all requests to complete.
 
-use crate::campaign::cluster_of;
+use crate::campaign::cluster_mode_for_seed;
 use crate::checkers::Violation;
 use crate::colluders;
 use crate::coverage::Coverage;
@@ -68,7 +68,7 @@ impl Run {
     pub fn of(seed: u64, mode: Mode, trust: Option<Trust>, replicas: Option<usize>) -> Self {
         // All other kinds of trouble are about liars, or about what they would do to a quorum.
         let trust = if mode == Mode::WithinBound { trust } else { Some(Trust::Byzantine) };
-        let (trust, replicas) = cluster_of(seed, trust, replicas);
+        let (trust, replicas) = cluster_mode_for_seed(seed, trust, replicas);
         Self { seed, trust, replicas, mode, reduction: Reduction::default() }
     }
 
@@ -148,7 +148,7 @@ pub struct Outcome {
 impl Outcome {
     /// Whether nothing was wrong.
     #[must_use]
-    pub const fn is_good(&self) -> bool {
+    pub const fn passed(&self) -> bool {
         self.violations.is_empty() && self.stall.is_none()
     }
 
@@ -247,29 +247,29 @@ pub fn run_plan(plan: Plan, keep_text: bool) -> Outcome {
     outcome
 }
 
-/// The safety phase, then [`mend`]. What stalled, if anything.
+/// The safety phase, then [`heal_and_check_liveness`]. What stalled, if anything.
 fn live(world: &mut World) -> Option<String> {
     while world.now_us < world.plan.heal_us && world.checkers.found().is_empty() {
         let next = (world.plan.heal_us - world.now_us).min(100_000);
         world.run_for(next);
     }
-    mend(world)
+    heal_and_check_liveness(world)
 }
 
 /// The healing and the liveness phase, of a seed or of a scenario. What stalled, if anything.
-pub fn mend(world: &mut World) -> Option<String> {
+pub fn heal_and_check_liveness(world: &mut World) -> Option<String> {
     world.heal();
     ask_for_more(world);
     if world.plan.beyond_bound {
         return halt_or_repair(world);
     }
     let done =
-        world.run_until(PATIENCE_US, |world| !world.checkers.found().is_empty() || world.all_is_done());
+        world.run_until(PATIENCE_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
     if !world.checkers.found().is_empty() {
         return None;
     }
     if !done {
-        let untold = world.untold_outcomes();
+        let untold = world.unreported_outcomes();
         if untold < world.requests_waiting() {
             return Some(describe(world, "clients wait"));
         }
@@ -302,14 +302,14 @@ pub fn mend(world: &mut World) -> Option<String> {
 /// Where all work was done before everything was mended, there is one thing more to do: a cluster
 /// that nobody asks for anything looks sound whatever has become of it.
 fn ask_for_more(world: &mut World) {
-    if !world.all_is_done() {
+    if !world.all_clients_done() {
         return;
     }
     if let Some(client) = world.clients.first_mut() {
-        client.want(1);
+        client.add_requests(1);
         world.wake(0);
     } else if let Some(session) = world.sessions.first_mut() {
-        session.want(1);
+        session.add_requests(1);
         world.on_session(0);
     }
 }
@@ -317,7 +317,8 @@ fn ask_for_more(world: &mut World) {
 /// Beyond the bound all work is done after all, or it halts and somebody names what is lacking.
 /// Never is anything else wrong.
 fn halt_or_repair(world: &mut World) -> Option<String> {
-    let done = world.run_until(HALT_US, |world| !world.checkers.found().is_empty() || world.all_is_done());
+    let done =
+        world.run_until(HALT_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
     world.judge_end();
     let names = |note: &Note| matches!(note, Note::BlockMissing { .. } | Note::Observer { .. });
     // Whoever starts with lost promises is told so by its disk, and tells people (D14, D17).
@@ -337,7 +338,7 @@ pub(crate) fn describe(world: &World, what: &str) -> String {
     let statuses: Vec<String> = (0..world.machines.len())
         .map(|index| {
             let lies = if world.plan.lies(outvote_types::ReplicaId(index as u16)) { " (liar)" } else { "" };
-            format!("{index}{lies}: {}{:?}", world.machines[index].state_in_words(), world.status(index))
+            format!("{index}{lies}: {}{:?}", world.machines[index].describe_state(), world.status(index))
         })
         .collect();
     format!("{what}: {waiting} requests open; {}", statuses.join("; "))

@@ -1,6 +1,6 @@
 //! Faults that pause a replica's process for a while, or kill it at a chosen protocol step.
 
-use crate::event_queue::Happening;
+use crate::event_queue::SimEvent;
 use crate::fault::{Fault, Step, Trap};
 use crate::network::Kind;
 use crate::world::World;
@@ -28,20 +28,20 @@ impl World {
     }
 
     /// The stopped process at which this happens, if it is one.
-    pub(crate) fn paused_at(&self, happening: &Happening) -> Option<ReplicaId> {
+    pub(crate) fn paused_at(&self, happening: &SimEvent) -> Option<ReplicaId> {
         let at = match happening {
-            Happening::Frame { to, .. } | Happening::Submit { to, .. } | Happening::Asked { to, .. } => *to,
-            Happening::Local { at, .. } => *at,
+            SimEvent::Frame { to, .. } | SimEvent::Submit { to, .. } | SimEvent::Asked { to, .. } => *to,
+            SimEvent::Local { at, .. } => *at,
             _ => return None,
         };
         self.machines[at.index()].inbox.is_some().then_some(at)
     }
 
     /// Lets what happens at a stopped process wait.
-    pub(crate) fn put_off(&mut self, at: ReplicaId, happening: Happening) {
+    pub(crate) fn put_off(&mut self, at: ReplicaId, happening: SimEvent) {
         let Some(inbox) = &mut self.machines[at.index()].inbox else { return };
         // What a process owes itself is never lost; of what others send, only so much is kept.
-        if inbox.len() < INBOX_MAX || matches!(happening, Happening::Local { .. }) {
+        if inbox.len() < INBOX_MAX || matches!(happening, SimEvent::Local { .. }) {
             inbox.push(happening);
         }
     }
@@ -68,7 +68,7 @@ impl World {
         *self.faults.entry("killed_at_step").or_default() += 1;
         self.coverage.moment("killed_at_step", self.now_us);
         self.crash(at);
-        self.schedule(self.now_us + trap.down_us, Happening::Fault(Box::new(Fault::Restart(at))));
+        self.schedule(self.now_us + trap.down_us, SimEvent::Fault(Box::new(Fault::Restart(at))));
     }
 }
 

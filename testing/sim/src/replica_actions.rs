@@ -1,9 +1,9 @@
 //! Performs the actions that simulated replicas request.
 
 use crate::coverage::State;
-use crate::event_queue::{Happening, Local};
+use crate::event_queue::{LocalEvent, SimEvent};
 use crate::ledger_driver::SERVE_US;
-use crate::network::{Fate, Kind};
+use crate::network::{Delivery, Kind};
 use crate::trace::mix;
 use crate::world::World;
 use outvote_ledger::Input;
@@ -98,7 +98,11 @@ impl World {
             Action::Send { to, frame, .. } => self.send(at, to, frame),
             Action::Verify { job, checks, .. } => {
                 let verdicts = self.machines[at.index()].scheme.verify(&checks);
-                self.schedule_local(at, VERIFY_US, Local::Event(Box::new(Event::Checked { job, verdicts })));
+                self.schedule_local(
+                    at,
+                    VERIFY_US,
+                    LocalEvent::Event(Box::new(Event::Checked { job, verdicts })),
+                );
             }
             Action::ToLedger(told) => self.tell_ledger(at, told),
             Action::Accuse { charge, .. } => {
@@ -123,7 +127,7 @@ impl World {
                 let holders = |id: &_| {
                     // What rotted since was there when the vote was cast.
                     let holds = |m: &&crate::machine::Machine| {
-                        !plan.lies(m.id) && (m.holds(id) || m.disk.has_rotted(id))
+                        !plan.lies(m.id) && (m.holds(id) || m.disk.is_corrupted(id))
                     };
                     machines.iter().filter(holds).count()
                 };
@@ -132,7 +136,7 @@ impl World {
             ToLedger::Serve { to, fetch }
                 if !matches!(fetch, Fetch::Manifest { .. } | Fetch::Bucket { .. }) =>
             {
-                let asked = Local::Serve { to: *to, fetch: Box::new(fetch.clone()) };
+                let asked = LocalEvent::Serve { to: *to, fetch: Box::new(fetch.clone()) };
                 return self.schedule_local(at, SERVE_US, asked);
             }
             ToLedger::Serve { .. } if self.machines[at.index()].is_unreadable => return,
@@ -202,10 +206,10 @@ impl World {
     fn send_one(&mut self, from: ReplicaId, to: ReplicaId, frame: &Arc<SharedFrame>, mixed: u64) {
         self.frames += 1;
         match self.links.fate(&mut self.random, self.now_us, from, to, frame) {
-            Fate::Held => self.held.push((from, to, Arc::clone(frame))),
-            Fate::Arrives(times) => {
+            Delivery::Held => self.held.push((from, to, Arc::clone(frame))),
+            Delivery::Arrives(times) => {
                 for at_us in times.into_iter().flatten() {
-                    self.schedule(at_us, Happening::Frame { from, to, frame: Arc::clone(frame), mixed });
+                    self.schedule(at_us, SimEvent::Frame { from, to, frame: Arc::clone(frame), mixed });
                 }
             }
         }
@@ -221,7 +225,7 @@ impl World {
         let wake_us = wake.max(self.now_us + 1);
         if machine.wake_us.is_none_or(|scheduled| wake_us < scheduled) {
             machine.wake_us = Some(wake_us);
-            self.schedule_local(at, wake_us - self.now_us, Local::Wake);
+            self.schedule_local(at, wake_us - self.now_us, LocalEvent::Wake);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Delivers requests from clients to replicas, and results back to the clients.
 
 use crate::client::Client;
-use crate::event_queue::Happening;
+use crate::event_queue::SimEvent;
 use crate::world::World;
 use outvote_ledger::ArchivedBlock;
 use outvote_ledger::archive::bundles;
@@ -16,7 +16,7 @@ pub(crate) const CLIENT_US: (u64, u64) = (100, 2_000);
 impl World {
     /// The scripted clients follow to the next committee, and what is on its way to them is lost.
     pub(crate) fn hand_clients_to(&mut self, next: &mut Self) {
-        self.agenda.retain(|it| !matches!(it, Happening::Answer { .. } | Happening::ClientWake { .. }));
+        self.agenda.retain(|it| !matches!(it, SimEvent::Answer { .. } | SimEvent::ClientWake { .. }));
         next.clients = std::mem::take(&mut self.clients);
         next.client_wakes = vec![None; next.clients.len()];
         for client in 0..next.clients.len() {
@@ -104,7 +104,7 @@ impl World {
             return;
         }
         let at_us = self.now_us + self.random.between(CLIENT_US.0, CLIENT_US.1);
-        self.schedule(at_us, Happening::Answer { client, answer: Box::new((reply, bundle)) });
+        self.schedule(at_us, SimEvent::Answer { client, answer: Box::new((reply, bundle)) });
     }
 
     /// A client's timer rings.
@@ -131,7 +131,7 @@ impl World {
             let at_us = self.now_us + self.random.between(CLIENT_US.0, CLIENT_US.1);
             if !self.random.chance(self.links.mood.loss) {
                 let to = ReplicaId(*target as u16);
-                self.schedule(at_us, Happening::Submit { to, request: Box::new(request.clone()) });
+                self.schedule(at_us, SimEvent::Submit { to, request: Box::new(request.clone()) });
             }
         }
     }

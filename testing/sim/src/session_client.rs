@@ -20,7 +20,7 @@ const REFUSED_EVERY: u64 = 9;
 const QUESTION_EVERY: u64 = 5;
 
 /// What a session wants of its surroundings.
-pub enum Wish {
+pub enum SessionAction {
     /// Send this.
     Send(ReplicaId, Box<ToReplica>),
     /// It took an answer for true.
@@ -123,12 +123,12 @@ impl SessionClient {
     }
 
     /// The names of these.
-    pub fn waiting_names(&self) -> impl Iterator<Item = Nonce> + '_ {
+    pub fn pending_ids(&self) -> impl Iterator<Item = Nonce> + '_ {
         self.open.keys().copied()
     }
 
     /// Wants so many more requests.
-    pub const fn want(&mut self, more: u64) {
+    pub const fn add_requests(&mut self, more: u64) {
         self.total += more;
     }
 
@@ -143,7 +143,7 @@ impl SessionClient {
     }
 
     /// Does what is due, and says what it wants.
-    pub fn act(&mut self, now_us: u64) -> Vec<Wish> {
+    pub fn act(&mut self, now_us: u64) -> Vec<SessionAction> {
         self.session.tick(Instant(now_us));
         if self.may_submit() && self.next_at <= now_us {
             self.submit(now_us);
@@ -193,19 +193,19 @@ impl SessionClient {
         [session, self.may_submit().then_some(self.next_at)].into_iter().flatten().min()
     }
 
-    fn on_output(&mut self, now_us: u64, output: Output, wishes: &mut Vec<Wish>) {
+    fn on_output(&mut self, now_us: u64, output: Output, wishes: &mut Vec<SessionAction>) {
         match output {
             Output::Send { to, message } => {
                 if let ToReplica::Submit(requests) = &message {
                     requests.iter().for_each(|request| self.note_sent(request));
                 }
-                wishes.push(Wish::Send(to, Box::new(message)));
+                wishes.push(SessionAction::Send(to, Box::new(message)));
             }
             Output::Finished { request_id: ticket, outcome } => {
                 self.on_outcome(now_us, ticket, outcome, wishes)
             }
             Output::Answered { query, answer } => self.on_answer(query, answer, wishes),
-            Output::Misbehaviour { replica, why } => wishes.push(Wish::Distrust(replica, why)),
+            Output::Misbehaviour { replica, why } => wishes.push(SessionAction::Distrust(replica, why)),
             Output::Ready { .. }
             | Output::Receipt { .. }
             | Output::Late { .. }
@@ -219,17 +219,21 @@ impl SessionClient {
         }
     }
 
-    fn on_outcome(&mut self, now_us: u64, ticket: Ticket, outcome: Outcome, wishes: &mut Vec<Wish>) {
+    fn on_outcome(&mut self, now_us: u64, ticket: Ticket, outcome: Outcome, wishes: &mut Vec<SessionAction>) {
         if outcome == Outcome::Pending {
             // R3: no error, and asking again executes nothing twice.
             self.asked_again += 1;
             if let Err(error) = self.session.retry(Instant(now_us), ticket) {
-                wishes.push(Wish::Fault("session", format!("nonce {} is forgotten: {error}", ticket.nonce)));
+                wishes.push(SessionAction::Fault(
+                    "session",
+                    format!("nonce {} is forgotten: {error}", ticket.nonce),
+                ));
             }
             return;
         }
         let Some((payload, digest)) = self.open.remove(&ticket.nonce) else {
-            return wishes.push(Wish::Fault("session", format!("a second outcome for {}", ticket.nonce)));
+            return wishes
+                .push(SessionAction::Fault("session", format!("a second outcome for {}", ticket.nonce)));
         };
         self.done += 1;
         let is_refusable = payload.starts_with(b"no");
@@ -237,13 +241,15 @@ impl SessionClient {
             Outcome::Committed(committed) if !is_refusable => self.on_committed(ticket, &committed, wishes),
             Outcome::Rejected(Rejected { code, .. }) if is_refusable && code == "no" => {
                 self.refused += 1;
-                wishes.push(Wish::Refused(ticket.nonce, digest.unwrap_or_default()));
+                wishes.push(SessionAction::Refused(ticket.nonce, digest.unwrap_or_default()));
             }
-            other => wishes.push(Wish::Fault("session", format!("nonce {}: {other:?}", ticket.nonce))),
+            other => {
+                wishes.push(SessionAction::Fault("session", format!("nonce {}: {other:?}", ticket.nonce)))
+            }
         }
     }
 
-    fn on_committed(&mut self, ticket: Ticket, committed: &Committed, wishes: &mut Vec<Wish>) {
+    fn on_committed(&mut self, ticket: Ticket, committed: &Committed, wishes: &mut Vec<SessionAction>) {
         let number = self.numbers.get(&ticket.nonce).copied().unwrap_or_default();
         self.written = self.written.max(number);
         // R2: f + 1 different replicas, which agree on everything but their own names.
@@ -255,9 +261,9 @@ impl SessionClient {
         let signers: BTreeSet<_> = committed.proof.iter().map(|reply| reply.body.replica).collect();
         let (Some(word), true) = (words.first(), words.len() == 1 && signers.len() >= self.weak) else {
             let what = format!("nonce {} rests on {:?}", ticket.nonce, committed.proof);
-            return wishes.push(Wish::Fault("session", what));
+            return wishes.push(SessionAction::Fault("session", what));
         };
-        wishes.push(Wish::Accepted(Accepted {
+        wishes.push(SessionAction::Accepted(Accepted {
             session: ticket.session,
             nonce: ticket.nonce,
             request: committed.request,
@@ -271,23 +277,23 @@ impl SessionClient {
 
     /// R7: the answer shows the session's own operations up to the one that it had seen committed,
     /// and none that it never submitted.
-    fn on_answer(&mut self, query: QueryId, answer: Option<Answered>, wishes: &mut Vec<Wish>) {
+    fn on_answer(&mut self, query: QueryId, answer: Option<Answered>, wishes: &mut Vec<SessionAction>) {
         let (floor, block) = self.asked.remove(&query).unwrap_or_default();
         let Some(answered) = answer else { return };
         self.answered += 1;
         let Answer::Done(bytes) = &answered.answer else {
-            return wishes.push(Wish::Fault("read", format!("{:?}", answered.answer)));
+            return wishes.push(SessionAction::Fault("read", format!("{:?}", answered.answer)));
         };
         // R10
         if answered.sequence < block {
             let what = format!("block {} is read after {block} was told", answered.sequence);
-            wishes.push(Wish::Fault("read", what));
+            wishes.push(SessionAction::Fault("read", what));
         }
         let text = String::from_utf8_lossy(bytes);
         let shown = if text.is_empty() { Some(0) } else { number_in(&text) };
         if shown.is_none_or(|shown| shown < floor || shown >= self.next) {
             let what = format!("{text:?} is read after {floor} was written, of {} submitted", self.next - 1);
-            wishes.push(Wish::Fault("read", what));
+            wishes.push(SessionAction::Fault("read", what));
         }
     }
 }

@@ -94,7 +94,7 @@ fn victim(plan: &Plan, fault: &Fault) -> Option<ReplicaId> {
 
 /// What a shrinking run came to.
 #[derive(Clone, Debug)]
-pub struct Shrunk {
+pub struct ShrinkResult {
     /// The smallest run that fails in the same way.
     pub run: Run,
     /// What comes of it.
@@ -109,7 +109,7 @@ pub struct Shrunk {
 /// (by delta debugging), liars, the network's mood, clients, requests, time. `None` if the run does
 /// not fail.
 #[must_use]
-pub fn shrink(run: &Run, tries_max: usize) -> Option<Shrunk> {
+pub fn shrink(run: &Run, tries_max: usize) -> Option<ShrinkResult> {
     let outcome = run.play(false);
     let failure = outcome.failure()?;
     let mut shrinker = Shrinker { best: run.clone(), outcome, failure, tried: 1, tries_max };
@@ -125,7 +125,7 @@ pub fn shrink(run: &Run, tries_max: usize) -> Option<Shrunk> {
     }
     let Shrinker { best: run, outcome, tried, .. } = shrinker;
     let faults = run.reduction.keep.as_ref().map_or(0, Vec::len);
-    Some(Shrunk { run, outcome, faults, tried })
+    Some(ShrinkResult { run, outcome, faults, tried })
 }
 
 struct Shrinker {

@@ -5,7 +5,7 @@
 //! No other fault is injected. The two honest replicas fork, and an audit of their combined logs
 //! must identify the liar, and only the liar, by its two conflicting votes.
 
-use crate::audit::Held;
+use crate::audit::SignedRecords;
 use crate::colluders;
 use crate::outcome::Outcome;
 use crate::plan::{Fault, Plan, START_US};
@@ -62,7 +62,7 @@ pub(crate) fn play(seed: u64, keep_text: bool) -> Outcome {
     // One liar is more than they survive, so of all rules one is left.
     let accused = world.checkers.found().iter().filter(|found| found.name == "honest-accused");
     outcome.violations.extend(accused.cloned());
-    let mut held = Held::default();
+    let mut held = SignedRecords::default();
     world.correct().for_each(|index| held.add(&world.machines[index].disk.records()));
     colluders::judge(&mut outcome, &world, &held, &BTreeSet::from([LIAR]), is_forked);
     outcome.simulated_us = world.now_us - START_US;

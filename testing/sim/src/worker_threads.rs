@@ -9,21 +9,21 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 const AHEAD_MAX_PER_JOB: u64 = 64;
 
 /// Which number is to be handed out next, and how many were told of.
-struct Line {
+struct WorkQueue {
     next: u64,
     told: u64,
     end: u64,
 }
 
-struct Crew<F> {
-    line: Mutex<Line>,
+struct WorkerPool<F> {
+    line: Mutex<WorkQueue>,
     moved: Condvar,
     ahead_max: u64,
     work: F,
 }
 
-impl<T, F: Fn(u64) -> T + Sync> Crew<F> {
-    fn line(&self) -> MutexGuard<'_, Line> {
+impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
+    fn line(&self) -> MutexGuard<'_, WorkQueue> {
         // Two numbers have no invariant that a panic elsewhere could have broken half-way.
         self.line.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -70,8 +70,8 @@ pub(crate) fn in_order<T: Send>(
     mut tell: impl FnMut(u64, T) -> bool,
 ) {
     let jobs = jobs.max(1);
-    let crew = Crew {
-        line: Mutex::new(Line { next: 0, told: 0, end: count }),
+    let crew = WorkerPool {
+        line: Mutex::new(WorkQueue { next: 0, told: 0, end: count }),
         moved: Condvar::new(),
         ahead_max: AHEAD_MAX_PER_JOB * jobs as u64,
         work,

@@ -4,7 +4,7 @@
 use crate::checkers::Checkers;
 use crate::client::Client;
 use crate::coverage::Coverage;
-use crate::event_queue::{EventQueue, Happening, Local};
+use crate::event_queue::{EventQueue, LocalEvent, SimEvent};
 use crate::keys;
 use crate::machine::Machine;
 use crate::network::{Kind, Links, Rule, RuleEffect};
@@ -134,7 +134,7 @@ impl World {
             assert!(added.is_some(), "each session has a pool");
         }
         for (at, fault) in self.plan.faults.clone() {
-            self.schedule(at, Happening::Fault(Box::new(fault)));
+            self.schedule(at, SimEvent::Fault(Box::new(fault)));
         }
         // Whoever lies from the start is a fault like one that begins later; nothing of it is in
         // the trace.
@@ -173,17 +173,17 @@ impl World {
         self.client_wakes.push(None);
         let index = self.clients.len() - 1;
         let spread = self.random.below(think_us + 1);
-        self.schedule(self.now_us + spread, Happening::ClientWake { client: index });
+        self.schedule(self.now_us + spread, SimEvent::ClientWake { client: index });
         index
     }
 
-    pub(crate) fn schedule(&mut self, at_us: u64, happening: Happening) {
+    pub(crate) fn schedule(&mut self, at_us: u64, happening: SimEvent) {
         self.agenda.add(at_us.max(self.now_us), happening);
     }
 
-    pub(crate) fn schedule_local(&mut self, at: ReplicaId, after_us: u64, what: Local) {
+    pub(crate) fn schedule_local(&mut self, at: ReplicaId, after_us: u64, what: LocalEvent) {
         let incarnation = self.machines[at.index()].incarnation;
-        self.schedule(self.now_us + after_us, Happening::Local { at, incarnation, what });
+        self.schedule(self.now_us + after_us, SimEvent::Local { at, incarnation, what });
     }
 
     /// Takes the next step; false if nothing will ever happen again.
@@ -199,41 +199,41 @@ impl World {
             return true;
         }
         match happening {
-            Happening::Frame { from, to, frame, mixed } => {
+            SimEvent::Frame { from, to, frame, mixed } => {
                 self.note(from, to, &frame, mixed);
                 self.on_frame(from, to, frame);
             }
-            Happening::Local { at, incarnation, what } => {
+            SimEvent::Local { at, incarnation, what } => {
                 if self.machines[at.index()].incarnation == incarnation {
                     self.local(at, what);
                 }
             }
-            Happening::Submit { to, request } => {
+            SimEvent::Submit { to, request } => {
                 if !self.links.without_clients.contains(&to) {
                     self.on_submit(to, *request);
                 }
             }
-            Happening::Answer { client, answer } => {
+            SimEvent::Answer { client, answer } => {
                 let (reply, bundle) = &*answer;
-                for accepted in self.clients[client].weigh(reply, bundle) {
+                for accepted in self.clients[client].on_reply(reply, bundle) {
                     self.checkers.on_accepted(&accepted);
                 }
                 self.wake(client);
             }
-            Happening::ClientWake { client } => {
+            SimEvent::ClientWake { client } => {
                 self.client_wakes[client] = None;
                 self.on_client(client);
             }
-            Happening::Asked { to, .. } if self.links.without_clients.contains(&to) => {}
-            Happening::Asked { client, to, message } => self.on_asked(client, to, *message),
-            Happening::Told { from, .. } if self.links.without_clients.contains(&from) => {}
-            Happening::Told { client, from, message } => {
+            SimEvent::Asked { to, .. } if self.links.without_clients.contains(&to) => {}
+            SimEvent::Asked { client, to, message } => self.on_asked(client, to, *message),
+            SimEvent::Told { from, .. } if self.links.without_clients.contains(&from) => {}
+            SimEvent::Told { client, from, message } => {
                 self.sessions[client].on_message(at_us, from, *message);
                 self.on_session(client);
             }
-            Happening::SessionWake { client } => self.on_session_wake(client),
-            Happening::SessionLink { client, peer, up } => self.on_session_link(client, peer, up),
-            Happening::Fault(fault) => self.strike(&fault),
+            SimEvent::SessionWake { client } => self.on_session_wake(client),
+            SimEvent::SessionLink { client, peer, up } => self.on_session_link(client, peer, up),
+            SimEvent::Fault(fault) => self.inject_fault(&fault),
         }
         true
     }
@@ -268,20 +268,20 @@ impl World {
 
     /// Faults that have not struck yet never will.
     pub(crate) fn drop_faults(&mut self) {
-        self.agenda.retain(|happening| !matches!(happening, Happening::Fault(_)));
+        self.agenda.retain(|happening| !matches!(happening, SimEvent::Fault(_)));
     }
 
-    fn local(&mut self, at: ReplicaId, what: Local) {
+    fn local(&mut self, at: ReplicaId, what: LocalEvent) {
         match what {
-            Local::Flushed => self.on_flushed(at),
-            Local::Event(event) => self.feed(at, *event),
-            Local::Execute => self.on_execute(at),
-            Local::Serve { to, fetch } => {
+            LocalEvent::Flushed => self.on_flushed(at),
+            LocalEvent::Event(event) => self.feed(at, *event),
+            LocalEvent::Execute => self.on_execute(at),
+            LocalEvent::Serve { to, fetch } => {
                 if let Some(data) = self.machines[at.index()].serve(&fetch) {
                     self.feed(at, Event::FromLedger(FromLedger::Served { to, data }));
                 }
             }
-            Local::Wake => self.on_wake(at),
+            LocalEvent::Wake => self.on_wake(at),
         }
     }
 
@@ -291,7 +291,7 @@ impl World {
         let at_us = at_us.max(self.now_us);
         if self.client_wakes[client].is_none_or(|scheduled| at_us < scheduled) {
             self.client_wakes[client] = Some(at_us);
-            self.schedule(at_us, Happening::ClientWake { client });
+            self.schedule(at_us, SimEvent::ClientWake { client });
         }
     }
 
@@ -338,7 +338,7 @@ impl World {
     }
 
     /// Lifts all rules; what was held is delivered.
-    pub fn lift_rules(&mut self) {
+    pub fn clear_rules(&mut self) {
         self.links.rules.clear();
         self.deliver_held();
     }
@@ -352,12 +352,12 @@ impl World {
     /// What had to wait on its way arrives soon.
     pub(crate) fn deliver(&mut self, from: ReplicaId, to: ReplicaId, frame: Arc<SharedFrame>) {
         let mixed = mix(&frame);
-        self.schedule(self.now_us + 100, Happening::Frame { from, to, frame, mixed });
+        self.schedule(self.now_us + 100, SimEvent::Frame { from, to, frame, mixed });
     }
 
     /// Whether all clients have what they wanted.
     #[must_use]
-    pub fn all_is_done(&self) -> bool {
+    pub fn all_clients_done(&self) -> bool {
         self.clients.iter().all(Client::is_done) && self.sessions.iter().all(SessionClient::is_done)
     }
 
@@ -372,23 +372,23 @@ impl World {
     /// still hold the block: others have installed a later state. They stay pending, as R3 says; no
     /// replica could do more for them.
     #[must_use]
-    pub fn untold_outcomes(&self) -> usize {
+    pub fn unreported_outcomes(&self) -> usize {
         let of_clients =
-            self.clients.iter().flat_map(|client| client.waiting_names().map(|nonce| (client.key(), nonce)));
+            self.clients.iter().flat_map(|client| client.pending_ids().map(|nonce| (client.key(), nonce)));
         let of_sessions = self
             .sessions
             .iter()
-            .flat_map(|session| session.waiting_names().map(|nonce| (session.key(), nonce)));
+            .flat_map(|session| session.pending_ids().map(|nonce| (session.key(), nonce)));
         of_clients.chain(of_sessions).filter(|(key, nonce)| self.is_untold(key, *nonce)).count()
     }
 
     fn is_untold(&self, key: &PublicKey, nonce: Nonce) -> bool {
         let machines = || self.correct().map(|index| &self.machines[index]);
-        let tell = machines().filter(|machine| machine.can_tell(key, nonce)).count();
+        let tell = machines().filter(|machine| machine.knows_outcome(key, nonce)).count();
         tell < self.quorum.weak()
             && machines().all(|machine| {
                 machine.has_executed(key, nonce)
-                    && (machine.can_tell(key, nonce) || machine.has_lost(key, nonce))
+                    && (machine.knows_outcome(key, nonce) || machine.has_lost(key, nonce))
             })
     }
 

@@ -9,9 +9,9 @@ mod changes;
 #[path = "world/stage/mod.rs"]
 mod stage;
 
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Recipients};
-use outvote_sim::twins::whole::{play, scenarios};
+use outvote_sim::twins::timed::{run_scenario, scenarios};
 use outvote_sim::{Fault, Kind, Mode, Plan, RuleEffect, Run, World};
 use outvote_types::Mode as Trust;
 use outvote_types::planted::{Bug, plant};
@@ -28,7 +28,7 @@ static SWITCH: Mutex<()> = Mutex::new(());
 fn twins_fork_a_quorum_that_is_one_vote_short() {
     let _guard = SWITCH.lock().unwrap_or_else(PoisonError::into_inner);
     plant(Some(Bug::QuorumOffByOne));
-    let found = scenarios(4, 1, 2).iter().position(|scenario| play(scenario).is_err());
+    let found = scenarios(4, 1, 2).iter().position(|scenario| run_scenario(scenario).is_err());
     plant(None);
     println!("QuorumOffByOne: {found:?} by twins");
     assert!(found.is_some());
@@ -48,7 +48,7 @@ fn is_caught_on(bug: Bug, stage: fn() -> Option<String>) {
 
 /// What is wrong with a world in which the client wants something more.
 fn verdict(world: &mut World, requests: u64, us: u64) -> Option<String> {
-    world.clients[0].want(requests);
+    world.clients[0].add_requests(requests);
     world.wake(0);
     let done = world.run_until(us, |world| !world.checkers.found().is_empty() || world.clients[0].is_done());
     let found = world.checkers.found().first().map(|violation| violation.name.to_owned());
@@ -166,7 +166,7 @@ fn a_snapshot_that_dies_with_its_process_is_caught() {
 fn a_disk_is_put_back_from_an_old_copy() -> Option<String> {
     let mut world = cluster(4);
     let _ = verdict(&mut world, 3, 10 * SECOND);
-    world.strike(&Fault::CopyDisk(id(3)));
+    world.inject_fault(&Fault::CopyDisk(id(3)));
     for victim in [0, 1] {
         crash(&mut world, victim);
         let found = verdict(&mut world, 3, 10 * SECOND);
@@ -175,7 +175,7 @@ fn a_disk_is_put_back_from_an_old_copy() -> Option<String> {
         }
         restart(&mut world, victim);
     }
-    world.strike(&Fault::OldCopy(id(3)));
+    world.inject_fault(&Fault::OldCopy(id(3)));
     let stall = verdict(&mut world, 3, 10 * SECOND).filter(|name| name == "stall");
     world.run_for(SECOND);
     // The harm itself is looked for, not the reminder that went unheeded.
@@ -194,7 +194,7 @@ fn an_old_copy_that_votes_on_is_caught() {
 /// Sends buckets with false values, under a true manifest.
 struct Poisoner;
 impl Liar for Poisoner {
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { frame, to, .. } = &action else { return out.push(action) };
         match decode::<Message>(frame) {
             Ok(Message::Data(Data::Bucket { checkpoint, bucket, after, pairs, last })) => {
@@ -217,7 +217,7 @@ fn a_laggard_among_corrupt_answers() -> Option<String> {
     plan.liars = vec![(id(0), Behaviour::Honest)];
     let mut world = with(plan);
     world.machines[0].adversary.lie(Box::new(Poisoner));
-    world.strike(&Fault::Partition(vec![id(3)]));
+    world.inject_fault(&Fault::Partition(vec![id(3)]));
     for _ in 0..60 {
         let found = verdict(&mut world, 1, 10 * SECOND);
         if found.is_some() {
@@ -228,7 +228,7 @@ fn a_laggard_among_corrupt_answers() -> Option<String> {
     for from in [1, 2] {
         world.rule(Some(from), Some(3), Some(Kind::Data), RuleEffect::Drop);
     }
-    world.links.mend();
+    world.links.heal_links();
     world.run_for(5 * SECOND);
     world.links.rules.clear();
     world.run_for(15 * SECOND);
@@ -256,7 +256,7 @@ fn an_unchecked_time_is_caught() {
 /// Proposes blocks whose parent nobody knows.
 struct Orphaner;
 impl Liar for Orphaner {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { frame, .. } = &action else { return out.push(action) };
         match decode::<Message>(frame) {
             Ok(Message::Propose(mut propose)) if propose.header.body.sequence.0 > 1 => {
@@ -290,10 +290,10 @@ fn a_laggard_answers_first() -> Option<String> {
     let plan = Plan { trust: Trust::Federated, sessions: 16, requests_per_client: 9, ..Plan::quiet(1, 3) };
     let mut world = with(plan);
     world.run_for(2 * SECOND);
-    world.strike(&Fault::Partition(vec![id(2)]));
+    world.inject_fault(&Fault::Partition(vec![id(2)]));
     for sessions in [0..1, 1..16] {
         for session in sessions {
-            world.sessions[session].want(1);
+            world.sessions[session].add_requests(1);
             world.on_session(session);
         }
         world.run_for(2 * SECOND);

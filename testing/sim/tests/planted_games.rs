@@ -5,7 +5,7 @@
 #![allow(clippy::print_stdout, reason = "the counts are what is wanted")]
 
 use outvote_sim::campaign::cores;
-use outvote_sim::twins::{Alphabet, What};
+use outvote_sim::twins::{Alphabet, ScenarioSelection};
 use outvote_sim::{mutation, twins};
 use outvote_types::planted::{Bug, plant};
 use std::sync::{Mutex, PoisonError};
@@ -16,12 +16,14 @@ static SWITCH: Mutex<()> = Mutex::new(());
 /// Games between two looks at what was found.
 const AT_ONCE: u64 = 64;
 
-const COMPLETE: What =
-    What::Complete { alphabet: Alphabet { replicas: 4, twins: 1, sets_max: 2, losses: true }, rounds: 3 };
-const SAMPLED: What = What::Sampled { replicas: Some(4), rounds: None };
+const COMPLETE: ScenarioSelection = ScenarioSelection::Complete {
+    alphabet: Alphabet { replicas: 4, twins: 1, sets_max: 2, losses: true },
+    rounds: 3,
+};
+const SAMPLED: ScenarioSelection = ScenarioSelection::Sampled { replicas: Some(4), rounds: None };
 
 /// What was wrong with one of these twins, if anything: the scenario and the checker.
-fn of_twins(what: What, from: u64) -> Option<String> {
+fn of_twins(what: ScenarioSelection, from: u64) -> Option<String> {
     let options = twins::Options { what, from, count: Some(AT_ONCE), time: None, jobs: cores() };
     let report = twins::campaign(&options, |_| ()).unwrap();
     report.failures.first().map(|(scenario, name, _)| format!("{name} in {scenario}"))

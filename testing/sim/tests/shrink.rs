@@ -28,5 +28,5 @@ fn a_failing_seed_shrinks_to_a_few_faults() {
     assert!(shrunk.faults <= failing.plan().faults.len());
     assert!(shrunk.run.command().contains("--keep"), "{}", shrunk.run.command());
     let sound = shrunk.run.play(false);
-    assert!(sound.is_good(), "without the mistake nothing fails: {:?} {:?}", sound.violations, sound.stall);
+    assert!(sound.passed(), "without the mistake nothing fails: {:?} {:?}", sound.violations, sound.stall);
 }

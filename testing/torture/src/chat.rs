@@ -1,10 +1,10 @@
 //! An open-loop load of chat users. One user is removed from a room during the run.
 
-use crate::chat_oracle::{Heard, Posted, Removal, Shown, text_of, wrong_in};
+use crate::chat_checker::{PostOutcome, PostedMessage, Removal, RoomView, check_room, message_text};
 use crate::error::RoundError;
-use crate::history::{Answer, Call, HistoryOperation};
+use crate::history::{Call, HistoryOperation, Response};
 use crate::load::{Clients, LoadPlan, connected};
-use crate::record::{Record, Recorded};
+use crate::recorder::{HistoryRecorder, RecordedHistory};
 use outvote_bench::cluster::Cluster;
 use outvote_bench::http::get;
 use outvote_bench::load::{open_sessions, outcome};
@@ -28,16 +28,16 @@ const REMOVES_AFTER: u64 = 30;
 const PAGE: u32 = 500;
 
 #[derive(Debug, Default)]
-struct Book {
-    posted: Vec<Posted>,
+struct ChatHistory {
+    posted: Vec<PostedMessage>,
     removal: Option<Removal>,
 }
 
 /// People who chat.
 #[derive(Debug)]
 pub(crate) struct ChatLoad {
-    record: Arc<Record>,
-    book: Arc<Mutex<Book>>,
+    record: Arc<HistoryRecorder>,
+    book: Arc<Mutex<ChatHistory>>,
     clients: Clients,
     owner: Arc<KeyPair>,
 }
@@ -83,12 +83,12 @@ impl ChatLoad {
             must(first, ChatOperation::Invite { room: CLUB.into(), member: member.public_key() }).await?;
         }
         let (owner, last) = (Arc::clone(owner), last.public_key());
-        let (record, book) = (Arc::new(Record::begin()), Arc::<Mutex<Book>>::default());
+        let (record, book) = (Arc::new(HistoryRecorder::begin()), Arc::<Mutex<ChatHistory>>::default());
         let mut clients = Clients::default();
         let schedules = clients.schedules(people.len(), plan.rate)?;
         for (number, ((client, _), schedule)) in (0..PEOPLE).zip(people.into_iter().zip(schedules)) {
             let (record, book) = (Arc::clone(&record), Arc::clone(&book));
-            let (person, mut turn) = (Arc::new(Person { client, number, record, book, last }), 0);
+            let (person, mut turn) = (Arc::new(ChatUser { client, number, record, book, last }), 0);
             clients.add(schedule, 1, move |intended| {
                 turn += 1;
                 Arc::clone(&person).say(turn - 1, intended)
@@ -97,15 +97,18 @@ impl ChatLoad {
         Ok(Self { record, book, clients, owner })
     }
 
-    pub(crate) fn record(&self) -> Arc<Record> {
+    pub(crate) fn record(&self) -> Arc<HistoryRecorder> {
         Arc::clone(&self.record)
     }
 
     /// Lets everybody finish, and says what is wrong with what the replicas show.
-    pub(crate) async fn end(mut self, cluster: &mut Cluster) -> Result<(Recorded, Vec<String>), RoundError> {
+    pub(crate) async fn end(
+        mut self,
+        cluster: &mut Cluster,
+    ) -> Result<(RecordedHistory, Vec<String>), RoundError> {
         self.clients.end().await;
         // Only then do all show what was said.
-        cluster.whole().await?;
+        cluster.wait_until_healthy().await?;
         let mut wrong = Vec::new();
         let clients = Domain::clients(&cluster.files.committee.committee.cluster_id());
         for room in [LOBBY, CLUB] {
@@ -114,12 +117,12 @@ impl ChatLoad {
                 shown.push(history(http, room, (&*self.owner, &clients)).await?);
             }
             let book = self.book.lock().unwrap_or_else(PoisonError::into_inner);
-            wrong.extend(wrong_in(room, &book.posted, &shown, book.removal.as_ref()));
+            wrong.extend(check_room(room, &book.posted, &shown, book.removal.as_ref()));
         }
         let kept = self.record.keep();
         wrong.extend(kept.problems.iter().take(5).cloned());
         let book = self.book.lock().unwrap_or_else(PoisonError::into_inner);
-        let unknown = book.posted.iter().filter(|one| one.heard == Heard::Nothing).count();
+        let unknown = book.posted.iter().filter(|one| one.heard == PostOutcome::Nothing).count();
         if unknown > 0 {
             wrong.push(format!("{unknown} messages have no outcome, long after all was well again"));
         }
@@ -131,16 +134,16 @@ impl ChatLoad {
     }
 }
 
-struct Person {
+struct ChatUser {
     client: Client,
     number: u32,
-    record: Arc<Record>,
-    book: Arc<Mutex<Book>>,
+    record: Arc<HistoryRecorder>,
+    book: Arc<Mutex<ChatHistory>>,
     /// Whom the owner removes.
     last: PublicKey,
 }
 
-impl Person {
+impl ChatUser {
     /// Says the next thing.
     async fn say(self: Arc<Self>, turn: u64, intended: Instant) -> Result<(), Infallible> {
         let done = self.post(turn, intended).await;
@@ -151,7 +154,7 @@ impl Person {
         Ok(())
     }
 
-    fn book(&self) -> std::sync::MutexGuard<'_, Book> {
+    fn book(&self) -> std::sync::MutexGuard<'_, ChatHistory> {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -169,19 +172,25 @@ impl Person {
         let invoked = self.record.now();
         let at = {
             let mut book = self.book();
-            let heard = Heard::Nothing;
-            book.posted.push(Posted { person: self.number, room: room.into(), number, invoked, heard });
+            let heard = PostOutcome::Nothing;
+            book.posted.push(PostedMessage {
+                person: self.number,
+                room: room.into(),
+                number,
+                invoked,
+                heard,
+            });
             book.posted.len() - 1
         };
-        let text = text_of(self.number, number);
+        let text = message_text(self.number, number);
         let heard = match done(&self.client, &ChatOperation::Post { room: room.into(), text }).await? {
-            Ok(ChatAnswer::Posted { index, .. }) => Heard::Stands(index),
+            Ok(ChatAnswer::Posted { index, .. }) => PostOutcome::Stands(index),
             Ok(other) => return Err(RoundError::failed(format!("a strange answer: {other:?}"))),
-            Err(code) => Heard::Refused(code),
+            Err(code) => PostOutcome::Refused(code),
         };
-        self.record.returned(recorded, intended, Answer::Stored);
+        self.record.returned(recorded, intended, Response::Stored);
         let may_be_refused = self.number == PEOPLE - 1 && room == CLUB;
-        if let Heard::Refused(code) = &heard
+        if let PostOutcome::Refused(code) = &heard
             && !(may_be_refused && code == "not-a-member")
         {
             self.record.problem(format!("message {number} of person {} was refused: {code}", self.number));
@@ -205,8 +214,8 @@ async fn history(
     http: &str,
     room: &str,
     (reader, clients): (&KeyPair, &Domain),
-) -> Result<Shown, RoundError> {
-    let mut shown = Shown::new();
+) -> Result<RoomView, RoundError> {
+    let mut shown = RoomView::new();
     loop {
         // The place before the first message is the largest number, which the chat lets wrap to 0.
         let after = Some((shown.len() as u64).wrapping_sub(1));

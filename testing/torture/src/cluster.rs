@@ -1,7 +1,7 @@
 //! Starts the cluster that a fault scenario (nemesis) runs against.
 
 use crate::error::RoundError;
-use crate::round::Setting;
+use crate::round::ClusterSetup;
 use outvote_bench::cluster::{Cluster, ClusterFiles, Proxies, free_ports};
 use outvote_client::CommitteeFile;
 use std::fs;
@@ -14,7 +14,7 @@ use std::process::Command;
 /// # Errors
 /// When something cannot be made or started, or the cluster is not whole in time.
 pub(crate) async fn start(
-    setting: Setting,
+    setting: ClusterSetup,
     (n, seed): (usize, u64),
     program: &Path,
     folder: &Path,
@@ -46,6 +46,6 @@ pub(crate) async fn start(
     }
     let mut cluster = Cluster::start(program, setting.app, files)?;
     cluster.watch().await?;
-    cluster.whole().await?;
+    cluster.wait_until_healthy().await?;
     Ok((cluster, proxies))
 }

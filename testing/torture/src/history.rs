@@ -22,7 +22,7 @@ pub enum Call {
 
 /// What it heard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum Response {
     /// The value stands.
     Stored,
     /// Something else was there.
@@ -46,7 +46,7 @@ pub struct HistoryOperation {
     pub invoked: u64,
     /// When what came back; `None` if it is not known whether it was ever done. It may then still
     /// happen at any later time.
-    pub returned: Option<(u64, Answer)>,
+    pub returned: Option<(u64, Response)>,
 }
 
 impl fmt::Display for HistoryOperation {

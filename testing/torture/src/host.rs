@@ -18,7 +18,7 @@ const FAKETIME: &[&str] = &[
 
 /// Something that not every host has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Need {
+pub enum HostRequirement {
     /// A packet filter in a network namespace of our own.
     PacketFilter,
     /// A mount namespace of our own, and the right to mount.
@@ -43,11 +43,11 @@ fn works(program: &str, arguments: &[&str]) -> bool {
 
 /// Whether this program runs in namespaces of its own.
 #[must_use]
-pub fn is_apart() -> bool {
+pub fn is_in_private_namespace() -> bool {
     std::env::var_os(NAMESPACE_VARIABLE).is_some()
 }
 
-impl Need {
+impl HostRequirement {
     /// Whether it is there.
     ///
     /// # Errors
@@ -55,10 +55,10 @@ impl Need {
     pub fn check(self) -> Result<(), RoundError> {
         let (is_there, what) = match self {
             Self::PacketFilter => (
-                is_apart() && works("nft", &["list", "ruleset"]),
+                is_in_private_namespace() && works("nft", &["list", "ruleset"]),
                 "packet filter for us (nft, and the right to a network namespace)",
             ),
-            Self::Mounts => (is_apart(), "right to a mount namespace (root)"),
+            Self::Mounts => (is_in_private_namespace(), "right to a mount namespace (root)"),
             Self::Trace => {
                 (works("strace", &["-qq", "-o", "/dev/null", "true"]), "strace, or no right to trace")
             }

@@ -1,37 +1,37 @@
 //! Injects faults into clusters of real processes, and checks the histories that their clients
 //! observed. This crate is internal to Outvote.
 //!
-//! `history`, `linearizability` and `chat_oracle` check histories, which `record`, `load` and
+//! `history`, `linearizability` and `chat_checker` check histories, which `recorder`, `load` and
 //! `chat` produce. `host` detects the host's capabilities. `nemeses` holds the fault scenarios,
-//! `round` is the context that a scenario receives, and `cluster` starts the replicas. `play` runs
-//! one scenario and `report` prints the results. `outvote-bench` manages the processes.
+//! `round` is the context that a scenario receives, and `cluster` starts the replicas. `runner`
+//! runs one scenario and `report` prints the results. `outvote-bench` manages the processes.
 
 mod error;
 
-mod chat_oracle;
+mod chat_checker;
 mod history;
 mod linearizability;
 
 mod chat;
 mod load;
-mod record;
+mod recorder;
 
 mod host;
 mod nemeses;
 mod round;
 
 mod cluster;
-mod play;
 mod report;
+mod runner;
 
-pub use chat_oracle::{Heard, Posted, Removal, Shown, text_of, wrong_in};
+pub use chat_checker::{PostOutcome, PostedMessage, Removal, RoomView, check_room, message_text};
 pub use error::RoundError;
-pub use history::{Answer, Call, HistoryOperation};
-pub use host::{NAMESPACE_VARIABLE, Need, clock_library, is_apart};
+pub use history::{Call, HistoryOperation, Response};
+pub use host::{HostRequirement, NAMESPACE_VARIABLE, clock_library, is_in_private_namespace};
 pub use linearizability::{Anomaly, anomalies};
 pub use load::{Load, LoadPlan};
 pub use nemeses::all as all_nemeses;
-pub use play::{Outcome, RoundResult, judged, play};
-pub use record::{CertifiedRead, Record, Recorded};
+pub use recorder::{CertifiedRead, HistoryRecorder, RecordedHistory};
 pub use report::{rows_of, write as write_results};
-pub use round::{Nemesis, Played, Round, Setting};
+pub use round::{ClusterSetup, Nemesis, NemesisResult, Round};
+pub use runner::{Outcome, RoundResult, check_history, run_round};

@@ -5,7 +5,7 @@
 //! separately, because a store is linearizable exactly if each of its keys is (P-compositionality).
 //! An operation with an unknown outcome may take effect at any time after its call, or never.
 
-use crate::history::{Answer, Call, HistoryOperation};
+use crate::history::{Call, HistoryOperation, Response};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
@@ -60,13 +60,13 @@ pub fn anomalies(history: &[HistoryOperation]) -> Vec<Anomaly> {
 }
 
 /// What the call does to this state, if it answers that.
-fn step(state: Option<u64>, call: Call, back: Option<Answer>) -> Option<Option<u64>> {
+fn step(state: Option<u64>, call: Call, back: Option<Response>) -> Option<Option<u64>> {
     let (after, answer) = match call {
-        Call::Put(value) => (Some(value), Answer::Stored),
-        Call::Cas { expected, value } if state == expected => (value, Answer::Stored),
-        Call::Cas { .. } => (state, Answer::Mismatch(state)),
-        Call::Delete => (None, Answer::Deleted(state.is_some())),
-        Call::Get => (state, Answer::Value(state)),
+        Call::Put(value) => (Some(value), Response::Stored),
+        Call::Cas { expected, value } if state == expected => (value, Response::Stored),
+        Call::Cas { .. } => (state, Response::Mismatch(state)),
+        Call::Delete => (None, Response::Deleted(state.is_some())),
+        Call::Get => (state, Response::Value(state)),
     };
     back.is_none_or(|back| back == answer).then_some(after)
 }

@@ -5,8 +5,8 @@
 //! client keeps asking for an operation's outcome until it is known or the load is abandoned.
 
 use crate::error::RoundError;
-use crate::history::{Answer, Call, HistoryOperation};
-use crate::record::{CertifiedRead, Record};
+use crate::history::{Call, HistoryOperation, Response};
+use crate::recorder::{CertifiedRead, HistoryRecorder};
 use outvote_bench::load::{connect, loops, open_sessions, outcome};
 use outvote_chaos::Random;
 use outvote_client::{Client, CommitteeFile, Outcome, Submission, Tunables};
@@ -90,7 +90,7 @@ impl Clients {
 #[derive(Debug)]
 pub struct Load {
     /// What was recorded so far.
-    pub record: Arc<Record>,
+    pub record: Arc<HistoryRecorder>,
     clients: Clients,
 }
 
@@ -102,7 +102,7 @@ impl Load {
     pub async fn begin(committee: &CommitteeFile, plan: LoadPlan) -> Result<Self, RoundError> {
         let client = connected(committee, plan.seed).await?;
         let sessions = open_sessions(&client, plan.clients).await?;
-        let (record, mut clients) = (Arc::new(Record::begin()), Clients::default());
+        let (record, mut clients) = (Arc::new(HistoryRecorder::begin()), Clients::default());
         let schedules = clients.schedules(plan.clients, plan.rate)?;
         for (number, ((client, _), schedule)) in (0u32..).zip(sessions.into_iter().zip(schedules)) {
             let seed = plan.seed.wrapping_mul(1_000_003).wrapping_add(u64::from(number));
@@ -121,7 +121,7 @@ impl Load {
     }
 
     /// Starts no more operations, and waits for the outcome of those that are on their way.
-    pub async fn end(mut self) -> Arc<Record> {
+    pub async fn end(mut self) -> Arc<HistoryRecorder> {
         self.clients.end().await;
         self.record
     }
@@ -137,7 +137,7 @@ struct Counts {
 struct Worker {
     client: Client,
     number: u32,
-    record: Arc<Record>,
+    record: Arc<HistoryRecorder>,
     random: Random,
     counts: Arc<Counts>,
     turns: u64,
@@ -153,7 +153,7 @@ impl Worker {
         let entry = HistoryOperation { client: self.number, key, call, invoked: 0, returned: None };
         let number = self.record.invoked(entry);
         let submission = self.client.start(vec![operation(key, call)]);
-        let flight = Flight {
+        let flight = PendingOperation {
             client: self.client.clone(),
             record: Arc::clone(&self.record),
             owner: self.number,
@@ -193,16 +193,16 @@ impl Worker {
 }
 
 /// An operation on its way.
-struct Flight {
+struct PendingOperation {
     client: Client,
-    record: Arc<Record>,
+    record: Arc<HistoryRecorder>,
     owner: u32,
     number: usize,
     intended: Instant,
     call: Call,
 }
 
-impl Flight {
+impl PendingOperation {
     /// Waits for the outcome, asking again whenever a deadline passes; whether it was done.
     async fn land(&self, submission: Submission) -> bool {
         match outcome(&self.client, submission, || ()).await {
@@ -267,16 +267,16 @@ fn operation(key: u64, call: Call) -> Operation {
 }
 
 /// What an answer says, if it answers this call.
-fn back(call: Call, answer: KvAnswer) -> Option<Answer> {
+fn back(call: Call, answer: KvAnswer) -> Option<Response> {
     let parsed = |value: Option<Vec<u8>>| match value {
         None => Some(None),
         Some(value) => number(&value).map(Some),
     };
     match (call, answer) {
-        (Call::Put(_) | Call::Cas { .. }, KvAnswer::Stored) => Some(Answer::Stored),
-        (Call::Cas { .. }, KvAnswer::Mismatch { found }) => Some(Answer::Mismatch(parsed(found)?)),
-        (Call::Delete, KvAnswer::Deleted { existed }) => Some(Answer::Deleted(existed)),
-        (Call::Get, KvAnswer::Value(value)) => Some(Answer::Value(parsed(value)?)),
+        (Call::Put(_) | Call::Cas { .. }, KvAnswer::Stored) => Some(Response::Stored),
+        (Call::Cas { .. }, KvAnswer::Mismatch { found }) => Some(Response::Mismatch(parsed(found)?)),
+        (Call::Delete, KvAnswer::Deleted { existed }) => Some(Response::Deleted(existed)),
+        (Call::Get, KvAnswer::Value(value)) => Some(Response::Value(parsed(value)?)),
         _ => None,
     }
 }

@@ -1,10 +1,10 @@
 //! The program behind `cargo xtask torture`.
 
 use clap::Parser;
-use outvote_bench::cluster::told_to_end;
+use outvote_bench::cluster::shutdown_signal;
 use outvote_bench::document::today;
 use outvote_torture::{
-    Nemesis, Outcome, RoundError, RoundResult, all_nemeses, is_apart, play, write_results,
+    Nemesis, Outcome, RoundError, RoundResult, all_nemeses, is_in_private_namespace, run_round, write_results,
 };
 use outvote_types::Mode;
 use std::io::Write as _;
@@ -71,7 +71,7 @@ fn main() -> ExitCode {
             tokio::select! {
                 biased;
                 // What a round has begun goes with it: its processes, its groups, its folder.
-                _ = told_to_end() => Err(RoundError::failed("it was told to end; nothing is left of the round that it played")),
+                _ = shutdown_signal() => Err(RoundError::failed("it was told to end; nothing is left of the round that it played")),
                 done = run(&arguments) => done,
             }
         })
@@ -90,7 +90,7 @@ fn main() -> ExitCode {
 /// can be harmed then, and no port is taken. Where it is not, this returns, and what needs them is
 /// skipped.
 fn go_apart() {
-    if is_apart() {
+    if is_in_private_namespace() {
         return;
     }
     let probe = Command::new("unshare").args(["--net", "--mount", "ip", "link", "set", "lo", "up"]).output();
@@ -125,8 +125,8 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
             }
             let name = format!("outvote-torture-{}-{}-{seed}", std::process::id(), nemesis.name);
             let folder = std::env::temp_dir().join(name);
-            let outcome = play(nemesis, replicas, seed, &arguments.program, folder).await;
-            say(&outcome.in_words());
+            let outcome = run_round(nemesis, replicas, seed, &arguments.program, folder).await;
+            say(&outcome.to_text());
             outcomes.push(outcome);
             keep(arguments, &outcomes)?;
         }

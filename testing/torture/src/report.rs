@@ -2,7 +2,7 @@
 
 use crate::error::RoundError;
 use crate::nemeses;
-use crate::play::{Outcome, RoundResult};
+use crate::runner::{Outcome, RoundResult};
 use outvote_types::Mode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -13,7 +13,7 @@ use std::path::Path;
 impl Outcome {
     /// One line, and for a failure its reasons and the command that plays it again.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let rows = self.rows.join(" ");
         let head = |verdict: &str| {
             format!(
@@ -29,14 +29,19 @@ impl Outcome {
             RoundResult::Skipped(why) => format!("{}{why}", head("skipped")),
             RoundResult::Failed(problems) => {
                 let problems = problems.join("\n    ");
-                format!("{}{}\n    {problems}\n    again: {}", head("FAILED"), self.detail, self.again())
+                format!(
+                    "{}{}\n    {problems}\n    again: {}",
+                    head("FAILED"),
+                    self.detail,
+                    self.replay_command()
+                )
             }
         }
     }
 
     /// The command that plays it again.
     #[must_use]
-    pub fn again(&self) -> String {
+    pub fn replay_command(&self) -> String {
         let Self { mode, n, name, seed, .. } = self;
         format!("cargo xtask torture --mode {} --replicas {n} --only {name} --seed {seed}", mode.name())
     }
@@ -61,7 +66,7 @@ impl Outcome {
 
 /// What became of one nemesis on clusters of one kind and size in the last run that played it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Last {
+struct LatestResult {
     name: String,
     #[serde(default = "byzantine")]
     mode: String,
@@ -78,7 +83,7 @@ fn byzantine() -> String {
     Mode::Byzantine.name().to_owned()
 }
 
-impl Last {
+impl LatestResult {
     /// Whether both tell of the same nemesis and the same kind of cluster.
     fn is_of(&self, other: &Self) -> bool {
         (&self.name, &self.mode, self.n) == (&other.name, &other.mode, other.n)
@@ -92,10 +97,10 @@ fn rank(word: &str) -> Option<usize> {
 
 /// The rounds of one run, together for each nemesis and size, in the order in which they were
 /// played.
-fn lasts_of(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<Last> {
-    let mut all: Vec<Last> = Vec::new();
+fn lasts_of(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<LatestResult> {
+    let mut all: Vec<LatestResult> = Vec::new();
     for outcome in outcomes {
-        let own = Last {
+        let own = LatestResult {
             name: outcome.name.to_owned(),
             mode: outcome.mode.name().to_owned(),
             n: outcome.n,
@@ -119,7 +124,7 @@ fn lasts_of(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<Last> {
 }
 
 /// What all that plays a row came to, and the day since when all of it has been played.
-fn row_of(played: &[&Last]) -> Value {
+fn row_of(played: &[&LatestResult]) -> Value {
     let result = played.iter().map(|last| last.result.as_str()).max_by_key(|word| rank(word));
     let details: Vec<&str> = played.iter().map(|last| last.detail.as_str()).collect();
     let mut tests: Vec<String> = played.iter().map(|last| format!("torture {}", last.name)).collect();
@@ -135,8 +140,8 @@ fn row_of(played: &[&Last]) -> Value {
     })
 }
 
-fn rows_from(all: &[Last]) -> Map<String, Value> {
-    let mut rows: BTreeMap<&str, Vec<&Last>> = BTreeMap::new();
+fn rows_from(all: &[LatestResult]) -> Map<String, Value> {
+    let mut rows: BTreeMap<&str, Vec<&LatestResult>> = BTreeMap::new();
     for last in all {
         last.rows.iter().for_each(|row| rows.entry(row.as_str()).or_default().push(last));
     }
@@ -165,7 +170,7 @@ pub fn write(
     let text = fs::read_to_string(path).unwrap_or_default();
     let before: Value = serde_json::from_str(&text).unwrap_or_default();
     let (all, now) = (nemeses::all(), lasts_of(outcomes, date, commit));
-    let mut known: Vec<Last> = serde_json::from_value(before["rounds"].clone()).unwrap_or_default();
+    let mut known: Vec<LatestResult> = serde_json::from_value(before["rounds"].clone()).unwrap_or_default();
     known.retain(|last| {
         let is_there = all.iter().any(|nemesis| nemesis.name == last.name);
         is_there && !now.iter().any(|new| new.is_of(last))

@@ -1,8 +1,8 @@
 //! Defines a fault scenario (`Nemesis`) and the context that it runs in (`Round`).
 
 use crate::error::RoundError;
-use crate::host::Need;
-use crate::record::Record;
+use crate::host::HostRequirement;
+use crate::recorder::HistoryRecorder;
 use outvote_bench::cluster::{Cluster, Proxies};
 use outvote_chaos::Random;
 use outvote_types::Mode;
@@ -19,13 +19,13 @@ pub struct Round {
     /// Its links, if they go through proxies.
     pub proxies: Option<Proxies>,
     /// What clients hear.
-    pub record: Arc<Record>,
+    pub record: Arc<HistoryRecorder>,
     /// Decides.
     pub random: Random,
 }
 
 /// What a nemesis has to say of a good end: figures, for people.
-pub type Played<'a> = Pin<Box<dyn Future<Output = Result<String, RoundError>> + Send + 'a>>;
+pub type NemesisResult<'a> = Pin<Box<dyn Future<Output = Result<String, RoundError>> + Send + 'a>>;
 
 /// Something bad that happens to a cluster under load.
 #[derive(Clone, Copy, Debug)]
@@ -37,19 +37,19 @@ pub struct Nemesis {
     /// What happens, in a few words.
     pub about: &'static str,
     /// What it takes.
-    pub needs: &'static [Need],
+    pub needs: &'static [HostRequirement],
     /// What the cluster is like.
-    pub setting: Setting,
+    pub setting: ClusterSetup,
     /// How long nothing may be served, with a view timeout of half a second on a busy machine;
     /// `None` where a halt is expected.
     pub gap_most: Option<Duration>,
     /// Does it, and undoes it.
-    pub play: for<'a> fn(&'a mut Round) -> Played<'a>,
+    pub play: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
 }
 
 /// The cluster that a nemesis meets.
 #[derive(Clone, Copy, Debug)]
-pub struct Setting {
+pub struct ClusterSetup {
     /// `kv` or `chat`.
     pub app: &'static str,
     /// How far its replicas trust each other.
@@ -66,7 +66,7 @@ pub struct Setting {
     pub settings: &'static [(&'static str, &'static str)],
 }
 
-impl Setting {
+impl ClusterSetup {
     /// The key-value application on direct links.
     pub const DIRECT: Self = Self {
         app: "kv",
@@ -91,7 +91,7 @@ impl Round {
     }
 
     /// One of the replicas, but for these.
-    pub fn someone_but(&mut self, others: &[usize]) -> usize {
+    pub fn random_replica_except(&mut self, others: &[usize]) -> usize {
         let all: Vec<usize> = (0..self.cluster.n()).filter(|id| !others.contains(id)).collect();
         all[self.random.below(all.len() as u64) as usize % all.len().max(1)]
     }
@@ -100,7 +100,7 @@ impl Round {
     pub fn some(&mut self, count: usize) -> Vec<usize> {
         let mut chosen = Vec::new();
         while chosen.len() < count.min(self.cluster.n()) {
-            let next = self.someone_but(&chosen);
+            let next = self.random_replica_except(&chosen);
             chosen.push(next);
         }
         chosen
@@ -110,7 +110,7 @@ impl Round {
     ///
     /// # Errors
     /// When none ends in time.
-    pub async fn serves(&self, patience: Duration) -> Result<Duration, RoundError> {
+    pub async fn wait_until_serving(&self, patience: Duration) -> Result<Duration, RoundError> {
         let (from, begun) = (self.record.now(), Instant::now());
         while !self.record.serves_since(from) {
             if begun.elapsed() > patience {
@@ -125,9 +125,9 @@ impl Round {
     ///
     /// # Errors
     /// When one does not in time.
-    pub async fn level(&mut self) -> Result<Duration, RoundError> {
+    pub async fn wait_until_caught_up(&mut self) -> Result<Duration, RoundError> {
         let height = self.cluster.height().await;
-        Ok(self.cluster.caught_up(height).await?)
+        Ok(self.cluster.wait_for_height(height).await?)
     }
 
     /// The highest view that a replica is in, once all have said theirs: who says nothing may be in
@@ -143,7 +143,7 @@ impl Round {
     ///
     /// # Errors
     /// When it runs on, or ends without saying one of these words in its last line.
-    pub async fn ends_saying(
+    pub async fn expect_exit_with(
         &mut self,
         id: usize,
         words: &[&str],
@@ -156,7 +156,7 @@ impl Round {
         let Some(status) = process.end(patience).await else {
             return Err(RoundError::failed(format!("replica {id} runs on for {patience:?}")));
         };
-        let last = self.cluster.last_words(id);
+        let last = self.cluster.last_log_line(id);
         if status.success() || !words.iter().any(|word| last.contains(word)) {
             return Err(RoundError::failed(format!("replica {id} ended ({status}) and said: {last}")));
         }

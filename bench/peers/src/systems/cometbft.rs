@@ -1,11 +1,11 @@
 //! Benchmarks CometBFT, a widely used BFT blockchain engine, with its built-in key-value
 //! application.
 
-use super::{About, Foreign, Kind, Programs, System, addresses};
+use super::{ExternalSystem, Kind, Programs, System, SystemInfo, addresses};
 use crate::cluster::Member;
 use crate::error::PeerError;
 use crate::install::Tools;
-use crate::load::Shape;
+use crate::load::LoadProfile;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -30,8 +30,8 @@ const TUNED: &[(&str, &str)] = &[
     ("CMT_TX_INDEX_INDEXER", "null"),
 ];
 
-fn about(name: &'static str, variant: &'static str, client: &'static str) -> About {
-    About {
+fn about(name: &'static str, variant: &'static str, client: &'static str) -> SystemInfo {
+    SystemInfo {
         name,
         system: "CometBFT",
         variant,
@@ -45,8 +45,8 @@ fn about(name: &'static str, variant: &'static str, client: &'static str) -> Abo
 
 pub(super) fn rows() -> Vec<System> {
     let foreign = |prepare, clients| {
-        let saturating = Shape { kind: "cometbft", clients, connections: 16 };
-        Kind::Foreign(Foreign { get, prepare, saturating })
+        let saturating = LoadProfile { kind: "cometbft", clients, connections: 16 };
+        Kind::Foreign(ExternalSystem { get, prepare, saturating })
     };
     let default = about(
         "cometbft",

@@ -1,15 +1,15 @@
 //! Benchmarks commonware's Simplex, a Rust BFT engine, with its own networking, journal and block
 //! archive. Its example does not order client operations, so we provide the key-value store on top.
 
-use super::{About, Foreign, Kind, Programs, System, addresses};
+use super::{ExternalSystem, Kind, Programs, System, SystemInfo, addresses};
 use crate::cluster::Member;
 use crate::error::PeerError;
 use crate::install::Tools;
-use crate::load::Shape;
+use crate::load::LoadProfile;
 use std::path::{Path, PathBuf};
 
 pub(super) fn rows() -> Vec<System> {
-    let about = About {
+    let about = SystemInfo {
         name: "commonware",
         system: "commonware",
         variant: "Simplex: a stable leader, and a store of ours around it",
@@ -19,8 +19,11 @@ pub(super) fn rows() -> Vec<System> {
         durable: "votes and blocks synced, as it ships; the state is in memory; its own encrypted links between validators",
         client: "frames over TCP to the leader, who alone answers, 16,384 clients on 8 connections; what waits becomes one block",
     };
-    let foreign =
-        Foreign { get, prepare, saturating: Shape { kind: "leader", clients: 16_384, connections: 8 } };
+    let foreign = ExternalSystem {
+        get,
+        prepare,
+        saturating: LoadProfile { kind: "leader", clients: 16_384, connections: 8 },
+    };
     vec![System { about, kind: Kind::Foreign(foreign) }]
 }
 

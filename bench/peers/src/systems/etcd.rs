@@ -1,23 +1,23 @@
 //! Benchmarks etcd, a widely used store that tolerates only crashes.
 
-use super::{About, Foreign, Kind, Programs, System, addresses};
+use super::{ExternalSystem, Kind, Programs, System, SystemInfo, addresses};
 use crate::cluster::Member;
 use crate::error::PeerError;
 use crate::install::Tools;
-use crate::load::Shape;
+use crate::load::LoadProfile;
 use std::path::{Path, PathBuf};
 
 const SWITCHED_OFF: &[&str] = &["client signatures", "TLS", "checked answers", "liars"];
 
 fn row(name: &'static str, members: usize) -> System {
-    let foreign = Foreign {
+    let foreign = ExternalSystem {
         get,
         prepare,
         // What gave the most among 256, 512 and 1,024 clients.
-        saturating: Shape { kind: "etcd", clients: 256, connections: 8 },
+        saturating: LoadProfile { kind: "etcd", clients: 256, connections: 8 },
     };
     System {
-        about: About {
+        about: SystemInfo {
             name,
             system: "etcd",
             variant: "",

@@ -10,17 +10,17 @@ mod outvote;
 use crate::cluster::Member;
 use crate::error::PeerError;
 use crate::install::Tools;
-use crate::load::Shape;
+use crate::load::LoadProfile;
 use crate::report::{EACH, REFERENCE};
 use outvote_bench::cluster::{LINKS_ABOVE, free_ports};
 use std::path::{Path, PathBuf};
 
 pub(crate) use outvote::Bench;
-pub use outvote::{Ours, Signed};
+pub use outvote::{OutvoteSystem, SigningMode};
 
 /// What a row of the table says of a system.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct About {
+pub struct SystemInfo {
     /// What `--only` calls it.
     pub name: &'static str,
     /// What the report calls the program: the same for all its rows.
@@ -42,14 +42,14 @@ pub struct About {
 /// Makes the commands of a cluster in a fresh folder.
 type Prepare = fn(&Programs, &Path, usize) -> Result<Vec<Member>, PeerError>;
 /// Gets a program, and says its version.
-type Get = fn(&Tools) -> Result<(PathBuf, String), PeerError>;
+type Install = fn(&Tools) -> Result<(PathBuf, String), PeerError>;
 
 /// Somebody else's system.
 #[derive(Clone, Copy, Debug)]
-pub struct Foreign {
-    pub(crate) get: Get,
+pub struct ExternalSystem {
+    pub(crate) get: Install,
     pub(crate) prepare: Prepare,
-    pub(crate) saturating: Shape,
+    pub(crate) saturating: LoadProfile,
 }
 
 /// Addresses of so many members: for clients, and for each other.
@@ -82,16 +82,16 @@ impl Programs {
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     /// Measured by `outvote bench`.
-    Ours(Ours),
+    Ours(OutvoteSystem),
     /// Measured by the load program.
-    Foreign(Foreign),
+    Foreign(ExternalSystem),
 }
 
 /// A row.
 #[derive(Clone, Debug)]
 pub struct System {
     /// What it is.
-    pub about: About,
+    pub about: SystemInfo,
     /// How it is run.
     pub kind: Kind,
 }
@@ -112,7 +112,7 @@ pub fn all() -> Vec<System> {
 
 /// Those that are held against each other on the ladder, and in reads.
 #[must_use]
-pub fn on_the_ladder() -> Vec<System> {
+pub fn concurrency_systems() -> Vec<System> {
     all().into_iter().filter(|system| [EACH, REFERENCE].contains(&system.about.name)).collect()
 }
 
@@ -120,7 +120,7 @@ pub fn on_the_ladder() -> Vec<System> {
 ///
 /// # Errors
 /// When nothing is called so.
-pub fn chosen(only: &[String]) -> Result<Vec<System>, PeerError> {
+pub fn select(only: &[String]) -> Result<Vec<System>, PeerError> {
     let all = all();
     let is_called = |system: &System, name: &String| {
         let is_name = |system: &System| system.about.name.eq_ignore_ascii_case(name);

@@ -1,15 +1,15 @@
 //! Benchmarks a minimal key-value store on openraft, a Rust Raft library, with only an on-disk log
 //! and sockets added.
 
-use super::{About, Foreign, Kind, Programs, System, addresses};
+use super::{ExternalSystem, Kind, Programs, System, SystemInfo, addresses};
 use crate::cluster::Member;
 use crate::error::PeerError;
 use crate::install::Tools;
-use crate::load::Shape;
+use crate::load::LoadProfile;
 use std::path::{Path, PathBuf};
 
 pub(super) fn rows() -> Vec<System> {
-    let about = About {
+    let about = SystemInfo {
         name: "openraft-3",
         system: "openraft",
         variant: "with a store of ours around it",
@@ -19,8 +19,11 @@ pub(super) fn rows() -> Vec<System> {
         durable: "log synced by a majority before the answer; the state is in memory",
         client: "frames over TCP to the leader, 1,024 clients on 8 connections; what waits becomes one entry",
     };
-    let foreign =
-        Foreign { get, prepare, saturating: Shape { kind: "leader", clients: 1024, connections: 8 } };
+    let foreign = ExternalSystem {
+        get,
+        prepare,
+        saturating: LoadProfile { kind: "leader", clients: 1024, connections: 8 },
+    };
     vec![System { about, kind: Kind::Foreign(foreign) }]
 }
 

@@ -1,14 +1,14 @@
 //! Benchmarks Outvote through `outvote bench`, with real processes, TLS, fsync and every response
 //! verified.
 
-use super::{About, Kind, System};
+use super::{Kind, System, SystemInfo};
 use crate::error::PeerError;
-use crate::figures::{Measure, Round};
 use crate::load::parsed;
 use crate::plan::{PAYLOAD_BYTES, Plan, STEADY_SHARE};
 use crate::processes::{answer_of, tied};
 use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE};
-use crate::work::{Reads, Share, Work};
+use crate::statistics::{Measurement, Round};
+use crate::workload::{CpuShare, Reads, Workload};
 use outvote_bench::cluster::free_ports;
 use serde::Serialize;
 use std::path::Path;
@@ -22,14 +22,14 @@ const PATIENCE: Duration = Duration::from_secs(180);
 /// Who signs what.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Signed {
+pub enum SigningMode {
     /// Each operation by a key of its own.
     Each,
     /// Fifty operations of a client by one signature.
     Envelope50,
 }
 
-impl Signed {
+impl SigningMode {
     /// Requests of each client in flight when it does all it can: what gave the most.
     const fn in_flight(self) -> usize {
         match self {
@@ -48,14 +48,14 @@ impl Signed {
 
 /// How far replicas trust each other, as `--mode` has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Trust {
+enum FaultModel {
     /// Any of them may lie.
     Byzantine,
     /// They may crash, and each is believed.
     Federated,
 }
 
-impl Trust {
+impl FaultModel {
     const fn name(self) -> &'static str {
         match self {
             Self::Byzantine => "byzantine",
@@ -66,15 +66,15 @@ impl Trust {
 
 /// One of our clusters, and who signs what there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ours {
-    trust: Trust,
+pub struct OutvoteSystem {
+    trust: FaultModel,
     members: usize,
-    signed: Signed,
+    signed: SigningMode,
 }
 
 pub(super) fn rows() -> Vec<System> {
-    use Signed::{Each, Envelope50};
-    use Trust::{Byzantine, Federated};
+    use FaultModel::{Byzantine, Federated};
+    use SigningMode::{Each, Envelope50};
     vec![
         row(FEDERATED, (Federated, 3, Each), "1 crashed"),
         row(FEDERATED_ENVELOPE, (Federated, 3, Envelope50), "1 crashed"),
@@ -89,52 +89,54 @@ pub(super) fn rows() -> Vec<System> {
 
 fn row(
     name: &'static str,
-    (trust, members, signed): (Trust, usize, Signed),
+    (trust, members, signed): (FaultModel, usize, SigningMode),
     tolerates: &'static str,
 ) -> System {
-    let about = About {
+    let about = SystemInfo {
         name,
         system: "Outvote",
         variant: match (trust, signed) {
-            (Trust::Byzantine, Signed::Each) => "byzantine, each operation signed",
-            (Trust::Byzantine, Signed::Envelope50) => "byzantine, 50 under one signature",
-            (Trust::Federated, Signed::Each) => "federated, each operation signed",
-            (Trust::Federated, Signed::Envelope50) => "federated, 50 under one signature",
+            (FaultModel::Byzantine, SigningMode::Each) => "byzantine, each operation signed",
+            (FaultModel::Byzantine, SigningMode::Envelope50) => "byzantine, 50 under one signature",
+            (FaultModel::Federated, SigningMode::Each) => "federated, each operation signed",
+            (FaultModel::Federated, SigningMode::Envelope50) => "federated, 50 under one signature",
         },
         members,
         tolerates,
         switched_off: match trust {
-            Trust::Byzantine => &[],
-            Trust::Federated => &["checked answers", "liars"],
+            FaultModel::Byzantine => &[],
+            FaultModel::Federated => &["checked answers", "liars"],
         },
         durable: "every vote and block synced before anything depends on it",
         client: match signed {
-            Signed::Each => "`outvote bench`: TLS, 256 keys, 4 requests of each in flight",
-            Signed::Envelope50 => "`outvote bench`: TLS, 256 keys, 1 envelope of each in flight",
+            SigningMode::Each => "`outvote bench`: TLS, 256 keys, 4 requests of each in flight",
+            SigningMode::Envelope50 => "`outvote bench`: TLS, 256 keys, 1 envelope of each in flight",
         },
     };
-    System { about, kind: Kind::Ours(Ours { trust, members, signed }) }
+    System { about, kind: Kind::Ours(OutvoteSystem { trust, members, signed }) }
 }
 
 /// One of our clusters on one kind of machine.
 pub(crate) struct Bench<'a> {
     pub(crate) program: &'a Path,
-    pub(crate) ours: Ours,
-    pub(crate) share: Share,
+    pub(crate) ours: OutvoteSystem,
+    pub(crate) share: CpuShare,
     pub(crate) plan: &'a Plan,
     pub(crate) folder: &'a Path,
 }
 
 impl Bench<'_> {
     /// Measures a single load.
-    pub(crate) async fn work(&self, work: Work) -> Result<Measure, PeerError> {
+    pub(crate) async fn work(&self, work: Workload) -> Result<Measurement, PeerError> {
         let own = self.ours.signed;
         let (numbers, words) = match work {
-            Work::Saturated => ([("--clients", CLIENTS), ("--in-flight", own.in_flight())], own.arguments()),
-            Work::Writes { clients, in_flight, signed } => {
+            Workload::Saturated => {
+                ([("--clients", CLIENTS), ("--in-flight", own.in_flight())], own.arguments())
+            }
+            Workload::Writes { clients, in_flight, signed } => {
                 ([("--clients", clients), ("--in-flight", in_flight)], signed.arguments())
             }
-            Work::Reads { readers, writers, reads } => {
+            Workload::Reads { readers, writers, reads } => {
                 let words: &[&str] = match reads {
                     Reads::Latest => &["--reads", "latest"],
                     Reads::Agreed => &["--reads", "agreed"],
@@ -142,21 +144,21 @@ impl Bench<'_> {
                 ([("--clients", writers), ("--readers", readers)], words)
             }
         };
-        Measure::read(&self.run(&numbers, words).await?)
+        Measurement::read(&self.run(&numbers, words).await?)
     }
 
     /// Measures a row of the table of systems.
     pub(crate) async fn round(&self) -> Result<Round, PeerError> {
         let signed = self.ours.signed;
-        let saturated = self.work(Work::Saturated).await?;
-        let one_in_flight = self.work(Work::Writes { clients: 1, in_flight: 1, signed }).await?;
+        let saturated = self.work(Workload::Saturated).await?;
+        let one_in_flight = self.work(Workload::Writes { clients: 1, in_flight: 1, signed }).await?;
         let rate = (saturated.ops_per_s * STEADY_SHARE).max(1.0) as usize;
         let steady = self.run(&[("--clients", CLIENTS), ("--rate", rate)], signed.arguments()).await?;
         let mut round =
-            Round { saturated, one_in_flight, steady: Measure::read(&steady)?, ..Round::default() };
+            Round { saturated, one_in_flight, steady: Measurement::read(&steady)?, ..Round::default() };
         // A leader's death has nothing to do with who signs how much, and one that is alone has no
         // successor.
-        if signed == Signed::Each && self.ours.members > 1 {
+        if signed == SigningMode::Each && self.ours.members > 1 {
             let killed = self.run(&[("--kill-leader", self.plan.kills)], &[]).await?;
             let each_ms = killed["each_ms"].as_array().into_iter().flatten();
             round.failovers_ms = each_ms.filter_map(serde_json::Value::as_f64).collect();

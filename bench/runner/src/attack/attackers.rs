@@ -1,6 +1,6 @@
 //! Starts and stops the attackers.
 
-use super::crowd::CrowdCounts;
+use super::crowd::AttackerCounts;
 use super::rows::Attacker;
 use crate::cluster::{Cluster, ClusterFiles, ControlGroup, Process, Tracer};
 use crate::error::BenchError;
@@ -18,21 +18,21 @@ const NICENESS: &str = "19";
 
 /// The processor time that each attacker gets: that of a machine of its own, not the victims'.
 #[derive(Clone, Debug)]
-pub(crate) struct ProcessorShare {
+pub(crate) struct CpuShare {
     cores: f64,
     group: Option<&'static str>,
 }
 
-impl ProcessorShare {
+impl CpuShare {
     /// Finds out what this machine allows, by trying.
     pub(crate) fn of(cores: f64) -> Self {
         let probe = ControlGroup::processor("probe").ok();
         let probe = probe.filter(|group| group.limit_processor(cores).is_ok());
-        Self { cores, group: probe.map(|group| group.in_words()) }
+        Self { cores, group: probe.map(|group| group.to_text()) }
     }
 
     /// For the report.
-    pub(crate) fn in_words(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         match self.group {
             Some(group) => format!("each attacker is held to {:.2} cores ({group})", self.cores),
             None => {
@@ -56,13 +56,13 @@ impl ProcessorShare {
 }
 
 /// A crowd's process. It is told once to go, and once to rest, and says then in a line what it did.
-struct Crowd {
+struct AttackerProcess {
     name: &'static str,
     process: Process,
     _share: Option<ControlGroup>,
 }
 
-impl Crowd {
+impl AttackerProcess {
     fn start(program: &Path, files: &ClusterFiles, name: &'static str) -> Result<Self, BenchError> {
         let mut command = Command::new(program);
         command.args(["attack", "--crowd", name, "--committee"]).arg(files.committee_path());
@@ -79,7 +79,7 @@ impl Crowd {
         self.process.tell(word).map_err(|error| self.failed(&format!("ended: {error}")))
     }
 
-    async fn rest(&mut self) -> Result<CrowdCounts, BenchError> {
+    async fn rest(&mut self) -> Result<AttackerCounts, BenchError> {
         self.tell("rest")?;
         let until = Instant::now() + CROWD_PATIENCE;
         loop {
@@ -98,12 +98,12 @@ impl Crowd {
 /// All attackers of one row.
 pub(crate) struct Attackers {
     attacker: Attacker,
-    share: ProcessorShare,
-    crowd: Option<Crowd>,
+    share: CpuShare,
+    crowd: Option<AttackerProcess>,
     liars: Vec<(usize, Option<ControlGroup>)>,
     slow_disk: Option<Tracer>,
     /// What the crowd did.
-    pub(crate) counts: Option<(&'static str, CrowdCounts)>,
+    pub(crate) counts: Option<(&'static str, AttackerCounts)>,
     /// What could not be done here.
     pub(crate) remark: Option<&'static str>,
 }
@@ -114,14 +114,14 @@ impl Attackers {
         attacker: Attacker,
         program: &Path,
         files: &ClusterFiles,
-        share: &ProcessorShare,
+        share: &CpuShare,
     ) -> Result<Self, BenchError> {
         let name = match attacker {
             Attacker::Crowd(name) | Attacker::Inside(name) | Attacker::ColdStart(name) => Some(name),
             Attacker::Everything => Some("bad-signatures"),
             _ => None,
         };
-        let mut crowd = name.map(|name| Crowd::start(program, files, name)).transpose()?;
+        let mut crowd = name.map(|name| AttackerProcess::start(program, files, name)).transpose()?;
         if let Some(crowd) = crowd.as_mut().filter(|_| !matches!(attacker, Attacker::Inside(_))) {
             crowd._share = share.hold(crowd.process.id());
         }
@@ -186,7 +186,7 @@ impl Attackers {
         }
         if let Some(crowd) = &mut self.crowd {
             let counts = crowd.rest().await?;
-            if !counts.are_an_attack(crowd.name) {
+            if !counts.is_effective(crowd.name) {
                 return Err(crowd.failed("reached nobody"));
             }
             self.counts = Some((crowd.name, counts));

@@ -1,17 +1,17 @@
 //! Runs all attack benchmarks in sequence, each on fresh replicas of the same build.
 
-use super::attackers::ProcessorShare;
+use super::attackers::CpuShare;
 use super::experiment;
-use super::figures::{Span, goodput};
+use super::honest_load::HonestLoad;
+use super::metrics::{Span, goodput};
 use super::report::{AttackReport, GoalResult, RowReport};
-use super::rows::Row;
+use super::rows::AttackScenario;
 use super::rows::fault_numbers;
-use super::users::Users;
 use crate::cluster::{Cluster, ClusterFiles};
 use crate::document::{cores, load_average, today};
 use crate::error::BenchError;
 use crate::load::recorder::Recorder;
-use crate::measurements::{Measuring, Progress};
+use crate::measurements::{MeasurementFuture, Progress};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const SATURATION_MEASURED: Duration = Duration::from_secs(5);
 #[derive(Clone, Debug, PartialEq)]
 pub struct Plan {
     /// The attacks.
-    pub rows: Vec<Row>,
+    pub rows: Vec<AttackScenario>,
     /// Baseline and attack so many times in turn; long rows once.
     pub rounds: usize,
     /// How long each baseline is.
@@ -47,10 +47,10 @@ pub struct Plan {
 }
 
 /// What every row needs.
-pub(crate) struct Setting<'a> {
+pub(crate) struct Environment<'a> {
     pub(crate) plan: &'a Plan,
     pub(crate) program: &'a Path,
-    pub(crate) share: ProcessorShare,
+    pub(crate) share: CpuShare,
     /// The most that there is, operations a second.
     pub(crate) saturation: f64,
     pub(crate) rate: f64,
@@ -66,16 +66,16 @@ pub(crate) struct Setting<'a> {
 pub fn run<'a>(
     plan: &'a Plan,
     program: &'a Path,
-    fresh: experiment::Fresh<'a>,
+    fresh: experiment::ClusterFactory<'a>,
     progress: Progress<'a>,
-) -> Measuring<'a, AttackReport> {
+) -> MeasurementFuture<'a, AttackReport> {
     Box::pin(attack(plan, program, fresh, progress))
 }
 
 async fn attack(
     plan: &Plan,
     program: &Path,
-    fresh: experiment::Fresh<'_>,
+    fresh: experiment::ClusterFactory<'_>,
     progress: Progress<'_>,
 ) -> Result<AttackReport, BenchError> {
     let load_before = load_average();
@@ -84,10 +84,10 @@ async fn attack(
     progress("measuring the most that there is");
     let saturation = saturation(program, files).await?;
     let rate = plan.rate.unwrap_or(saturation / 2.0).max(1.0);
-    let share = ProcessorShare::of(cores() as f64 / (n + 1) as f64);
-    let cap = share.in_words();
+    let share = CpuShare::of(cores() as f64 / (n + 1) as f64);
+    let cap = share.to_text();
     progress(&format!("{saturation:.0} ops/s at most; users ask for {rate:.0} ops/s; {cap}"));
-    let setting = Setting { plan, program, share, saturation, rate, progress };
+    let setting = Environment { plan, program, share, saturation, rate, progress };
     let mut rows = Vec::with_capacity(plan.rows.len());
     for (number, row) in plan.rows.iter().enumerate() {
         progress(&format!(
@@ -98,7 +98,7 @@ async fn attack(
             fault_numbers(row.ids)
         ));
         let report = one(row, fresh, &setting).await;
-        progress(&report.in_words());
+        progress(&report.to_text());
         rows.push(report);
     }
     Ok(AttackReport {
@@ -114,7 +114,11 @@ async fn attack(
     })
 }
 
-async fn one(row: &Row, fresh: experiment::Fresh<'_>, setting: &Setting<'_>) -> RowReport {
+async fn one(
+    row: &AttackScenario,
+    fresh: experiment::ClusterFactory<'_>,
+    setting: &Environment<'_>,
+) -> RowReport {
     let mut report = RowReport::of(row, setting.rate);
     match experiment::run(row, fresh, setting, &mut report).await {
         Ok(()) => report.judge(&row.goal),
@@ -130,7 +134,7 @@ async fn one(row: &Row, fresh: experiment::Fresh<'_>, setting: &Setting<'_>) -> 
 pub(crate) async fn saturation(program: &Path, files: ClusterFiles) -> Result<f64, BenchError> {
     let cluster = Cluster::start(program, "kv", files)?;
     let recorder = Arc::new(Recorder::with_samples());
-    let mut users = Users::saturating(&cluster.files.committee, &recorder).await?;
+    let mut users = HonestLoad::saturating(&cluster.files.committee, &recorder).await?;
     users.go_on(SATURATION_WARM_UP).await?;
     let from = recorder.now();
     users.go_on(SATURATION_MEASURED).await?;

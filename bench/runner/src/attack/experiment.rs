@@ -1,13 +1,14 @@
 //! Measures one attack, alternating baseline and attack periods under a continuous load.
 
 use super::attackers::Attackers;
-use super::campaign::Setting;
-use super::figures::{
-    Span, goodput, hangover_s, kept_share, latency_ms, recovery_s, series, worst_client_share,
+use super::campaign::Environment;
+use super::honest_load::HonestLoad;
+use super::metrics::{
+    Span, goodput, latency_ms, recovery_after_attack_s, recovery_s, retained_share, series,
+    worst_client_share,
 };
 use super::report::RowReport;
-use super::rows::{Attacker, Measure, Row};
-use super::users::Users;
+use super::rows::{AttackScenario, Attacker, Metric};
 use crate::cluster::{Cluster, ClusterFiles, Proxies};
 use crate::costs::Usage;
 use crate::error::BenchError;
@@ -43,7 +44,7 @@ struct Round {
 
 /// Everything around one row.
 struct Experiment<'a> {
-    setting: &'a Setting<'a>,
+    setting: &'a Environment<'a>,
     cluster: Cluster,
     /// As honest users see it.
     committee: CommitteeFile,
@@ -57,14 +58,14 @@ struct Experiment<'a> {
 }
 
 /// Makes a fresh cluster's files.
-pub(crate) type Fresh<'a> = &'a mut dyn FnMut() -> Result<ClusterFiles, BenchError>;
+pub(crate) type ClusterFactory<'a> = &'a mut dyn FnMut() -> Result<ClusterFiles, BenchError>;
 
 /// Runs one row; what is found goes to the report. Each round has replicas of its own: one that
 /// lied once is not trusted again, and a second liar would be more than the rules allow.
 pub(crate) async fn run(
-    row: &Row,
-    fresh: Fresh<'_>,
-    setting: &Setting<'_>,
+    row: &AttackScenario,
+    fresh: ClusterFactory<'_>,
+    setting: &Environment<'_>,
     report: &mut RowReport,
 ) -> Result<(), BenchError> {
     let plan = setting.plan;
@@ -99,7 +100,11 @@ pub(crate) async fn run(
 
 impl<'a> Experiment<'a> {
     /// Starts replicas and attackers; the attackers rest.
-    async fn begin(row: &Row, files: ClusterFiles, setting: &'a Setting<'a>) -> Result<Self, BenchError> {
+    async fn begin(
+        row: &AttackScenario,
+        files: ClusterFiles,
+        setting: &'a Environment<'a>,
+    ) -> Result<Self, BenchError> {
         let attackers = Attackers::start(row.attacker, setting.program, &files, &setting.share)?;
         let mut committee = files.committee.clone();
         let mut proxies = None;
@@ -145,7 +150,7 @@ impl<'a> Experiment<'a> {
         report: &mut RowReport,
     ) -> Result<(Round, Vec<Sample>), BenchError> {
         let recorder = Arc::new(Recorder::with_samples());
-        let mut users = Users::at_rate(&self.committee, self.setting.rate, &recorder).await?;
+        let mut users = HonestLoad::at_rate(&self.committee, self.setting.rate, &recorder).await?;
         users.go_on(WARM_UP).await?;
         let round = self.round(&mut users, &recorder, attack, report).await?;
         refusals(&recorder, report);
@@ -154,7 +159,7 @@ impl<'a> Experiment<'a> {
 
     async fn round(
         &mut self,
-        users: &mut Users,
+        users: &mut HonestLoad,
         recorder: &Recorder,
         attack: Duration,
         report: &mut RowReport,
@@ -184,7 +189,7 @@ impl<'a> Experiment<'a> {
     /// The moment when the attack begins.
     async fn begin_attack(&mut self) -> Result<Instant, BenchError> {
         let begun = self.attackers.begin(&mut self.cluster).await?;
-        self.proxies.iter().for_each(|proxies| proxies.set_everywhere(Conditions::late(PACKETS_LOST)));
+        self.proxies.iter().for_each(|proxies| proxies.set_everywhere(Conditions::with_delay(PACKETS_LOST)));
         Ok(begun)
     }
 
@@ -196,7 +201,7 @@ impl<'a> Experiment<'a> {
 
     /// Goes on under attack until then, and looks at the memory of honest replicas: those that lie
     /// may use what they want.
-    async fn go_on(&mut self, users: &mut Users, until: Instant) -> Result<(), BenchError> {
+    async fn go_on(&mut self, users: &mut HonestLoad, until: Instant) -> Result<(), BenchError> {
         let liars = self.attackers.liars();
         while Instant::now() < until {
             users.go_on(LOOK_EVERY.min(until.saturating_duration_since(Instant::now()))).await?;
@@ -212,7 +217,7 @@ impl<'a> Experiment<'a> {
     /// Waits until users are served as before, or for as long as the plan says.
     async fn calm_down(
         &mut self,
-        users: &mut Users,
+        users: &mut HonestLoad,
         recorder: &Recorder,
         round: &mut Round,
     ) -> Result<(), BenchError> {
@@ -224,7 +229,7 @@ impl<'a> Experiment<'a> {
             self.cluster.check()?;
             round.after.until_us = recorder.now();
             let samples = recorder.samples_since(round.after.from_us);
-            if hangover_s(&samples, round.after, p50).is_some() || Instant::now() > until {
+            if recovery_after_attack_s(&samples, round.after, p50).is_some() || Instant::now() > until {
                 return Ok(());
             }
         }
@@ -234,7 +239,7 @@ impl<'a> Experiment<'a> {
     async fn saturated(&mut self) -> Result<f64, BenchError> {
         let plan = self.setting.plan;
         let recorder = Arc::new(Recorder::with_samples());
-        let mut users = Users::saturating(&self.committee, &recorder).await?;
+        let mut users = HonestLoad::saturating(&self.committee, &recorder).await?;
         users.go_on(WARM_UP / 2).await?;
         let baseline = span(&mut users, &recorder, plan.baseline.min(SATURATED_MAX)).await?;
         let begun = self.begin_attack().await?;
@@ -242,7 +247,7 @@ impl<'a> Experiment<'a> {
         let attack = Span::new(recorder.at(begun), recorder.now());
         self.end_attack().await?;
         let samples = recorder.samples_since(baseline.from_us);
-        Ok(kept_share(goodput(&samples, baseline), goodput(&samples, attack)))
+        Ok(retained_share(goodput(&samples, baseline), goodput(&samples, attack)))
     }
 
     /// Ten times the load: goodput against the most that there is for the same crowd, and how long
@@ -251,19 +256,19 @@ impl<'a> Experiment<'a> {
         let (plan, committee) = (self.setting.plan, self.committee.clone());
         report.attack_s = plan.attack.as_secs_f64();
         let calm = Arc::new(Recorder::with_samples());
-        let mut users = Users::at_rate(&committee, self.setting.rate, &calm).await?;
+        let mut users = HonestLoad::at_rate(&committee, self.setting.rate, &calm).await?;
         users.go_on(WARM_UP).await?;
         let usual = span(&mut users, &calm, plan.baseline).await?;
         drop(users);
         let p50 = latency_ms(&calm.samples_since(usual.from_us), usual, 0.5).unwrap_or_default();
 
         let recorder = Arc::new(Recorder::with_samples());
-        let mut users = Users::many_saturating(&committee, &recorder).await?;
+        let mut users = HonestLoad::many_saturating(&committee, &recorder).await?;
         users.go_on(WARM_UP).await?;
         let baseline = span(&mut users, &recorder, plan.baseline).await?;
         drop(users);
         let views_before = self.cluster.view(&[]).await?;
-        let mut users = Users::overload(&committee, self.setting.saturation, &recorder).await?;
+        let mut users = HonestLoad::overload(&committee, self.setting.saturation, &recorder).await?;
         // The crowd is new, as the one of the baseline was.
         users.go_on(WARM_UP).await?;
         let begun = Instant::now();
@@ -272,22 +277,22 @@ impl<'a> Experiment<'a> {
         drop(users);
         report.view_changes = self.cluster.view(&[]).await?.saturating_sub(views_before);
 
-        let mut users = Users::at_rate(&committee, self.setting.rate, &calm).await?;
+        let mut users = HonestLoad::at_rate(&committee, self.setting.rate, &calm).await?;
         let from = calm.now();
         let mut after = Round { baseline: usual, after: Span::new(from, from), ..Round::default() };
         self.calm_down(&mut users, &calm, &mut after).await?;
         let samples = recorder.samples_since(baseline.from_us);
         let rate = goodput(&samples, baseline);
         let round = Round { baseline, attack, after: Span::new(attack.until_us, attack.until_us) };
-        fill(report, Measure::PeakGoodput, rate, &[(round, samples)]);
-        report.hangover_s = hangover_s(&calm.samples_since(from), after.after, p50);
+        fill(report, Metric::PeakGoodput, rate, &[(round, samples)]);
+        report.hangover_s = recovery_after_attack_s(&calm.samples_since(from), after.after, p50);
         refusals(&recorder, report);
         Ok(())
     }
 }
 
 /// Goes on for a while; from when until when that was.
-async fn span(users: &mut Users, recorder: &Recorder, pause: Duration) -> Result<Span, BenchError> {
+async fn span(users: &mut HonestLoad, recorder: &Recorder, pause: Duration) -> Result<Span, BenchError> {
     let from = recorder.now();
     users.go_on(pause).await?;
     Ok(Span::new(from, recorder.now()))
@@ -300,13 +305,13 @@ fn refusals(recorder: &Recorder, report: &mut RowReport) {
 }
 
 /// Puts the figures of all rounds into the report.
-fn fill(report: &mut RowReport, measure: Measure, rate: f64, rounds: &[(Round, Vec<Sample>)]) {
+fn fill(report: &mut RowReport, measure: Metric, rate: f64, rounds: &[(Round, Vec<Sample>)]) {
     let mean = |figure: &dyn Fn(&Round, &[Sample]) -> f64| {
         rounds.iter().map(|(round, samples)| figure(round, samples)).sum::<f64>() / rounds.len().max(1) as f64
     };
     let kept = |round: &Round, samples: &[Sample]| match measure {
-        Measure::WorstClient => worst_client_share(samples, round.baseline, round.attack).unwrap_or_default(),
-        _ => kept_share(goodput(samples, round.baseline), goodput(samples, round.attack)),
+        Metric::WorstClient => worst_client_share(samples, round.baseline, round.attack).unwrap_or_default(),
+        _ => retained_share(goodput(samples, round.baseline), goodput(samples, round.attack)),
     };
     let second_half = |attack: Span| Span::new(attack.from_us.midpoint(attack.until_us), attack.until_us);
     let at = |samples: &[Sample], span, quantile| latency_ms(samples, span, quantile).unwrap_or_default();
@@ -315,8 +320,8 @@ fn fill(report: &mut RowReport, measure: Measure, rate: f64, rounds: &[(Round, V
     report.steady = mean(&|round, samples| {
         let attack = second_half(round.attack);
         match measure {
-            Measure::WorstClient => worst_client_share(samples, round.baseline, attack).unwrap_or_default(),
-            _ => kept_share(goodput(samples, round.baseline), goodput(samples, attack)),
+            Metric::WorstClient => worst_client_share(samples, round.baseline, attack).unwrap_or_default(),
+            _ => retained_share(goodput(samples, round.baseline), goodput(samples, attack)),
         }
     });
     report.baseline_ops_per_s = mean(&|round, samples| goodput(samples, round.baseline));
@@ -332,7 +337,7 @@ fn fill(report: &mut RowReport, measure: Measure, rate: f64, rounds: &[(Round, V
     report.recovery_s =
         worst(rounds.iter().map(|(round, samples)| recovery_s(samples, round.attack, rate)).collect());
     let hangover = |(round, samples): &(Round, Vec<Sample>)| {
-        hangover_s(samples, round.after, at(samples, round.baseline, 0.5))
+        recovery_after_attack_s(samples, round.after, at(samples, round.baseline, 0.5))
     };
     report.hangover_s = worst(rounds.iter().map(hangover).collect());
     if let Some((round, samples)) = rounds.last() {

@@ -2,17 +2,17 @@
 //! measured in one run, on the same replicas and at the same request rate.
 //!
 //! `rows` lists the attacks. `crowd` implements external attackers, `attackers` starts all kinds of
-//! attacker, and `users` generates the honest load. `figures` computes the results. `experiment`
-//! runs one attack and `campaign` runs all of them. `report` defines the output format, and `page`
-//! writes the documentation page with its `plots`.
+//! attacker, and `honest_load` generates the honest load. `metrics` computes the results.
+//! `experiment` runs one attack and `campaign` runs all of them. `report` defines the output
+//! format, and `page` writes the documentation page with its `plots`.
 
 pub mod crowd;
 pub mod rows;
 
 mod attackers;
-mod users;
+mod honest_load;
 
-pub mod figures;
+pub mod metrics;
 
 mod campaign;
 mod experiment;
@@ -22,7 +22,7 @@ mod plots;
 pub mod report;
 
 pub(crate) use campaign::saturation;
-pub(crate) use users::Users;
+pub(crate) use honest_load::HonestLoad;
 
 pub use campaign::{Plan, run};
 pub use report::{AttackReport, GoalResult, RowReport};

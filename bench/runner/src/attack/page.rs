@@ -4,7 +4,7 @@
 use super::plots;
 use super::report::{AttackReport, GoalResult, RSS_MAX_MIB, RowReport};
 use super::rows::fault_numbers;
-use crate::document::{cell, replaced, table, wrapped};
+use crate::document::{cell, replace_section, table, wrap_text};
 use crate::error::BenchError;
 use std::path::Path;
 
@@ -54,7 +54,7 @@ fn cells(row: &RowReport) -> Vec<String> {
         row.does.to_owned(),
         kept,
         goal,
-        row.p99_in_words(),
+        row.p99_text(),
         row.recovery_s.map_or_else(|| "never".to_owned(), |value| format!("{value:.1} s")),
         format!("{:.0} MiB", row.rss_mib),
         rules(row.defence).to_owned(),
@@ -79,7 +79,7 @@ fn section(report: &AttackReport) -> String {
         if report.quick { "A quick run: its figures are rough. " } else { "" },
         report.date
     );
-    let mut text = format!("{}\n\n```sh\n{}\n```\n\n", wrapped(&about, ""), report.command);
+    let mut text = format!("{}\n\n```sh\n{}\n```\n\n", wrap_text(&about, ""), report.command);
     text += "![Kept share of each attack, with goals](attacks/kept.svg)\n\n";
     text += &table(&HEAD, report.rows.iter().map(cells));
     text += &format!(
@@ -103,9 +103,9 @@ fn remarks(report: &AttackReport) -> String {
     let mut text = "\n## Remarks\n\n".to_owned();
     for row in told {
         let remarks: Vec<String> = row.remarks.iter().map(|remark| cell(remark)).collect();
-        let (ids, verdict) = (fault_numbers(&row.ids), row.verdict.in_words());
+        let (ids, verdict) = (fault_numbers(&row.ids), row.verdict.to_text());
         let line = format!("- {ids} `{}` {verdict}: {}", row.name, remarks.join("; "));
-        text += &format!("{}\n", wrapped(&line, "  "));
+        text += &format!("{}\n", wrap_text(&line, "  "));
     }
     text
 }
@@ -127,7 +127,7 @@ pub fn write(report: &AttackReport, docs: &Path) -> Result<(), BenchError> {
     } else {
         format!("# Attacks, and what they cost\n\n{BEGIN}\n{END}\n")
     };
-    let page = replaced(&page, (BEGIN, END), &section(report), &path)?;
+    let page = replace_section(&page, (BEGIN, END), &section(report), &path)?;
     let mut files = vec![(path, page), (drawings.join("kept.svg"), plots::kept(report))];
     files.extend(
         shown(report).map(|row| (drawings.join(format!("{}.svg", row.name)), plots::throughput(row))),

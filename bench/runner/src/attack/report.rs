@@ -1,7 +1,7 @@
 //! The output formats for attack results, and whether each attack met its goal.
 
 use super::rows::fault_numbers;
-use super::rows::{Goal, Row};
+use super::rows::{AttackScenario, Goal};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub enum GoalResult {
 impl GoalResult {
     /// The word for it.
     #[must_use]
-    pub const fn in_words(self) -> &'static str {
+    pub const fn to_text(self) -> &'static str {
         match self {
             Self::Passed => "passed",
             Self::Failed => "failed",
@@ -102,7 +102,7 @@ pub struct RowReport {
 impl RowReport {
     /// A report with nothing but what is known before.
     #[must_use]
-    pub fn of(row: &Row, rate: f64) -> Self {
+    pub fn of(row: &AttackScenario, rate: f64) -> Self {
         Self {
             ids: row.ids.to_vec(),
             name: row.name,
@@ -124,7 +124,7 @@ impl RowReport {
     /// The latency of the slowest hundredth before and under attack. Where users ask for more than
     /// there is, each waits for its turn, and nothing of it is measured.
     #[must_use]
-    pub fn p99_in_words(&self) -> String {
+    pub fn p99_text(&self) -> String {
         let (before, under) = (self.baseline_ms.1, self.attack_ms.1);
         if under > 0.0 { format!("{before:.1} → {under:.1} ms") } else { "not measured".to_owned() }
     }
@@ -162,7 +162,7 @@ impl RowReport {
 
     /// One line for people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let seconds = |value: Option<f64>| value.map_or("never".to_owned(), |value| format!("{value:.1} s"));
         format!(
             "{:<12} {:<16} kept {:5.1} % (goal {:.0} %), steady {:5.1} %, p99 {}, recovery {}, hangover {}, \
@@ -172,13 +172,13 @@ impl RowReport {
             self.kept * 100.0,
             self.goal * 100.0,
             self.steady * 100.0,
-            self.p99_in_words(),
+            self.p99_text(),
             seconds(self.recovery_s),
             seconds(self.hangover_s),
             self.saturated_kept.map_or("-".to_owned(), |share| format!("{:.0} %", share * 100.0)),
             self.rss_mib,
             self.view_changes,
-            self.verdict.in_words(),
+            self.verdict.to_text(),
             if self.remarks.is_empty() { String::new() } else { format!(" ({})", self.remarks.join("; ")) },
         )
     }
@@ -211,12 +211,12 @@ pub struct AttackReport {
 impl AttackReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let mut lines = vec![format!(
             "{} replicas on {} cores, {:.0} ops/s at most; {}; load average {:.1} -> {:.1}",
             self.n, self.cores, self.saturation_ops_per_s, self.cap, self.load_average.0, self.load_average.1
         )];
-        lines.extend(self.rows.iter().map(RowReport::in_words));
+        lines.extend(self.rows.iter().map(RowReport::to_text));
         lines.join("\n")
     }
 
@@ -231,9 +231,9 @@ impl AttackReport {
         let results = rows.into_iter().map(|(id, attacks)| {
             let find = |verdict| attacks.iter().any(|row| row.verdict == verdict);
             let worst = [GoalResult::Failed, GoalResult::Skipped].into_iter().find(|verdict| find(*verdict));
-            let details: Vec<String> = attacks.iter().map(|row| row.in_words()).collect();
+            let details: Vec<String> = attacks.iter().map(|row| row.to_text()).collect();
             let tests: Vec<String> = attacks.iter().map(|row| format!("attack {}", row.name)).collect();
-            let result = worst.unwrap_or(GoalResult::Passed).in_words();
+            let result = worst.unwrap_or(GoalResult::Passed).to_text();
             let record = serde_json::json!({
                 "result": result, "detail": details.join(" | "), "test": tests.join(", "),
             });

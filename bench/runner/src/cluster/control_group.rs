@@ -66,14 +66,14 @@ impl ControlGroup {
     /// What to put before a command so that it is in this group from its first instruction, and
     /// keeps its process. Runtimes size their pools of threads by the bound that they find then.
     #[must_use]
-    pub fn entrance(&self) -> [String; 4] {
+    pub fn command_prefix(&self) -> [String; 4] {
         let processes = self.folder.join("cgroup.procs").display().to_string();
         ["/bin/sh".into(), "-c".into(), r#"echo $$ > "$0" && exec "$@""#.into(), processes]
     }
 
     /// The kernel's file that bounds processor time, and the version of control groups.
     #[must_use]
-    pub const fn in_words(&self) -> &'static str {
+    pub const fn to_text(&self) -> &'static str {
         if self.is_second { "cgroup v2, cpu.max" } else { "cgroup v1, cpu.cfs_quota_us" }
     }
 

@@ -27,7 +27,7 @@ impl Launch {
 
     /// The wall clock is off by so many seconds, as `+3600`; the monotonic one is true.
     #[must_use]
-    pub fn clock_off(library: &Path, seconds: &str) -> Self {
+    pub fn clock_offset(library: &Path, seconds: &str) -> Self {
         let environment = [
             ("LD_PRELOAD", library.display().to_string()),
             ("FAKETIME", seconds.to_owned()),

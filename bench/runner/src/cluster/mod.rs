@@ -20,7 +20,7 @@ pub use control_group::ControlGroup;
 pub use files::{ClusterFiles, with_setting};
 pub use launch::{Launch, Tracer};
 pub use ports::{LINKS_ABOVE, free_ports};
-pub use process::{Process, told_to_end};
+pub use process::{Process, shutdown_signal};
 pub use proxies::Proxies;
 pub use status::{ReplicaStatus, WHOLE_PATIENCE};
 
@@ -63,7 +63,7 @@ impl Cluster {
     /// # Errors
     /// When a process cannot be started.
     pub fn start(program: &Path, app: &'static str, files: ClusterFiles) -> Result<Self, BenchError> {
-        Self::start_held(program, app, files, None)
+        Self::start_with_cpu_limit(program, app, files, None)
     }
 
     /// The same with each replica held to a share, in percent of a core, by a control group of its
@@ -71,7 +71,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When a process cannot be started, or this machine gives no control groups.
-    pub fn start_held(
+    pub fn start_with_cpu_limit(
         program: &Path,
         app: &'static str,
         files: ClusterFiles,
@@ -121,7 +121,7 @@ impl Cluster {
     pub fn start_one(&mut self, id: usize) -> Result<(), BenchError> {
         let Replica { launch, group, .. } = &self.replicas[id];
         let mut launch = launch.clone();
-        launch.through.splice(..0, group.iter().flat_map(ControlGroup::entrance));
+        launch.through.splice(..0, group.iter().flat_map(ControlGroup::command_prefix));
         let command = launch.command(&self.program, self.app, &self.files.home(id));
         let process = Process::start(command, &self.files.log(id))
             .map_err(|source| BenchError::File { path: self.program.clone(), source })?;
@@ -224,12 +224,12 @@ impl Cluster {
 
     /// Something about a replica, with the last that it said.
     fn trouble(&self, id: usize, what: String) -> BenchError {
-        BenchError::Replica { id, what, last: self.last_words(id), log: self.files.log(id) }
+        BenchError::Replica { id, what, last: self.last_log_line(id), log: self.files.log(id) }
     }
 
     /// The last line of a replica's log.
     #[must_use]
-    pub fn last_words(&self, id: usize) -> String {
+    pub fn last_log_line(&self, id: usize) -> String {
         let said = std::fs::read(self.files.log(id)).unwrap_or_default();
         String::from_utf8_lossy(&said).lines().last().unwrap_or_default().to_owned()
     }

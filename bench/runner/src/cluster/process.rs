@@ -87,7 +87,7 @@ impl Process {
     }
 
     /// Tells it to end, and blocks for so long at most while it lets go of what it holds.
-    pub fn ask_to_end(&mut self, patience: Duration) {
+    pub fn terminate(&mut self, patience: Duration) {
         // The number of one that has been waited for may be another's by now.
         if self.ended().is_some() {
             return;
@@ -119,7 +119,7 @@ impl Drop for Process {
 ///
 /// # Errors
 /// When the system does not tell.
-pub async fn told_to_end() -> io::Result<()> {
+pub async fn shutdown_signal() -> io::Result<()> {
     let mut interrupted = signal(SignalKind::interrupt())?;
     let mut terminated = signal(SignalKind::terminate())?;
     let mut hung_up = signal(SignalKind::hangup())?;

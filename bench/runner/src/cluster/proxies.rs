@@ -106,7 +106,7 @@ impl Proxies {
     pub fn join(&self, joins: impl Fn(usize, usize) -> bool) {
         for (one, other) in self.links.keys() {
             let flow = if joins(*one, *other) { Flow::Open } else { Flow::Stalled };
-            let conditions = Conditions::default().flowing(flow);
+            let conditions = Conditions::default().with_flow(flow);
             self.set(*one, *other, conditions);
             self.set(*other, *one, conditions);
         }

@@ -204,7 +204,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When it does not say it.
-    pub async fn executed_at_last(&self, id: usize) -> Result<u64, BenchError> {
+    pub async fn wait_for_executed(&self, id: usize) -> Result<u64, BenchError> {
         let until = Instant::now() + WHOLE_PATIENCE;
         loop {
             match self.executed(id).await {
@@ -228,7 +228,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When one has not in time, or has ended.
-    pub async fn caught_up(&mut self, height: u64) -> Result<Duration, BenchError> {
+    pub async fn wait_for_height(&mut self, height: u64) -> Result<Duration, BenchError> {
         let begun = Instant::now();
         loop {
             let all = self.statuses().await;
@@ -251,7 +251,7 @@ impl Cluster {
     ///
     /// # Errors
     /// When they do not in time, or two digests of the same place differ.
-    pub async fn whole(&mut self) -> Result<ReplicaStatus, BenchError> {
+    pub async fn wait_until_healthy(&mut self) -> Result<ReplicaStatus, BenchError> {
         let until = Instant::now() + WHOLE_PATIENCE;
         loop {
             let all = self.statuses().await;

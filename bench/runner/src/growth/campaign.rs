@@ -1,28 +1,28 @@
 //! Runs all scaling series in sequence, and saves each as soon as it is measured.
 
-use super::plan::{Growth, Plan};
+use super::plan::{Plan, ScalingSeries};
 use super::record::{Record, Records, Rows, Skipped};
 use super::{catch_up, history, loads};
 use crate::cluster::ClusterFiles;
 use crate::error::BenchError;
-use crate::measurements::{Measuring, Progress};
+use crate::measurements::{MeasurementFuture, Progress};
 use std::path::Path;
 
 /// What a series came to.
 pub type Measured = (Rows, Vec<Skipped>);
 
 /// Makes a fresh cluster of so many replicas.
-pub(super) type Fresh<'a> = &'a mut dyn FnMut(usize) -> Result<ClusterFiles, BenchError>;
+pub(super) type ClusterFactory<'a> = &'a mut dyn FnMut(usize) -> Result<ClusterFiles, BenchError>;
 
 /// What every series needs.
-pub(super) struct Field<'a> {
+pub(super) struct Environment<'a> {
     pub(super) plan: &'a Plan,
     pub(super) program: &'a Path,
     pub(super) progress: Progress<'a>,
-    fresh: Fresh<'a>,
+    fresh: ClusterFactory<'a>,
 }
 
-impl Field<'_> {
+impl Environment<'_> {
     /// A fresh cluster.
     pub(super) fn fresh(&mut self, n: usize) -> Result<ClusterFiles, BenchError> {
         (self.fresh)(n)
@@ -37,27 +37,27 @@ impl Field<'_> {
 pub fn run<'a>(
     plan: &'a Plan,
     program: &'a Path,
-    fresh: Fresh<'a>,
+    fresh: ClusterFactory<'a>,
     folder: &'a Path,
     progress: Progress<'a>,
-) -> Measuring<'a, Records> {
+) -> MeasurementFuture<'a, Records> {
     Box::pin(measure(plan, program, fresh, folder, progress))
 }
 
 async fn measure(
     plan: &Plan,
     program: &Path,
-    fresh: Fresh<'_>,
+    fresh: ClusterFactory<'_>,
     folder: &Path,
     progress: Progress<'_>,
 ) -> Result<Records, BenchError> {
     let mut records = Records::new();
-    let mut field = Field { plan, program, progress, fresh };
+    let mut field = Environment { plan, program, progress, fresh };
     for series in &plan.series {
         progress(&format!("{}:", series.name()));
         let (rows, skipped) = match series {
-            Growth::History => history::run(&mut field).await,
-            Growth::CatchUp => catch_up::run(&mut field).await,
+            ScalingSeries::History => history::run(&mut field).await,
+            ScalingSeries::CatchUp => catch_up::run(&mut field).await,
             other => loads::run(&mut field, *other).await,
         };
         let record = Record::new(plan, *series, rows, skipped);

@@ -1,9 +1,9 @@
 //! Measures how fast a replica that lost its disk catches up under load, relative to the rate of
 //! new writes.
 
-use super::campaign::{Field, Measured};
+use super::campaign::{Environment, Measured};
 use super::record::{CatchUpRow, Rows, Skipped};
-use crate::attack::{Users, saturation};
+use crate::attack::{HonestLoad, saturation};
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::recorder::Recorder;
@@ -30,7 +30,7 @@ const PATIENCE_MIN: Duration = Duration::from_secs(60);
 const PAYLOAD_BYTES: usize = 256;
 
 /// Measures.
-pub(super) async fn run(field: &mut Field<'_>) -> Measured {
+pub(super) async fn run(field: &mut Environment<'_>) -> Measured {
     match measure(field).await {
         Ok(row) => {
             (field.progress)(&format!(
@@ -47,14 +47,14 @@ pub(super) async fn run(field: &mut Field<'_>) -> Measured {
     }
 }
 
-async fn measure(field: &mut Field<'_>) -> Result<CatchUpRow, BenchError> {
+async fn measure(field: &mut Environment<'_>) -> Result<CatchUpRow, BenchError> {
     let rate = match field.plan.rate {
         Some(rate) => f64::from(rate),
         None => (saturation(field.program, field.fresh(MEMBERS)?).await? * SHARE).max(1.0).round(),
     };
     let mut cluster = Cluster::start(field.program, "kv", field.fresh(MEMBERS)?)?;
     let recorder = Arc::new(Recorder::with_samples());
-    let mut users = Users::at_rate(&cluster.files.committee, rate, &recorder).await?;
+    let mut users = HonestLoad::at_rate(&cluster.files.committee, rate, &recorder).await?;
     let missed = field.plan.missed;
     (field.progress)(&format!("catch-up: {rate:.0} operations a second for {} s", missed.as_secs()));
     users.go_on(missed.min(BEFORE_KILL)).await?;
@@ -69,10 +69,10 @@ async fn measure(field: &mut Field<'_>) -> Result<CatchUpRow, BenchError> {
 /// Starts the wiped replica and looks at it until it is where the others are.
 async fn come_back(
     cluster: &mut Cluster,
-    users: &mut Users,
+    users: &mut HonestLoad,
     missed: Duration,
 ) -> Result<CatchUpRow, BenchError> {
-    let missed_blocks = cluster.executed_at_last(0).await?;
+    let missed_blocks = cluster.wait_for_executed(0).await?;
     let (begun, patience) = (Instant::now(), (missed * PATIENCE).max(PATIENCE_MIN));
     cluster.start_one(WIPED)?;
     let mut samples: Vec<(f64, u64, u64)> = Vec::new();

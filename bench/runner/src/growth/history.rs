@@ -1,13 +1,13 @@
 //! Measures memory and disk use while a long history accumulates, and then the time to restart a
 //! replica.
 
-use super::campaign::{Field, Measured};
+use super::campaign::{Environment, Measured};
 use super::record::{HistoryRow, HistorySample, Rows, Skipped};
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::loops::Schedule;
 use crate::load::recorder::Recorder;
-use crate::load::{Crowd, Payloads, workers};
+use crate::load::{LoadGenerator, Payloads, workers};
 use crate::options::{Options, Signatures};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -34,7 +34,7 @@ const GONE: Duration = Duration::from_millis(200);
 const SETTLED: Duration = Duration::from_secs(2);
 
 /// Measures; what there is when something fails is kept.
-pub(super) async fn run(field: &mut Field<'_>) -> Measured {
+pub(super) async fn run(field: &mut Environment<'_>) -> Measured {
     let mut row = HistoryRow::default();
     let done = measure(field, &mut row).await;
     let rows = if row.samples.is_empty() { Vec::new() } else { vec![row] };
@@ -45,7 +45,7 @@ pub(super) async fn run(field: &mut Field<'_>) -> Measured {
     (Rows::History(rows), skipped)
 }
 
-async fn measure(field: &mut Field<'_>, row: &mut HistoryRow) -> Result<(), BenchError> {
+async fn measure(field: &mut Environment<'_>, row: &mut HistoryRow) -> Result<(), BenchError> {
     let files = field.fresh(MEMBERS)?;
     files.set_all(&[("retain_blocks", RETAIN_BLOCKS.to_string())])?;
     let mut cluster = Cluster::start(field.program, "kv", files)?;
@@ -70,7 +70,7 @@ async fn measure(field: &mut Field<'_>, row: &mut HistoryRow) -> Result<(), Benc
 
 /// Lets the history grow to its length.
 async fn grow(
-    field: &Field<'_>,
+    field: &Environment<'_>,
     cluster: &mut Cluster,
     options: &Options,
     row: &mut HistoryRow,
@@ -79,7 +79,7 @@ async fn grow(
     let begun = Instant::now();
     let until = begun + FOR_EVER;
     let recorder = Arc::new(Recorder::new(begun, until));
-    let mut crowd = Crowd::default();
+    let mut crowd = LoadGenerator::default();
     for worker in workers {
         crowd.add(worker.run(Schedule::Closed(until), 1, Arc::clone(&recorder)));
     }
@@ -119,7 +119,7 @@ async fn restart(cluster: &mut Cluster) -> Result<f64, BenchError> {
     let last = MEMBERS - 1;
     cluster.kill(last)?;
     tokio::time::sleep(GONE).await;
-    let theirs = cluster.executed_at_last(0).await?;
+    let theirs = cluster.wait_for_executed(0).await?;
     let begun = Instant::now();
     cluster.start_one(last)?;
     while cluster.executed(last).await.is_none_or(|own| own < theirs) {

@@ -1,7 +1,7 @@
 //! The scaling series that start a fresh cluster for each data point.
 
-use super::campaign::Field;
-use super::plan::Growth;
+use super::campaign::Environment;
+use super::plan::ScalingSeries;
 use super::record::{LoadRow, Rows, Skipped};
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -30,7 +30,7 @@ struct Point {
     alone: bool,
 }
 
-fn options(field: &Field<'_>, (clients, in_flight): (usize, usize)) -> Options {
+fn options(field: &Environment<'_>, (clients, in_flight): (usize, usize)) -> Options {
     Options {
         clients,
         in_flight,
@@ -57,15 +57,15 @@ fn in_flight_of(batch: usize) -> usize {
     }
 }
 
-fn points(field: &Field<'_>, series: Growth) -> Vec<Point> {
+fn points(field: &Environment<'_>, series: ScalingSeries) -> Vec<Point> {
     let crowd = || options(field, CROWD);
     let point = |value, options| Point { value, n: 4, options, alone: false };
     match series {
-        Growth::Members => {
+        ScalingSeries::Members => {
             let members = field.plan.members().into_iter();
             members.map(|n| Point { n, alone: true, ..point(n, settled(crowd(), n)) }).collect()
         }
-        Growth::Payload => {
+        ScalingSeries::Payload => {
             let bytes = |value: usize| {
                 let payload_bytes = value + PAYLOAD_MIN;
                 let under_way = (UNDER_WAY_BYTES / payload_bytes).clamp(1, CROWD.0 * CROWD.1);
@@ -74,7 +74,7 @@ fn points(field: &Field<'_>, series: Growth) -> Vec<Point> {
             };
             field.plan.payloads().into_iter().map(|value| point(value, bytes(value))).collect()
         }
-        Growth::Batch => {
+        ScalingSeries::Batch => {
             let batch = |value: usize| Options {
                 batch_max: (value > 0).then_some(value),
                 payload_bytes: BATCH_PAYLOAD,
@@ -82,11 +82,11 @@ fn points(field: &Field<'_>, series: Growth) -> Vec<Point> {
             };
             field.plan.batches().into_iter().map(|value| point(value, batch(value))).collect()
         }
-        Growth::Clients => {
+        ScalingSeries::Clients => {
             let clients = |value| options(field, (value, 1));
             field.plan.clients().into_iter().map(|value| point(value, clients(value))).collect()
         }
-        Growth::History | Growth::CatchUp => Vec::new(),
+        ScalingSeries::History | ScalingSeries::CatchUp => Vec::new(),
     }
 }
 
@@ -103,7 +103,11 @@ fn command(n: usize, options: &Options) -> String {
 }
 
 /// Measures one load on a fresh cluster.
-async fn load(field: &mut Field<'_>, n: usize, options: &Options) -> Result<ThroughputReport, BenchError> {
+async fn load(
+    field: &mut Environment<'_>,
+    n: usize,
+    options: &Options,
+) -> Result<ThroughputReport, BenchError> {
     let files = field.fresh(n)?;
     files.set_all(&options.settings())?;
     let mut cluster = Cluster::start(field.program, "kv", files)?;
@@ -112,7 +116,7 @@ async fn load(field: &mut Field<'_>, n: usize, options: &Options) -> Result<Thro
     Ok(report)
 }
 
-async fn measure(field: &mut Field<'_>, point: &Point) -> Result<LoadRow, BenchError> {
+async fn measure(field: &mut Environment<'_>, point: &Point) -> Result<LoadRow, BenchError> {
     let report = load(field, point.n, &point.options).await?;
     let mut row = LoadRow::new(point.value, &report, command(point.n, &point.options));
     if point.alone {
@@ -123,7 +127,7 @@ async fn measure(field: &mut Field<'_>, point: &Point) -> Result<LoadRow, BenchE
 }
 
 /// Measures all points of a series; one that this machine cannot do is named.
-pub(super) async fn run(field: &mut Field<'_>, series: Growth) -> (Rows, Vec<Skipped>) {
+pub(super) async fn run(field: &mut Environment<'_>, series: ScalingSeries) -> (Rows, Vec<Skipped>) {
     let (mut rows, mut skipped) = (Vec::new(), Vec::new());
     for point in points(field, series) {
         let name = format!("{} {}", series.name(), point.value);

@@ -21,5 +21,5 @@ mod tables;
 
 pub use campaign::{Measured, run};
 pub use page::{BEGIN, END, section, write};
-pub use plan::{Growth, Plan};
+pub use plan::{Plan, ScalingSeries};
 pub use record::{CatchUpRow, HistoryRow, HistorySample, LoadRow, Record, Records, Rows, Skipped};

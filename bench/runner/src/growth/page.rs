@@ -1,11 +1,11 @@
 //! Writes the scaling section of the performance documentation: each series' results, its command
 //! and its plots.
 
-use super::plan::Growth;
+use super::plan::ScalingSeries;
 use super::plots::{Axis, Curve, curves};
 use super::record::{HistoryRow, LoadRow, Record, Records, Rows};
 use super::tables;
-use crate::document::{cell, grouped, replaced, wrapped};
+use crate::document::{cell, group_digits, replace_section, wrap_text};
 use crate::error::BenchError;
 use crate::measurements::median;
 use std::path::Path;
@@ -16,37 +16,39 @@ pub const BEGIN: &str = "<!-- growth: what stands from here is written by `cargo
 pub const END: &str = "<!-- growth: end -->";
 
 /// What stands above a series.
-const fn title(series: Growth) -> &'static str {
+const fn title(series: ScalingSeries) -> &'static str {
     match series {
-        Growth::Members => "With members",
-        Growth::Payload => "With the payload",
-        Growth::Batch => "With the batch",
-        Growth::Clients => "With clients",
-        Growth::History => "With its history",
-        Growth::CatchUp => "A replica that lost its disk",
+        ScalingSeries::Members => "With members",
+        ScalingSeries::Payload => "With the payload",
+        ScalingSeries::Batch => "With the batch",
+        ScalingSeries::Clients => "With clients",
+        ScalingSeries::History => "With its history",
+        ScalingSeries::CatchUp => "A replica that lost its disk",
     }
 }
 
 /// What a series of loads varies, and its curve's axis.
-const fn varied(series: Growth) -> (&'static str, Axis) {
+const fn varied(series: ScalingSeries) -> (&'static str, Axis) {
     const fn axis(name: &'static str, is_logarithmic: bool) -> Axis {
         Axis { name, is_logarithmic }
     }
     match series {
-        Growth::Members => ("members", axis("members", true)),
-        Growth::Payload => ("bytes of the value", axis("bytes of a value", true)),
-        Growth::Batch => ("batch at most", axis("requests in a batch at most", true)),
-        Growth::Clients => ("clients", axis("clients, one request under way each", true)),
+        ScalingSeries::Members => ("members", axis("members", true)),
+        ScalingSeries::Payload => ("bytes of the value", axis("bytes of a value", true)),
+        ScalingSeries::Batch => ("batch at most", axis("requests in a batch at most", true)),
+        ScalingSeries::Clients => ("clients", axis("clients, one request under way each", true)),
         _ => ("", axis("", false)),
     }
 }
 
 /// What is special about a series of loads.
-const fn remark(series: Growth) -> &'static str {
+const fn remark(series: ScalingSeries) -> &'static str {
     match series {
-        Growth::Members => "With more members the load is measured for longer.",
-        Growth::Payload => "An operation is 17 bytes more than its value. At most four MiB are under way.",
-        Growth::Batch => {
+        ScalingSeries::Members => "With more members the load is measured for longer.",
+        ScalingSeries::Payload => {
+            "An operation is 17 bytes more than its value. At most four MiB are under way."
+        }
+        ScalingSeries::Batch => {
             "Operations of 64 bytes, and as many requests under way as sixteen batches hold, 8,192 at most. A fixed batch does not grow."
         }
         _ => "",
@@ -68,7 +70,7 @@ fn made(record: &Record) -> String {
         record.date,
         record.command
     );
-    wrapped(&about, "") + "\n\n"
+    wrap_text(&about, "") + "\n\n"
 }
 
 fn skipped(record: &Record) -> String {
@@ -82,25 +84,25 @@ fn skipped(record: &Record) -> String {
     text
 }
 
-fn pictures(series: Growth, record: &Record) -> String {
+fn pictures(series: ScalingSeries, record: &Record) -> String {
     let drawn = drawings(series, record).into_iter();
     drawn.map(|(file, title, _)| format!("\n![{title}](benchmarks/{file}.svg)\n")).collect()
 }
 
 /// Words above a table, if there are any.
 fn paragraph(words: &str) -> String {
-    if words.is_empty() { String::new() } else { wrapped(words, "") + "\n\n" }
+    if words.is_empty() { String::new() } else { wrap_text(words, "") + "\n\n" }
 }
 
 fn history(row: &HistoryRow) -> String {
     let about = format!(
         "{} operations of {} bytes, {} under one signature, in {:.0} s; replicas keep the last {} blocks (`limits.retain_blocks`; by \
          default they keep all).",
-        grouped(row.operations as f64),
+        group_digits(row.operations as f64),
         row.payload_bytes,
         row.envelope_ops,
         row.seconds,
-        grouped(row.retain_blocks as f64)
+        group_digits(row.retain_blocks as f64)
     );
     let mut text = paragraph(&about) + &tables::history(row);
     if !row.restarts_s.is_empty() {
@@ -110,12 +112,12 @@ fn history(row: &HistoryRow) -> String {
             median(&row.restarts_s),
             restarts.join(", ")
         );
-        text = text + "\n" + &wrapped(&about, "") + "\n";
+        text = text + "\n" + &wrap_text(&about, "") + "\n";
     }
     text
 }
 
-fn part(series: Growth, record: &Record) -> String {
+fn part(series: ScalingSeries, record: &Record) -> String {
     let title = title(series);
     let body = match &record.rows {
         Rows::Loads(rows) => paragraph(remark(series)) + &tables::loads(varied(series).0, rows),
@@ -131,7 +133,7 @@ fn part(series: Growth, record: &Record) -> String {
 
 /// What a page says of a series already: one of them can be measured without the records of the
 /// others.
-fn standing(page: &str, series: Growth) -> String {
+fn standing(page: &str, series: ScalingSeries) -> String {
     let until_end = page.split(END).next().unwrap_or_default();
     let part = until_end.split("\n### ").find(|part| part.lines().next() == Some(title(series)));
     part.map_or_else(String::new, |part| format!("### {}\n\n", part.trim_end()))
@@ -141,7 +143,7 @@ fn standing(page: &str, series: Growth) -> String {
 #[must_use]
 pub fn section(records: &Records, page: &str) -> String {
     let mut text = String::new();
-    for series in Growth::ALL {
+    for series in ScalingSeries::ALL {
         let record = records.get(&series);
         text += &record.map_or_else(|| standing(page, series), |record| part(series, record));
     }
@@ -157,13 +159,13 @@ fn curve<T>(name: &str, rows: &[T], place: impl Fn(&T) -> Option<(f64, f64)>) ->
     Curve { name: name.to_owned(), places: rows.iter().filter_map(place).collect() }
 }
 
-fn load_drawings(series: Growth, rows: &[LoadRow]) -> Vec<Drawing> {
+fn load_drawings(series: ScalingSeries, rows: &[LoadRow]) -> Vec<Drawing> {
     let (title, (_, x)) = (title(series), varied(series));
     // Logarithms know no zero: a value of no bytes stands at the smallest operation, the growing
     // batch at its first size.
     let at = |row: &LoadRow| match (series, row.point) {
-        (Growth::Payload, 0) => 1.0,
-        (Growth::Batch, 0) => 0.0,
+        (ScalingSeries::Payload, 0) => 1.0,
+        (ScalingSeries::Batch, 0) => 0.0,
         (_, point) => point as f64,
     };
     let shown = |row: &LoadRow, value: f64| (at(row) > 0.0).then(|| (at(row), value));
@@ -184,7 +186,7 @@ fn load_drawings(series: Growth, rows: &[LoadRow]) -> Vec<Drawing> {
     ]
 }
 
-fn drawings(series: Growth, record: &Record) -> Vec<Drawing> {
+fn drawings(series: ScalingSeries, record: &Record) -> Vec<Drawing> {
     match &record.rows {
         Rows::Loads(rows) if !rows.is_empty() => load_drawings(series, rows),
         Rows::History(rows) => rows.iter().map(history_drawing).collect(),
@@ -229,7 +231,7 @@ pub fn write(records: &Records, docs: &Path) -> Result<(), BenchError> {
     };
     let (path, folder) = (docs.join("reference/benchmarks.md"), docs.join("reference/benchmarks"));
     let page = std::fs::read_to_string(&path).map_err(failed(&path))?;
-    let page = replaced(&page, (BEGIN, END), &section(records, &page), &path)?;
+    let page = replace_section(&page, (BEGIN, END), &section(records, &page), &path)?;
     std::fs::create_dir_all(&folder).map_err(failed(&folder))?;
     std::fs::write(&path, page).map_err(failed(&path))?;
     for (series, record) in records {

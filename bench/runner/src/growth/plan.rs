@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// The series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Growth {
+pub enum ScalingSeries {
     /// Members, as processes.
     Members,
     /// Bytes of an operation.
@@ -19,7 +19,7 @@ pub enum Growth {
     CatchUp,
 }
 
-impl Growth {
+impl ScalingSeries {
     /// All of them, in the order of the page.
     pub const ALL: [Self; 6] =
         [Self::Members, Self::Payload, Self::Batch, Self::Clients, Self::History, Self::CatchUp];
@@ -48,7 +48,7 @@ impl Growth {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// Which series.
-    pub series: Vec<Growth>,
+    pub series: Vec<ScalingSeries>,
     /// Whether points are few and short.
     pub is_quick: bool,
     /// How long a load runs before it is measured.
@@ -72,7 +72,7 @@ impl Plan {
     #[must_use]
     pub fn full() -> Self {
         Self {
-            series: Growth::ALL.to_vec(),
+            series: ScalingSeries::ALL.to_vec(),
             is_quick: false,
             warm_up: Duration::from_secs(3),
             measured: Duration::from_secs(10),

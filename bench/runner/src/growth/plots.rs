@@ -1,6 +1,6 @@
 //! Plots each series, either against its varied parameter on log-log axes or against time.
 
-use crate::document::grouped;
+use crate::document::group_digits;
 use crate::svg::{Anchor, Svg};
 
 const COLOURS: [&str; 4] = ["#2a9d5c", "#1f4e79", "#c0392b", "#8e6c00"];
@@ -68,7 +68,7 @@ fn label(value: f64) -> String {
     if value > 0.0 && value < 10.0 {
         format!("{value:.3}").trim_end_matches(['0', '.']).to_owned()
     } else {
-        grouped(value)
+        group_digits(value)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The JSON file saved for each series. Fields may be added freely, but renaming or removing one
 //! requires a changelog entry.
 
-use super::plan::{Growth, Plan};
+use super::plan::{Plan, ScalingSeries};
 use crate::document::{host, today};
 use crate::error::BenchError;
 use crate::measurements::ThroughputReport;
@@ -179,7 +179,7 @@ pub struct Record {
 impl Record {
     /// Of what was measured just now.
     #[must_use]
-    pub fn new(plan: &Plan, series: Growth, rows: Rows, skipped: Vec<Skipped>) -> Self {
+    pub fn new(plan: &Plan, series: ScalingSeries, rows: Rows, skipped: Vec<Skipped>) -> Self {
         Self {
             command: format!("{} --only {}", plan.command, series.name()),
             date: today(),
@@ -193,10 +193,10 @@ impl Record {
 }
 
 /// All series that were ever measured here.
-pub type Records = BTreeMap<Growth, Record>;
+pub type Records = BTreeMap<ScalingSeries, Record>;
 
 /// A short run has a file of its own: it never takes the place of a whole one.
-fn path(folder: &Path, series: Growth, is_quick: bool) -> PathBuf {
+fn path(folder: &Path, series: ScalingSeries, is_quick: bool) -> PathBuf {
     folder.join(format!("{}{}.json", series.name(), if is_quick { "-quick" } else { "" }))
 }
 
@@ -205,7 +205,7 @@ impl Record {
     ///
     /// # Errors
     /// When the file cannot be written.
-    pub fn keep(&self, folder: &Path, series: Growth) -> Result<(), BenchError> {
+    pub fn keep(&self, folder: &Path, series: ScalingSeries) -> Result<(), BenchError> {
         let path = path(folder, series, self.quick);
         let failed = |source| BenchError::File { path: path.clone(), source };
         std::fs::create_dir_all(folder).map_err(failed)?;
@@ -220,7 +220,8 @@ impl Record {
     /// When a file is there and cannot be read.
     pub fn all(folder: &Path) -> Result<Records, BenchError> {
         let mut records = Records::new();
-        for (series, is_quick) in Growth::ALL.into_iter().flat_map(|series| [(series, true), (series, false)])
+        for (series, is_quick) in
+            ScalingSeries::ALL.into_iter().flat_map(|series| [(series, true), (series, false)])
         {
             let path = path(folder, series, is_quick);
             let Ok(text) = std::fs::read_to_string(&path) else { continue };

@@ -1,11 +1,11 @@
 //! Formats each series as a human-readable table.
 
 use super::record::{CatchUpRow, HistoryRow, HistorySample, LoadRow};
-use crate::document::{grouped, milliseconds, table};
+use crate::document::{group_digits, milliseconds, table};
 
 /// A number with one decimal where it is small.
 fn short(value: f64) -> String {
-    if value < 100.0 { format!("{value:.1}") } else { grouped(value) }
+    if value < 100.0 { format!("{value:.1}") } else { group_digits(value) }
 }
 
 /// A series of loads; `point` says what it varies. The command of its last point stands below.
@@ -19,17 +19,17 @@ pub(super) fn loads(point: &str, rows: &[LoadRow]) -> String {
     let cells = |row: &LoadRow| {
         let value = match (point.starts_with("batch"), row.batch_max) {
             (true, None) => "default (50, growing to 800)".to_owned(),
-            _ => grouped(row.point as f64),
+            _ => group_digits(row.point as f64),
         };
         let mut cells = vec![
             value,
-            grouped(row.ops_per_s),
+            group_digits(row.ops_per_s),
             format!("{} / {}", milliseconds(row.p50_ms), milliseconds(row.p99_ms)),
         ];
         if is_alone {
             cells.push(row.alone_p50_ms.map_or_else(|| "-".to_owned(), milliseconds));
         }
-        cells.extend([grouped(row.cpu_us_per_op), format!("{:.0} MiB", row.rss_mib_max)]);
+        cells.extend([group_digits(row.cpu_us_per_op), format!("{:.0} MiB", row.rss_mib_max)]);
         cells
     };
     let command = rows.last().map(|row| format!("\nThe last line alone: `{}`.\n", row.command));
@@ -44,8 +44,8 @@ pub(super) fn history(row: &HistoryRow) -> String {
     let shown = row.samples.iter().enumerate().filter(|(place, _)| place % every == 0 || *place == last);
     let cells = |(_, sample): (usize, &HistorySample)| {
         vec![
-            grouped(sample.operations as f64),
-            grouped(sample.blocks as f64),
+            group_digits(sample.operations as f64),
+            group_digits(sample.blocks as f64),
             format!("{:.0} s", sample.seconds),
             format!("{:.0} MiB", sample.rss_mib),
             format!("{:.0} MiB", sample.log_mib),
@@ -68,9 +68,9 @@ pub(super) fn catch_up(rows: &[CatchUpRow]) -> String {
     ];
     let cells = |row: &CatchUpRow| {
         vec![
-            format!("{} operations a second", grouped(row.rate)),
+            format!("{} operations a second", group_digits(row.rate)),
             format!("{:.0} s", row.missed_s),
-            grouped(row.missed_blocks as f64),
+            group_digits(row.missed_blocks as f64),
             format!("{:.1} s", row.caught_up_s),
             short(row.load_blocks_per_s),
             short(row.blocks_per_s),

@@ -16,7 +16,7 @@ pub use report::{Comparison, LibraryReport, Round};
 
 use crate::document::load_average;
 use crate::error::BenchError;
-use crate::measurements::{Measuring, Progress};
+use crate::measurements::{MeasurementFuture, Progress};
 use callers::{Caller, Callers};
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ pub fn measure<'a>(
     clusters: &'a Clusters,
     plan: Plan,
     progress: Progress<'a>,
-) -> Measuring<'a, LibraryReport> {
+) -> MeasurementFuture<'a, LibraryReport> {
     Box::pin(async move {
         let load_before = load_average();
         let callers = Callers::connect(clusters).await?;

@@ -3,7 +3,7 @@
 use super::Plan;
 use super::applications::TEXT_BYTES;
 use super::callers::HAND_BATCH;
-use crate::document::{cores, grouped, table};
+use crate::document::{cores, group_digits, table};
 use crate::measurements::median;
 use serde::Serialize;
 
@@ -61,7 +61,7 @@ impl Comparison {
     }
 
     fn cells(&self) -> Vec<String> {
-        let number = |value: f64| if value < 100.0 { format!("{value:.3}") } else { grouped(value) };
+        let number = |value: f64| if value < 100.0 { format!("{value:.3}") } else { group_digits(value) };
         let percent = |ratio: f64| format!("{:.1} %", 100.0 * ratio);
         let verdict = |(goal, is_met)| format!("{goal}: {}", if is_met { "met" } else { "missed" });
         vec![

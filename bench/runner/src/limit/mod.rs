@@ -7,7 +7,7 @@ pub use rates::HostRates;
 
 /// The shape of the work.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Work {
+pub struct Workload {
     /// Replicas, all on this machine.
     pub n: usize,
     /// Liars outvoted. Where there are none, members believe each other.
@@ -36,7 +36,7 @@ const REQUEST_OVERHEAD_BYTES: usize = 128;
 /// Each byte is hashed for the request's own digest and for the batch's.
 const HASHES_PER_BYTE: f64 = 2.0;
 
-impl Work {
+impl Workload {
     /// The limit at these rates.
     #[must_use]
     pub fn limit(&self, rates: &HostRates) -> Limit {

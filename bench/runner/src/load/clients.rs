@@ -168,9 +168,9 @@ impl Worker {
 
 /// Clients at work. They end with this value.
 #[derive(Debug, Default)]
-pub(crate) struct Crowd(JoinSet<Result<(), BenchError>>);
+pub(crate) struct LoadGenerator(JoinSet<Result<(), BenchError>>);
 
-impl Crowd {
+impl LoadGenerator {
     /// One more.
     pub(crate) fn add(&mut self, client: impl Future<Output = Result<(), BenchError>> + Send + 'static) {
         self.0.spawn(client);

@@ -11,7 +11,7 @@ mod clients;
 mod payloads;
 mod readers;
 
-pub(crate) use clients::{Crowd, Worker, reach_all, workers};
+pub(crate) use clients::{LoadGenerator, Worker, reach_all, workers};
 pub use clients::{connect, open_sessions, outcome};
 pub use payloads::Payloads;
 pub use readers::ReadCall;

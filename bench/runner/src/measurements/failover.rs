@@ -1,12 +1,12 @@
 //! Measures the time from the loss of a leader to the next commit.
 
-use super::{Measuring, Progress};
+use super::{MeasurementFuture, Progress};
 use crate::cluster::Cluster;
 use crate::document::load_average;
 use crate::error::BenchError;
 use crate::load::loops::Schedule;
 use crate::load::recorder::Recorder;
-use crate::load::{Crowd, Payloads, Worker, workers};
+use crate::load::{LoadGenerator, Payloads, Worker, workers};
 use crate::options::Options;
 use rustix::process::Signal;
 use serde::Serialize;
@@ -20,7 +20,7 @@ const LEADER_ASKED: Duration = Duration::from_millis(300);
 
 /// How a leader is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fall {
+pub enum LeaderFault {
     /// SIGKILL: its connections close.
     Killed,
     /// SIGSTOP: its connections stay, and it says nothing more.
@@ -50,7 +50,7 @@ pub struct FailoverReport {
 impl FailoverReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let each: Vec<String> = self.each_ms.iter().map(|ms| format!("{ms:.0}")).collect();
         format!(
             "{} replicas, leader {} {} times: next commit after {:.0} ms (median of {}; load average {:.1}); \
@@ -73,13 +73,13 @@ impl FailoverReport {
 pub fn failover<'a>(
     cluster: &'a mut Cluster,
     kills: usize,
-    fall: Fall,
+    fall: LeaderFault,
     progress: Progress<'a>,
-) -> Measuring<'a, FailoverReport> {
+) -> MeasurementFuture<'a, FailoverReport> {
     Box::pin(async move {
         cluster.watch().await?;
         let mut each_ms = Vec::with_capacity(kills);
-        let mut steady = Steady::reached(cluster).await?;
+        let mut steady = SteadyLoad::reached(cluster).await?;
         let first = cluster.view(&[]).await?;
         for number in 1..=kills {
             let leader = steady.leader;
@@ -89,18 +89,18 @@ pub fn failover<'a>(
             ));
             each_ms.push(took_ms);
             match fall {
-                Fall::Killed => cluster.start_one(leader)?,
-                Fall::Frozen => cluster.signal(leader, Signal::CONT),
+                LeaderFault::Killed => cluster.start_one(leader)?,
+                LeaderFault::Frozen => cluster.signal(leader, Signal::CONT),
             }
-            steady = Steady::reached(cluster).await?;
+            steady = SteadyLoad::reached(cluster).await?;
         }
         let changes = cluster.view(&[]).await?.saturating_sub(first);
         steady.crowd.finish().await?;
         Ok(FailoverReport {
             n: cluster.n(),
             fall: match fall {
-                Fall::Killed => "killed",
-                Fall::Frozen => "frozen",
+                LeaderFault::Killed => "killed",
+                LeaderFault::Frozen => "frozen",
             },
             kills,
             failover_ms: median(&each_ms),
@@ -112,14 +112,14 @@ pub fn failover<'a>(
 }
 
 /// A whole cluster under a light load that goes on for [`LEADER_ASKED`].
-struct Steady {
+struct SteadyLoad {
     leader: usize,
     /// Takes no part in the load.
     probe: Worker,
-    crowd: Crowd,
+    crowd: LoadGenerator,
 }
 
-impl Steady {
+impl SteadyLoad {
     async fn reached(cluster: &Cluster) -> Result<Self, BenchError> {
         let options = Options { clients: 9, ..Options::default() };
         cluster.settled_leader().await?;
@@ -129,7 +129,7 @@ impl Steady {
         probe.submit_one().await?;
         let until = Instant::now() + BEFORE_KILL;
         let recorder = Arc::new(Recorder::new(until, until));
-        let mut crowd = Crowd::default();
+        let mut crowd = LoadGenerator::default();
         for worker in workers {
             crowd.add(worker.run(Schedule::Closed(until), 1, Arc::clone(&recorder)));
         }
@@ -140,11 +140,15 @@ impl Steady {
 }
 
 /// The milliseconds until the next commit.
-async fn lose_leader(cluster: &mut Cluster, fall: Fall, steady: Steady) -> Result<f64, BenchError> {
-    let Steady { leader, mut probe, mut crowd } = steady;
+async fn lose_leader(
+    cluster: &mut Cluster,
+    fall: LeaderFault,
+    steady: SteadyLoad,
+) -> Result<f64, BenchError> {
+    let SteadyLoad { leader, mut probe, mut crowd } = steady;
     let lost = match fall {
-        Fall::Killed => cluster.kill(leader)?,
-        Fall::Frozen => {
+        LeaderFault::Killed => cluster.kill(leader)?,
+        LeaderFault::Frozen => {
             cluster.signal(leader, Signal::STOP);
             Instant::now()
         }

@@ -1,6 +1,6 @@
 //! Measures a cluster's startup time and its resource use while idle.
 
-use super::{Measuring, Progress};
+use super::{MeasurementFuture, Progress};
 use crate::cluster::Cluster;
 use crate::document::load_average;
 use crate::error::BenchError;
@@ -26,7 +26,7 @@ pub struct FirstCommitReport {
 impl FirstCommitReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         format!(
             "{} replicas, from an empty folder to the first checked answer: {:.2} s (load average {:.1})",
             self.n, self.first_commit_s, self.load_average
@@ -38,7 +38,7 @@ impl FirstCommitReport {
 ///
 /// # Errors
 /// When the cluster does not serve.
-pub fn first_commit(cluster: &Cluster, begun: Instant) -> Measuring<'_, FirstCommitReport> {
+pub fn first_commit(cluster: &Cluster, begun: Instant) -> MeasurementFuture<'_, FirstCommitReport> {
     Box::pin(measure_first_commit(cluster, begun))
 }
 
@@ -69,7 +69,7 @@ pub struct IdleReport {
 impl IdleReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         format!(
             "{} idle replicas use {:.2} % of one core ({:.0} s measured); {:.1} MiB resident in the largest (load average {:.1})",
             self.n, self.cpu_percent_of_one_core, self.seconds, self.rss_mib_max, self.load_average
@@ -85,7 +85,7 @@ pub fn idle<'a>(
     cluster: &'a mut Cluster,
     measured: Duration,
     progress: Progress<'a>,
-) -> Measuring<'a, IdleReport> {
+) -> MeasurementFuture<'a, IdleReport> {
     Box::pin(measure_idle(cluster, measured, progress))
 }
 

@@ -8,19 +8,19 @@ mod throughput_report;
 mod timeline;
 
 pub(crate) use failover::median;
-pub use failover::{FailoverReport, Fall, failover};
+pub use failover::{FailoverReport, LeaderFault, failover};
 pub use idle::{FirstCommitReport, IdleReport, first_commit, idle};
 pub use reads::{ReadsPlan, ReadsReport, reads};
 pub use throughput::throughput;
 pub use throughput_report::{CpuSeconds, ThroughputReport};
-pub use timeline::{Asked, Step, TimelineReport, timeline};
+pub use timeline::{Step, SyscallCounts, TimelineReport, timeline};
 
 use crate::error::BenchError;
 use futures_util::future::LocalBoxFuture;
 
 /// A measurement under way. It is boxed, so that its code is built once, with this crate, and not
 /// again with each program that awaits it.
-pub type Measuring<'a, T> = LocalBoxFuture<'a, Result<T, BenchError>>;
+pub type MeasurementFuture<'a, T> = LocalBoxFuture<'a, Result<T, BenchError>>;
 
 /// Takes a line about how far a long measurement is.
 pub type Progress<'a> = &'a (dyn Fn(&str) + Sync);

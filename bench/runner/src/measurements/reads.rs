@@ -2,14 +2,14 @@
 
 use super::throughput::work_until;
 use super::throughput_report::{CpuSeconds, costs_in_words};
-use super::{Measuring, Progress};
+use super::{MeasurementFuture, Progress};
 use crate::cluster::Cluster;
 use crate::costs::{Breakdown, Cost, Usage};
 use crate::document::{cores, load_average};
 use crate::error::BenchError;
 use crate::load::loops::Schedule;
 use crate::load::recorder::{Latency, Recorder};
-use crate::load::{Crowd, Payloads, ReadCall, WrittenKeys, workers};
+use crate::load::{LoadGenerator, Payloads, ReadCall, WrittenKeys, workers};
 use crate::options::Options;
 use serde::Serialize;
 use std::sync::Arc;
@@ -74,7 +74,7 @@ pub struct ReadsReport {
 impl ReadsReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let Self { n, mode, readers, call, keys, reads, seconds, ops_per_s, writers, cores, .. } = self;
         let Latency { p50, p90, p99, max } = self.latency_ms;
         let (CpuSeconds { replicas, clients }, (before, after)) = (self.cpu_seconds, self.load_average);
@@ -104,7 +104,7 @@ pub fn reads<'a>(
     options: &'a Options,
     plan: ReadsPlan,
     progress: Progress<'a>,
-) -> Measuring<'a, ReadsReport> {
+) -> MeasurementFuture<'a, ReadsReport> {
     Box::pin(measure(cluster, options, plan, progress))
 }
 
@@ -128,7 +128,7 @@ async fn measure(
     let from = Instant::now() + options.warm_up;
     let until = from + options.measured;
     let [read, ordered, written] = [(); 3].map(|()| Arc::new(Recorder::new(from, until)));
-    let (mut crowd, writer_count) = (Crowd::default(), writers.len());
+    let (mut crowd, writer_count) = (LoadGenerator::default(), writers.len());
     for writer in writers {
         crowd.add(writer.run(Schedule::Closed(until), options.in_flight, Arc::clone(&written)));
     }

@@ -1,15 +1,15 @@
 //! Throughput and latency.
 
 use super::throughput_report::{CpuSeconds, ThroughputReport};
-use super::{Measuring, Progress};
+use super::{MeasurementFuture, Progress};
 use crate::cluster::Cluster;
 use crate::costs::{Breakdown, Sampler, Usage, kinds_of};
 use crate::document::{cores, load_average};
 use crate::error::BenchError;
-use crate::limit::{HostRates, Work};
+use crate::limit::{HostRates, Workload};
 use crate::load::loops::{Schedule, open};
 use crate::load::recorder::Recorder;
-use crate::load::{Crowd, Payloads, workers};
+use crate::load::{LoadGenerator, Payloads, workers};
 use crate::options::Options;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -38,7 +38,7 @@ pub fn throughput<'a>(
     cluster: &'a mut Cluster,
     options: &'a Options,
     progress: Progress<'a>,
-) -> Measuring<'a, ThroughputReport> {
+) -> MeasurementFuture<'a, ThroughputReport> {
     Box::pin(measure(cluster, options, progress))
 }
 
@@ -64,9 +64,9 @@ async fn measure(
             open(workers.len(), starts, move |intended| intended >= until)?
         }
     };
-    let mut crowd = Crowd::default();
+    let mut crowd = LoadGenerator::default();
     for (worker, schedule) in workers.into_iter().zip(schedules) {
-        crowd.add(worker.run(schedule, options.under_way(), Arc::clone(&recorder)));
+        crowd.add(worker.run(schedule, options.max_in_flight(), Arc::clone(&recorder)));
     }
     work_until(from, &mut crowd, cluster, &recorder, &|_| progress("warming up")).await?;
     let blocks_before = blocks(cluster).await;
@@ -103,7 +103,7 @@ async fn measure(
 /// replica fails, or the load is refused.
 pub(super) async fn work_until(
     until: Instant,
-    crowd: &mut Crowd,
+    crowd: &mut LoadGenerator,
     cluster: &mut Cluster,
     recorder: &Recorder,
     tell: &(dyn Fn(u64) + Sync),
@@ -141,7 +141,7 @@ fn report(
 ) -> ThroughputReport {
     let per_signature = options.signatures.operations();
     let n = cluster.n();
-    let work = Work {
+    let work = Workload {
         n,
         f: cluster.quorum().f(),
         cores: cores(),
@@ -160,7 +160,7 @@ fn report(
         batch_max: options.batch_max.unwrap_or(DEFAULT_BATCH),
         batch_is_fixed: options.batch_max.is_some(),
         batch_mean: counted.batch,
-        signatures: options.signatures.in_words(),
+        signatures: options.signatures.to_text(),
         envelope_ops: per_signature,
         fsync: true,
         tls: true,

@@ -94,7 +94,7 @@ pub(super) fn costs_in_words(costs: &[Cost]) -> String {
 impl ThroughputReport {
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let kind = match self.rate {
             Some(rate) => format!("open loop at {rate} ops/s"),
             None => format!("closed loop, {} in flight each", self.in_flight),

@@ -1,9 +1,9 @@
 //! Traces a single operation on an otherwise idle cluster, from the client's call to the response,
 //! including each thread's system calls.
 
-use super::{Measuring, Progress, median};
+use super::{MeasurementFuture, Progress, median};
 use crate::cluster::{Cluster, Process};
-use crate::costs::{Call, Deed, SHOWN, calls_of};
+use crate::costs::{SHOWN, Syscall, SyscallEffect, parse_syscalls};
 use crate::error::BenchError;
 use crate::load::{Payloads, workers};
 use crate::options::Options;
@@ -38,7 +38,7 @@ pub struct TimelineReport {
     /// What happens, in order.
     pub steps: Vec<Step>,
     /// What threads ask of the kernel for an operation, in all replicas.
-    pub threads: Vec<Asked>,
+    pub threads: Vec<SyscallCounts>,
 }
 
 /// A step of an operation.
@@ -52,7 +52,7 @@ pub struct Step {
 
 /// What one kind of thread asks of the kernel for an operation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Asked {
+pub struct SyscallCounts {
     /// The threads' name.
     pub thread: &'static str,
     /// Reads from sockets.
@@ -83,21 +83,21 @@ impl TimelineReport {
         n: usize,
         quorum: usize,
         operations: &[(f64, f64)],
-        calls: &[Call],
+        calls: &[Syscall],
         threads: &BTreeMap<u32, &'static str>,
     ) -> Self {
-        let mut asked: BTreeMap<&'static str, Asked> = BTreeMap::new();
+        let mut asked: BTreeMap<&'static str, SyscallCounts> = BTreeMap::new();
         let mut times: [Vec<f64>; STEPS.len()] = Default::default();
         let each = 1.0 / operations.len().max(1) as f64;
         for (begun, ended) in operations {
             let until = ended + AFTER.as_secs_f64();
             let during = calls.iter().filter(|call| (*begun..until).contains(&call.begun));
             let named = during.map(|call| (threads.get(&call.thread).copied().unwrap_or(LINKS), *call));
-            let named: Vec<(&'static str, Call)> = named.collect();
+            let named: Vec<(&'static str, Syscall)> = named.collect();
             for &(thread, call) in &named {
                 asked
                     .entry(thread)
-                    .or_insert_with(|| Asked { thread, ..Asked::default() })
+                    .or_insert_with(|| SyscallCounts { thread, ..SyscallCounts::default() })
                     .add(call.deed, each);
             }
             let moments = moments(&named, quorum).into_iter().chain([Some(*ended)]);
@@ -112,10 +112,10 @@ impl TimelineReport {
 
     /// For people.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn to_text(&self) -> String {
         let steps = self.steps.iter().map(|step| format!("{:7.2} ms  {}\n", step.after_ms, step.what));
         let lines = self.threads.iter().map(|asked| {
-            let Asked { thread, reads, writes, wakes, syncs } = asked;
+            let SyscallCounts { thread, reads, writes, wakes, syncs } = asked;
             format!("{thread:10} {reads:7.1} {writes:7.1} {wakes:7.1} {syncs:7.1}\n")
         });
         format!(
@@ -133,31 +133,31 @@ impl TimelineReport {
     }
 }
 
-impl Asked {
-    fn add(&mut self, deed: Deed, count: f64) {
+impl SyscallCounts {
+    fn add(&mut self, deed: SyscallEffect, count: f64) {
         *match deed {
-            Deed::Reads => &mut self.reads,
-            Deed::Writes => &mut self.writes,
-            Deed::Wakes => &mut self.wakes,
-            Deed::Syncs => &mut self.syncs,
+            SyscallEffect::Reads => &mut self.reads,
+            SyscallEffect::Writes => &mut self.writes,
+            SyscallEffect::Wakes => &mut self.wakes,
+            SyscallEffect::Syncs => &mut self.syncs,
         } += count;
     }
 }
 
 /// When each step but the last was done, from the calls of one operation.
-fn moments(calls: &[(&'static str, Call)], quorum: usize) -> [Option<f64>; 5] {
-    let nth = |thread: &str, deed: Deed, index: usize| {
+fn moments(calls: &[(&'static str, Syscall)], quorum: usize) -> [Option<f64>; 5] {
+    let nth = |thread: &str, deed: SyscallEffect, index: usize| {
         let of = calls.iter().filter(|(name, call)| *name == thread && call.deed == deed);
         let mut ends: Vec<f64> = of.map(|(_, call)| call.ended).collect();
         ends.sort_by(f64::total_cmp);
         ends.get(index).copied()
     };
     [
-        nth(LINKS, Deed::Reads, 0),
-        nth("core", Deed::Writes, 0),
-        nth("log", Deed::Syncs, 0),
-        nth("log", Deed::Syncs, quorum.saturating_sub(1)),
-        nth(LINKS, Deed::Writes, 0),
+        nth(LINKS, SyscallEffect::Reads, 0),
+        nth("core", SyscallEffect::Writes, 0),
+        nth("log", SyscallEffect::Syncs, 0),
+        nth("log", SyscallEffect::Syncs, quorum.saturating_sub(1)),
+        nth(LINKS, SyscallEffect::Writes, 0),
     ]
 }
 
@@ -165,7 +165,7 @@ fn moments(calls: &[(&'static str, Call)], quorum: usize) -> [Option<f64>; 5] {
 ///
 /// # Errors
 /// When the cluster does not serve, or its processes cannot be traced.
-pub fn timeline<'a>(cluster: &'a Cluster, progress: Progress<'a>) -> Measuring<'a, TimelineReport> {
+pub fn timeline<'a>(cluster: &'a Cluster, progress: Progress<'a>) -> MeasurementFuture<'a, TimelineReport> {
     Box::pin(measure(cluster, progress))
 }
 
@@ -193,7 +193,7 @@ async fn measure(cluster: &Cluster, progress: Progress<'_>) -> Result<TimelineRe
     tracer.end(PATIENCE).await;
     let shown = fs::read_to_string(&file).map_err(|source| BenchError::File { path: file, source })?;
     let quorum = cluster.quorum().quorum();
-    Ok(TimelineReport::of(cluster.n(), quorum, &operations, &calls_of(&shown), &threads))
+    Ok(TimelineReport::of(cluster.n(), quorum, &operations, &parse_syscalls(&shown), &threads))
 }
 
 /// Begins to trace all replicas.

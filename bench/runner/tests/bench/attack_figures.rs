@@ -1,10 +1,11 @@
 //! The arithmetic of attack figures, the drawings, and the table of attacks.
 
-use outvote_bench::attack::figures::{
-    Span, goodput, hangover_s, kept_share, latency_ms, recovery_s, series, worst_client_share,
+use outvote_bench::attack::metrics::{
+    Span, goodput, latency_ms, recovery_after_attack_s, recovery_s, retained_share, series,
+    worst_client_share,
 };
 use outvote_bench::attack::report::RSS_MAX_MIB;
-use outvote_bench::attack::rows::{self, Attacker, Measure};
+use outvote_bench::attack::rows::{self, Attacker, Metric};
 use outvote_bench::attack::{AttackReport, GoalResult, RowReport, crowd, page};
 use outvote_bench::load::recorder::Sample;
 use outvote_bench::svg::{Anchor, Svg, escaped};
@@ -35,8 +36,8 @@ fn goodput_counts_what_ends_in_the_span_and_the_share_compares_two() {
     assert!(close(goodput(&samples, Span::new(2 * S, 3 * S)), 0.0), "all of it ended later");
     assert!(close(goodput(&samples, Span::new(3 * S, 4 * S)), 1000.0));
     assert!(close(goodput(&samples, Span::default()), 0.0));
-    assert!(close(kept_share(1000.0, 980.0), 0.98));
-    assert!(close(kept_share(0.0, 980.0), 0.0), "nothing was there to keep");
+    assert!(close(retained_share(1000.0, 980.0), 0.98));
+    assert!(close(retained_share(0.0, 980.0), 0.0), "nothing was there to keep");
 }
 
 #[test]
@@ -73,13 +74,17 @@ fn recovery_is_the_first_moment_from_which_the_rate_holds() {
 #[test]
 fn hangover_ends_when_half_is_as_fast_as_before() {
     let after = Span::new(10 * S, 20 * S);
-    assert_eq!(hangover_s(&even(10 * S, 20 * S, 4 * MS), after, 4.0), Some(0.0));
+    assert_eq!(recovery_after_attack_s(&even(10 * S, 20 * S, 4 * MS), after, 4.0), Some(0.0));
     let late = [even(10 * S, 12 * S, 40 * MS), even(12 * S, 20 * S, 4 * MS)].concat();
     // A window of half a second that begins a quarter of a second before is half fast.
-    assert_eq!(hangover_s(&late, after, 4.0), Some(1.8));
-    assert_eq!(hangover_s(&even(10 * S, 20 * S, 5 * MS), after, 4.0), None, "more than 1.1 times and a half");
+    assert_eq!(recovery_after_attack_s(&late, after, 4.0), Some(1.8));
     assert_eq!(
-        hangover_s(&even(10 * S, 20 * S, 4 * MS), Span::new(10 * S, 10 * S), 4.0),
+        recovery_after_attack_s(&even(10 * S, 20 * S, 5 * MS), after, 4.0),
+        None,
+        "more than 1.1 times and a half"
+    );
+    assert_eq!(
+        recovery_after_attack_s(&even(10 * S, 20 * S, 4 * MS), Span::new(10 * S, 10 * S), 4.0),
         None,
         "not looked at"
     );
@@ -107,7 +112,7 @@ fn a_series_has_a_value_for_each_step() {
 
 #[test]
 fn a_row_fails_for_each_goal_that_it_misses_and_says_which() {
-    let row = rows::chosen(&["equivocate".to_owned()]).unwrap().remove(0);
+    let row = rows::select(&["equivocate".to_owned()]).unwrap().remove(0);
     let good = RowReport { kept: 0.99, liars: vec![2], accused: vec![2], ..RowReport::of(&row, 1000.0) };
     let judged = |mut report: RowReport| {
         report.judge(&row.goal);
@@ -126,12 +131,12 @@ fn a_row_fails_for_each_goal_that_it_misses_and_says_which() {
     let (verdict, remarks) = judged(RowReport { rss_mib: RSS_MAX_MIB + 1.0, ..good });
     assert!(verdict == GoalResult::Failed && remarks.contains("257 MiB"), "{remarks}");
 
-    let row = rows::chosen(&["K07".to_owned()]).unwrap().remove(0);
+    let row = rows::select(&["K07".to_owned()]).unwrap().remove(0);
     let mut report = RowReport { kept: 1.0, view_changes: 1, ..RowReport::of(&row, 1000.0) };
     report.judge(&row.goal);
     assert_eq!(report.verdict, GoalResult::Failed, "a leader was deposed");
 
-    let row = rows::chosen(&["X20".to_owned()]).unwrap().remove(0);
+    let row = rows::select(&["X20".to_owned()]).unwrap().remove(0);
     let judged = |hangover_s| {
         let mut report = RowReport { hangover_s, ..RowReport::of(&row, 1000.0) };
         report.judge(&row.goal);
@@ -157,20 +162,20 @@ fn every_attack_has_a_name_of_its_own_and_an_attacker_that_exists() {
             assert!(crowd::CROWDS.contains(&name), "{name}");
         }
     }
-    assert!(all.iter().any(|row| row.goal.measure == Measure::WorstClient));
+    assert!(all.iter().any(|row| row.goal.measure == Metric::WorstClient));
     assert_eq!(
-        rows::chosen(&["l04".to_owned()]).unwrap().len(),
+        rows::select(&["l04".to_owned()]).unwrap().len(),
         3,
         "a row of the catalogue may be several attacks"
     );
-    assert_eq!(rows::chosen(&["nothing".to_owned()]), Err("nothing".to_owned()));
+    assert_eq!(rows::select(&["nothing".to_owned()]), Err("nothing".to_owned()));
 }
 
 #[test]
 fn a_crowd_that_reached_nobody_attacked_nobody() {
-    let reached = crowd::CrowdCounts { connections: 1, ..crowd::CrowdCounts::default() };
-    assert!(reached.are_an_attack("deaf") && !crowd::CrowdCounts::default().are_an_attack("deaf"));
-    assert!(crowd::CrowdCounts::default().are_an_attack("burn"), "it needs no connection");
+    let reached = crowd::AttackerCounts { connections: 1, ..crowd::AttackerCounts::default() };
+    assert!(reached.is_effective("deaf") && !crowd::AttackerCounts::default().is_effective("deaf"));
+    assert!(crowd::AttackerCounts::default().is_effective("burn"), "it needs no connection");
 }
 
 fn report() -> AttackReport {

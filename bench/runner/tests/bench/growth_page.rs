@@ -1,9 +1,9 @@
 //! What is kept of each series, and the section that is made of it.
 
-use outvote_bench::document::{grouped, replaced, wrapped};
+use outvote_bench::document::{group_digits, replace_section, wrap_text};
 use outvote_bench::growth::{
-    BEGIN, CatchUpRow, END, Growth, HistoryRow, HistorySample, LoadRow, Plan, Record, Records, Rows, Skipped,
-    section, write,
+    BEGIN, CatchUpRow, END, HistoryRow, HistorySample, LoadRow, Plan, Record, Records, Rows, ScalingSeries,
+    Skipped, section, write,
 };
 use std::path::Path;
 
@@ -12,9 +12,9 @@ fn load(point: usize) -> LoadRow {
     LoadRow { point, n: point, ops_per_s: 4_321.0, p50_ms: 7.5, p99_ms: 80.0, command, ..LoadRow::default() }
 }
 
-fn rows(series: Growth) -> (Rows, Vec<Skipped>) {
+fn rows(series: ScalingSeries) -> (Rows, Vec<Skipped>) {
     match series {
-        Growth::History => {
+        ScalingSeries::History => {
             let sample = |operations| HistorySample {
                 operations,
                 blocks: 7,
@@ -26,7 +26,7 @@ fn rows(series: Growth) -> (Rows, Vec<Skipped>) {
                 HistoryRow { operations: 20_000, samples, restarts_s: vec![1.25], ..HistoryRow::default() };
             (Rows::History(vec![row]), Vec::new())
         }
-        Growth::CatchUp => {
+        ScalingSeries::CatchUp => {
             let samples = vec![(0.1, 0, 90), (0.2, 91, 91)];
             let row = CatchUpRow { times_the_load: 12.5, samples, ..CatchUpRow::default() };
             (Rows::CatchUp(vec![row]), Vec::new())
@@ -38,20 +38,20 @@ fn rows(series: Growth) -> (Rows, Vec<Skipped>) {
     }
 }
 
-fn record(plan: &Plan, series: Growth) -> Record {
+fn record(plan: &Plan, series: ScalingSeries) -> Record {
     let (rows, skipped) = rows(series);
     Record::new(plan, series, rows, skipped)
 }
 
 fn all(plan: &Plan) -> Records {
-    Growth::ALL.into_iter().map(|series| (series, record(plan, series))).collect()
+    ScalingSeries::ALL.into_iter().map(|series| (series, record(plan, series))).collect()
 }
 
 #[test]
 fn each_series_has_its_table_its_command_and_what_could_not_be_measured() {
     let plan = Plan { command: "cargo xtask bench growth".into(), ..Plan::full() };
     let text = section(&all(&plan), "");
-    for series in Growth::ALL {
+    for series in ScalingSeries::ALL {
         assert!(text.contains(&format!("`cargo xtask bench growth --only {}`", series.name())), "{text}");
     }
     for words in ["`outvote bench --replicas 31`", "| 12.5 |", "1.25 s after"] {
@@ -65,12 +65,13 @@ fn each_series_has_its_table_its_command_and_what_could_not_be_measured() {
 #[test]
 fn a_short_run_never_takes_the_place_of_a_whole_one() {
     let folder = tempfile::tempdir().unwrap();
-    let (whole, short) = (record(&Plan::full(), Growth::Members), record(&Plan::quick(), Growth::Members));
-    short.keep(folder.path(), Growth::Members).unwrap();
-    assert_eq!(Record::all(folder.path()).unwrap(), Records::from([(Growth::Members, short.clone())]));
-    whole.keep(folder.path(), Growth::Members).unwrap();
-    short.keep(folder.path(), Growth::Members).unwrap();
-    assert_eq!(Record::all(folder.path()).unwrap(), Records::from([(Growth::Members, whole)]));
+    let (whole, short) =
+        (record(&Plan::full(), ScalingSeries::Members), record(&Plan::quick(), ScalingSeries::Members));
+    short.keep(folder.path(), ScalingSeries::Members).unwrap();
+    assert_eq!(Record::all(folder.path()).unwrap(), Records::from([(ScalingSeries::Members, short.clone())]));
+    whole.keep(folder.path(), ScalingSeries::Members).unwrap();
+    short.keep(folder.path(), ScalingSeries::Members).unwrap();
+    assert_eq!(Record::all(folder.path()).unwrap(), Records::from([(ScalingSeries::Members, whole)]));
     std::fs::write(folder.path().join("batch.json"), "{}").unwrap();
     assert!(Record::all(folder.path()).is_err());
 }
@@ -109,7 +110,7 @@ fn a_series_without_a_record_keeps_its_part_of_the_page() {
     let mut records = all(&Plan::full());
     write(&records, docs.path()).unwrap();
     let whole = std::fs::read_to_string(&page).unwrap();
-    records.retain(|series, _| *series == Growth::Members);
+    records.retain(|series, _| *series == ScalingSeries::Members);
     write(&records, docs.path()).unwrap();
     assert_eq!(std::fs::read_to_string(&page).unwrap(), whole);
 }
@@ -117,29 +118,29 @@ fn a_series_without_a_record_keeps_its_part_of_the_page() {
 #[test]
 fn a_page_keeps_what_stands_around_a_section() {
     let page = "a\n<!-- x -->\n\nold\n<!-- y -->\nb\n";
-    let fresh = replaced(page, ("<!-- x -->", "<!-- y -->"), "new\n", Path::new("page.md")).unwrap();
+    let fresh = replace_section(page, ("<!-- x -->", "<!-- y -->"), "new\n", Path::new("page.md")).unwrap();
     assert_eq!(fresh, "a\n<!-- x -->\n\nnew\n\n<!-- y -->\nb\n");
 }
 
 #[test]
 fn lines_are_wrapped_and_commands_stay_whole() {
     let words = ["word"; 18].join(" ");
-    assert_eq!(wrapped(&format!("{words} `a b c d e f`"), "  "), format!("{words}\n  `a b c d e f`"));
-    assert_eq!(wrapped("short", "  "), "short");
+    assert_eq!(wrap_text(&format!("{words} `a b c d e f`"), "  "), format!("{words}\n  `a b c d e f`"));
+    assert_eq!(wrap_text("short", "  "), "short");
 }
 
 #[test]
 fn numbers_are_grouped_by_thousands() {
     assert_eq!(
-        [0.0, 12.0, 999.6, 1_234.0, 10_000_000.0].map(grouped).join(" "),
+        [0.0, 12.0, 999.6, 1_234.0, 10_000_000.0].map(group_digits).join(" "),
         "0 12 1,000 1,234 10,000,000"
     );
 }
 
 #[test]
 fn a_series_is_found_by_its_name() {
-    for series in Growth::ALL {
-        assert_eq!(Growth::named(series.name()), Some(series));
+    for series in ScalingSeries::ALL {
+        assert_eq!(ScalingSeries::named(series.name()), Some(series));
     }
-    assert_eq!(Growth::named("nothing"), None);
+    assert_eq!(ScalingSeries::named("nothing"), None);
 }

@@ -5,7 +5,7 @@ use outvote_bench::load::Payloads;
 use outvote_bench::load::loops::pause;
 use outvote_bench::load::recorder::Recorder;
 use outvote_bench::{
-    Breakdown, Cost, HostRates, Options, Signatures, Work, cpu_seconds_of_stat, kib_of_status,
+    Breakdown, Cost, HostRates, Options, Signatures, Workload, cpu_seconds_of_stat, kib_of_status,
 };
 use outvote_kv::KvOperation;
 use outvote_types::decode;
@@ -118,8 +118,8 @@ fn refusals_keep_the_first_reason() {
     assert_eq!(recorder.deadlines_passed(), 1);
 }
 
-fn work() -> Work {
-    Work { n: 4, f: 1, cores: 2, payload_bytes: 256, operations_per_signature: 1, batch: 50 }
+fn work() -> Workload {
+    Workload { n: 4, f: 1, cores: 2, payload_bytes: 256, operations_per_signature: 1, batch: 50 }
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn the_limit_adds_up() {
 #[test]
 fn an_envelope_shares_one_signature() {
     let alone = work().limit(&RATES).ops_per_s;
-    let shared = Work { operations_per_signature: 50, ..work() }.limit(&RATES).ops_per_s;
+    let shared = Workload { operations_per_signature: 50, ..work() }.limit(&RATES).ops_per_s;
     assert!(shared > 10.0 * alone, "{shared} {alone}");
 }
 

@@ -1,6 +1,6 @@
 //! The way of an operation, from calls as `strace` prints them.
 
-use outvote_bench::{Asked, Call, Deed, TimelineReport, calls_of};
+use outvote_bench::{Syscall, SyscallCounts, SyscallEffect, TimelineReport, parse_syscalls};
 use std::collections::BTreeMap;
 
 const TRACE: &str = "\
@@ -18,29 +18,32 @@ strace: Process 14 attached
 
 #[test]
 fn calls_that_did_something_are_read_whole_or_in_two_pieces() {
-    let calls = calls_of(TRACE);
-    let deeds: Vec<(u32, Deed)> = calls.iter().map(|call| (call.thread, call.deed)).collect();
+    let calls = parse_syscalls(TRACE);
+    let deeds: Vec<(u32, SyscallEffect)> = calls.iter().map(|call| (call.thread, call.deed)).collect();
     let expected = [
-        (11, Deed::Reads),
-        (11, Deed::Wakes),
-        (12345, Deed::Writes),
-        (12345, Deed::Wakes),
-        (13, Deed::Syncs),
-        (11, Deed::Writes),
+        (11, SyscallEffect::Reads),
+        (11, SyscallEffect::Wakes),
+        (12345, SyscallEffect::Writes),
+        (12345, SyscallEffect::Wakes),
+        (13, SyscallEffect::Syncs),
+        (11, SyscallEffect::Writes),
     ];
     assert_eq!(deeds, expected);
-    let Call { begun, ended, .. } = calls[2];
+    let Syscall { begun, ended, .. } = calls[2];
     assert!((begun - 100.0006).abs() < 1e-6 && (ended - 100.0007).abs() < 1e-6, "{begun} {ended}");
 }
 
 #[test]
 fn steps_come_in_their_order_and_threads_with_what_they_ask_for() {
     let threads = BTreeMap::from([(12345, "core"), (13, "log")]);
-    let report = TimelineReport::of(1, 1, &[(100.0, 100.003)], &calls_of(TRACE), &threads);
+    let report = TimelineReport::of(1, 1, &[(100.0, 100.003)], &parse_syscalls(TRACE), &threads);
     let after: Vec<f64> = report.steps.iter().map(|step| step.after_ms).collect();
     assert_eq!(after.len(), 6, "{report:?}");
     assert!(after.is_sorted(), "{after:?}");
     let core = report.threads.iter().find(|asked| asked.thread == "core");
-    assert_eq!(core, Some(&Asked { thread: "core", writes: 1.0, wakes: 1.0, ..Asked::default() }));
-    assert!(report.in_words().contains("the leader proposes"));
+    assert_eq!(
+        core,
+        Some(&SyscallCounts { thread: "core", writes: 1.0, wakes: 1.0, ..SyscallCounts::default() })
+    );
+    assert!(report.to_text().contains("the leader proposes"));
 }

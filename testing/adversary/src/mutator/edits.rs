@@ -1,7 +1,7 @@
 //! The mutations that can be applied to a message field.
 
-use super::fields::{Kind, Slot};
-use crate::dice::Dice;
+use super::fields::{FieldKind, FieldMut};
+use crate::rng::SeededRng;
 use outvote_types::{BoundedVec, Certificate, Digest, Evidence, Phase, Signature};
 
 /// One way to change a message.
@@ -57,7 +57,7 @@ impl Edit {
     }
 }
 
-impl Kind {
+impl FieldKind {
     /// Returns the edits that apply to this kind of value.
     #[must_use]
     pub const fn edits(self) -> &'static [Edit] {
@@ -85,7 +85,7 @@ impl Kind {
 /// Boundary values that are likely to expose arithmetic bugs.
 const EXTREMES: [u64; 6] = [0, 1, u64::MAX, u64::MAX - 1, 1 << 63, 1 << 60];
 
-fn number(value: &mut u64, edit: Edit, dice: &mut Dice, older: Option<u64>) {
+fn number(value: &mut u64, edit: Edit, dice: &mut SeededRng, older: Option<u64>) {
     *value = match edit {
         Edit::PlusOne => value.saturating_add(1),
         Edit::MinusOne => value.saturating_sub(1),
@@ -95,16 +95,16 @@ fn number(value: &mut u64, edit: Edit, dice: &mut Dice, older: Option<u64>) {
     };
 }
 
-fn broken(signature: &mut Signature, dice: &mut Dice) {
+fn broken(signature: &mut Signature, dice: &mut SeededRng) {
     signature.0[dice.below(64) as usize] ^= 1 << dice.below(8);
 }
 
 fn list<T: Clone, const MAX: usize>(
     items: &mut BoundedVec<T, MAX>,
     edit: Edit,
-    dice: &mut Dice,
+    dice: &mut SeededRng,
     older: Option<BoundedVec<T, MAX>>,
-    forge: impl Fn(&mut T, &mut Dice),
+    forge: impl Fn(&mut T, &mut SeededRng),
 ) {
     let mut all = std::mem::take(items).into_inner();
     let place = dice.below(all.len() as u64) as usize;
@@ -136,11 +136,11 @@ fn forge_once<T>(forge: impl FnOnce(&mut T)) -> impl FnMut(&mut T) {
     }
 }
 
-fn break_certificate(certificate: &mut Certificate, dice: &mut Dice) {
+fn break_certificate(certificate: &mut Certificate, dice: &mut SeededRng) {
     list(&mut certificate.votes, Edit::Forged, dice, None, |vote, dice| broken(&mut vote.1, dice));
 }
 
-fn evidence(value: &mut Evidence, edit: Edit, dice: &mut Dice) {
+fn evidence(value: &mut Evidence, edit: Edit, dice: &mut SeededRng) {
     match (value, edit) {
         (Evidence::Headers(a, b), Edit::Doubled) => b.clone_from(a),
         (Evidence::Votes(a, b), Edit::Doubled) => b.clone_from(a),
@@ -156,39 +156,39 @@ fn evidence(value: &mut Evidence, edit: Edit, dice: &mut Dice) {
 macro_rules! earlier {
     ($older:expr, $kind:ident) => {
         match $older {
-            Some(Slot::$kind(value)) => Some(value.clone()),
+            Some(FieldMut::$kind(value)) => Some(value.clone()),
             _ => None,
         }
     };
 }
 
-impl Slot<'_> {
+impl FieldMut<'_> {
     /// Returns the kind of value in this field.
-    pub(super) const fn kind(&self) -> Kind {
+    pub(super) const fn kind(&self) -> FieldKind {
         match self {
-            Self::Number(_) => Kind::Number,
-            Self::Epoch(_) => Kind::Epoch,
-            Self::Digest(_) => Kind::Digest,
-            Self::Mark(_) => Kind::Mark,
-            Self::Member(_) => Kind::Member,
-            Self::Phase(_) => Kind::Phase,
-            Self::Flag(_) => Kind::Flag,
-            Self::Votes(_) => Kind::Votes,
-            Self::Proof(_) => Kind::Proof,
-            Self::Heads(_) => Kind::Heads,
-            Self::Echo(_) => Kind::Echo,
-            Self::Batches(_) | Self::Digests(_) => Kind::List,
-            Self::Blocks(_) => Kind::Blocks,
-            Self::Seals(_) => Kind::Seals,
-            Self::Requests(_) => Kind::Requests,
-            Self::OldVote(_) | Self::OldHead(_) => Kind::Word,
-            Self::Evidence(_) => Kind::Evidence,
+            Self::Number(_) => FieldKind::Number,
+            Self::Epoch(_) => FieldKind::Epoch,
+            Self::Digest(_) => FieldKind::Digest,
+            Self::Mark(_) => FieldKind::Mark,
+            Self::Member(_) => FieldKind::Member,
+            Self::Phase(_) => FieldKind::Phase,
+            Self::Flag(_) => FieldKind::Flag,
+            Self::Votes(_) => FieldKind::Votes,
+            Self::Proof(_) => FieldKind::Proof,
+            Self::Heads(_) => FieldKind::Heads,
+            Self::Echo(_) => FieldKind::Echo,
+            Self::Batches(_) | Self::Digests(_) => FieldKind::List,
+            Self::Blocks(_) => FieldKind::Blocks,
+            Self::Seals(_) => FieldKind::Seals,
+            Self::Requests(_) => FieldKind::Requests,
+            Self::OldVote(_) | Self::OldHead(_) => FieldKind::Word,
+            Self::Evidence(_) => FieldKind::Evidence,
         }
     }
 
     /// Applies an edit. `members` is the committee size, and `older` is the same field of an
     /// earlier message.
-    pub(super) fn change(self, edit: Edit, dice: &mut Dice, members: u64, older: Option<Slot<'_>>) {
+    pub(super) fn change(self, edit: Edit, dice: &mut SeededRng, members: u64, older: Option<FieldMut<'_>>) {
         match self {
             Self::Number(value) => {
                 let older = earlier!(older, Number);
@@ -224,7 +224,7 @@ impl Slot<'_> {
             Self::Blocks(value) => list(value, edit, dice, None, |_, _| ()),
             Self::Seals(value) => list(value, edit, dice, None, |vote, dice| broken(&mut vote.1, dice)),
             Self::Requests(value) => {
-                let forge = |request: &mut outvote_types::Request, dice: &mut Dice| {
+                let forge = |request: &mut outvote_types::Request, dice: &mut SeededRng| {
                     broken(&mut request.signature, dice);
                 };
                 list(value, edit, dice, earlier!(older, Requests), forge);

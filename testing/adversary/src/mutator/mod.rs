@@ -10,12 +10,12 @@ mod fields;
 mod table;
 
 pub use edits::Edit;
-pub use fields::Kind;
+pub use fields::FieldKind;
 pub use table::{Mutation, all_mutations};
 
+use crate::context::{LiarContext, read, send, send_each};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send, send_each};
-use fields::{Slot, visit};
+use fields::{FieldMut, visit};
 use outvote_replica::{Action, Event, MessageType, Recipients};
 use outvote_types::{Instant, Message, Vote};
 use std::collections::{BTreeMap, VecDeque};
@@ -38,7 +38,7 @@ pub enum Scope {
 
 /// The settings of a mutator.
 #[derive(Clone, Copy, Debug)]
-pub struct Habits {
+pub struct MutatorSettings {
     /// The size of the mutations.
     pub scope: Scope,
     /// The percentage of messages to mutate.
@@ -50,9 +50,9 @@ pub struct Habits {
 /// Counts how often each mutation was applied. Clones share the counts, so that a test can read
 /// them.
 #[derive(Clone, Debug, Default)]
-pub struct Tally(Arc<Mutex<BTreeMap<Mutation, u64>>>);
+pub struct MutationCounts(Arc<Mutex<BTreeMap<Mutation, u64>>>);
 
-impl Tally {
+impl MutationCounts {
     fn table(&self) -> MutexGuard<'_, BTreeMap<Mutation, u64>> {
         // Ignoring poisoning is safe, because the counters have no invariants.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
@@ -67,15 +67,15 @@ impl Tally {
 
 /// Applies random mutations to a replica's outgoing messages.
 pub struct Mutator {
-    habits: Habits,
-    tally: Tally,
+    habits: MutatorSettings,
+    tally: MutationCounts,
     older: BTreeMap<MessageType, VecDeque<Message>>,
 }
 
 impl Mutator {
     /// Creates a mutator that records its mutations in `tally`.
     #[must_use]
-    pub const fn new(habits: Habits, tally: Tally) -> Self {
+    pub const fn new(habits: MutatorSettings, tally: MutationCounts) -> Self {
         Self { habits, tally, older: BTreeMap::new() }
     }
 
@@ -87,22 +87,22 @@ impl Mutator {
         older.push_back(message.clone());
     }
 
-    fn older(&self, toolkit: &mut Toolkit, kind: MessageType) -> Option<Message> {
+    fn older(&self, toolkit: &mut LiarContext, kind: MessageType) -> Option<Message> {
         let older = self.older.get(&kind)?;
         older.get(toolkit.dice.below(older.len() as u64) as usize).cloned()
     }
 
     /// Mutates one field, or replaces the whole message with an earlier one. Returns `None` to drop
     /// the message.
-    fn mutated(&self, toolkit: &mut Toolkit, message: &Message) -> Option<Message> {
+    fn mutated(&self, toolkit: &mut LiarContext, message: &Message) -> Option<Message> {
         let kind = MessageType::of(message);
         let mut places = Vec::new();
-        visit(&mut message.clone(), &mut |field, slot: Slot<'_>| places.push((field, slot.kind())));
+        visit(&mut message.clone(), &mut |field, slot: FieldMut<'_>| places.push((field, slot.kind())));
         let small = |edit: &Edit| self.habits.scope == Scope::Any || *edit != Edit::Any;
         let mut edits: Vec<(&'static str, Edit)> = Vec::new();
         for (field, value) in places {
             // A `Mark` has no small edit, so always allow the arbitrary one.
-            let edit = |edit: &Edit| small(edit) || value == Kind::Mark;
+            let edit = |edit: &Edit| small(edit) || value == FieldKind::Mark;
             edits.extend(value.edits().iter().filter(|one| edit(one)).map(|one| (field, *one)));
         }
         edits.extend([("", Edit::Unsaid), ("", Edit::Replayed)]);
@@ -121,7 +121,7 @@ impl Mutator {
 }
 
 fn changed(
-    toolkit: &mut Toolkit,
+    toolkit: &mut LiarContext,
     message: &Message,
     field: &str,
     edit: Edit,
@@ -152,7 +152,7 @@ fn changed(
 }
 
 /// Signs a mutated message again with this replica's key, even if it names another signer.
-fn signed_again(toolkit: &Toolkit, message: Message, field: &str) -> Message {
+fn signed_again(toolkit: &LiarContext, message: Message, field: &str) -> Message {
     match message {
         Message::Propose(mut m) => {
             let body = &m.header.body;
@@ -211,14 +211,14 @@ const fn is_rare(message: &Message) -> bool {
 }
 
 impl Liar for Mutator {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(message) = event.message() {
             self.remember(&message);
         }
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         let Some(message) = read(frame) else { return out.push(action) };
         let percent = self.habits.percent.max(if is_rare(&message) { RARE_PERCENT } else { 0 });

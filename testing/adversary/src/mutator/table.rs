@@ -2,16 +2,16 @@
 //! is never mutated.
 
 use super::edits::Edit;
-use super::fields::Kind::{
+use super::fields::FieldKind::{
     self, Blocks, Digest, Echo, Epoch, Evidence, Flag, Heads, List, Mark, Member, Number, Phase, Proof,
     Requests, Seals, Votes, Word,
 };
 use outvote_replica::MessageType as Type;
 
 /// A message type, a field name, and the kind of value in that field.
-type Row = (Type, &'static str, Kind);
+type MessageField = (Type, &'static str, FieldKind);
 
-const VOTE: [(&str, Kind); 5] = [
+const VOTE: [(&str, FieldKind); 5] = [
     ("vote.phase", Phase),
     ("vote.view", Number),
     ("vote.sequence", Number),
@@ -19,7 +19,7 @@ const VOTE: [(&str, Kind); 5] = [
     ("vote.replica", Member),
 ];
 
-const ROWS: &[Row] = &[
+const ROWS: &[MessageField] = &[
     (Type::Propose, "header.epoch", Epoch),
     (Type::Propose, "header.view", Number),
     (Type::Propose, "header.sequence", Number),

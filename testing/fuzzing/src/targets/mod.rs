@@ -3,10 +3,10 @@
 pub(crate) mod applications;
 pub(crate) mod archive;
 pub(crate) mod certificates;
-pub(crate) mod client_words;
+pub(crate) mod client_messages;
 pub(crate) mod committee;
 pub(crate) mod frames;
-pub(crate) mod greetings;
+pub(crate) mod handshake;
 pub(crate) mod http;
 pub(crate) mod import;
 pub(crate) mod log;

@@ -21,14 +21,14 @@ fn saved() -> Option<Vec<u8>> {
         checkpoint,
         origin: Origin::default().after(&state.header().body),
         successor_key: PublicKey([1; 32]),
-        approvals: samples::few(Vec::new()),
+        approvals: samples::bounded_list(Vec::new()),
         salt: [0; 32],
     };
     let head = SnapshotHead {
         application: samples::blob(b"kv"),
         record,
         header: state.header().clone(),
-        buckets: samples::few(state.buckets().to_vec()),
+        buckets: samples::bounded_list(state.buckets().to_vec()),
         earlier: Handovers::default(),
     };
     let mut file = Vec::new();

@@ -36,15 +36,16 @@ fn block(sequence: u64, parent: Digest) -> Block {
         let operation = KvOperation::Put { value: key.repeat(20), key };
         Operation { author: None, query: false, payload: samples::blob(&operation.encode()) }
     };
-    let operations = samples::few((sequence * 100..sequence * 100 + 30).map(put).collect());
+    let operations = samples::bounded_list((sequence * 100..sequence * 100 + 30).map(put).collect());
     let body = RequestBody { session: PublicKey([1; 32]), nonce: Nonce(sequence), operations };
-    let requests = samples::few(vec![Request { body: body.into(), signature: Signature::default() }]);
+    let requests =
+        samples::bounded_list(vec![Request { body: body.into(), signature: Signature::default() }]);
     let batch = Hashed::new(Batch { requests, ..(*samples::batch()).clone() });
     let mut header = samples::header().body;
     (header.sequence, header.parent) = (Sequence(sequence), parent);
-    header.batches = samples::few(vec![batch.reference()]);
+    header.batches = samples::bounded_list(vec![batch.reference()]);
     header.payload_root = merkle::root(&batch.payload_leaves());
-    Block { header: Signed::new(header, Signature::default()), batches: samples::few(vec![batch]) }
+    Block { header: Signed::new(header, Signature::default()), batches: samples::bounded_list(vec![batch]) }
 }
 
 /// One that has come to the checkpoint, and what a quorum signed of it.

@@ -8,7 +8,7 @@ use outvote_types::Sequence;
 
 /// How a game ended.
 #[derive(Clone, Debug, Default)]
-pub struct Ending {
+pub struct FinalState {
     /// What is wrong, if anything: a checker's name, or `stall`, and in words.
     pub failure: Option<(String, String)>,
     /// Blocks committed.
@@ -35,12 +35,12 @@ impl Arena<'_> {
     }
 
     /// Mends everything and lets `ask` hand in requests. They must be done within this time.
-    pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> Ending {
+    pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> FinalState {
         self.say("MENDED");
         let (mended_us, height) = (self.world.now_us, self.height());
         if self.is_sound() {
-            self.mend();
-            self.deliver_late();
+            self.heal_links();
+            self.deliver_dropped();
             self.world.connect_all();
             ask(&mut self);
             self.run_until(patience_us, |arena| arena.is_done(height));
@@ -53,7 +53,7 @@ impl Arena<'_> {
             None => Some((String::from("stall"), describe(&self.world, "work is left"))),
         };
         let (blocks, world) = (self.height().0, self.world);
-        Ending {
+        FinalState {
             failure,
             blocks,
             accusations: world.accused.iter().filter(|(by, ..)| !world.plan.lies(*by)).count() as u64,

@@ -7,11 +7,11 @@
 //! instance of each twin.
 
 mod ending;
-mod kit;
+mod fixtures;
 
-pub use ending::Ending;
+pub use ending::FinalState;
 pub(crate) use ending::failure_of;
-pub use kit::Kit;
+pub use fixtures::Fixtures;
 
 use crate::network::{Kind, RuleEffect};
 use crate::plan::{Network, Plan};
@@ -32,7 +32,7 @@ const SHUFFLING: Network =
 /// One game under way.
 pub struct Arena<'k> {
     /// Keys and requests.
-    pub kit: &'k Kit,
+    pub kit: &'k Fixtures,
     /// Where it is played.
     pub world: World,
     /// What becomes of messages that may not pass.
@@ -43,7 +43,7 @@ impl<'k> Arena<'k> {
     /// A game with a second instance of each of `twins`; fenced ones stop when they notice each
     /// other, as an operator's mistake would, others do not, as liars would. No vote has left yet.
     #[must_use]
-    pub fn new(kit: &'k Kit, twins: &[ReplicaId], fenced: bool, liars: &BTreeSet<ReplicaId>) -> Self {
+    pub fn new(kit: &'k Fixtures, twins: &[ReplicaId], fenced: bool, liars: &BTreeSet<ReplicaId>) -> Self {
         let liars: BTreeSet<&ReplicaId> = liars.iter().chain(twins).collect();
         let liars = liars.into_iter().map(|liar| (*liar, Behaviour::Honest)).collect();
         let plan = Plan { liars, twins: twins.to_vec(), ..kit.plan.clone() };
@@ -57,7 +57,7 @@ impl<'k> Arena<'k> {
 
     /// How many seats there are.
     #[must_use]
-    pub const fn seats(&self) -> usize {
+    pub const fn instances(&self) -> usize {
         self.world.machines.len()
     }
 
@@ -67,12 +67,12 @@ impl<'k> Arena<'k> {
     }
 
     /// Keeps the messages that later divisions lose, so that they can come late.
-    pub const fn keep_late(&mut self) {
+    pub const fn retain_dropped(&mut self) {
         self.barred = RuleEffect::Hold;
     }
 
     /// What was lost comes after all.
-    pub fn deliver_late(&mut self) {
+    pub fn deliver_dropped(&mut self) {
         let World { held, links, random, .. } = &mut self.world;
         if links.mood.reordering {
             (1..held.len()).for_each(|at| held.swap(at, random.below(at as u64 + 1) as usize));
@@ -81,27 +81,27 @@ impl<'k> Arena<'k> {
     }
 
     /// Begins a round: each seat hears only those of its own set.
-    pub fn divide(&mut self, split: &[u8]) {
-        self.mend();
+    pub fn partition(&mut self, split: &[u8]) {
+        self.heal_links();
         for (from, set) in split.iter().enumerate() {
-            (0..split.len()).filter(|to| split[*to] != *set).for_each(|to| self.deafen(from, to));
+            (0..split.len()).filter(|to| split[*to] != *set).for_each(|to| self.drop_link(from, to));
         }
     }
 
     /// For this round one seat does not hear another.
-    pub fn deafen(&mut self, from: usize, to: usize) {
+    pub fn drop_link(&mut self, from: usize, to: usize) {
         self.world.rule(Some(from), Some(to), None, self.barred);
     }
 
     /// For this round only the seats of `ears`, one bit each, hear messages of this kind.
     pub fn restrict(&mut self, kind: Kind, ears: u32) {
-        for to in (0..self.seats()).filter(|to| ears >> to & 1 == 0) {
+        for to in (0..self.instances()).filter(|to| ears >> to & 1 == 0) {
             self.world.rule(None, Some(to), Some(kind), self.barred);
         }
     }
 
     /// Everybody hears everybody.
-    pub fn mend(&mut self) {
+    pub fn heal_links(&mut self) {
         self.world.links.rules.clear();
     }
 
@@ -116,7 +116,7 @@ impl<'k> Arena<'k> {
     pub fn enter(&mut self, view: View, ears: u32) {
         let Some(before) = view.0.checked_sub(1) else { return };
         let frame = self.kit.timeout(View(before));
-        for seat in (0..self.seats()).filter(|seat| ears >> seat & 1 == 1) {
+        for seat in (0..self.instances()).filter(|seat| ears >> seat & 1 == 1) {
             // Whoever passes it on first; what it says does not depend on that.
             let from = ReplicaId(u16::from(self.world.machines[seat].id.0 == 0));
             self.world.feed(ReplicaId(seat as u16), Event::Frame { from, bytes: frame.clone() });
@@ -125,7 +125,7 @@ impl<'k> Arena<'k> {
 
     /// Lets happen what is under way, and what follows from it, until only timers are left.
     pub fn settle(&mut self) {
-        let most = STORM_FRAMES * (self.seats() * self.seats()) as u64;
+        let most = STORM_FRAMES * (self.instances() * self.instances()) as u64;
         let end = self.world.frames + most;
         while self.world.agenda.has_work() && self.is_sound() {
             self.world.step();

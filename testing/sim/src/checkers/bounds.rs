@@ -79,9 +79,9 @@ const ROWS: [&str; 27] = [
 ];
 
 /// The bounds of one committee, in the order of [`ROWS`].
-pub(super) struct Bounds([usize; ROWS.len()]);
+pub(super) struct BoundsChecker([usize; ROWS.len()]);
 
-impl Bounds {
+impl BoundsChecker {
     pub(super) const fn new(members: usize, tunables: &Tunables) -> Self {
         let (own_requests, own_request_bytes) = (tunables.pool_requests_max, tunables.pool_bytes_max);
         Self([

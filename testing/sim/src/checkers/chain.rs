@@ -2,7 +2,7 @@
 //! results, and commits are durable.
 
 use super::CheckResult;
-use super::votes::Votes;
+use super::votes::VoteChecker;
 use crate::client::Accepted;
 use crate::digest_tables::id_of;
 use outvote_ledger::ArchivedBlock;
@@ -14,7 +14,7 @@ use std::mem::swap;
 /// clocks lag.
 const AHEAD_MAX_US: u64 = 110_000;
 
-pub(super) struct Chain {
+pub(super) struct ChainChecker {
     n: usize,
     /// How many liars a committee like this survives.
     survived: usize,
@@ -34,7 +34,7 @@ pub(super) struct Chain {
     borders: u64,
 }
 
-impl Chain {
+impl ChainChecker {
     pub(super) const fn new((n, survived): (usize, usize), liars: usize, genesis: Digest) -> Self {
         Self {
             n,
@@ -146,7 +146,7 @@ impl Chain {
     pub(super) fn on_certificate(
         &mut self,
         certificate: &Certificate,
-        votes: &Votes,
+        votes: &VoteChecker,
         liars: &BTreeSet<ReplicaId>,
     ) -> CheckResult {
         let place = (certificate.sequence, certificate.id);

@@ -17,7 +17,7 @@ struct Executed {
 }
 
 #[derive(Default)]
-pub(super) struct Clients {
+pub(super) struct ClientChecker {
     signed: Digests,
     /// Where each nonce was executed, which request it was, and what came of it.
     applied: BTreeMap<(PublicKey, Nonce), Executed>,
@@ -25,7 +25,7 @@ pub(super) struct Clients {
     executed: BTreeSet<Sequence>,
 }
 
-impl Clients {
+impl ClientChecker {
     pub(super) fn applied_count(&self) -> u64 {
         self.applied.len() as u64
     }

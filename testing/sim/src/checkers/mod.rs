@@ -1,17 +1,17 @@
 //! Checkers that verify invariants of the replicas' behaviour. They share only the message types
 //! with the code under test, and compute quorum sizes, chains and orderings independently.
 
-mod border;
 mod bounds;
 mod chain;
 mod clients;
 mod disk;
+mod epoch_change;
 mod epochs;
+mod log_writes;
+mod monotonicity;
+mod raft;
 mod rollback;
-mod standing;
-mod terms;
 mod votes;
-mod written;
 
 use crate::client::Accepted;
 use crate::disk::Disk;
@@ -39,17 +39,17 @@ pub struct Checkers {
     members: usize,
     liars: BTreeSet<ReplicaId>,
     now_us: u64,
-    border: border::Border,
-    bounds: bounds::Bounds,
-    chain: chain::Chain,
-    votes: votes::Votes,
-    clients: clients::Clients,
-    standing: standing::Standing,
+    border: epoch_change::EpochChangeChecker,
+    bounds: bounds::BoundsChecker,
+    chain: chain::ChainChecker,
+    votes: votes::VoteChecker,
+    clients: clients::ClientChecker,
+    standing: monotonicity::MonotonicityChecker,
     is_federated: bool,
     /// Only where all trust each other, and nobody lies.
-    terms: Option<terms::Terms>,
-    written: written::Written,
-    rollback: rollback::Rollback,
+    terms: Option<raft::RaftChecker>,
+    written: log_writes::LogWriteChecker,
+    rollback: rollback::RollbackChecker,
     /// The promises that processes found on their disks.
     promises: BTreeMap<ReplicaId, u64>,
     /// How far each replica's state was ever durable.
@@ -76,16 +76,16 @@ impl Checkers {
         let survived = if is_federated { 0 } else { (n - 1) / 3 };
         Self {
             members: n,
-            border: border::Border::default(),
-            bounds: bounds::Bounds::new(n, tunables),
-            chain: chain::Chain::new((n, survived), liars.len(), genesis),
+            border: epoch_change::EpochChangeChecker::default(),
+            bounds: bounds::BoundsChecker::new(n, tunables),
+            chain: chain::ChainChecker::new((n, survived), liars.len(), genesis),
             is_federated,
-            terms: (is_federated && liars.is_empty()).then(terms::Terms::default),
-            votes: votes::Votes::default(),
-            clients: clients::Clients::default(),
-            standing: standing::Standing::default(),
-            written: written::Written::default(),
-            rollback: rollback::Rollback::default(),
+            terms: (is_federated && liars.is_empty()).then(raft::RaftChecker::default),
+            votes: votes::VoteChecker::default(),
+            clients: clients::ClientChecker::default(),
+            standing: monotonicity::MonotonicityChecker::default(),
+            written: log_writes::LogWriteChecker::default(),
+            rollback: rollback::RollbackChecker::default(),
             promises: BTreeMap::new(),
             durable: BTreeMap::new(),
             liars,
@@ -351,7 +351,7 @@ impl Checkers {
     }
 
     /// A replica with an old copy sends a message.
-    pub fn on_old_copy_speaks(&mut self, from: ReplicaId, message: &Message) {
+    pub fn on_old_copy_message(&mut self, from: ReplicaId, message: &Message) {
         let verdict = self.rollback.on_spoken(from, message, self.now_us);
         self.take(verdict);
     }

@@ -51,14 +51,14 @@ impl OldCopy {
 }
 
 #[derive(Default)]
-pub(super) struct Rollback {
+pub(super) struct RollbackChecker {
     old: BTreeMap<ReplicaId, OldCopy>,
     /// For each replica, the highest COMMIT of each other that it has seen in a certificate in this
     /// life of it.
     relied: Vec<Vec<RankFields>>,
 }
 
-impl Rollback {
+impl RollbackChecker {
     pub(super) fn has(&self, replica: ReplicaId) -> bool {
         self.old.contains_key(&replica)
     }

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 /// Where who votes.
 pub(super) type Slot = (View, Sequence, Phase, ReplicaId);
 /// One vote in its place: who votes for what.
-type Cast = (Phase, ReplicaId, Digest);
+type CastVote = (Phase, ReplicaId, Digest);
 
 #[derive(Default)]
-pub(super) struct Votes {
+pub(super) struct VoteChecker {
     /// By their places, in order. They are cast and looked up where the last ones were, so a place
     /// is looked for from the end.
-    votes: Vec<((View, Sequence), Vec<Cast>)>,
+    votes: Vec<((View, Sequence), Vec<CastVote>)>,
     headers: BTreeMap<(ReplicaId, View, Sequence), Digest>,
     openings: BTreeMap<(ReplicaId, View), Digest>,
     /// What each VIEWCHANGE claimed; a later one of the same view never claims less.
@@ -25,7 +25,7 @@ pub(super) struct Votes {
     barred: BTreeMap<ReplicaId, (View, Sequence)>,
 }
 
-impl Votes {
+impl VoteChecker {
     pub(super) fn cast(&self, (view, sequence, phase, voter): Slot) -> Option<Digest> {
         let (place, votes) = self.votes.get(self.index_of((view, sequence)))?;
         if *place == (view, sequence) { find(votes, phase, voter) } else { None }
@@ -33,7 +33,7 @@ impl Votes {
 
     /// Whether somebody correct has prepared this block.
     pub(super) fn is_prepared(&self, place: (View, Sequence), id: Digest) -> bool {
-        let is_it = |(phase, _, of): &Cast| (*phase, *of) == (Phase::Prepare, id);
+        let is_it = |(phase, _, of): &CastVote| (*phase, *of) == (Phase::Prepare, id);
         let held = self.votes.get(self.index_of(place)).filter(|(held, _)| *held == place);
         held.is_some_and(|(_, votes)| votes.iter().any(is_it))
     }
@@ -151,6 +151,6 @@ impl Votes {
     }
 }
 
-fn find(votes: &[Cast], phase: Phase, voter: ReplicaId) -> Option<Digest> {
+fn find(votes: &[CastVote], phase: Phase, voter: ReplicaId) -> Option<Digest> {
     votes.iter().find(|(cast, by, _)| (*cast, *by) == (phase, voter)).map(|(.., id)| *id)
 }

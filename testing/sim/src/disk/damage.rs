@@ -14,10 +14,10 @@ pub(super) type Sector = (String, usize);
 
 /// A write is reported as done and lands nowhere, or over older sectors that the number chooses.
 #[derive(Clone, Copy)]
-pub(super) struct Astray(Option<u64>);
+pub(super) struct MisdirectedWrite(Option<u64>);
 
 /// What a disk would be with some sectors broken.
-pub(crate) struct Rotten {
+pub(crate) struct CorruptedDisk {
     disk: Disk,
     /// Which, in words.
     pub(crate) sectors: String,
@@ -89,7 +89,7 @@ impl Disk {
 
     /// Draws so many sectors in a row, of a disk that is not running. They have a bit flipped, read
     /// as zeros, or cannot be read. `None` if the log then refuses to open.
-    pub(crate) fn rotten(&self, random: &mut Random, count: usize) -> Option<Rotten> {
+    pub(crate) fn rotten(&self, random: &mut Random, count: usize) -> Option<CorruptedDisk> {
         let before = self.log.disk();
         let all = sectors(before);
         // Most sectors only keep two copies of a promise apart: the fuller one, the likelier.
@@ -112,7 +112,7 @@ impl Disk {
             |record: &&Record| !matches!(record, Record::Promise(_)) && !left.contains(&encode(*record));
         let is_gone = |sector: &Sector| hit.contains(&sector) || self.broken.contains(sector);
         let (file, sector) = hit.first()?;
-        Some(Rotten {
+        Some(CorruptedDisk {
             sectors: format!("{count} from sector {sector} of {file} {how}"),
             lost: self.found.records.iter().filter(is_lost).cloned().collect(),
             looks_torn: disk.torn_tail != self.torn_tail,
@@ -122,7 +122,7 @@ impl Disk {
     }
 
     /// Makes it so.
-    pub(crate) fn rot(&mut self, mut rotten: Rotten) {
+    pub(crate) fn rot(&mut self, mut rotten: CorruptedDisk) {
         self.note_rotted(&rotten.lost);
         self.broken.append(&mut rotten.disk.broken);
         self.replace(rotten.disk);
@@ -130,7 +130,7 @@ impl Disk {
 
     /// Exactly the records that are hit cannot be read any more, of a disk that is not running.
     /// Says how many they are. Promises are kept twice, so this is for the other records.
-    pub fn rot_all(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
+    pub fn corrupt_records(&mut self, mut is_hit: impl FnMut(&Record) -> bool) -> usize {
         let mut lost = Vec::new();
         let rotten = Self::laid_out(self.records(), |record| {
             let is_hit = is_hit(record);
@@ -144,7 +144,7 @@ impl Disk {
     }
 
     /// All copies of this promise break; the next start finds out.
-    pub fn rot_promise(&mut self, promise: &VotingState) {
+    pub fn corrupt_voting_state(&mut self, promise: &VotingState) {
         copies(self.log.disk(), promise).iter().for_each(|sector| erase(self.log.disk_mut(), sector));
     }
 
@@ -157,16 +157,16 @@ impl Disk {
 
     /// Whether this block was on the disk and rotted.
     #[must_use]
-    pub fn has_rotted(&self, id: &Digest) -> bool {
+    pub fn is_corrupted(&self, id: &Digest) -> bool {
         self.rotted.contains(id)
     }
 
     /// The next write is reported as done and lands nowhere, or over older sectors.
     pub const fn lose_next_write(&mut self, over: Option<u64>) {
-        self.next_write = Some(Astray(over));
+        self.next_write = Some(MisdirectedWrite(over));
     }
 
-    pub(super) fn write_astray(&mut self, records: &[Record], Astray(over): Astray) {
+    pub(super) fn write_astray(&mut self, records: &[Record], MisdirectedWrite(over): MisdirectedWrite) {
         let (file_before, before) = last_file(self.log.disk());
         sound(write(&mut self.log, records));
         let (file, mut bytes) = last_file(self.log.disk());

@@ -4,7 +4,7 @@
 use super::Epochs;
 use super::home::Store;
 use crate::disk::Disk;
-use crate::ledger_driver::Asker;
+use crate::ledger_driver::QuerySender;
 use crate::machine::Machine;
 use outvote_ledger::{Ledger, MemoryBackend};
 use outvote_replica::{Record, StartupStep, VotingState, WriteId, closing, entry};
@@ -120,7 +120,7 @@ impl Epochs {
     }
 
     /// Ends a home's replica, and gives its ledger if that lives on.
-    fn vacate(&mut self, home: usize, lives: bool) -> Option<Ledger<Asker>> {
+    fn vacate(&mut self, home: usize, lives: bool) -> Option<Ledger<QuerySender>> {
         let (epoch, place) = self.homes[home].seat.take()?;
         let (store, log, ledger) = self.within(epoch, |world| {
             let machine = &mut world.machines[place];
@@ -153,7 +153,7 @@ impl Epochs {
     }
 
     /// Takes steps into the present epoch until there is none, or the process dies.
-    fn enter(&mut self, home: usize, mut ledger: Option<Ledger<Asker>>) {
+    fn enter(&mut self, home: usize, mut ledger: Option<Ledger<QuerySender>>) {
         while self.step_in(home, &mut ledger) && (ledger.is_some() || !self.dies(home)) {}
     }
 
@@ -163,7 +163,7 @@ impl Epochs {
         self.homes[home].seat.is_none() && self.step_in(home, &mut None)
     }
 
-    fn step_in(&mut self, home: usize, ledger: &mut Option<Ledger<Asker>>) -> bool {
+    fn step_in(&mut self, home: usize, ledger: &mut Option<Ledger<QuerySender>>) -> bool {
         let one = &self.homes[home];
         let (present, base) = (one.lineage.present(), one.lineage.base());
         let epoch = present.epoch();
@@ -244,7 +244,7 @@ impl Epochs {
     }
 
     /// Starts a home's replica from its newest log.
-    fn seat(&mut self, home: usize, (epoch, place): (usize, usize), ledger: Option<Ledger<Asker>>) {
+    fn seat(&mut self, home: usize, (epoch, place): (usize, usize), ledger: Option<Ledger<QuerySender>>) {
         let one = &mut self.homes[home];
         let machine = &mut self.worlds[epoch].machines[place];
         one.store.give_to(machine);

@@ -16,10 +16,10 @@ mod home;
 mod seeds;
 
 pub use home::Home;
-pub use seeds::{Story, play, search};
+pub use seeds::{SeedSummary, run_seed, search};
 
 use crate::checkers::Violation;
-use crate::outcome::{PATIENCE_US, describe, mend};
+use crate::outcome::{PATIENCE_US, describe, heal_and_check_liveness};
 use crate::plan::Plan;
 use crate::random::Random;
 use crate::world::World;
@@ -149,7 +149,7 @@ impl Epochs {
     /// the name of a checker or "stall", and more.
     pub fn settle(&mut self, epoch: usize) -> Option<String> {
         let stall = if self.run_until(PATIENCE_US, |epochs| epochs.has_entered(epoch)) {
-            mend(self.present())
+            heal_and_check_liveness(self.present())
         } else {
             Some(format!("epoch {epoch} is not entered; {}", self.in_words()))
         };

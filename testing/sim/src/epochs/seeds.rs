@@ -2,7 +2,7 @@
 //! changes while faults are injected.
 
 use super::Epochs;
-use crate::campaign::cluster_of;
+use crate::campaign::cluster_mode_for_seed;
 use crate::outcome::PATIENCE_US;
 use crate::panics::caught;
 use crate::plan::{Fault, Plan, START_US};
@@ -19,7 +19,7 @@ const REQUESTS: u64 = 20;
 
 /// What came of some seeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Story {
+pub struct SeedSummary {
     /// The seeds in which a rule was broken or work stood still, and how.
     pub failures: Vec<(u64, String)>,
     /// How often each kind of fault struck, and each kind of change was made.
@@ -103,7 +103,7 @@ impl Epochs {
     fn want_more(&mut self) {
         let world = self.present();
         for client in 0..world.clients.len() {
-            world.clients[client].want(REQUESTS);
+            world.clients[client].add_requests(REQUESTS);
             world.wake(client);
         }
     }
@@ -126,11 +126,11 @@ impl Epochs {
 
 /// Plays one seed.
 #[must_use]
-pub fn play(seed: u64) -> Story {
-    let (trust, replicas) = cluster_of(seed, None, None);
+pub fn run_seed(seed: u64) -> SeedSummary {
+    let (trust, replicas) = cluster_mode_for_seed(seed, None, None);
     let mut plan = Plan::among(trust, seed, replicas.min(MEMBERS_MAX));
     plan.requests_per_client = plan.requests_per_client.min(REQUESTS);
-    let mut story = Story::default();
+    let mut story = SeedSummary::default();
     let failure = caught(|| {
         let mut epochs = Epochs { is_stormy: true, ..Epochs::new(plan) };
         let failure = epochs.live();
@@ -145,12 +145,12 @@ pub fn play(seed: u64) -> Story {
 
 /// Plays these seeds, several at once, and stops at so many failures.
 #[must_use]
-pub fn search(seeds: Range<u64>, jobs: usize, failures_max: usize) -> Story {
-    let mut all = Story::default();
+pub fn search(seeds: Range<u64>, jobs: usize, failures_max: usize) -> SeedSummary {
+    let mut all = SeedSummary::default();
     in_order(
         seeds.end.saturating_sub(seeds.start),
         jobs,
-        |number| play(seeds.start + number),
+        |number| run_seed(seeds.start + number),
         |_, story| {
             all.failures.extend(story.failures);
             story.counts.into_iter().for_each(|(word, count)| *all.counts.entry(word).or_default() += count);

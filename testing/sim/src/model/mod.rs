@@ -70,6 +70,6 @@ mod state;
 mod walk;
 
 pub use mutant::Mutant;
-pub use search::{Finding, Search, search};
+pub use search::{SearchLimits, SearchResult, search};
 pub use state::{Block, Configuration, Local, Order, Position, State};
-pub use walk::{Walks, walk};
+pub use walk::{WalkResults, walk};

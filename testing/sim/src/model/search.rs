@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 /// How far to search.
 #[derive(Clone, Copy, Debug)]
-pub struct Search {
+pub struct SearchLimits {
     /// What is searched.
     pub configuration: Configuration,
     /// States at most (16 bytes each, with room to grow three times that).
@@ -16,7 +16,7 @@ pub struct Search {
 
 /// What a search found.
 #[derive(Clone, Copy, Debug)]
-pub struct Finding {
+pub struct SearchResult {
     /// Canonical states seen.
     pub states: usize,
     /// Steps from the start at most.
@@ -32,14 +32,15 @@ pub struct Finding {
 /// Searches until everything is seen, a fork is found, or a bound is reached. Only for up to three
 /// correct replicas.
 #[must_use]
-pub fn search(search: &Search) -> Finding {
+pub fn search(search: &SearchLimits) -> SearchResult {
     let configuration = &search.configuration;
     assert!(configuration.correct() <= 3 && configuration.views <= 3, "the packed form has room for no more");
     let started = Instant::now();
-    let mut seen = Seen::new();
+    let mut seen = VisitedStates::new();
     let mut frontier = vec![State::START.canonical(configuration)];
     seen.insert(frontier[0]);
-    let mut finding = Finding { states: 1, depth: 0, exhausted: false, fork: None, wall: Duration::ZERO };
+    let mut finding =
+        SearchResult { states: 1, depth: 0, exhausted: false, fork: None, wall: Duration::ZERO };
     let mut next = Vec::new();
     'levels: while !frontier.is_empty() {
         for bits in frontier.drain(..) {
@@ -69,12 +70,12 @@ pub fn search(search: &Search) -> Finding {
 
 /// An open-addressing set of packed states; a packed state is never zero because absent parents are
 /// not.
-struct Seen {
+struct VisitedStates {
     slots: Vec<u128>,
     count: usize,
 }
 
-impl Seen {
+impl VisitedStates {
     fn new() -> Self {
         Self { slots: vec![0; 1 << 16], count: 0 }
     }

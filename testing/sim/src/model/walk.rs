@@ -5,7 +5,7 @@ use crate::random::Random;
 
 /// What the walks found.
 #[derive(Clone, Copy, Debug)]
-pub struct Walks {
+pub struct WalkResults {
     /// Steps taken in all.
     pub steps: u64,
     /// Walks in which some block was committed.
@@ -17,9 +17,9 @@ pub struct Walks {
 /// Takes `walks` random walks of `steps` steps each from the start; the same seed walks the same
 /// way.
 #[must_use]
-pub fn walk(configuration: &Configuration, seed: u64, walks: u64, steps: u64) -> Walks {
+pub fn walk(configuration: &Configuration, seed: u64, walks: u64, steps: u64) -> WalkResults {
     let mut random = Random::new(seed);
-    let mut result = Walks { steps: 0, committed: 0, fork: None };
+    let mut result = WalkResults { steps: 0, committed: 0, fork: None };
     let mut choices = Vec::new();
     for _ in 0..walks {
         let mut state = State::START;

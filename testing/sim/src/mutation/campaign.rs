@@ -1,9 +1,9 @@
 //! Runs many message mutation scenarios on several threads.
 
-use super::play::{Game, GameResult, kit, play};
-use crate::arena::Kit;
+use super::runner::{MutationScenario, ScenarioResult, fixtures, run_scenario};
+use crate::arena::Fixtures;
 use crate::worker_threads::in_order;
-use outvote_adversary::mutator::{Mutation, Tally, all_mutations};
+use outvote_adversary::mutator::{Mutation, MutationCounts, all_mutations};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -53,13 +53,13 @@ pub struct Report {
     /// How often each mutation was made.
     pub mutations: BTreeMap<Mutation, u64>,
     /// What was wrong: the game, the checker, and in words.
-    pub failures: Vec<(Game, String, String)>,
+    pub failures: Vec<(MutationScenario, String, String)>,
 }
 
 impl Report {
     /// Whether nothing was wrong.
     #[must_use]
-    pub const fn is_good(&self) -> bool {
+    pub const fn passed(&self) -> bool {
         self.violations + self.stalls == 0
     }
 
@@ -75,7 +75,7 @@ impl Report {
         all_mutations().into_iter().filter(|mutation| !self.mutations.contains_key(mutation)).collect()
     }
 
-    fn count(&mut self, game: Game, result: GameResult) {
+    fn count(&mut self, game: MutationScenario, result: ScenarioResult) {
         self.runs += 1;
         self.with_accusations += u64::from(result.end.accusations > 0);
         self.blocks += result.blocks;
@@ -100,15 +100,16 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
     }
     let sizes = options.replicas.map_or_else(|| vec![4, 7], |one| vec![one]);
     let kinds = sizes.into_iter().flat_map(|size| [(size, true), (size, false)]);
-    let kits = kinds.map(|kind| Ok((kind, kit(kind.0, kind.1)?)));
-    let kits: BTreeMap<(usize, bool), Kit> = kits.collect::<Result<_, String>>()?;
+    let kits = kinds.map(|kind| Ok((kind, fixtures(kind.0, kind.1)?)));
+    let kits: BTreeMap<(usize, bool), Fixtures> = kits.collect::<Result<_, String>>()?;
     let started = Instant::now();
-    let tally = Tally::default();
+    let tally = MutationCounts::default();
     let mut report = Report { first_seed: options.first_seed, ..Report::default() };
     let one = |seed: u64| {
-        let game = Game::of(seed, options.replicas);
-        let result =
-            kits.get(&(game.replicas, game.has_checkpoints())).map(|kit| play(kit, &game, &tally, false));
+        let game = MutationScenario::of(seed, options.replicas);
+        let result = kits
+            .get(&(game.replicas, game.has_checkpoints()))
+            .map(|kit| run_scenario(kit, &game, &tally, false));
         result.map(|result| (game, result))
     };
     let wanted = options.count.unwrap_or(u64::MAX);

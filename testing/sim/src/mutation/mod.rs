@@ -8,11 +8,11 @@
 //! that is never mutated.
 
 mod campaign;
-mod play;
+mod runner;
 
 pub use campaign::{Options, Report, campaign};
-pub use outvote_adversary::mutator::{Mutation, Tally};
-pub use play::{Game, GameResult, kit, play};
+pub use outvote_adversary::mutator::{Mutation, MutationCounts};
+pub use runner::{MutationScenario, ScenarioResult, fixtures, run_scenario};
 // The name that released programs know.
 #[doc(hidden)]
-pub use GameResult as Verdict;
+pub use ScenarioResult as Verdict;

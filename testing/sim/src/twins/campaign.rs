@@ -1,10 +1,10 @@
 //! Runs many Twins scenarios on several threads.
 
 use super::orbits::{Alphabet, Orbits};
-use super::play::{GameResult, ROUNDS_MAX, kit, play};
+use super::runner::{ROUNDS_MAX, ScenarioResult, fixtures, run_scenario};
 use super::sample::sample;
 use super::scenario::Scenario;
-use crate::arena::Kit;
+use crate::arena::Fixtures;
 use crate::worker_threads::in_order;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -16,7 +16,7 @@ const FAILURES_MAX: usize = 64;
 
 /// Which scenarios.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum ScenarioSelection {
     /// All classes of scenarios of so many rounds.
     Complete {
         /// Over which letters.
@@ -37,7 +37,7 @@ pub enum What {
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
     /// Which scenarios.
-    pub what: What,
+    pub what: ScenarioSelection,
     /// The number of the first one, or the first seed.
     pub from: u64,
     /// How many; `None` for all there are, or until the time is up.
@@ -84,11 +84,11 @@ pub struct Report {
 impl Report {
     /// Whether nothing was wrong.
     #[must_use]
-    pub const fn is_good(&self) -> bool {
+    pub const fn passed(&self) -> bool {
         self.violations + self.stalls == 0
     }
 
-    fn count(&mut self, scenario: Scenario, result: GameResult) {
+    fn count(&mut self, scenario: Scenario, result: ScenarioResult) {
         self.scenarios += 1;
         self.with_commits += u64::from(result.committed > 0);
         self.with_accusations += u64::from(result.end.accusations > 0);
@@ -106,44 +106,46 @@ impl Report {
 
 /// The scenarios, and keys for all sizes that they may have.
 struct Source {
-    what: What,
+    what: ScenarioSelection,
     orbits: Option<Orbits>,
-    kits: BTreeMap<(usize, usize), Kit>,
+    kits: BTreeMap<(usize, usize), Fixtures>,
 }
 
 impl Source {
-    fn new(what: What) -> Result<Self, String> {
+    fn new(what: ScenarioSelection) -> Result<Self, String> {
         let sizes: Vec<usize> = match what {
-            What::Complete { alphabet, .. } => vec![alphabet.replicas],
-            What::Sampled { replicas, .. } => replicas.map_or_else(|| vec![4, 7], |one| vec![one]),
+            ScenarioSelection::Complete { alphabet, .. } => vec![alphabet.replicas],
+            ScenarioSelection::Sampled { replicas, .. } => {
+                replicas.map_or_else(|| vec![4, 7], |one| vec![one])
+            }
         };
         let mut kits = BTreeMap::new();
         for replicas in sizes {
             for twins in 1..=(replicas.saturating_sub(1)) / 3 {
-                kits.insert((replicas, replicas + twins), kit(replicas, replicas + twins)?);
+                kits.insert((replicas, replicas + twins), fixtures(replicas, replicas + twins)?);
             }
         }
         let orbits = match what {
-            What::Complete { alphabet, .. } => Some(Orbits::new(alphabet)),
-            What::Sampled { .. } => None,
+            ScenarioSelection::Complete { alphabet, .. } => Some(Orbits::new(alphabet)),
+            ScenarioSelection::Sampled { .. } => None,
         };
         Ok(Self { what, orbits, kits })
     }
 
     fn scenario(&self, number: u64) -> Option<Scenario> {
         match (self.what, &self.orbits) {
-            (What::Complete { rounds, .. }, Some(orbits)) => {
+            (ScenarioSelection::Complete { rounds, .. }, Some(orbits)) => {
                 orbits.word(rounds, number).map(|word| orbits.scenario(&word))
             }
-            (What::Sampled { replicas, rounds }, _) => Some(sample(number, replicas, rounds)),
-            (What::Complete { .. }, None) => None,
+            (ScenarioSelection::Sampled { replicas, rounds }, _) => Some(sample(number, replicas, rounds)),
+            (ScenarioSelection::Complete { .. }, None) => None,
         }
     }
 
-    fn play(&self, number: u64) -> Option<(Scenario, GameResult)> {
+    fn play(&self, number: u64) -> Option<(Scenario, ScenarioResult)> {
         let scenario = self.scenario(number)?;
-        let kit = self.kits.get(&(scenario.replicas, scenario.seats()))?;
-        let result = play(kit, &scenario, false);
+        let kit = self.kits.get(&(scenario.replicas, scenario.instances()))?;
+        let result = run_scenario(kit, &scenario, false);
         Some((scenario, result))
     }
 }
@@ -156,7 +158,9 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
     let started = Instant::now();
     let mut report = Report { from: options.from, ..Report::default() };
     let mut source = Source::new(options.what)?;
-    if let (What::Complete { rounds, alphabet }, Some(orbits)) = (options.what, &mut source.orbits) {
+    if let (ScenarioSelection::Complete { rounds, alphabet }, Some(orbits)) =
+        (options.what, &mut source.orbits)
+    {
         if rounds as usize > ROUNDS_MAX || alphabet.twins == 0 || alphabet.twins > (alphabet.replicas - 1) / 3
         {
             return Err(String::from("too many rounds, or not one to f twins"));

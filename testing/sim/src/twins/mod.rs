@@ -5,8 +5,8 @@
 //! attacks on agreement (Bano et al., "Twins: BFT systems made robust"). A [`Scenario`] gives the
 //! leader and the partition for each round. Short scenarios are enumerated exhaustively, running
 //! one from each class of scenarios that differ only in replica names ([`Orbits`]). Longer and less
-//! regular scenarios are generated from seeds ([`sample`]). [`play()`] runs a scenario on the
-//! [`crate::arena`], and [`campaign()`] runs many on several threads. [`whole`] runs a few
+//! regular scenarios are generated from seeds ([`sample`]). [`run_scenario()`] runs a scenario on
+//! the [`crate::arena`], and [`campaign()`] runs many on several threads. [`timed`] runs a few
 //! scenarios in which time passes and views time out.
 //!
 //! The view number determines the leader (Q6), so a scenario chooses a leader by choosing a view.
@@ -16,16 +16,16 @@
 
 mod campaign;
 mod orbits;
-mod play;
+mod runner;
 mod sample;
 mod scenario;
-pub mod whole;
+pub mod timed;
 
-pub use campaign::{Options, Report, What, campaign};
-pub use orbits::{Alphabet, Orbits, divisions};
-pub use play::{GameResult, ROUNDS_MAX, kit, play};
+pub use campaign::{Options, Report, ScenarioSelection, campaign};
+pub use orbits::{Alphabet, Orbits, partitions};
+pub use runner::{ROUNDS_MAX, ScenarioResult, fixtures, run_scenario};
 pub use sample::sample;
-pub use scenario::{Lead, Round, Scenario, Split};
+pub use scenario::{Partition, Round, RoundLeader, Scenario};
 // The name that released programs know.
 #[doc(hidden)]
-pub use GameResult as Verdict;
+pub use ScenarioResult as Verdict;

@@ -9,7 +9,7 @@
 //! smallest that it can become under the renamings that keep all earlier letters unchanged. The
 //! classes can therefore be counted, and a class found by its index, without listing them.
 
-use super::scenario::{Lead, Round, Scenario, Split};
+use super::scenario::{Partition, Round, RoundLeader, Scenario};
 use outvote_types::ReplicaId;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,7 @@ pub struct Alphabet {
 }
 
 /// A letter: leader, division, whether COMMITs get lost.
-type Letter = (u8, Split, bool);
+type Letter = (u8, Partition, bool);
 
 /// All classes of words over an alphabet.
 pub struct Orbits {
@@ -40,7 +40,7 @@ pub struct Orbits {
 }
 
 /// The same division with its sets numbered in the order in which they appear.
-pub(crate) fn canonical(split: &[u8]) -> Split {
+pub(crate) fn canonical(split: &[u8]) -> Partition {
     let mut names: Vec<u8> = Vec::new();
     let number = |set: &u8| {
         let place = names.iter().position(|name| name == set).unwrap_or(names.len());
@@ -54,10 +54,10 @@ pub(crate) fn canonical(split: &[u8]) -> Split {
 
 /// All divisions of so many seats into at most so many sets.
 #[must_use]
-pub fn divisions(seats: usize, sets_max: u8) -> Vec<Split> {
-    let mut all = vec![Split::new()];
+pub fn partitions(seats: usize, sets_max: u8) -> Vec<Partition> {
+    let mut all = vec![Partition::new()];
     for _ in 0..seats {
-        let longer = |split: Split| {
+        let longer = |split: Partition| {
             let fresh = split.iter().max().map_or(0, |highest| highest + 1);
             (0..=fresh.min(sets_max.saturating_sub(1))).map(move |set| [&split[..], &[set]].concat())
         };
@@ -122,7 +122,7 @@ impl Orbits {
     #[must_use]
     pub fn new(alphabet: Alphabet) -> Self {
         let Alphabet { replicas, twins, sets_max, losses } = alphabet;
-        let divisions = divisions(replicas + twins, sets_max);
+        let divisions = partitions(replicas + twins, sets_max);
         let mut letters: Vec<Letter> = Vec::new();
         for leader in 0..replicas as u8 {
             for split in &divisions {
@@ -254,8 +254,8 @@ impl Orbits {
             // The split by the new names: seat by seat, whoever sits there now.
             let firsts = (0..replicas).map(|identity| split[name(identity)]);
             let seconds = named.iter().map(|twin| split[replicas + name(*twin)]);
-            let split = canonical(&firsts.chain(seconds).collect::<Split>());
-            Round { lead: Lead::By(leader), no_commits: *lost, ..Round::new(leader, split) }
+            let split = canonical(&firsts.chain(seconds).collect::<Partition>());
+            Round { lead: RoundLeader::By(leader), no_commits: *lost, ..Round::new(leader, split) }
         };
         let rounds = letters.iter().map(round).collect();
         let twins = named.iter().map(|twin| ReplicaId(*twin as u16)).collect();

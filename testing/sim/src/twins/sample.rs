@@ -2,7 +2,7 @@
 //! those that can be enumerated exhaustively.
 
 use super::orbits::canonical;
-use super::scenario::{Lead, Round, Scenario, Split};
+use super::scenario::{Partition, Round, RoundLeader, Scenario};
 use crate::random::Random;
 use outvote_types::ReplicaId;
 
@@ -31,25 +31,26 @@ pub fn sample(seed: u64, replicas: Option<usize>, rounds: Option<u32>) -> Scenar
     let seats = replicas + twins.len();
     let length = rounds.map_or_else(|| random.between(2, ROUNDS_MAX), u64::from);
     // The swarm: each seed knows only some of what can go wrong.
-    let mood = Mood { kinds: random.number(), sets: random.between(2, 3) };
+    let mood = SamplingProfile { kinds: random.number(), sets: random.between(2, 3) };
     let mut rounds: Vec<Round> = Vec::new();
     for place in 0..length {
         let fresh = round(&mut random, &mood, seats, &twins, replicas, place);
-        let again = rounds.last().filter(|_| fresh.lead == Lead::Stays && random.chance(OFTEN)).cloned();
+        let again =
+            rounds.last().filter(|_| fresh.lead == RoundLeader::Stays && random.chance(OFTEN)).cloned();
         // A view that goes on often does so as before: so chains grow that few know of.
-        rounds.push(again.map_or(fresh, |before| Round { lead: Lead::Stays, ..before }));
+        rounds.push(again.map_or(fresh, |before| Round { lead: RoundLeader::Stays, ..before }));
     }
     let order = random.chance(OFTEN).then(|| random.below(1 << 32));
     let fenced = random.chance(SELDOM);
     Scenario { replicas, twins, rounds, order, fenced }
 }
 
-struct Mood {
+struct SamplingProfile {
     kinds: u64,
     sets: u64,
 }
 
-impl Mood {
+impl SamplingProfile {
     fn knows(&self, random: &mut Random, kind: u32, chance: u64) -> bool {
         self.kinds >> kind & 1 == 1 && random.chance(chance)
     }
@@ -57,7 +58,7 @@ impl Mood {
 
 fn round(
     random: &mut Random,
-    mood: &Mood,
+    mood: &SamplingProfile,
     seats: usize,
     twins: &[ReplicaId],
     replicas: usize,
@@ -71,11 +72,11 @@ fn round(
     };
     // One set is often large enough to decide.
     let large = 500_000 + random.below(400_000);
-    let sets: Split =
+    let sets: Partition =
         (0..seats).map(|_| if random.chance(large) { 0 } else { random.below(mood.sets) as u8 }).collect();
     let mut round = Round::new(leader, canonical(&sets));
     if place > 0 && mood.knows(random, 0, SOMETIMES) {
-        round.lead = Lead::Stays;
+        round.lead = RoundLeader::Stays;
     }
     round.no_commits = mood.knows(random, 1, OFTEN);
     if mood.knows(random, 2, SOMETIMES) {

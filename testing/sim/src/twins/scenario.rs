@@ -19,11 +19,11 @@ use std::fmt;
 use std::str::FromStr;
 
 /// Which set each seat is in.
-pub type Split = Vec<u8>;
+pub type Partition = Vec<u8>;
 
 /// Who leads a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Lead {
+pub enum RoundLeader {
     /// The next view of this identity.
     By(ReplicaId),
     /// The view goes on, whoever leads it.
@@ -34,9 +34,9 @@ pub enum Lead {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Round {
     /// Who leads.
-    pub lead: Lead,
+    pub lead: RoundLeader,
     /// How the seats are divided.
-    pub split: Split,
+    pub split: Partition,
     /// Whether no COMMIT arrives, so that locks rise and nothing is final.
     pub no_commits: bool,
     /// The only seats that hear PREPAREs, as bits, if not all do.
@@ -50,8 +50,8 @@ pub struct Round {
 impl Round {
     /// A round in which nothing gets lost within a set.
     #[must_use]
-    pub const fn new(leader: ReplicaId, split: Split) -> Self {
-        let lead = Lead::By(leader);
+    pub const fn new(leader: ReplicaId, split: Partition) -> Self {
+        let lead = RoundLeader::By(leader);
         Self { lead, split, no_commits: false, prepares_to: None, deaf: Vec::new(), lagging: 0 }
     }
 }
@@ -75,7 +75,7 @@ pub struct Scenario {
 impl Scenario {
     /// Instances.
     #[must_use]
-    pub const fn seats(&self) -> usize {
+    pub const fn instances(&self) -> usize {
         self.replicas + self.twins.len()
     }
 }
@@ -83,8 +83,8 @@ impl Scenario {
 impl fmt::Display for Round {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.lead {
-            Lead::By(leader) => write!(f, "{leader}.")?,
-            Lead::Stays => write!(f, "=.")?,
+            RoundLeader::By(leader) => write!(f, "{leader}.")?,
+            RoundLeader::Stays => write!(f, "=.")?,
         }
         self.split.iter().try_for_each(|set| write!(f, "{set}"))?;
         if self.no_commits {
@@ -122,12 +122,14 @@ fn digit(letter: char) -> Option<u8> {
 fn read_round(text: &str, seats: usize, replicas: usize) -> Option<Round> {
     let (lead, rest) = text.split_once('.')?;
     let lead = match lead {
-        "=" => Lead::Stays,
-        name => Lead::By(ReplicaId(name.parse().ok().filter(|leader| usize::from(*leader) < replicas)?)),
+        "=" => RoundLeader::Stays,
+        name => {
+            RoundLeader::By(ReplicaId(name.parse().ok().filter(|leader| usize::from(*leader) < replicas)?))
+        }
     };
     let end = rest.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(rest.len());
     let (sets, mut losses) = rest.split_at(end);
-    let split: Split = sets.chars().filter_map(digit).collect();
+    let split: Partition = sets.chars().filter_map(digit).collect();
     let mut round = Round { lead, ..Round::new(ReplicaId(0), split) };
     while let Some(letter) = losses.chars().next() {
         let body = &losses[letter.len_utf8()..];

@@ -5,7 +5,7 @@
 mod stages;
 
 use outvote_sim::campaign::cores;
-use outvote_sim::epochs::{play, search};
+use outvote_sim::epochs::{run_seed, search};
 use outvote_types::Mode;
 
 #[test]
@@ -25,7 +25,7 @@ fn changes_under_all_faults_break_no_rule_and_come_to_an_end() {
 
 #[test]
 fn a_seed_of_changes_is_the_same_each_time() {
-    assert_eq!(play(4), play(4));
+    assert_eq!(run_seed(4), run_seed(4));
 }
 
 // H8, H9, Scenario 52, Scenario 60

@@ -2,8 +2,8 @@
 //! tried on them.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
-use outvote_adversary::toolkit::{read, send, send_each};
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::context::{read, send, send_each};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Note, Record, Suspicion};
 use outvote_sim::epochs::Epochs;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect};
@@ -35,7 +35,7 @@ fn settle(epochs: &mut Epochs, epoch: usize) -> Verdict {
 }
 
 fn ask(epochs: &mut Epochs, requests: u64) {
-    epochs.present().clients[0].want(requests);
+    epochs.present().clients[0].add_requests(requests);
     epochs.present().wake(0);
 }
 
@@ -61,7 +61,7 @@ fn is_observer(epochs: &Epochs, epoch: usize, place: usize) -> bool {
 struct TwoChanges(SignedChange);
 
 impl Liar for TwoChanges {
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { frame, .. } = &action else { return out.push(action) };
         let Some(Message::Propose(first)) = read(frame) else { return out.push(action) };
         let header = &first.header.body;
@@ -88,7 +88,7 @@ pub(crate) fn a_liar_proposes_two_changes() -> Verdict {
     epochs.present().rule(None, None, Some(Kind::Commit), RuleEffect::Drop);
     epochs.change(Byzantine, &[0], 1).unwrap();
     reach(&mut epochs, "five views end", |it| it.worlds[0].status(1).is_some_and(|it| it.view > View(4)))?;
-    epochs.within(0, |world| world.lift_rules());
+    epochs.within(0, |world| world.clear_rules());
     ask(&mut epochs, 5);
     settle(&mut epochs, 1)?;
     let seated = epochs.homes[4..].iter().filter(|home| home.seat.is_some()).count();
@@ -104,7 +104,7 @@ pub(crate) fn only_the_one_who_leaves_has_the_proof() -> Verdict {
     epochs.change(Byzantine, &[3], 1).unwrap();
     reach(&mut epochs, "the epoch ends", |it| it.epoch() == 1)?;
     for epoch in [0, 1] {
-        epochs.within(epoch, |world| world.strike(&Fault::Behave(ReplicaId(1), Behaviour::Mute)));
+        epochs.within(epoch, |world| world.inject_fault(&Fault::Behave(ReplicaId(1), Behaviour::Mute)));
     }
     ask(&mut epochs, 5);
     settle(&mut epochs, 1)?;
@@ -121,7 +121,7 @@ pub(crate) fn three_views_end_above_the_border() -> Verdict {
     ask(&mut epochs, 5);
     reach(&mut epochs, "three views end", |it| it.worlds[0].status(0).is_some_and(|it| it.view >= View(3)))?;
     require(&epochs, epochs.epoch() == 0, "no epoch ends without COMMITs")?;
-    epochs.within(0, |world| world.lift_rules());
+    epochs.within(0, |world| world.clear_rules());
     settle(&mut epochs, 1)?;
     require(&epochs, epochs.lineage().proofs()[0].headers.len() == 4, "the proof leads over three blocks")
 }
@@ -210,7 +210,7 @@ pub(crate) fn away_for_three_changes() -> Verdict {
     reach(&mut epochs, "it enters", |it| it.has_entered(3))?;
     epochs.kill(epochs.home_at(3, 2), 3_600 * SECOND);
     ask(&mut epochs, 5);
-    reach(&mut epochs, "it votes", |it| it.worlds[3].all_is_done())
+    reach(&mut epochs, "it votes", |it| it.worlds[3].all_clients_done())
 }
 
 /// Scenario 58.
@@ -228,9 +228,9 @@ pub(crate) fn a_copy_from_before_the_border_is_put_back() -> Verdict {
     epochs.change(Byzantine, &[3], 1).unwrap();
     settle(&mut epochs, 1)?;
     epochs.present().rule(None, Some(0), None, RuleEffect::Hold);
-    epochs.present().strike(&Fault::OldCopy(ReplicaId(0)));
+    epochs.present().inject_fault(&Fault::OldCopy(ReplicaId(0)));
     epochs.run_for(SECOND / 10);
-    epochs.present().lift_rules();
+    epochs.present().clear_rules();
     reach(&mut epochs, "it is found out", |it| is_observer(it, 1, 0))?;
     settle(&mut epochs, 1)
 }
@@ -254,7 +254,7 @@ fn is_refused(epochs: &mut Epochs, control: SignedChange) -> Verdict {
     require(epochs, is_blamed && epochs.epoch() == epoch, "the leader is blamed at once")?;
     epochs.present().feed(ReplicaId(0), Event::Change(None));
     ask(epochs, 5);
-    reach(epochs, "the others go on", |it| it.worlds[epoch].all_is_done())
+    reach(epochs, "the others go on", |it| it.worlds[epoch].all_clients_done())
 }
 
 /// Scenario 63.
@@ -271,11 +271,11 @@ pub(crate) fn a_trusted_leader_forges_approvals() -> Verdict {
 struct Deaf;
 
 impl Liar for Deaf {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         (!matches!(event, Event::Change(_))).then_some(event)
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         out.push(action);
     }
 }
@@ -317,7 +317,7 @@ pub(crate) fn false_proofs_are_brought() -> Verdict {
         let is_refused = epochs.bring(1, proof).is_err();
         require(&epochs, is_refused, "a false proof is refused")?;
     }
-    epochs.within(0, |world| world.lift_rules());
+    epochs.within(0, |world| world.clear_rules());
     settle(&mut epochs, 1)
 }
 
@@ -325,7 +325,7 @@ pub(crate) fn false_proofs_are_brought() -> Verdict {
 struct Unsigned;
 
 impl Liar for Unsigned {
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         let Some(Message::Commit(mut vote)) = read(frame) else { return out.push(action) };
         vote.signature = Signature::default();
@@ -345,7 +345,7 @@ pub(crate) fn a_trusted_commit_is_not_signed() -> Verdict {
     epochs.run_for(SECOND);
     let has_committed = epochs.worlds[0].status(0).is_some_and(|status| status.committed == before.next());
     require(&epochs, has_committed && epochs.homes[0].lineage.epoch().0 == 0, "it waits for a good proof")?;
-    epochs.within(0, |world| world.lift_rules());
+    epochs.within(0, |world| world.clear_rules());
     reach(&mut epochs, "the other's certificate is one", |it| it.homes[0].seat == Some((1, 0)))
 }
 
@@ -361,7 +361,7 @@ pub(crate) fn the_first_to_enter_loses_its_disk() -> Verdict {
     epochs.wipe(0);
     epochs.homes[0].down_until_us = epochs.now_us() + 10 * SECOND;
     ask(&mut epochs, 5);
-    reach(&mut epochs, "the other two go on", |it| it.worlds[1].all_is_done())?;
+    reach(&mut epochs, "the other two go on", |it| it.worlds[1].all_clients_done())?;
     settle(&mut epochs, 1)
 }
 
@@ -377,11 +377,11 @@ pub(crate) fn from_one_to_ten_and_back() -> Verdict {
         reach(&mut epochs, "the epoch ends", |it| it.epoch() == epoch)?;
         let n = epochs.present().quorum.n();
         sizes.push(n);
-        epochs.present().strike(&Fault::Partition((0..n as u16 / 2).map(ReplicaId).collect()));
+        epochs.present().inject_fault(&Fault::Partition((0..n as u16 / 2).map(ReplicaId).collect()));
         ask(&mut epochs, 10);
         epochs.run_for(2 * SECOND);
-        epochs.present().strike(&Fault::Mend);
-        reach(&mut epochs, "all is done", |it| it.has_entered(epoch) && it.worlds[epoch].all_is_done())?;
+        epochs.present().inject_fault(&Fault::Mend);
+        reach(&mut epochs, "all is done", |it| it.has_entered(epoch) && it.worlds[epoch].all_clients_done())?;
     }
     require(&epochs, sizes == [3, 4, 5, 7, 10, 7, 5, 4, 3, 2, 1], "the sizes")?;
     settle(&mut epochs, 11)
@@ -407,7 +407,7 @@ pub(crate) fn a_request_is_held_over_the_border() -> Verdict {
     epochs.present().request(0, 1, b"first", &[0]);
     epochs.run_for(SECOND / 10);
     let world = &epochs.worlds[1];
-    require(&epochs, world.all_is_done() && world.checkers.committed_operations() == 2, "both have run")
+    require(&epochs, world.all_clients_done() && world.checkers.committed_operations() == 2, "both have run")
 }
 
 /// The next epoch's first leader is down, so its second view begins on the border itself.
@@ -417,6 +417,6 @@ pub(crate) fn the_first_leader_of_an_epoch_is_away() -> Verdict {
     epochs.homes[4].down_until_us = epochs.now_us() + 20 * SECOND;
     reach(&mut epochs, "the epoch ends", |it| it.epoch() == 1)?;
     ask(&mut epochs, 5);
-    let is_done = epochs.run_until(5 * SECOND, |it| it.worlds[1].all_is_done());
+    let is_done = epochs.run_until(5 * SECOND, |it| it.worlds[1].all_clients_done());
     require(&epochs, is_done, "three go on")
 }

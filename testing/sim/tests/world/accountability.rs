@@ -2,7 +2,7 @@
 
 use outvote_crypto::Keyring;
 use outvote_replica::{Justification, Record};
-use outvote_sim::audit::{Held, Proof, culprits};
+use outvote_sim::audit::{Proof, SignedRecords, culprits};
 use outvote_sim::{Mode, Options, campaign, keys};
 use outvote_types::{
     BoundedVec, Certificate, Committee, Digest, Epoch, Member, Mode as CommitteeMode, NewView, NewViewBody,
@@ -52,7 +52,7 @@ fn opening(claims: &[(u16, (u64, u64))]) -> NewView {
 }
 
 fn named(records: &[Record]) -> Vec<(u16, Proof)> {
-    let mut held = Held::default();
+    let mut held = SignedRecords::default();
     held.add(records);
     let scheme = keys::scheme(SEED, 0, false);
     culprits(&Keyring::new(committee()), &*scheme, &held)

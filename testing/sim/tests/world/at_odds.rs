@@ -4,7 +4,7 @@
 
 use crate::stage::*;
 use outvote_adversary::omitter::Omitter;
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Record, Voting};
 use outvote_sim::plan::START_US;
 use outvote_sim::{Fault, Kind, Network, Plan, World};
@@ -25,12 +25,12 @@ fn is_checkpoint(frame: &[u8]) -> bool {
 }
 
 impl Liar for Refuser {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let is_unheard = self.is_deaf && event.bytes().is_some_and(is_checkpoint);
         (!is_unheard).then_some(event)
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if !matches!(&action, Action::Send { frame, .. } if is_checkpoint(frame)) {
             out.push(action);
         }
@@ -96,15 +96,15 @@ fn whoever_was_away_is_let_in_again_by_a_liar_that_sends_no_commit() {
     commits(&mut world, 3);
     converges(&mut world);
     world.machines[3].adversary.lie(Box::new(Omitter::new(0, u64::MAX)));
-    world.strike(&Fault::Partition(vec![id(2)]));
+    world.inject_fault(&Fault::Partition(vec![id(2)]));
     let committed = status(&world, 0).committed;
-    world.clients[0].want(60);
+    world.clients[0].add_requests(60);
     world.wake(0);
     let certified = |world: &World| status(world, 0).high_rank.sequence.since(committed);
     let is_behind = world.run_until(60 * SECOND, |world| certified(world) >= 12);
     assert!(is_behind, "{} blocks are certified", certified(&world));
     assert!((0..2).all(|index| status(&world, index).committed == committed), "the COMMITs were needed");
-    world.links.mend();
+    world.links.heal_links();
     let done = world.run_until(60 * SECOND, |world| world.clients[0].is_done());
     assert!(done, "not done: {:?}", (0..4).map(|index| world.status(index)).collect::<Vec<_>>());
     converges(&mut world);
@@ -202,7 +202,7 @@ fn an_observer_that_lies_is_part_of_no_quorum() {
         crash(&mut world, 2);
         world.run_for(SECOND / 10);
         let height = world.checkers.height();
-        world.clients[0].want(1);
+        world.clients[0].add_requests(1);
         world.wake(0);
         world.run_for(5 * SECOND);
         assert_eq!(

@@ -104,9 +104,9 @@ fn a_slow_database_is_asked_one_question_at_a_time() {
 #[test]
 fn replicas_with_different_checkpoints_change_the_view() {
     let mut world = with(Plan::with_checkpoints(9, 4, 4));
-    world.strike(&Fault::Partition(vec![id(3)]));
+    world.inject_fault(&Fault::Partition(vec![id(3)]));
     commits(&mut world, 12);
-    world.links.mend();
+    world.links.heal_links();
     crash(&mut world, 0);
     commits(&mut world, 5);
     converges(&mut world);
@@ -134,7 +134,7 @@ fn a_checkpoint_that_stabilises_after_the_suspicion_does_no_harm() {
     crash(&mut world, 0);
     assert!(world.run_until(5 * SECOND, |w| suspected(w, 1, Suspicion::LinkDown)
         || suspected(w, 1, Suspicion::LeaderSilent)));
-    world.lift_rules();
+    world.clear_rules();
     commits(&mut world, 6);
     assert!(status(&world, 1).stable >= Sequence(4));
     restart(&mut world, 0);
@@ -156,9 +156,9 @@ fn checkpoints_by_bytes_are_agreed_through_restarts_and_transfers() {
         restart(&mut world, index);
         commits(&mut world, 4);
     }
-    world.strike(&Fault::Partition(vec![id(3)]));
+    world.inject_fault(&Fault::Partition(vec![id(3)]));
     commits(&mut world, 60);
-    world.links.mend();
+    world.links.heal_links();
     assert!(world.run_until(30 * SECOND, |world| world.faults.contains_key("state_transfer")));
     converges(&mut world);
     commits(&mut world, 20);

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event};
 use outvote_types::{
     BoundedVec, Certificate, Digest, Instant, Message, NewViewBody, Phase, ReplicaId, Rule, Sequence,
@@ -18,7 +18,7 @@ struct Braggart {
     says: fn(View) -> View,
 }
 impl Liar for Braggart {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
             Some(Message::Status(mut status)) => {
                 status.body.view = (self.says)(status.body.view);
@@ -69,14 +69,14 @@ fn a_status_that_claims_the_moon_is_believed_by_nobody() {
 }
 
 /// How an opening's heads are made wrong.
-type Heads = fn(&Toolkit, Vec<Signed<ViewChangeHead>>) -> Vec<Signed<ViewChangeHead>>;
+type Heads = fn(&LiarContext, Vec<Signed<ViewChangeHead>>) -> Vec<Signed<ViewChangeHead>>;
 
 /// Opens its view with heads that are none.
 struct Opener {
     heads: Heads,
 }
 impl Liar for Opener {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
             Some(Message::NewView(mut opened)) if opened.signed.body.leader == hand.me => {
                 let heads = (self.heads)(hand, opened.signed.body.heads.to_vec());
@@ -91,7 +91,7 @@ impl Liar for Opener {
 
 /// The liar's own head, changed and in the place of its true one.
 fn own(
-    hand: &Toolkit,
+    hand: &LiarContext,
     mut heads: Vec<Signed<ViewChangeHead>>,
     change: fn(&mut ViewChangeHead),
 ) -> Vec<Signed<ViewChangeHead>> {
@@ -168,7 +168,7 @@ impl Transplanter {
     }
 }
 impl Liar for Transplanter {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes()
             && let Ok(Message::Commit(vote)) = decode::<Message>(bytes)
         {
@@ -177,7 +177,7 @@ impl Liar for Transplanter {
         Some(event)
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         self.count.fetch_add(self.made.len(), Ordering::Relaxed);
         out.extend(self.made.drain(..).map(|message| to_all(&message)));
         out.push(action);

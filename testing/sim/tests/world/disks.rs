@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 fn a_failed_flush_stops_the_replica_and_nothing_is_lost() {
     let mut world = cluster(4);
     commits(&mut world, 3);
-    world.strike(&Fault::FlushFails(id(2), 500_000));
+    world.inject_fault(&Fault::FlushFails(id(2), 500_000));
     commits(&mut world, 3);
     assert!(
         world.run_until(SECOND, |world| world.status(2).is_none()) || world.faults.contains_key("restart")
@@ -32,13 +32,13 @@ fn a_failed_flush_stops_the_replica_and_nothing_is_lost() {
 fn a_full_disk_stops_its_replica_until_there_is_space() {
     let mut world = cluster(4);
     commits(&mut world, 3);
-    world.strike(&Fault::DiskFull(id(1)));
+    world.inject_fault(&Fault::DiskFull(id(1)));
     commits(&mut world, 5);
     assert!(world.status(1).is_none(), "nothing can be written, so nothing is said");
-    world.strike(&Fault::Restart(id(1)));
+    world.inject_fault(&Fault::Restart(id(1)));
     commits(&mut world, 5);
     assert!(world.status(1).is_none(), "a start does not help");
-    world.strike(&Fault::DiskSpace(id(1)));
+    world.inject_fault(&Fault::DiskSpace(id(1)));
     commits(&mut world, 5);
     converges(&mut world);
 }
@@ -52,7 +52,7 @@ fn a_record_that_rots_in_the_middle_of_the_log_is_repaired_from_peers() {
         plan.gives_up_blocks = true;
         let mut world = with(plan);
         commits(&mut world, 12);
-        world.strike(&Fault::Rot(id(2), index));
+        world.inject_fault(&Fault::Rot(id(2), index));
         world.run_for(10_000);
         restart(&mut world, 2);
         commits(&mut world, 5);
@@ -78,7 +78,7 @@ fn a_block_that_rotted_is_durable_again_before_commit_rests_on_it() {
     let locked = disk.promise().unwrap().high_id;
     let is_locked =
         |record: &Record| matches!(record, Record::Block(block) if block.header.body.id() == locked);
-    assert!(disk.rot_all(is_locked) > 0 && !disk.has_block(&locked));
+    assert!(disk.corrupt_records(is_locked) > 0 && !disk.has_block(&locked));
     restart(&mut world, 2);
     world.run_for(3 * SECOND);
     converges(&mut world);
@@ -166,7 +166,7 @@ fn a_commit_of_the_state_under_way_survives_every_other_power_failure() {
 #[test]
 fn a_slow_disk_does_not_slow_the_others() {
     let mut world = cluster(4);
-    world.strike(&Fault::Disk(id(3), 600_000));
+    world.inject_fault(&Fault::Disk(id(3), 600_000));
     commits_within(&mut world, 50, 3 * SECOND);
     assert_eq!(top_view(&world), 0);
 }
@@ -178,8 +178,8 @@ fn a_peer_that_cannot_read_its_disk_is_not_waited_for() {
     commits(&mut world, 5);
     crash(&mut world, 3);
     commits(&mut world, 40);
-    world.strike(&Fault::Unreadable(id(0)));
-    world.strike(&Fault::Unreadable(id(1)));
+    world.inject_fault(&Fault::Unreadable(id(0)));
+    world.inject_fault(&Fault::Unreadable(id(1)));
     restart(&mut world, 3);
     converges(&mut world);
 }
@@ -214,7 +214,7 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
     let mut lost = None;
     for index in 0..4 {
         crash(&mut world, index);
-        world.machines[index].disk.rot_all(|record| match record {
+        world.machines[index].disk.corrupt_records(|record| match record {
             Record::Block(block) if block.header.body.sequence.0 == 4 => {
                 lost = Some(block.header.body.id());
                 true
@@ -223,7 +223,7 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
         });
     }
     (0..4).for_each(|index| restart(&mut world, index));
-    world.clients[0].want(1);
+    world.clients[0].add_requests(1);
     world.wake(0);
     assert!(!world.run_until(30 * SECOND, |world| world.clients[0].is_done()), "there is a hole");
     let lost = lost.unwrap();
@@ -278,7 +278,7 @@ fn old_damage_and_a_torn_write_leave_the_lock_that_was() {
                     disk.end_flush();
                 }
             }
-            disk.rot_promise(&promise(rots));
+            disk.corrupt_voting_state(&promise(rots));
             disk.crash(&mut Random::new(dice), true, true);
             // The last promise is there, and the record before it is not.
             if disk.records() == [Record::Retired, Record::Promise(promise(3))] {
@@ -310,7 +310,7 @@ fn broken_sectors_and_lost_writes_take_records_from_the_log() {
         let mut world = with_liars(4, &[(3, outvote_adversary::Behaviour::Honest)]);
         commits(&mut world, 8);
         converges(&mut world);
-        faults.iter().for_each(|fault| world.strike(fault));
+        faults.iter().for_each(|fault| world.inject_fault(fault));
         if world.status(3).is_some() {
             commits(&mut world, 1);
             world.run_for(SECOND);

@@ -80,7 +80,7 @@ fn trips_us(world: &World, zone: usize) -> u64 {
 /// The session of this zone writes once. How long it waits.
 fn write(world: &mut World, zone: usize, mut look: impl FnMut(&World)) -> u64 {
     let (begun_us, done) = (world.now_us, world.sessions[zone].done);
-    world.sessions[zone].want(1);
+    world.sessions[zone].add_requests(1);
     world.on_session(zone);
     while world.sessions[zone].done == done {
         assert!(world.step() && world.now_us < begun_us + 2 * SECOND, "no answer");

@@ -20,7 +20,7 @@ fn a_majority_is_enough_and_less_is_not() {
         commits(&mut world, 3);
         crash(&mut world, away);
         let height = world.checkers.height();
-        world.clients[0].want(2);
+        world.clients[0].add_requests(2);
         world.wake(0);
         world.run_for(10 * SECOND);
         assert_eq!(world.checkers.height(), height, "{replicas} replicas");
@@ -82,6 +82,6 @@ fn a_short_campaign_of_one_to_seven_finds_nothing() {
     for seed in 0..84 {
         let run = Run::of(seed, Mode::WithinBound, Some(Trust::Federated), None);
         let outcome = run.play(false);
-        assert!(outcome.is_good(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
+        assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
     }
 }

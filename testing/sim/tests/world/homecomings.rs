@@ -51,7 +51,7 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
     let mut world = with(plan);
     commits(&mut world, 3);
     converges(&mut world);
-    world.strike(&Fault::Partition(vec![id(2)]));
+    world.inject_fault(&Fault::Partition(vec![id(2)]));
     world.machines[3].adversary.behave(Behaviour::Hoard);
     let client = world.add_client(0);
     for nonce in 1..=60 {
@@ -63,7 +63,7 @@ fn certificates_that_lead_nowhere_keep_nobody_out_of_the_view() {
     for honest in [0, 1] {
         world.rule(Some(honest), Some(2), None, RuleEffect::Drop);
     }
-    world.links.mend();
+    world.links.heal_links();
     let looked_for = |world: &World| {
         let replica = world.machines[2].replica.as_ref();
         replica.map_or(0, |replica| replica.sizes().rules.needs)

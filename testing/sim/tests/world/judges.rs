@@ -7,7 +7,7 @@ use outvote_replica::{Record, Tunables, VotingState};
 use outvote_sim::World;
 use outvote_sim::checkers::Checkers;
 use outvote_sim::disk::Disk;
-use outvote_sim::outcome::mend;
+use outvote_sim::outcome::heal_and_check_liveness;
 use outvote_types::{
     Block, BoundedVec, Certificate, Digest, Epoch, Header, Message, Mode, OrderedBlock, Phase, Prepare,
     Propose, Rank, Sequence, Signature, Signed, TimeoutCertificate, View, ViewChange, ViewChangeHead, Vote,
@@ -218,7 +218,7 @@ fn a_block_that_is_no_later_than_its_parent_is_seen() {
 fn bad_signatures_of_somebody_correct_are_seen() {
     let mut world = cluster(4);
     world.machines[3].adversary.behave(Behaviour::Forge);
-    world.clients[0].want(20);
+    world.clients[0].add_requests(20);
     world.wake(0);
     world.run_for(2 * SECOND);
     crash(&mut world, 1);
@@ -260,5 +260,5 @@ fn a_cluster_that_cannot_go_on_is_seen_though_all_work_is_done() {
     for index in [2, 3] {
         world.machines[index].adversary.behave(Behaviour::Mute);
     }
-    assert!(mend(&mut world).is_some());
+    assert!(heal_and_check_liveness(&mut world).is_some());
 }

@@ -3,7 +3,7 @@
 
 use crate::stage::*;
 use outvote_adversary::omitter::TURN_US;
-use outvote_adversary::{Adversary, Behaviour, Liar, Toolkit};
+use outvote_adversary::{Adversary, Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Recipients};
 use outvote_sim::trace::Trace;
 use outvote_sim::{Fault, Kind, Plan, World};
@@ -16,7 +16,7 @@ use std::sync::Arc;
 /// Proposes what no rule allows.
 struct Lawless;
 impl Liar for Lawless {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
             Some(Message::Propose(mut propose)) => {
                 propose.header.body.control = outvote_types::Blob::new(vec![1]);
@@ -73,11 +73,11 @@ fn a_snapshot_from_a_liar_is_refused_and_another_peer_asked() {
     let mut plan = Plan::with_checkpoints(3, 4, 4);
     plan.liars = vec![(id(1), Behaviour::CorruptAnswers)];
     let mut world = with(plan);
-    world.strike(&Fault::Partition(vec![id(3)]));
+    world.inject_fault(&Fault::Partition(vec![id(3)]));
     for _ in 0..60 {
         commits(&mut world, 1);
     }
-    world.links.mend();
+    world.links.heal_links();
     commits(&mut world, 5);
     converges(&mut world);
     assert_eq!(status(&world, 3).executed.0, world.checkers.height());
@@ -87,7 +87,7 @@ fn a_snapshot_from_a_liar_is_refused_and_another_peer_asked() {
 /// Suspects without end.
 struct Grumbler;
 impl Liar for Grumbler {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         for view in 0..3 {
             let suspect = Suspect { view: View(view), replica: hand.me };
             out.push(to_all(&Message::Suspect(hand.sign(suspect))));
@@ -104,9 +104,9 @@ fn grumbling_liars_and_a_flapping_link_depose_nobody() {
     world.machines[5].adversary.lie(Box::new(Grumbler));
     world.machines[6].adversary.lie(Box::new(Grumbler));
     for _ in 0..10 {
-        world.strike(&Fault::Link(id(1), id(0), false));
+        world.inject_fault(&Fault::Link(id(1), id(0), false));
         world.run_for(400_000);
-        world.strike(&Fault::Link(id(1), id(0), true));
+        world.inject_fault(&Fault::Link(id(1), id(0), true));
         world.run_for(600_000);
     }
     is_sound(&world);
@@ -221,7 +221,7 @@ fn the_log_goes_on_when_all_clocks_step_back() {
     let mut world = cluster(4);
     commits(&mut world, 5);
     for index in 0..4 {
-        world.strike(&Fault::Clock(id(index), -3_600_000_000));
+        world.inject_fault(&Fault::Clock(id(index), -3_600_000_000));
     }
     commits_within(&mut world, 50, 5 * SECOND);
     assert_eq!(top_view(&world), 0);

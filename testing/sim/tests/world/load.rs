@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Suspicion};
 use outvote_sim::{Plan, World};
 use outvote_types::{Instant, Message, Phase, Prepare, Vote, decode};
@@ -90,7 +90,7 @@ fn a_censor_is_caught_while_others_are_served() {
     let victim = world.clients[0].key();
     world.machines[0].adversary.censor(victim);
     let other = world.add_client(200);
-    world.clients[0].want(3);
+    world.clients[0].add_requests(3);
     world.wake(0);
     assert!(world.run_until(20 * SECOND, |w| w.clients[0].is_done()), "the censor was never deposed");
     assert!(top_view(&world) >= 1);
@@ -109,7 +109,7 @@ fn two_and_a_half_thousand_clients_in_turn_depose_nobody() {
     for _ in 0..2_500 {
         world.add_client(3);
     }
-    assert!(world.run_until(60 * SECOND, World::all_is_done), "{} wait", world.requests_waiting());
+    assert!(world.run_until(60 * SECOND, World::all_clients_done), "{} wait", world.requests_waiting());
     is_sound(&world);
     assert_eq!(world.checkers.committed_operations(), 7_500);
     assert_eq!(suspicions(&world), vec![]);
@@ -122,7 +122,7 @@ struct Hasty {
     votes: Vec<Message>,
 }
 impl Liar for Hasty {
-    fn hear(&mut self, hand: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, hand: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes()
             && let Ok(Message::Propose(propose)) = decode::<Message>(bytes)
         {
@@ -135,7 +135,7 @@ impl Liar for Hasty {
         Some(event)
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         out.extend(self.votes.drain(..).map(|vote| to_all(&vote)));
         let is_vote = matches!(read(&action), Some(Message::Prepare(_) | Message::Commit(_)));
         if !is_vote {
@@ -159,7 +159,7 @@ fn an_instant_liar_among_four_deposes_nobody() {
         for _ in 0..20 {
             world.add_client(100);
         }
-        assert!(world.run_until(60 * SECOND, World::all_is_done), "{} wait", world.requests_waiting());
+        assert!(world.run_until(60 * SECOND, World::all_clients_done), "{} wait", world.requests_waiting());
         is_sound(&world);
         let of_correct: Vec<_> = suspicions(&world).into_iter().filter(|(at, _)| *at != 3).collect();
         assert_eq!(of_correct, vec![], "delays of {delay_us} us");
@@ -255,7 +255,7 @@ fn a_censor_is_caught_behind_clients_that_fill_the_pools() {
     }
     world.run_for(SECOND);
     let before = world.busy.clone();
-    world.sessions[victim].want(3);
+    world.sessions[victim].add_requests(3);
     world.on_session(victim);
     assert!(world.run_until(20 * SECOND, |w| w.sessions[victim].is_done()), "the censor was never deposed");
     let view = top_view(&world);

@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
-use outvote_adversary::toolkit::send_each;
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::context::send_each;
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Note};
 use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{Digest, Instant, Message, Rank, ReplicaId, Sequence, View, Vote, decode};
@@ -105,7 +105,7 @@ struct TwoFaced {
     shown: Arc<Mutex<Vec<(Digest, Digest)>>>,
 }
 impl Liar for TwoFaced {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         match read(&action) {
             Some(Message::Propose(propose)) if propose.header.body.leader == hand.me => {
                 let mut second = propose.clone();
@@ -156,7 +156,7 @@ struct TwoHeads {
 }
 impl Liar for TwoHeads {
     /// The replica inside would fall silent if it heard what it is said to have signed.
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
         let betrays = match decode::<Message>(bytes) {
             Ok(Message::Prepare(prepare)) => {
@@ -169,7 +169,7 @@ impl Liar for TwoHeads {
         (!betrays).then_some(event)
     }
 
-    fn act(&mut self, hand: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let Some(Message::ViewChange(change)) = read(&action) else {
             return self.proposals.act(hand, now, action, out);
         };
@@ -220,7 +220,7 @@ fn commits_of_some_and_suspicions_of_others_lock_nobody() {
             world.rule(None, Some(to), Some(kind), RuleEffect::Drop);
         }
     }
-    world.clients[0].want(2);
+    world.clients[0].add_requests(2);
     world.wake(0);
     world.run_for(SECOND / 4);
     for index in 0..4 {

@@ -28,7 +28,7 @@ fn a_wiped_disk_makes_an_observer() {
     // Its vote is not there to be counted.
     crash(&mut world, 2);
     let height = world.checkers.height();
-    world.clients[0].want(1);
+    world.clients[0].add_requests(1);
     world.wake(0);
     world.run_for(5 * SECOND);
     assert_eq!(world.checkers.height(), height, "two voters and an observer are no quorum");
@@ -78,14 +78,14 @@ fn peers_survive_the_equivocation_of_a_wiped_key() {
 fn an_old_copy_of_a_disk_is_found_out_before_it_votes() {
     let mut world = cluster(4);
     commits(&mut world, 3);
-    world.strike(&Fault::CopyDisk(id(3)));
+    world.inject_fault(&Fault::CopyDisk(id(3)));
     for victim in [0, 1] {
         crash(&mut world, victim);
         commits(&mut world, 3);
         restart(&mut world, victim);
     }
     let height = world.checkers.height();
-    world.strike(&Fault::OldCopy(id(3)));
+    world.inject_fault(&Fault::OldCopy(id(3)));
     assert!(status(&world, 3).executed.0 < height, "it has forgotten");
     commits(&mut world, 3);
     converges(&mut world);
@@ -103,8 +103,8 @@ fn a_copy_that_is_not_old_silences_nobody() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     world.run_for(SECOND);
-    world.strike(&Fault::CopyDisk(id(3)));
-    world.strike(&Fault::OldCopy(id(3)));
+    world.inject_fault(&Fault::CopyDisk(id(3)));
+    world.inject_fault(&Fault::OldCopy(id(3)));
     commits(&mut world, 30);
     crash(&mut world, 0);
     commits(&mut world, 3);

@@ -2,15 +2,15 @@
 //! `examples/model.rs`.
 #![allow(clippy::print_stdout, clippy::expect_used, reason = "the counts are what is wanted")]
 
-use outvote_sim::model::{Configuration, Finding, Mutant, Search, search, walk};
+use outvote_sim::model::{Configuration, Mutant, SearchLimits, SearchResult, search, walk};
 use outvote_types::{
     Digest, Mode, NewViewBody, Rank, ReplicaId, Sequence, Signature, Signed, View, ViewChangeHead,
 };
 use std::time::Duration;
 
-fn run(name: &str, configuration: Configuration, states_max: usize) -> Finding {
+fn run(name: &str, configuration: Configuration, states_max: usize) -> SearchResult {
     // The states alone are counted: how many a second has is the machine's affair.
-    let found = search(&Search { configuration, states_max, time_max: Duration::MAX });
+    let found = search(&SearchLimits { configuration, states_max, time_max: Duration::MAX });
     println!(
         "{name}: {} canonical states, depth {}, exhausted: {}",
         found.states, found.depth, found.exhausted

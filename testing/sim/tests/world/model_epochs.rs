@@ -2,13 +2,13 @@
 //! The large setups are in `examples/epochs.rs`.
 #![allow(clippy::expect_used, reason = "a test fails by panicking")]
 
-use outvote_sim::model::epochs::{Failure, Finding, Mutant, Setup, search};
+use outvote_sim::model::epochs::{Failure, Mutant, SearchResult, Setup, search};
 
 fn setup(name: &str) -> Setup {
     Setup::named(name).expect("there is such a setup")
 }
 
-fn run(setup: Setup, mutant: Option<Mutant>) -> Finding {
+fn run(setup: Setup, mutant: Option<Mutant>) -> SearchResult {
     search(setup, mutant).expect("its committees are large enough")
 }
 

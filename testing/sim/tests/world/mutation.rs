@@ -2,9 +2,9 @@
 //! Scenario 30. Q4, N16
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
-use outvote_adversary::mutator::{Tally, all_mutations};
+use outvote_adversary::mutator::{MutationCounts, all_mutations};
 use outvote_sim::campaign::cores;
-use outvote_sim::mutation::{Game, Options, campaign, kit, play};
+use outvote_sim::mutation::{MutationScenario, Options, campaign, fixtures, run_scenario};
 use std::collections::BTreeSet;
 
 // Faults: F-R03, F-R05, F-R06, F-R12, F-R13, F-R26, F-L01, F-L02, F-L07, F-L11
@@ -30,11 +30,11 @@ fn mutated_messages_neither_fork_nor_stop_four_or_seven_replicas() {
 #[test]
 fn a_seed_plays_the_same_game_again() {
     for seed in 0..20 {
-        let game = Game::of(seed, None);
-        let keys = kit(game.replicas, game.has_checkpoints()).unwrap();
+        let game = MutationScenario::of(seed, None);
+        let keys = fixtures(game.replicas, game.has_checkpoints()).unwrap();
         let [first, second] = [(); 2].map(|()| {
-            let tally = Tally::default();
-            let verdict = play(&keys, &game, &tally, true);
+            let tally = MutationCounts::default();
+            let verdict = run_scenario(&keys, &game, &tally, true);
             (verdict.end.text, tally.counts())
         });
         assert_eq!(first, second, "{}", game.command());

@@ -3,8 +3,8 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
-use outvote_adversary::toolkit::send_each;
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::context::send_each;
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Note};
 use outvote_sim::{Kind, RuleEffect, World};
 use outvote_types::{
@@ -50,7 +50,7 @@ impl Fuzzer {
         }
     }
 
-    fn mutated(&self, hand: &Toolkit, message: Message) -> Message {
+    fn mutated(&self, hand: &LiarContext, message: Message) -> Message {
         match message {
             Message::Prepare(mut prepare) => {
                 let mut vote = prepare.vote.body;
@@ -87,7 +87,7 @@ impl Fuzzer {
     }
 }
 impl Liar for Fuzzer {
-    fn act(&mut self, hand: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         let is_kind = matches!(&action, Action::Send { frame, .. } if Kind::of(frame) == Some(self.kind));
         let Some(message) = read(&action).filter(|_| is_kind) else { return out.push(action) };
         let older = self.older.get_or_insert_with(|| message.clone()).clone();
@@ -172,7 +172,7 @@ impl Exchanger {
     }
 }
 impl Liar for Exchanger {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             match decode::<Message>(bytes) {
                 Ok(Message::ViewChange(change)) => self.of_view_change(&change),
@@ -189,7 +189,7 @@ impl Liar for Exchanger {
         Some(event)
     }
 
-    fn act(&mut self, _: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         self.count.fetch_add(self.made.len(), Ordering::Relaxed);
         out.extend(self.made.drain(..).map(|message| to_all(&message)));
         out.push(action);

@@ -3,7 +3,7 @@
 
 use crate::stage::*;
 use outvote_adversary::Behaviour;
-use outvote_sim::outcome::mend;
+use outvote_sim::outcome::heal_and_check_liveness;
 use outvote_sim::{Fault, Mode, Plan, Run};
 use outvote_types::Mode as Trust;
 
@@ -57,7 +57,7 @@ fn seeds_that_failed_once_fail_no_more() {
     let in_trust = ONCE_FAILED_IN_TRUST.into_iter().map(of(Trust::Federated));
     for run in ONCE_FAILED.into_iter().map(of(Trust::Byzantine)).chain(in_trust) {
         let outcome = run.play(false);
-        assert!(outcome.is_good(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
+        assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
     }
 }
 
@@ -71,7 +71,7 @@ fn outcomes_that_too_few_can_tell_stay_pending() {
     plan.liars = vec![(id(3), Behaviour::CorruptAnswers)];
     let mut world = with(plan);
     commits(&mut world, 3);
-    world.strike(&Fault::Partition(vec![id(2)]));
+    world.inject_fault(&Fault::Partition(vec![id(2)]));
     // Its client does not listen yet.
     let client = world.add_client(0);
     let request = world.clients[client].sign(1, b"of which nobody is told");
@@ -79,10 +79,10 @@ fn outcomes_that_too_few_can_tell_stay_pending() {
     for _ in 0..60 {
         commits(&mut world, 1);
     }
-    world.links.mend();
+    world.links.heal_links();
     commits(&mut world, 5);
     converges(&mut world);
-    world.strike(&Fault::LoseState(id(1)));
+    world.inject_fault(&Fault::LoseState(id(1)));
     restart(&mut world, 1);
     commits(&mut world, 5);
     converges(&mut world);
@@ -90,7 +90,7 @@ fn outcomes_that_too_few_can_tell_stay_pending() {
     let now_us = world.now_us;
     world.clients[client].track(request, now_us);
     world.wake(client);
-    assert_eq!(mend(&mut world), None);
+    assert_eq!(heal_and_check_liveness(&mut world), None);
     assert_eq!((world.requests_waiting(), world.faults.get("outcomes_untold")), (1, Some(&1)));
     is_sound(&world);
 }

@@ -28,7 +28,7 @@ fn a_crash_after_any_record_of_the_log_leads_to_no_second_vote() {
     for (victim, torn_writes) in [(0, false), (0, true), (1, false), (1, true)] {
         for records in 1..40 {
             let mut world = with(Plan { torn_writes, disk_us: 2_000, ..Plan::quiet(records, 4) });
-            world.clients[0].want(20);
+            world.clients[0].add_requests(20);
             world.wake(0);
             let is_there =
                 |world: &World| world.machines[victim].disk.len() >= usize::try_from(records).unwrap();
@@ -181,7 +181,7 @@ fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
 fn a_leader_whose_flush_never_returns_finds_out_and_hands_over() {
     let mut world = cluster(4);
     commits(&mut world, 3);
-    world.strike(&Fault::Disk(id(0), STUCK_US));
+    world.inject_fault(&Fault::Disk(id(0), STUCK_US));
     commits(&mut world, 1);
     world.run_for(3 * SECOND);
     assert_eq!(top_view(&world), 0);

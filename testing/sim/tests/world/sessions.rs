@@ -13,7 +13,7 @@ fn with_sessions(replicas: usize, sessions: usize, liars: &[(usize, Behaviour)])
 }
 
 fn all_get_their_answers(world: &mut World, us: u64) {
-    assert!(world.run_until(us, World::all_is_done), "{} requests wait", world.requests_waiting());
+    assert!(world.run_until(us, World::all_clients_done), "{} requests wait", world.requests_waiting());
     is_sound(world);
     for session in &world.sessions {
         assert_eq!((session.done, session.refused), (40, 4), "every ninth operation is refused, for good");
@@ -52,7 +52,7 @@ fn sessions_live_through_the_restart_of_every_replica() {
 #[test]
 fn sessions_ask_again_after_an_outage_that_is_longer_than_their_patience() {
     let mut world = with_sessions(4, 3, &[]);
-    world.strike(&Fault::Partition(vec![id(0), id(1)]));
+    world.inject_fault(&Fault::Partition(vec![id(0), id(1)]));
     world.run_for(15 * SECOND);
     world.heal();
     all_get_their_answers(&mut world, 60 * SECOND);
@@ -84,7 +84,7 @@ struct Silent;
 impl outvote_adversary::Liar for Silent {
     fn act(
         &mut self,
-        _: &mut outvote_adversary::Toolkit,
+        _: &mut outvote_adversary::LiarContext,
         _: outvote_types::Instant,
         action: outvote_replica::Action,
         out: &mut Vec<outvote_replica::Action>,
@@ -94,7 +94,7 @@ impl outvote_adversary::Liar for Silent {
 
     fn answer(
         &mut self,
-        _: &mut outvote_adversary::Toolkit,
+        _: &mut outvote_adversary::LiarContext,
         _: outvote_types::ToClient,
     ) -> Option<outvote_types::ToClient> {
         None
@@ -106,7 +106,7 @@ impl outvote_adversary::Liar for Silent {
 fn sessions_get_through_when_their_first_choice_hears_nobody() {
     let mut world = with_sessions(4, 2, &[]);
     world.rule(Some(1), None, Some(Kind::Relay), RuleEffect::Drop);
-    world.strike(&Fault::Partition(vec![id(1)]));
+    world.inject_fault(&Fault::Partition(vec![id(1)]));
     all_get_their_answers(&mut world, 60 * SECOND);
 }
 

@@ -77,13 +77,13 @@ fn a_leader_that_was_stopped_is_replaced_and_its_old_words_do_no_harm() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     let leader = status(&world, 1).leader;
-    world.strike(&Fault::Pause(leader));
+    world.inject_fault(&Fault::Pause(leader));
     let height = world.checkers.height();
     commits(&mut world, 5);
     assert!(world.checkers.height() > height && status(&world, 1).leader != leader);
     let views = top_view(&world);
     world.run_for(10 * SECOND);
-    world.strike(&Fault::Resume(leader));
+    world.inject_fault(&Fault::Resume(leader));
     commits(&mut world, 5);
     converges(&mut world);
     assert!(top_view(&world) <= views + 1, "{:?}", crate::stage::views(&world));
@@ -96,13 +96,13 @@ fn processes_that_are_all_stopped_go_on_where_they_were() {
         let mut world = cluster(4);
         commits(&mut world, 3);
         let before = top_view(&world);
-        (0..stopped).for_each(|index| world.strike(&Fault::Pause(id(index))));
+        (0..stopped).for_each(|index| world.inject_fault(&Fault::Pause(id(index))));
         let height = world.checkers.height();
-        world.clients[0].want(2);
+        world.clients[0].add_requests(2);
         world.wake(0);
         world.run_for(60 * SECOND);
         assert_eq!(world.checkers.height(), height, "without a quorum nothing is agreed");
-        (0..stopped).for_each(|index| world.strike(&Fault::Resume(id(index))));
+        (0..stopped).for_each(|index| world.inject_fault(&Fault::Resume(id(index))));
         assert!(world.run_until(5 * SECOND, |world| world.clients[0].is_done()));
         converges(&mut world);
         if stopped == 4 {
@@ -118,13 +118,13 @@ fn a_ring_and_a_bridge_are_survived() {
         for replicas in [4, 7] {
             let mut world = cluster(replicas);
             commits(&mut world, 3);
-            world.strike(&shape);
+            world.inject_fault(&shape);
             // With four members a bridge joins each half to three of them; in a ring of seven
             // nobody hears a quorum.
-            world.clients[0].want(3);
+            world.clients[0].add_requests(3);
             world.wake(0);
             world.run_for(3 * SECOND);
-            world.strike(&Fault::Mend);
+            world.inject_fault(&Fault::Mend);
             assert!(world.run_until(30 * SECOND, |world| world.clients[0].is_done()));
             converges(&mut world);
         }
@@ -137,7 +137,7 @@ fn requests_reach_a_leader_that_no_client_reaches() {
     let mut world = cluster(4);
     commits(&mut world, 3);
     let view = top_view(&world);
-    world.strike(&Fault::ClientsLoseLeader);
+    world.inject_fault(&Fault::ClientsLoseLeader);
     commits_within(&mut world, 10, 5 * SECOND);
     assert_eq!(top_view(&world), view, "others relay what it cannot hear");
 }
@@ -150,16 +150,16 @@ fn clogged_links_keep_few_messages_and_come_back_in_any_order() {
     let links: Vec<_> =
         (0..4).flat_map(|a| (0..4).filter(move |b| *b != a).map(move |b| (id(a), id(b)))).collect();
     for (from, to) in &links {
-        world.strike(&Fault::Clog(*from, *to));
+        world.inject_fault(&Fault::Clog(*from, *to));
         world.run_for(20_000);
     }
-    world.clients[0].want(5);
+    world.clients[0].add_requests(5);
     world.wake(0);
     world.run_for(5 * SECOND);
     let lost = world.links.lost;
     assert!(lost > 0, "queues of {} messages overflow in five seconds", world.plan.clog_max);
     for (from, to) in links.iter().rev().step_by(2).chain(links.iter().step_by(2)) {
-        world.strike(&Fault::Unclog(*from, *to));
+        world.inject_fault(&Fault::Unclog(*from, *to));
         world.run_for(30_000);
     }
     assert!(world.run_until(10 * SECOND, |world| world.clients[0].is_done()));
@@ -195,10 +195,10 @@ fn whoever_comes_back_may_hear_what_was_said_meanwhile() {
 fn a_blip_of_everything_is_over_when_it_is_over() {
     let mut world = cluster(4);
     commits(&mut world, 5);
-    world.strike(&Fault::Blip);
+    world.inject_fault(&Fault::Blip);
     world.run_for(SECOND);
-    world.strike(&Fault::BlipOver);
-    world.clients[0].want(1);
+    world.inject_fault(&Fault::BlipOver);
+    world.clients[0].add_requests(1);
     world.wake(0);
     assert!(world.run_until(3 * SECOND, |world| world.clients[0].is_done()), "a hangover");
     converges(&mut world);
@@ -223,7 +223,7 @@ fn commits_follow_soon_after_a_time_without_any_order() {
     plan.network.delay_max_us = 4 * SECOND;
     plan.network.reordering = true;
     let mut world = with(plan);
-    world.clients[0].want(5);
+    world.clients[0].add_requests(5);
     world.wake(0);
     world.run_for(60 * SECOND);
     world.heal();
@@ -250,6 +250,6 @@ fn in_a_part_of_the_seeds_work_lasts_as_long_as_the_faults() {
 fn larger_clusters_live_through_their_seeds() {
     for (seed, replicas) in [(21, 10), (85, 13)] {
         let outcome = outvote_sim::run(seed, replicas, false);
-        assert!(outcome.is_good(), "{:?} {:?}", outcome.violations, outcome.stall);
+        assert!(outcome.passed(), "{:?} {:?}", outcome.violations, outcome.stall);
     }
 }

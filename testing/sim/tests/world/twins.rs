@@ -3,16 +3,17 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use outvote_sim::campaign::cores;
-use outvote_sim::twins::whole;
+use outvote_sim::twins::timed;
 use outvote_sim::twins::{
-    Alphabet, Options, Orbits, Report, Scenario, What, campaign, divisions, kit, play, sample,
+    Alphabet, Options, Orbits, Report, Scenario, ScenarioSelection, campaign, fixtures, partitions,
+    run_scenario, sample,
 };
 use outvote_types::ReplicaId;
 use std::collections::BTreeSet;
 
 const FOUR: Alphabet = Alphabet { replicas: 4, twins: 1, sets_max: 2, losses: false };
 
-fn run(what: What, from: u64, count: Option<u64>) -> Report {
+fn run(what: ScenarioSelection, from: u64, count: Option<u64>) -> Report {
     let options = Options { what, from, count, time: None, jobs: cores() };
     let report = campaign(&options, |_| ()).unwrap();
     let first = report.failures.first().map(|(scenario, name, words)| format!("{scenario}: {name}: {words}"));
@@ -46,8 +47,8 @@ fn the_list_is_one_of_each_class(alphabet: Alphabet, rounds: u32) -> u64 {
 fn the_reduction_loses_no_class_of_scenarios() {
     // By hand: one round of four with one twin in at most two sets. The renamings are the 6 orders
     // of the others times the swap.
-    assert_eq!(divisions(5, 2).len(), 16);
-    assert_eq!(divisions(5, 5).len(), 52);
+    assert_eq!(partitions(5, 2).len(), 16);
+    assert_eq!(partitions(5, 5).len(), 52);
     the_list_is_one_of_each_class(FOUR, 1);
     the_list_is_one_of_each_class(FOUR, 2);
     the_list_is_one_of_each_class(Alphabet { losses: true, ..FOUR }, 2);
@@ -70,8 +71,8 @@ fn the_complete_lists_have_the_sizes_that_the_document_names() {
 /// What came of a scenario, names apart. How many blocks it took, and whether a lie was noticed,
 /// depends on who spoke first, so on names.
 fn outcome(scenario: &Scenario) -> (bool, bool) {
-    let keys = kit(scenario.replicas, scenario.seats()).unwrap();
-    let verdict = play(&keys, scenario, false);
+    let keys = fixtures(scenario.replicas, scenario.instances()).unwrap();
+    let verdict = run_scenario(&keys, scenario, false);
     (verdict.committed > 0, verdict.end.failure.is_none())
 }
 
@@ -89,7 +90,7 @@ fn scenarios_of_one_class_come_to_the_same() {
 // Faults: F-R03, F-R04, F-L01, F-L02
 #[test]
 fn twins_never_fork_four_replicas_in_any_two_rounds_of_two_sets() {
-    let report = run(What::Complete { alphabet: FOUR, rounds: 2 }, 0, None);
+    let report = run(ScenarioSelection::Complete { alphabet: FOUR, rounds: 2 }, 0, None);
     assert_eq!(Some(report.scenarios), report.total);
     assert!(report.with_commits > 0 && report.with_accusations > 0, "{report:?}");
 }
@@ -97,7 +98,7 @@ fn twins_never_fork_four_replicas_in_any_two_rounds_of_two_sets() {
 // Faults: F-R03, F-R04, F-R26, F-L01, F-L11
 #[test]
 fn twins_never_fork_four_replicas_in_some_longer_games_of_the_complete_list() {
-    let what = What::Complete { alphabet: Alphabet { losses: true, ..FOUR }, rounds: 4 };
+    let what = ScenarioSelection::Complete { alphabet: Alphabet { losses: true, ..FOUR }, rounds: 4 };
     for from in [0, 1_000_003, 5_000_011] {
         run(what, from, Some(150));
     }
@@ -106,7 +107,7 @@ fn twins_never_fork_four_replicas_in_some_longer_games_of_the_complete_list() {
 // Faults: F-R03, F-R04, F-R24, F-L01, F-L02, F-L11, F-O02
 #[test]
 fn twins_never_fork_four_or_seven_replicas_in_drawn_games() {
-    let report = run(What::Sampled { replicas: None, rounds: None }, 0, Some(400));
+    let report = run(ScenarioSelection::Sampled { replicas: None, rounds: None }, 0, Some(400));
     assert!(report.with_accusations > 0, "{report:?}");
     let drawn: Vec<Scenario> = (0..400).map(|seed| sample(seed, None, None)).collect();
     assert!(drawn.iter().any(|scenario| scenario.fenced), "some twins are an operator's mistake");
@@ -122,8 +123,8 @@ fn a_scenario_reads_back_from_its_text_and_plays_the_same() {
     for scenario in listed.chain((0..60).map(|seed| sample(seed, None, None))) {
         let again: Scenario = scenario.to_string().parse().unwrap();
         assert_eq!(again, scenario);
-        let keys = kit(scenario.replicas, scenario.seats()).unwrap();
-        let (first, second) = (play(&keys, &scenario, true), play(&keys, &again, true));
+        let keys = fixtures(scenario.replicas, scenario.instances()).unwrap();
+        let (first, second) = (run_scenario(&keys, &scenario, true), run_scenario(&keys, &again, true));
         assert_eq!((first.end.text, first.end.frames), (second.end.text, second.end.frames), "{scenario}");
     }
     for wrong in [
@@ -148,16 +149,16 @@ fn a_range_ends_with_its_certificate_also_above_what_was_asked_for() {
     let text = "7:06:2.011111101c-0.000000010cd54d48-=.000010101c-0.011000010c-6.000011001c-=.000011001c-6.000100000c-\
                 6.000000100d78d35-6.011111111cd73-0.001000000c-0.000000010-0.011111111:f";
     let scenario: Scenario = text.parse().unwrap();
-    let keys = kit(scenario.replicas, scenario.seats()).unwrap();
-    assert_eq!(play(&keys, &scenario, false).end.failure, None);
+    let keys = fixtures(scenario.replicas, scenario.instances()).unwrap();
+    assert_eq!(run_scenario(&keys, &scenario, false).end.failure, None);
 }
 
-fn all_are_sound(scenarios: &[whole::Scenario]) {
+fn all_are_sound(scenarios: &[timed::Scenario]) {
     let middle = scenarios.len() / 2;
     let (first, second) = scenarios.split_at(middle);
     std::thread::scope(|scope| {
         for half in [first, second] {
-            scope.spawn(move || half.iter().for_each(|scenario| whole::play(scenario).unwrap()));
+            scope.spawn(move || half.iter().for_each(|scenario| timed::run_scenario(scenario).unwrap()));
         }
     });
 }
@@ -167,19 +168,19 @@ fn what_differs_only_in_the_name_of_an_instance_is_played_once() {
     // Five can be divided into at most two sets in 16 ways: 8 with both instances in one set, and 8
     // that come in pairs.
     let twin = ReplicaId(1);
-    let found = whole::splits(4, twin, 2);
+    let found = timed::partitions(4, twin, 2);
     assert!(found.iter().all(|split| split.len() == 5));
     let together = found.iter().filter(|split| split[1] == split[4]).count();
     assert_eq!((found.len(), together), (12, 8));
     // And into any number of sets in 52 ways: 15 with both in one, 5 with each alone, and 32 that
     // come in pairs.
-    assert_eq!(whole::splits(4, twin, 5).len(), 15 + 5 + 16);
+    assert_eq!(timed::partitions(4, twin, 5).len(), 15 + 5 + 16);
 }
 
 // Faults: F-R04
 #[test]
 fn twins_never_fork_the_whole_world_in_two_rounds_of_two_sets() {
-    let all = whole::scenarios(4, 2, 2);
+    let all = timed::scenarios(4, 2, 2);
     assert_eq!(all.len(), 4 * 12 * 12);
     all_are_sound(&all);
 }
@@ -187,7 +188,7 @@ fn twins_never_fork_the_whole_world_in_two_rounds_of_two_sets() {
 // Faults: F-R04
 #[test]
 fn twins_never_fork_the_whole_world_in_sampled_longer_games() {
-    let all = whole::scenarios(4, 3, 3);
+    let all = timed::scenarios(4, 3, 3);
     let sample: Vec<_> = all.into_iter().step_by(211).collect();
     assert!(sample.len() > 300, "{}", sample.len());
     all_are_sound(&sample);

@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use crate::stage::*;
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::Action;
 use outvote_sim::{Fault, Kind, Plan, RuleEffect, World};
 use outvote_types::{Instant, Rank, Sequence, View};
@@ -15,8 +15,8 @@ fn halves_of_a_split_committee_never_decide_apart() {
         let mut world = cluster(n);
         commits(&mut world, 5);
         let height = world.checkers.height();
-        world.strike(&Fault::Partition((0..n / 2).map(id).collect()));
-        world.clients[0].want(5);
+        world.inject_fault(&Fault::Partition((0..n / 2).map(id).collect()));
+        world.clients[0].add_requests(5);
         world.wake(0);
         world.run_for(5 * SECOND);
         assert_eq!(world.checkers.height(), height, "n = {n}: a half decided alone");
@@ -34,7 +34,7 @@ fn a_block_that_one_replica_saw_committed_survives_the_leader() {
     for to in [0, 1, 3] {
         world.rule(None, Some(to), Some(Kind::Commit), RuleEffect::Drop);
     }
-    world.clients[0].want(1);
+    world.clients[0].add_requests(1);
     world.wake(0);
     assert!(world.run_until(SECOND / 3, |w| status(w, 2).committed == Sequence(1)));
     crash(&mut world, 0);
@@ -80,7 +80,7 @@ fn replicas_that_only_hear_the_old_leader_recover_after_healing() {
         world.links.cut(id(a), id(b));
         world.links.cut(id(b), id(a));
     }
-    world.clients[0].want(3);
+    world.clients[0].add_requests(3);
     world.wake(0);
     world.run_for(5 * SECOND);
     world.heal();
@@ -93,7 +93,7 @@ fn replicas_that_only_hear_the_old_leader_recover_after_healing() {
 #[test]
 fn one_replica_cut_off_during_the_change_stops_nothing() {
     let mut world = cluster(7);
-    world.strike(&Fault::Partition(vec![id(6)]));
+    world.inject_fault(&Fault::Partition(vec![id(6)]));
     crash(&mut world, 0);
     commits_within(&mut world, 3, 5 * SECOND);
     world.heal();
@@ -107,7 +107,7 @@ fn ten_minutes_without_a_quorum_end_within_two_windows() {
     let mut world = cluster(4);
     crash(&mut world, 2);
     crash(&mut world, 3);
-    world.clients[0].want(1);
+    world.clients[0].add_requests(1);
     world.wake(0);
     world.run_for(600 * SECOND);
     restart(&mut world, 2);
@@ -130,7 +130,7 @@ fn views_converge_while_timers_drift(rates: [u64; 4]) {
     world.machines[1].disk_us = 40_000;
     world.links.mood.delay_max_us = 80_000;
     world.links.mood.reordering = true;
-    world.clients[0].want(20);
+    world.clients[0].add_requests(20);
     world.wake(0);
     world.run_for(10 * SECOND);
     world.links.mood = outvote_sim::Network::calm();
@@ -146,7 +146,7 @@ fn views_converge_while_timers_drift(rates: [u64; 4]) {
 fn windows_shrink_back_when_the_network_returns() {
     let mut world = cluster(4);
     world.links.mood.loss = 700_000;
-    world.clients[0].want(5);
+    world.clients[0].add_requests(5);
     world.wake(0);
     world.run_for(30 * SECOND);
     world.links.mood = outvote_sim::Network::calm();
@@ -190,7 +190,7 @@ fn a_proposal_that_overtakes_the_opening_waits_for_it() {
     crash(&mut world, 0);
     assert!(world.run_until(5 * SECOND, |w| status(w, 1).view == View(1) && status(w, 1).normal));
     world.run_for(20_000);
-    world.lift_rules();
+    world.clear_rules();
     commits(&mut world, 5);
     converges(&mut world);
     assert_eq!(top_view(&world), 1, "the view went on");
@@ -210,7 +210,7 @@ fn slow_leaders_in_a_row_cost_a_bounded_time() {
 /// Lets nothing out before a window and a bit has passed.
 struct Sleeper;
 impl Liar for Sleeper {
-    fn act(&mut self, hand: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         match action {
             Action::Send { .. } => hand.keep(now.plus(600_000), action, out),
             _ => out.push(action),
@@ -230,7 +230,7 @@ fn leaders_that_are_too_slow_make_the_window_grow_for_a_while() {
     world.machines[1].adversary.lie(Box::new(Sleeper));
     world.add_client(0);
     let mut longest_us = 0;
-    world.clients[0].want(20);
+    world.clients[0].add_requests(20);
     world.wake(0);
     let done = world.run_until(20 * SECOND, |world| {
         longest_us = longest_us.max(status(world, 4).timeout_us);

@@ -1,8 +1,8 @@
 //! Fault scenarios with wrong clocks.
 
 use crate::error::RoundError;
-use crate::host::{Need, clock_library};
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::host::{HostRequirement, clock_library};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::Launch;
 use std::time::Duration;
 
@@ -15,8 +15,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "clock-of-follower",
         rows: &["F-C01"],
         about: "the wall clock of a replica that does not lead is an hour, then a year off",
-        needs: &[Need::Clock],
-        setting: Setting::DIRECT,
+        needs: &[HostRequirement::Clock],
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: clock_of_follower,
     },
@@ -25,8 +25,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "clock-of-leader",
         rows: &["F-C01"],
         about: "leaders take turns, and the wall clock of one of them is an hour off",
-        needs: &[Need::Clock],
-        setting: Setting { more: &["--tenure-ms", "1500"], ..Setting::DIRECT },
+        needs: &[HostRequirement::Clock],
+        setting: ClusterSetup { more: &["--tenure-ms", "1500"], ..ClusterSetup::DIRECT },
         gap_most: Some(Duration::from_secs(10)),
         play: clock_of_leader,
     },
@@ -35,16 +35,16 @@ pub(super) const ALL: &[Nemesis] = &[
 async fn with_clock(round: &mut Round, id: usize, offset: &str) -> Result<(), RoundError> {
     let Some(library) = clock_library() else { return Err(RoundError::Skipped("libfaketime".into())) };
     round.cluster.stop_one(id, PATIENCE).await?;
-    round.cluster.set_launch(id, Launch::clock_off(&library, offset));
+    round.cluster.set_launch(id, Launch::clock_offset(&library, offset));
     round.cluster.start_one(id)?;
-    round.level().await?;
+    round.wait_until_caught_up().await?;
     Ok(())
 }
 
-fn clock_of_follower(round: &mut Round) -> Played<'_> {
+fn clock_of_follower(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         let mut told = Vec::new();
         for offset in ["+3600", "-3600", "+31536000", "-31536000"] {
             with_clock(round, victim, offset).await?;
@@ -62,7 +62,7 @@ fn clock_of_follower(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn clock_of_leader(round: &mut Round) -> Played<'_> {
+fn clock_of_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = round.some(1)[0];
         let mut told = Vec::new();

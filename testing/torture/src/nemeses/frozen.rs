@@ -1,7 +1,7 @@
 //! Fault scenarios that freeze processes for a while.
 
 use crate::error::RoundError;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use rustix::process::Signal;
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P05", "F-T04"],
         about: "SIGSTOP of the leader, and SIGCONT 10 s later",
         needs: &[],
-        setting: Setting::DIRECT,
+        setting: ClusterSetup::DIRECT,
         gap_most: Some(Duration::from_secs(6)),
         play: freeze_leader,
     },
@@ -24,7 +24,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P06"],
         about: "SIGSTOP of one more than may be away: nothing can be agreed until they go on",
         needs: &[],
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: None,
         play: freeze_too_many,
     },
@@ -34,7 +34,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-C04"],
         about: "SIGSTOP of all replicas, as when a laptop is closed",
         needs: &[],
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: None,
         play: freeze_all,
     },
@@ -52,15 +52,15 @@ pub(super) async fn halted(round: &Round, ms: u64) -> Result<(), RoundError> {
     }
 }
 
-fn freeze_leader(round: &mut Round) -> Played<'_> {
+fn freeze_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (view, leader) = (round.view().await?, round.cluster.leader().await?);
         round.cluster.signal(leader, Signal::STOP);
-        let took = round.serves(PATIENCE).await;
+        let took = round.wait_until_serving(PATIENCE).await;
         round.pause(10_000).await;
         round.cluster.signal(leader, Signal::CONT);
         let took = took?;
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         round.pause(1000).await;
         let changes = round.view().await?.saturating_sub(view);
         // Another view may follow for the load of the host; a storm may not.
@@ -80,10 +80,10 @@ async fn freeze(round: &mut Round, who: &[usize], ms: u64) -> Result<Duration, R
     for id in who {
         round.cluster.signal(*id, Signal::CONT);
     }
-    round.serves(PATIENCE).await
+    round.wait_until_serving(PATIENCE).await
 }
 
-fn freeze_too_many(round: &mut Round) -> Played<'_> {
+fn freeze_too_many(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let who = round.some(round.cluster.quorum().away() + 1);
         let before = round.cluster.height().await;
@@ -97,12 +97,12 @@ fn freeze_too_many(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn freeze_all(round: &mut Round) -> Played<'_> {
+fn freeze_all(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let view = round.view().await?;
         let who: Vec<usize> = (0..round.cluster.n()).collect();
         let took = freeze(round, &who, 8_000).await?;
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         round.pause(1000).await;
         let changes = round.view().await?.saturating_sub(view);
         if changes > 2 {

@@ -3,7 +3,7 @@
 
 use super::network::{links_of, proxies};
 use crate::error::RoundError;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::free_ports;
 use outvote_chaos::{Conditions, Flow};
 use std::fs;
@@ -19,7 +19,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N12"],
         about: "every connection of one replica is reset after 10 ms",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: reset_storm,
     },
@@ -29,7 +29,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N13"],
         about: "one replica reads a byte a second",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: trickle,
     },
@@ -39,7 +39,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N14"],
         about: "all links carry single bytes, then lumps",
         needs: &[],
-        setting: Setting { rate: 40.0, ..Setting::MESHED },
+        setting: ClusterSetup { rate: 40.0, ..ClusterSetup::MESHED },
         gap_most: SOME_VIEWS,
         play: slices,
     },
@@ -49,7 +49,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N15"],
         about: "a bit is flipped every 20,000 bytes of one replica's links",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: bit_flips,
     },
@@ -59,7 +59,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N11"],
         about: "the leader's links swallow everything and stay open",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: hole,
     },
@@ -69,7 +69,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N17"],
         about: "a replica comes back with a link key that nobody knows",
         needs: &[],
-        setting: Setting::DIRECT,
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: wrong_key,
     },
@@ -79,16 +79,16 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N21"],
         about: "a replica comes back at another address",
         needs: &[],
-        setting: Setting::DIRECT,
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: moved,
     },
 ];
 
-fn reset_storm(round: &mut Round) -> Played<'_> {
+fn reset_storm(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         let files = round.cluster.process(victim).map_or(0, |process| process.open_files());
         let before = proxies(round)?.counts();
         for control in links_of(round, victim)? {
@@ -102,7 +102,7 @@ fn reset_storm(round: &mut Round) -> Played<'_> {
         let counts = proxies(round)?.counts();
         let resets = counts.resets - before.resets;
         proxies(round)?.heal();
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         if resets == 0 {
             return Err(RoundError::failed("no connection was reset"));
         }
@@ -116,10 +116,10 @@ fn reset_storm(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn trickle(round: &mut Round) -> Played<'_> {
+fn trickle(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         let (from, ended) = (round.record.now(), round.record.ended());
         round.pause(5000).await;
         let (between, before) = (round.record.now(), round.record.ended());
@@ -132,7 +132,7 @@ fn trickle(round: &mut Round) -> Played<'_> {
         proxies(round)?.heal();
         let rate = |count: u64, ns: u64| count as f64 / (ns as f64 / 1e9);
         let (fair, slow) = (rate(before - ended, between - from), rate(after - before, until - between));
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         Ok(format!("{slow:.0} operations a second of {fair:.0} (goal 98 %), level {took:.2?} after"))
     })
 }
@@ -154,17 +154,17 @@ async fn all_connected(round: &Round) -> Result<(), RoundError> {
     }
 }
 
-fn slices(round: &mut Round) -> Played<'_> {
+fn slices(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         all_connected(round).await?;
         let before = proxies(round)?.counts();
         proxies(round)?.set_all(Conditions { slice: Some(1), ..Conditions::default() });
-        round.serves(PATIENCE).await?;
+        round.wait_until_serving(PATIENCE).await?;
         round.pause(6000).await;
         let single = proxies(round)?.counts();
         proxies(round)?
             .set_all(Conditions { lump: Some(Duration::from_millis(30)), ..Conditions::default() });
-        round.serves(PATIENCE).await?;
+        round.wait_until_serving(PATIENCE).await?;
         round.pause(5000).await;
         let lumps = proxies(round)?.counts();
         let connections = lumps.accepted - before.accepted;
@@ -177,16 +177,16 @@ fn slices(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn bit_flips(round: &mut Round) -> Played<'_> {
+fn bit_flips(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         let wrong = Conditions { flip_every: Some(20_000), ..Conditions::default() };
         links_of(round, victim)?.iter().for_each(|control| control.set_both(wrong));
         round.pause(10_000).await;
         let flipped = proxies(round)?.counts().flipped;
         proxies(round)?.heal();
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         if flipped == 0 {
             return Err(RoundError::failed("no bit was flipped"));
         }
@@ -194,23 +194,23 @@ fn bit_flips(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn hole(round: &mut Round) -> Played<'_> {
+fn hole(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let swallowed = Conditions::default().flowing(Flow::Swallowed);
+        let swallowed = Conditions::default().with_flow(Flow::Swallowed);
         links_of(round, leader)?.iter().for_each(|control| control.set_both(swallowed));
-        let took = round.serves(PATIENCE).await?;
+        let took = round.wait_until_serving(PATIENCE).await?;
         round.pause(10_000).await;
         proxies(round)?.heal();
-        let level = round.level().await?;
+        let level = round.wait_until_caught_up().await?;
         Ok(format!("next operation after {took:.2?}, level {level:.2?} after"))
     })
 }
 
-fn wrong_key(round: &mut Round) -> Played<'_> {
+fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         round.cluster.stop_one(victim, PATIENCE).await?;
         let path = round.cluster.files.home(victim).join("keys/link.key");
         let own = fs::read(&path)?;
@@ -230,12 +230,12 @@ fn wrong_key(round: &mut Round) -> Played<'_> {
             return Err(RoundError::failed("not started"));
         };
         let ended = process.end(Duration::from_secs(8)).await;
-        let said = round.cluster.last_words(victim);
+        let said = round.cluster.last_log_line(victim);
         round.cluster.kill(victim)?;
         fs::write(&path, own)?;
-        round.serves(PATIENCE).await?;
+        round.wait_until_serving(PATIENCE).await?;
         round.cluster.start_one(victim)?;
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         match ended {
             Some(status) if !status.success() && said.contains("link key") => {
                 Ok(format!("refused to start: {said}; itself again level after {took:.2?}"))
@@ -246,11 +246,11 @@ fn wrong_key(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn moved(round: &mut Round) -> Played<'_> {
+fn moved(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
         // It must be dialled: the lowest index dials all others, and none of them dials it.
-        let victim = round.someone_but(&[leader, 0]);
+        let victim = round.random_replica_except(&[leader, 0]);
         round.cluster.stop_one(victim, PATIENCE).await?;
         let address = format!("127.0.0.1:{}", free_ports(1)?);
         round.cluster.files.set(victim, "listen", &format!("\"{address}\""))?;
@@ -263,10 +263,10 @@ fn moved(round: &mut Round) -> Played<'_> {
         for id in 0..victim {
             round.cluster.stop_one(id, PATIENCE).await?;
             round.cluster.start_one(id)?;
-            round.serves(PATIENCE).await?;
+            round.wait_until_serving(PATIENCE).await?;
         }
         round.cluster.watch().await?;
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         Ok(format!("level {took:.2?} after those who dial it had read the new file (goal 5 s)"))
     })
 }

@@ -1,14 +1,14 @@
 //! All fault scenarios (nemeses). Each entry names the rows of the fault catalogue that it covers.
 
+mod chat;
 mod clock;
+mod directories;
 mod frozen;
-mod homes;
 mod links;
 mod network;
 mod packets;
-mod people;
-mod power;
 mod process;
+mod resources;
 mod storage;
 
 use crate::round::Nemesis;
@@ -19,14 +19,14 @@ pub fn all() -> Vec<Nemesis> {
     let tables = [
         process::ALL,
         frozen::ALL,
-        power::ALL,
+        resources::ALL,
         network::ALL,
         links::ALL,
         packets::ALL,
         storage::ALL,
-        homes::ALL,
+        directories::ALL,
         clock::ALL,
-        people::ALL,
+        chat::ALL,
     ];
     tables.concat()
 }

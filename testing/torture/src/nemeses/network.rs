@@ -1,7 +1,7 @@
 //! Fault scenarios with delayed, cut, slow or one-way connections.
 
 use crate::error::RoundError;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::Proxies;
 use outvote_chaos::{Conditions, Control, Delay, Flow};
 use std::time::Duration;
@@ -26,7 +26,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N03"],
         about: "each link late by 1 to 100 ms, with a heavy tail",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: heavy_tail,
     },
@@ -36,7 +36,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N04"],
         about: "f replicas are cut off and joined again every 0.1 to 3 s",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: flapping_partition,
     },
@@ -46,7 +46,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N05"],
         about: "the leader hears the others and is not heard",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: leader_not_heard,
     },
@@ -56,7 +56,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N05"],
         about: "the leader is heard and hears nobody",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: leader_deaf,
     },
@@ -66,7 +66,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N06"],
         about: "each replica hears its two neighbours alone: no quorum hears each other",
         needs: &[],
-        setting: Setting { replicas_least: 4, ..Setting::MESHED },
+        setting: ClusterSetup { replicas_least: 4, ..ClusterSetup::MESHED },
         gap_most: None,
         play: ring,
     },
@@ -76,7 +76,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N06"],
         about: "links missing at random, but a quorum hears each other",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: Some(Duration::from_secs(12)),
         play: clique,
     },
@@ -86,7 +86,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N07"],
         about: "clients reach everybody but the leader",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: clients_cut_from_leader,
     },
@@ -96,7 +96,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N10"],
         about: "the leader's links carry 8 Mbit a second",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: narrow_leader,
     },
@@ -106,7 +106,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N19"],
         about: "every link stalls for a second",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: None,
         play: blip,
     },
@@ -116,7 +116,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-N20"],
         about: "replicas as far from each other as five zones of the world",
         needs: &[],
-        setting: Setting::MESHED,
+        setting: ClusterSetup::MESHED,
         gap_most: SOME_VIEWS,
         play: five_zones,
     },
@@ -126,9 +126,9 @@ pub(super) fn proxies(round: &Round) -> Result<&Proxies, RoundError> {
     round.proxies.as_ref().ok_or_else(|| RoundError::failed("this cluster has no proxies"))
 }
 
-fn late(least_ms: u64, most_ms: u64) -> Conditions {
+fn with_delay(least_ms: u64, most_ms: u64) -> Conditions {
     let (least, most) = (Duration::from_millis(least_ms), Duration::from_millis(most_ms));
-    Conditions::late(Delay::HeavyTail { least, shape: 1.3, most })
+    Conditions::with_delay(Delay::HeavyTail { least, shape: 1.3, most })
 }
 
 /// Some seconds of conditions that must not cost the leader its place; how many views it cost.
@@ -148,14 +148,14 @@ async fn no_views(round: &mut Round, ms: u64) -> Result<String, RoundError> {
     ))
 }
 
-fn heavy_tail(round: &mut Round) -> Played<'_> {
+fn heavy_tail(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        proxies(round)?.set_all(late(1, 100));
+        proxies(round)?.set_all(with_delay(1, 100));
         no_views(round, 20_000).await
     })
 }
 
-fn flapping_partition(round: &mut Round) -> Played<'_> {
+fn flapping_partition(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let minority = round.some(round.cluster.quorum().away());
         let mut flaps = 0;
@@ -169,7 +169,7 @@ fn flapping_partition(round: &mut Round) -> Played<'_> {
             round.pause(joined).await;
             flaps += 1;
         }
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         if took > LEVEL_MOST {
             return Err(RoundError::failed(format!(
                 "all level only {took:.2?} after the last of {flaps} cuts"
@@ -185,10 +185,10 @@ async fn one_way(round: &mut Round, cut: impl Fn(&Proxies, usize, usize)) -> Res
     for other in (0..round.cluster.n()).filter(|other| *other != leader) {
         cut(proxies(round)?, leader, other);
     }
-    let took = round.serves(PATIENCE).await?;
+    let took = round.wait_until_serving(PATIENCE).await?;
     round.pause(10_000).await;
     proxies(round)?.heal();
-    let level = round.level().await?;
+    let level = round.wait_until_caught_up().await?;
     round.pause(2000).await;
     let changes = round.view().await?.saturating_sub(view);
     if changes > 3 {
@@ -197,15 +197,15 @@ async fn one_way(round: &mut Round, cut: impl Fn(&Proxies, usize, usize)) -> Res
     Ok(format!("next operation after {took:.2?}, {changes} view change(s) (goal 2), level {level:.2?} after"))
 }
 
-fn leader_not_heard(round: &mut Round) -> Played<'_> {
+fn leader_not_heard(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(one_way(round, |proxies, leader, other| proxies.set(leader, other, CUT)))
 }
 
-fn leader_deaf(round: &mut Round) -> Played<'_> {
+fn leader_deaf(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(one_way(round, |proxies, leader, other| proxies.set(other, leader, CUT)))
 }
 
-fn ring(round: &mut Round) -> Played<'_> {
+fn ring(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let n = round.cluster.n();
         proxies(round)?.join(|one, other| (one + 1) % n == other || (other + 1) % n == one);
@@ -213,12 +213,12 @@ fn ring(round: &mut Round) -> Played<'_> {
         round.pause(8000).await;
         let served = round.record.ended() - before;
         proxies(round)?.heal();
-        let took = round.serves(PATIENCE).await?;
+        let took = round.wait_until_serving(PATIENCE).await?;
         Ok(format!("{served} operations ended meanwhile; served {took:.2?} after it was healed"))
     })
 }
 
-fn clique(round: &mut Round) -> Played<'_> {
+fn clique(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let outside = round.some(round.cluster.quorum().away());
         // Of the links to those outside of the clique half are cut.
@@ -230,14 +230,14 @@ fn clique(round: &mut Round) -> Played<'_> {
                 proxies(round)?.set(one, other, CUT);
             }
         }
-        let took = round.serves(PATIENCE).await?;
+        let took = round.wait_until_serving(PATIENCE).await?;
         round.pause(8000).await;
-        let again = round.serves(PATIENCE).await?;
+        let again = round.wait_until_serving(PATIENCE).await?;
         Ok(format!("next operation after {took:.2?}, and 8 s later within {again:.2?}"))
     })
 }
 
-fn clients_cut_from_leader(round: &mut Round) -> Played<'_> {
+fn clients_cut_from_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (view, leader) = (round.view().await?, round.cluster.leader().await?);
         let from = round.record.now();
@@ -251,7 +251,7 @@ fn clients_cut_from_leader(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn narrow_leader(round: &mut Round) -> Played<'_> {
+fn narrow_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
         let narrow = Conditions { bytes_per_second: Some(1_000_000), ..Conditions::default() };
@@ -260,7 +260,7 @@ fn narrow_leader(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn blip(round: &mut Round) -> Played<'_> {
+fn blip(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let from = round.record.now();
         round.pause(3000).await;
@@ -268,7 +268,7 @@ fn blip(round: &mut Round) -> Played<'_> {
         proxies(round)?.set_all(CUT);
         round.pause(1000).await;
         proxies(round)?.heal();
-        let took = round.serves(PATIENCE).await?;
+        let took = round.wait_until_serving(PATIENCE).await?;
         let after = round.record.now();
         round.pause(3000).await;
         let kept = round.record.keep();
@@ -289,13 +289,13 @@ const ZONES_MS: [[u64; 5]; 5] = [
     [110, 75, 115, 60, 0],
 ];
 
-fn five_zones(round: &mut Round) -> Played<'_> {
+fn five_zones(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         for one in 0..round.cluster.n() {
             for other in (0..round.cluster.n()).filter(|other| *other != one) {
                 let ms = ZONES_MS[one % 5][other % 5];
                 let (least, most) = (Duration::from_millis(ms), Duration::from_millis(ms + ms / 10 + 1));
-                proxies(round)?.set(one, other, Conditions::late(Delay::Uniform(least, most)));
+                proxies(round)?.set(one, other, Conditions::with_delay(Delay::Uniform(least, most)));
             }
         }
         no_views(round, 20_000).await

@@ -2,8 +2,8 @@
 //! namespace.
 
 use crate::error::RoundError;
-use crate::host::{Need, filter};
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::host::{HostRequirement, filter};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use std::time::Duration;
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -14,8 +14,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "loss",
         rows: &["F-N01"],
         about: "5 % of all packets are lost, then 30 %",
-        needs: &[Need::PacketFilter],
-        setting: Setting::ANY_SIZE,
+        needs: &[HostRequirement::PacketFilter],
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: None,
         play: loss,
     },
@@ -24,8 +24,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "dropped-packets",
         rows: &["F-N11"],
         about: "every packet to and from one replica is lost, without a word",
-        needs: &[Need::PacketFilter],
-        setting: Setting::DIRECT,
+        needs: &[HostRequirement::PacketFilter],
+        setting: ClusterSetup::DIRECT,
         gap_most: Some(Duration::from_secs(8)),
         play: dropped_packets,
     },
@@ -34,8 +34,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "one-way-packets",
         rows: &["F-N05"],
         about: "packets to one replica are lost, those from it are not",
-        needs: &[Need::PacketFilter],
-        setting: Setting::DIRECT,
+        needs: &[HostRequirement::PacketFilter],
+        setting: ClusterSetup::DIRECT,
         gap_most: Some(Duration::from_secs(8)),
         play: one_way_packets,
     },
@@ -55,15 +55,15 @@ async fn lossy(round: &Round, percent: u32, ms: u64) -> Result<u64, RoundError> 
     Ok(served * 1000 / ms)
 }
 
-fn loss(round: &mut Round) -> Played<'_> {
+fn loss(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (some, much) = (lossy(round, 5, 10_000).await?, lossy(round, 30, 20_000).await?);
-        let took = round.serves(PATIENCE).await?;
-        let level = round.level().await?;
+        let took = round.wait_until_serving(PATIENCE).await?;
+        let level = round.wait_until_caught_up().await?;
         if much == 0 {
             return Err(RoundError::failed("nothing is agreed at a loss of 30 %"));
         }
-        let asked = Setting::DIRECT.rate;
+        let asked = ClusterSetup::DIRECT.rate;
         Ok(format!(
             "{some} operations a second at 5 % (goal 70 % of {asked}), {much} at 30 %; served {took:.2?} and level {level:.2?} after"
         ))
@@ -73,14 +73,14 @@ fn loss(round: &mut Round) -> Played<'_> {
 /// The packets that the filter picks are lost for a while.
 async fn away(round: &mut Round, rules: &str) -> Result<String, RoundError> {
     filter(rules)?;
-    let took = round.serves(PATIENCE).await;
+    let took = round.wait_until_serving(PATIENCE).await;
     round.pause(10_000).await;
     filter("")?;
-    let (took, level) = (took?, round.level().await?);
+    let (took, level) = (took?, round.wait_until_caught_up().await?);
     Ok(format!("next operation after {took:.2?}, level {level:.2?} after"))
 }
 
-fn dropped_packets(round: &mut Round) -> Played<'_> {
+fn dropped_packets(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         // All links of the one with the highest index end at its port.
         let port = port(round, round.cluster.n() - 1)?;
@@ -88,7 +88,7 @@ fn dropped_packets(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn one_way_packets(round: &mut Round) -> Played<'_> {
+fn one_way_packets(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let port = port(round, round.cluster.n() - 1)?;
         away(round, &format!("tcp dport {port} drop;")).await

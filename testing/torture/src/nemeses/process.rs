@@ -2,7 +2,7 @@
 
 use super::frozen::halted;
 use crate::error::RoundError;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::WHOLE_PATIENCE;
 use rustix::process::Signal;
 use std::time::Duration;
@@ -20,7 +20,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P01"],
         about: "SIGKILL of as many replicas as may be away, again and again",
         needs: &[],
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: SOME_VIEWS,
         play: kill_some,
     },
@@ -30,7 +30,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P02"],
         about: "SIGKILL of all replicas at once, and a start of all",
         needs: &[],
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: None,
         play: kill_all,
     },
@@ -40,7 +40,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P06"],
         about: "SIGKILL of one more than may be away: nothing can be agreed until they are back",
         needs: &[],
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: None,
         play: kill_too_many,
     },
@@ -50,7 +50,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P01", "F-T01"],
         about: "SIGKILL of whoever leads, again and again",
         needs: &[],
-        setting: Setting::DIRECT,
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: kill_leader,
     },
@@ -60,7 +60,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P04"],
         about: "one replica is killed every two seconds",
         needs: &[],
-        setting: Setting::DIRECT,
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: crash_loop,
     },
@@ -70,7 +70,7 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P10"],
         about: "SIGTERM at any moment, checkpoints included",
         needs: &[],
-        setting: Setting { more: &["--checkpoint-interval", "16"], ..Setting::ANY_SIZE },
+        setting: ClusterSetup { more: &["--checkpoint-interval", "16"], ..ClusterSetup::ANY_SIZE },
         gap_most: SOME_VIEWS,
         play: terminate,
     },
@@ -80,13 +80,13 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P16"],
         about: "every replica is stopped and started in turn",
         needs: &[],
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         gap_most: SOME_VIEWS,
         play: rolling_restart,
     },
 ];
 
-fn kill_some(round: &mut Round) -> Played<'_> {
+fn kill_some(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (rounds, mut kills) = (4, 0);
         for _ in 0..rounds {
@@ -101,13 +101,13 @@ fn kill_some(round: &mut Round) -> Played<'_> {
             for id in &victims {
                 round.cluster.start_one(*id)?;
             }
-            round.level().await?;
+            round.wait_until_caught_up().await?;
         }
         Ok(format!("{kills} kills"))
     })
 }
 
-fn kill_all(round: &mut Round) -> Played<'_> {
+fn kill_all(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let mut took = Vec::new();
         for _ in 0..4 {
@@ -123,14 +123,14 @@ fn kill_all(round: &mut Round) -> Played<'_> {
             for id in 0..round.cluster.n() {
                 round.cluster.start_one(id)?;
             }
-            took.push(round.serves(WHOLE_PATIENCE).await?);
-            round.level().await?;
+            took.push(round.wait_until_serving(WHOLE_PATIENCE).await?);
+            round.wait_until_caught_up().await?;
         }
         Ok(format!("serves again after {took:.2?} (goal 3 s)"))
     })
 }
 
-fn kill_too_many(round: &mut Round) -> Played<'_> {
+fn kill_too_many(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let who = round.some(round.cluster.quorum().away() + 1);
         for id in &who {
@@ -140,20 +140,20 @@ fn kill_too_many(round: &mut Round) -> Played<'_> {
         for id in &who {
             round.cluster.start_one(*id)?;
         }
-        let took = round.serves(WHOLE_PATIENCE).await?;
+        let took = round.wait_until_serving(WHOLE_PATIENCE).await?;
         Ok(format!("halted for 7 s, serves {took:.2?} after their start"))
     })
 }
 
-fn kill_leader(round: &mut Round) -> Played<'_> {
+fn kill_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (view, mut took) = (round.view().await?, Vec::new());
         for _ in 0..4 {
             let leader = round.cluster.leader().await?;
             round.cluster.kill(leader)?;
-            took.push(round.serves(PATIENCE).await?);
+            took.push(round.wait_until_serving(PATIENCE).await?);
             round.cluster.start_one(leader)?;
-            round.level().await?;
+            round.wait_until_caught_up().await?;
             round.pause(500).await;
         }
         let needless = round.view().await?.saturating_sub(view + took.len() as u64);
@@ -165,10 +165,10 @@ fn kill_leader(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn crash_loop(round: &mut Round) -> Played<'_> {
+fn crash_loop(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = round.some(1)[0];
-        let other = round.someone_but(&[victim]);
+        let other = round.random_replica_except(&[victim]);
         let before = (data_mib(round, victim), data_mib(round, other));
         for _ in 0..10 {
             round.cluster.kill(victim)?;
@@ -190,7 +190,7 @@ fn data_mib(round: &Round, id: usize) -> f64 {
     log + database
 }
 
-fn terminate(round: &mut Round) -> Played<'_> {
+fn terminate(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let mut slowest = Duration::ZERO;
         for _ in 0..8 {
@@ -199,23 +199,23 @@ fn terminate(round: &mut Round) -> Played<'_> {
             round.pause(moment).await;
             slowest = slowest.max(round.cluster.stop_one(victim, PATIENCE).await?);
             round.cluster.start_one(victim)?;
-            round.level().await?;
+            round.wait_until_caught_up().await?;
         }
         Ok(format!("8 clean ends, the slowest after {slowest:.2?} (goal 2 s)"))
     })
 }
 
-fn rolling_restart(round: &mut Round) -> Played<'_> {
+fn rolling_restart(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let (begun, ended) = (round.record.now(), round.record.ended());
         for id in 0..round.cluster.n() {
             round.cluster.stop_one(id, PATIENCE).await?;
             round.cluster.start_one(id)?;
-            round.level().await?;
+            round.wait_until_caught_up().await?;
             round.pause(500).await;
         }
         let seconds = (round.record.now() - begun) as f64 / 1e9;
         let rate = (round.record.ended() - ended) as f64 / seconds;
-        Ok(format!("{rate:.0} operations a second meanwhile (asked {})", Setting::DIRECT.rate))
+        Ok(format!("{rate:.0} operations a second meanwhile (asked {})", ClusterSetup::DIRECT.rate))
     })
 }

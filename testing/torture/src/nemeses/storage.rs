@@ -1,8 +1,8 @@
 //! Fault scenarios in which disks fail, fill up, slow down or hang.
 
 use crate::error::RoundError;
-use crate::host::Need;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::host::HostRequirement;
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::{Launch, Tracer};
 use std::fs;
 use std::path::Path;
@@ -19,11 +19,11 @@ pub(super) const fn nemesis(
     name: &'static str,
     rows: &'static [&'static str],
     about: &'static str,
-    needs: &'static [Need],
+    needs: &'static [HostRequirement],
     gap_most: Option<Duration>,
-    play: for<'a> fn(&'a mut Round) -> Played<'a>,
+    play: for<'a> fn(&'a mut Round) -> NemesisResult<'a>,
 ) -> Nemesis {
-    Nemesis { name, rows, about, needs, setting: Setting::DIRECT, gap_most, play }
+    Nemesis { name, rows, about, needs, setting: ClusterSetup::DIRECT, gap_most, play }
 }
 
 pub(super) const ALL: &[Nemesis] = &[
@@ -32,7 +32,7 @@ pub(super) const ALL: &[Nemesis] = &[
         "failing-flush",
         &["F-S01"],
         "a flush of one replica fails",
-        &[Need::Trace],
+        &[HostRequirement::Trace],
         SOME_VIEWS,
         failing_flush,
     ),
@@ -41,18 +41,18 @@ pub(super) const ALL: &[Nemesis] = &[
         "full-disk",
         &["F-S02"],
         "the disk of one replica is full",
-        &[Need::Mounts],
+        &[HostRequirement::Mounts],
         SOME_VIEWS,
         full_disk,
     ),
     // Faults: F-S26
     Nemesis {
-        setting: Setting::ANY_SIZE,
+        setting: ClusterSetup::ANY_SIZE,
         ..nemesis(
             "full-disks",
             &["F-S26"],
             "the disks of all replicas are full",
-            &[Need::Mounts],
+            &[HostRequirement::Mounts],
             None,
             full_disks,
         )
@@ -62,7 +62,7 @@ pub(super) const ALL: &[Nemesis] = &[
         "interrupted",
         &["F-S03"],
         "calls of one replica are interrupted",
-        &[Need::Trace],
+        &[HostRequirement::Trace],
         SOME_VIEWS,
         interrupted,
     ),
@@ -71,7 +71,7 @@ pub(super) const ALL: &[Nemesis] = &[
         "slow-disk",
         &["F-S15"],
         "f replicas flush for 200 ms and more",
-        &[Need::Trace],
+        &[HostRequirement::Trace],
         SOME_VIEWS,
         slow_disk,
     ),
@@ -80,7 +80,7 @@ pub(super) const ALL: &[Nemesis] = &[
         "stuck-disk",
         &["F-S16"],
         "flushes of the leader do not come to their end",
-        &[Need::Trace],
+        &[HostRequirement::Trace],
         Some(Duration::from_secs(12)),
         stuck_disk,
     ),
@@ -88,7 +88,7 @@ pub(super) const ALL: &[Nemesis] = &[
 
 pub(super) async fn follower(round: &mut Round) -> Result<usize, RoundError> {
     let leader = round.cluster.leader().await?;
-    Ok(round.someone_but(&[leader]))
+    Ok(round.random_replica_except(&[leader]))
 }
 
 /// Starts it again as it was meant, and waits until it is level.
@@ -96,17 +96,17 @@ async fn well_again(round: &mut Round, id: usize) -> Result<Duration, RoundError
     round.cluster.kill(id)?;
     round.cluster.set_launch(id, Launch::default());
     round.cluster.start_one(id)?;
-    round.level().await
+    round.wait_until_caught_up().await
 }
 
-fn failing_flush(round: &mut Round) -> Played<'_> {
+fn failing_flush(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         round.cluster.stop_one(victim, PATIENCE).await?;
         round.cluster.set_launch(victim, Launch::traced(FLUSHES, "error=EIO:when=40"));
         round.cluster.start_one(victim)?;
-        let told = round.ends_saying(victim, &["Input/output error"], PATIENCE).await?;
-        round.serves(PATIENCE).await?;
+        let told = round.expect_exit_with(victim, &["Input/output error"], PATIENCE).await?;
+        round.wait_until_serving(PATIENCE).await?;
         let took = well_again(round, victim).await?;
         Ok(format!("{told}; level {took:.2?} after its start"))
     })
@@ -122,7 +122,7 @@ async fn to_small_disk(round: &mut Round, id: usize) -> Result<(), RoundError> {
     run("mount", &["-t", "tmpfs", "-o", "size=96m", "torture", &text(&data)])?;
     run("cp", &["-a", &format!("{}/.", text(&kept)), &text(&data)])?;
     round.cluster.start_one(id)?;
-    round.level().await?;
+    round.wait_until_caught_up().await?;
     Ok(())
 }
 
@@ -134,20 +134,20 @@ fn fill(round: &Round, id: usize) -> Result<(), RoundError> {
     Ok(())
 }
 
-fn full_disk(round: &mut Round) -> Played<'_> {
+fn full_disk(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         to_small_disk(round, victim).await?;
         fill(round, victim)?;
-        let told = round.ends_saying(victim, &["disk is full"], Duration::from_secs(90)).await?;
-        round.serves(PATIENCE).await?;
+        let told = round.expect_exit_with(victim, &["disk is full"], Duration::from_secs(90)).await?;
+        round.wait_until_serving(PATIENCE).await?;
         fs::remove_file(round.cluster.files.home(victim).join("data/ballast"))?;
         let took = well_again(round, victim).await?;
         Ok(format!("{told}; level {took:.2?} after space was freed and it was started (goal 10 s)"))
     })
 }
 
-fn full_disks(round: &mut Round) -> Played<'_> {
+fn full_disks(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let all: Vec<usize> = (0..round.cluster.n()).collect();
         for id in &all {
@@ -174,12 +174,12 @@ fn full_disks(round: &mut Round) -> Played<'_> {
             round.cluster.kill(*id)?;
             round.cluster.start_one(*id)?;
         }
-        let took = round.serves(Duration::from_secs(60)).await?;
+        let took = round.wait_until_serving(Duration::from_secs(60)).await?;
         Ok(format!("{gone} ended for want of space; serves {took:.2?} after a start of all"))
     })
 }
 
-fn interrupted(round: &mut Round) -> Played<'_> {
+fn interrupted(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         round.cluster.stop_one(victim, PATIENCE).await?;
@@ -187,9 +187,9 @@ fn interrupted(round: &mut Round) -> Played<'_> {
         let calls = "pwrite64,pread64,fsync,fdatasync";
         round.cluster.set_launch(victim, Launch::traced(calls, "error=EINTR:when=20+7"));
         round.cluster.start_one(victim)?;
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         round.pause(8000).await;
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         let again = well_again(round, victim).await?;
         Ok(format!(
             "every seventh call was interrupted; level within {took:.2?}, and {again:.2?} after its start"
@@ -197,12 +197,12 @@ fn interrupted(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn slow_disk(round: &mut Round) -> Played<'_> {
+fn slow_disk(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
         let mut victims = vec![leader];
         while victims.len() <= round.cluster.quorum().away() {
-            let next = round.someone_but(&victims);
+            let next = round.random_replica_except(&victims);
             victims.push(next);
         }
         let from = round.record.now();
@@ -226,7 +226,7 @@ fn slow_disk(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn stuck_disk(round: &mut Round) -> Played<'_> {
+fn stuck_disk(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = round.cluster.leader().await?;
         let process = round.cluster.process(victim).map(|process| process.id());
@@ -239,7 +239,7 @@ fn stuck_disk(round: &mut Round) -> Played<'_> {
             return Err(RoundError::Skipped("right to trace a process that runs already".into()));
         }
         let noticed = noticed?;
-        let took = round.serves(PATIENCE).await?;
+        let took = round.wait_until_serving(PATIENCE).await?;
         let leader = round.cluster.leader().await?;
         if leader == victim {
             return Err(RoundError::failed(format!("replica {victim} leads with a disk that hangs")));
@@ -247,7 +247,7 @@ fn stuck_disk(round: &mut Round) -> Played<'_> {
         let handed_over = begun.elapsed();
         drop(tracer);
         let well = disk_is(round, victim, false, PATIENCE).await?;
-        let level = round.level().await?;
+        let level = round.wait_until_caught_up().await?;
         Ok(format!(
             "it says so after {noticed:.2?} (goal 10 s), another leads after {handed_over:.2?} at most, the others serve \
              ({took:.2?}); the disk goes on: well after {well:.2?}, level {level:.2?} after that"

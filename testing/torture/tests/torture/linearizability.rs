@@ -1,21 +1,21 @@
 //! The checker accepts what a store may do and names what it may not.
 
 use outvote_chaos::Random;
-use outvote_torture::{Anomaly, Answer, Call, HistoryOperation, anomalies};
+use outvote_torture::{Anomaly, Call, HistoryOperation, Response, anomalies};
 
-fn entry(client: u32, call: Call, invoked: u64, returned: Option<(u64, Answer)>) -> HistoryOperation {
+fn entry(client: u32, call: Call, invoked: u64, returned: Option<(u64, Response)>) -> HistoryOperation {
     HistoryOperation { client, key: 1, call, invoked, returned }
 }
 
 fn put(value: u64, from: u64, to: u64) -> HistoryOperation {
-    entry(0, Call::Put(value), from, Some((to, Answer::Stored)))
+    entry(0, Call::Put(value), from, Some((to, Response::Stored)))
 }
 
 fn get(value: Option<u64>, from: u64, to: u64) -> HistoryOperation {
-    entry(1, Call::Get, from, Some((to, Answer::Value(value))))
+    entry(1, Call::Get, from, Some((to, Response::Value(value))))
 }
 
-fn cas(expected: Option<u64>, value: u64, from: u64, to: u64, back: Answer) -> HistoryOperation {
+fn cas(expected: Option<u64>, value: u64, from: u64, to: u64, back: Response) -> HistoryOperation {
     entry(2, Call::Cas { expected, value: Some(value) }, from, Some((to, back)))
 }
 
@@ -51,28 +51,32 @@ fn an_operation_that_is_done_twice_is_found() {
     // The first write comes back after the second.
     is_refused(&[put(1, 0, 1), put(2, 2, 3), get(Some(2), 4, 5), get(Some(1), 6, 7)]);
     // The same increment counted twice.
-    is_refused(&[put(1, 0, 1), cas(Some(1), 2, 2, 3, Answer::Stored), cas(Some(1), 3, 4, 5, Answer::Stored)]);
+    is_refused(&[
+        put(1, 0, 1),
+        cas(Some(1), 2, 2, 3, Response::Stored),
+        cas(Some(1), 3, 4, 5, Response::Stored),
+    ]);
 }
 
 #[test]
 fn compare_and_set_has_one_winner() {
-    let lost = Answer::Mismatch(Some(2));
+    let lost = Response::Mismatch(Some(2));
     assert_eq!(
-        anomalies(&[put(1, 0, 1), cas(Some(1), 2, 2, 9, Answer::Stored), cas(Some(1), 3, 2, 9, lost)]),
+        anomalies(&[put(1, 0, 1), cas(Some(1), 2, 2, 9, Response::Stored), cas(Some(1), 3, 2, 9, lost)]),
         []
     );
     is_refused(&[
         put(1, 0, 1),
-        cas(Some(1), 2, 2, 9, Answer::Stored),
-        cas(Some(1), 3, 2, 9, Answer::Stored),
+        cas(Some(1), 2, 2, 9, Response::Stored),
+        cas(Some(1), 3, 2, 9, Response::Stored),
         get(Some(3), 10, 11),
     ]);
-    is_refused(&[put(1, 0, 1), cas(Some(1), 2, 2, 3, Answer::Mismatch(Some(1)))]);
+    is_refused(&[put(1, 0, 1), cas(Some(1), 2, 2, 3, Response::Mismatch(Some(1)))]);
 }
 
 #[test]
 fn deletions_say_whether_something_was_there() {
-    let delete = |was: bool, from, to| entry(3, Call::Delete, from, Some((to, Answer::Deleted(was))));
+    let delete = |was: bool, from, to| entry(3, Call::Delete, from, Some((to, Response::Deleted(was))));
     assert_eq!(anomalies(&[put(1, 0, 1), delete(true, 2, 3), get(None, 4, 5), delete(false, 6, 7)]), []);
     is_refused(&[put(1, 0, 1), delete(false, 2, 3)]);
     is_refused(&[put(1, 0, 1), delete(true, 2, 3), get(Some(1), 4, 5)]);
@@ -120,23 +124,23 @@ fn histories(seed: u64, operations: u64, clients: u64) -> Vec<HistoryOperation> 
         };
         made.push((
             effect * operations + number,
-            entry(client as u32, call, invoked, Some((returned, Answer::Stored))),
+            entry(client as u32, call, invoked, Some((returned, Response::Stored))),
         ));
     }
     made.sort_by_key(|(effect, _)| *effect);
     let mut state: Option<u64> = None;
     for (_, entry) in &mut made {
         let back = match entry.call {
-            Call::Get => Answer::Value(state),
+            Call::Get => Response::Value(state),
             Call::Put(value) => {
                 state = Some(value);
-                Answer::Stored
+                Response::Stored
             }
             Call::Cas { expected, value } if state == expected => {
                 state = value;
-                Answer::Stored
+                Response::Stored
             }
-            Call::Cas { .. } => Answer::Mismatch(state),
+            Call::Cas { .. } => Response::Mismatch(state),
             Call::Delete => unreachable!("not drawn"),
         };
         entry.returned = Some((entry.returned.unwrap().0, back));
@@ -157,7 +161,7 @@ fn histories_of_a_real_register_are_accepted_and_a_wrong_answer_in_them_is_found
             _ => None,
         });
         let old = writes.max().unwrap();
-        history[at].returned = Some((history[at].returned.unwrap().0, Answer::Value(Some(old))));
+        history[at].returned = Some((history[at].returned.unwrap().0, Response::Value(Some(old))));
         is_refused(&history);
     }
 }

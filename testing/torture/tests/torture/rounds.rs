@@ -1,8 +1,8 @@
 //! Verdicts, and results as the table of faults reads them.
 
 use outvote_torture::{
-    Answer, Call, CertifiedRead, HistoryOperation, Outcome, Recorded, RoundResult, all_nemeses, judged,
-    rows_of, write_results,
+    Call, CertifiedRead, HistoryOperation, Outcome, RecordedHistory, Response, RoundResult, all_nemeses,
+    check_history, rows_of, write_results,
 };
 use outvote_types::Mode;
 use serde_json::Value;
@@ -58,21 +58,27 @@ fn a_run_of_one_nemesis_leaves_what_is_known_of_the_others() {
 #[test]
 fn a_round_is_judged_by_every_answer_and_by_that_there_were_some() {
     let entry = |call, invoked, returned| HistoryOperation { client: 1, key: 1, call, invoked, returned };
-    let written = entry(Call::Put(1), 0, Some((1, Answer::Stored)));
-    let read = |value| entry(Call::Get, 2, Some((3, Answer::Value(value))));
+    let written = entry(Call::Put(1), 0, Some((1, Response::Stored)));
+    let read = |value| entry(Call::Get, 2, Some((3, Response::Value(value))));
     let certified = |found| CertifiedRead { client: 1, least: 2, most: 3, found };
-    let good =
-        Recorded { history: vec![written, read(Some(1))], reads: vec![certified(2)], ..Recorded::default() };
-    assert_eq!(judged(&good), Vec::<String>::new());
-    let wrong = |kept: Recorded, words: &str| {
-        let problems = judged(&kept);
+    let good = RecordedHistory {
+        history: vec![written, read(Some(1))],
+        reads: vec![certified(2)],
+        ..RecordedHistory::default()
+    };
+    assert_eq!(check_history(&good), Vec::<String>::new());
+    let wrong = |kept: RecordedHistory, words: &str| {
+        let problems = check_history(&kept);
         assert!(problems.len() == 1 && problems[0].contains(words), "{words}: {problems:?}");
     };
-    wrong(Recorded { history: vec![written, read(None)], ..good.clone() }, "no order explains");
-    wrong(Recorded { history: vec![written, entry(Call::Get, 2, None)], ..good.clone() }, "no outcome");
-    wrong(Recorded { reads: vec![certified(1)], ..good.clone() }, "a certified read is wrong");
-    wrong(Recorded { reads: Vec::new(), ..good.clone() }, "no certified read");
-    wrong(Recorded { problems: vec!["a client failed".into()], ..good }, "a client failed");
+    wrong(RecordedHistory { history: vec![written, read(None)], ..good.clone() }, "no order explains");
+    wrong(
+        RecordedHistory { history: vec![written, entry(Call::Get, 2, None)], ..good.clone() },
+        "no outcome",
+    );
+    wrong(RecordedHistory { reads: vec![certified(1)], ..good.clone() }, "a certified read is wrong");
+    wrong(RecordedHistory { reads: Vec::new(), ..good.clone() }, "no certified read");
+    wrong(RecordedHistory { problems: vec!["a client failed".into()], ..good }, "a client failed");
 }
 
 // Without programs on its path this host can trace nobody.

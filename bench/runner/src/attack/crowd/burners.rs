@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Ends the threads when it is dropped.
-struct Burning(Arc<AtomicBool>);
+struct BurnerGuard(Arc<AtomicBool>);
 
-impl Drop for Burning {
+impl Drop for BurnerGuard {
     fn drop(&mut self) {
         self.0.store(false, Ordering::Relaxed);
     }
@@ -14,7 +14,7 @@ impl Drop for Burning {
 
 // Faults: F-X11
 pub(super) async fn burn() {
-    let burning = Burning(Arc::new(AtomicBool::new(true)));
+    let burning = BurnerGuard(Arc::new(AtomicBool::new(true)));
     for _ in 0..std::thread::available_parallelism().map_or(1, std::num::NonZero::get) {
         let is_burning = Arc::clone(&burning.0);
         std::thread::spawn(move || {

@@ -8,16 +8,16 @@
 mod links;
 mod requests;
 
-mod askers;
 mod burners;
 mod greedy;
+mod http_flood;
 mod readers;
+mod replays;
 mod senders;
 mod sockets;
-mod storms;
 
 use crate::error::BenchError;
-use crate::measurements::Measuring;
+use crate::measurements::MeasurementFuture;
 use outvote_client::CommitteeFile;
 use outvote_crypto::Keyring;
 use outvote_types::{Domain, Quorum, ReplicaId};
@@ -48,7 +48,7 @@ pub const CROWDS: &[&str] = &[
 
 /// What a crowd did in one go.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CrowdCounts {
+pub struct AttackerCounts {
     /// Connections that stood.
     pub connections: u64,
     /// Connections that were refused, or cut off by the replica.
@@ -57,11 +57,11 @@ pub struct CrowdCounts {
     pub messages: u64,
 }
 
-impl CrowdCounts {
+impl AttackerCounts {
     /// Whether a crowd of this name that did this has attacked anybody. One that burns processors
     /// needs no connection.
     #[must_use]
-    pub fn are_an_attack(&self, crowd: &str) -> bool {
+    pub fn is_effective(&self, crowd: &str) -> bool {
         crowd == "burn" || self.connections > 0
     }
 }
@@ -74,9 +74,9 @@ struct Counts {
 }
 
 impl Counts {
-    fn take(&self) -> CrowdCounts {
+    fn take(&self) -> AttackerCounts {
         let take = |count: &AtomicU64| count.swap(0, Ordering::Relaxed);
-        CrowdCounts {
+        AttackerCounts {
             connections: take(&self.connections),
             cut_off: take(&self.cut_off),
             messages: take(&self.messages),
@@ -148,7 +148,7 @@ impl Targets {
 ///
 /// # Errors
 /// When there is no such crowd, or the committee cannot be attacked.
-pub fn serve(name: &str, file: CommitteeFile) -> Measuring<'_, ()> {
+pub fn serve(name: &str, file: CommitteeFile) -> MeasurementFuture<'_, ()> {
     Box::pin(let_loose(name, file))
 }
 
@@ -195,15 +195,15 @@ async fn attack(name: &str, targets: &Arc<Targets>) {
         "bad-signatures" => senders::bad_signatures(targets).await,
         "half-valid" => senders::half_valid(targets).await,
         "two-stories" => senders::two_stories(targets).await,
-        "old-requests" => storms::old_requests(targets).await,
+        "old-requests" => replays::old_requests(targets).await,
         "backups-only" => senders::backups_only(targets).await,
         "slow-loris" => sockets::slow_loris(targets).await,
-        "retry-storm" => storms::retry_storm(targets).await,
+        "retry-storm" => replays::retry_storm(targets).await,
         "deaf" => readers::deaf(targets).await,
         "greedy-user" => greedy::greedy_user(targets).await,
         "idle-sockets" => sockets::idle(targets).await,
         "handshakes" => sockets::handshakes(targets).await,
-        "http-flood" => askers::http_flood(targets).await,
+        "http-flood" => http_flood::http_flood(targets).await,
         _ => burners::burn().await,
     }
     // They go on until they are told to rest.

@@ -1,14 +1,14 @@
 //! The attacks by malicious clients.
 
-use super::{Attacker, Goal, Row};
+use super::{AttackScenario, Attacker, Goal};
 
 /// What lying users must leave to the others.
 const CLIENTS: Goal = Goal { view_changes: Some(0), ..Goal::keep(0.98) };
 
 /// The rows of the catalogue's section on clients.
-pub(super) const ROWS: &[Row] = &[
+pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-K01
-    Row {
+    AttackScenario {
         ids: &["K01"],
         name: "bad-signatures",
         attacker: Attacker::Crowd("bad-signatures"),
@@ -19,7 +19,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K02
-    Row {
+    AttackScenario {
         ids: &["K02"],
         name: "half-valid",
         attacker: Attacker::Crowd("half-valid"),
@@ -30,7 +30,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K03
-    Row {
+    AttackScenario {
         ids: &["K03"],
         name: "two-stories",
         attacker: Attacker::Crowd("two-stories"),
@@ -41,7 +41,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K04
-    Row {
+    AttackScenario {
         ids: &["K04"],
         name: "old-requests",
         attacker: Attacker::Crowd("old-requests"),
@@ -51,7 +51,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K07
-    Row {
+    AttackScenario {
         ids: &["K07"],
         name: "backups-only",
         attacker: Attacker::Crowd("backups-only"),
@@ -62,7 +62,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K10
-    Row {
+    AttackScenario {
         ids: &["K10"],
         name: "slow-loris",
         attacker: Attacker::Crowd("slow-loris"),
@@ -72,7 +72,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K11
-    Row {
+    AttackScenario {
         ids: &["K11"],
         name: "retry-storm",
         attacker: Attacker::Crowd("retry-storm"),
@@ -83,7 +83,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-K12
-    Row {
+    AttackScenario {
         ids: &["K12"],
         name: "deaf",
         attacker: Attacker::Crowd("deaf"),
@@ -93,7 +93,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-K17
-    Row {
+    AttackScenario {
         ids: &["K17"],
         name: "greedy-user",
         attacker: Attacker::Crowd("greedy-user"),

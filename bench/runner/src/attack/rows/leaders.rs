@@ -1,15 +1,15 @@
 //! The attacks by a Byzantine leader.
 
-use super::{Attacker, Goal, Measure, Row};
+use super::{AttackScenario, Attacker, Goal, Metric};
 
 /// A leader that is slow on purpose: what must be kept in a minute with its detection, and after
 /// that.
 const SLOW: Goal = Goal { steady: Some(0.95), ..Goal::keep(0.90) };
 
 /// The rows of the catalogue's section on leaders.
-pub(super) const ROWS: &[Row] = &[
+pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-L01
-    Row {
+    AttackScenario {
         ids: &["L01"],
         name: "equivocate",
         attacker: Attacker::Leader("equivocate"),
@@ -19,7 +19,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L03
-    Row {
+    AttackScenario {
         ids: &["L03"],
         name: "slow",
         attacker: Attacker::Leader("slow"),
@@ -29,7 +29,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L04
-    Row {
+    AttackScenario {
         ids: &["L04"],
         name: "slow-1ms",
         attacker: Attacker::Leader("slow-1ms"),
@@ -39,7 +39,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L04
-    Row {
+    AttackScenario {
         ids: &["L04"],
         name: "slow-10ms",
         attacker: Attacker::Leader("slow-10ms"),
@@ -49,7 +49,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L04
-    Row {
+    AttackScenario {
         ids: &["L04"],
         name: "slow-100ms",
         attacker: Attacker::Leader("slow-100ms"),
@@ -59,17 +59,17 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L05
-    Row {
+    AttackScenario {
         ids: &["L05"],
         name: "censor",
         attacker: Attacker::Leader("censor"),
-        goal: Goal { measure: Measure::WorstClient, ..Goal::keep(0.90) },
+        goal: Goal { measure: Metric::WorstClient, ..Goal::keep(0.90) },
         does: "never proposes the requests of one client, and serves all other clients normally",
         defence: "a request that reached other replicas and is passed over makes them suspect the leader (R4, V2)",
         is_long: true,
     },
     // Faults: F-L09
-    Row {
+    AttackScenario {
         ids: &["L09"],
         name: "half-batch",
         attacker: Attacker::Leader("half-batch"),
@@ -80,7 +80,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L12
-    Row {
+    AttackScenario {
         ids: &["L12"],
         name: "mute-leader",
         attacker: Attacker::Leader("mute"),
@@ -90,7 +90,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L16
-    Row {
+    AttackScenario {
         ids: &["L16"],
         name: "smart",
         attacker: Attacker::Leader("smart"),
@@ -101,7 +101,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L17
-    Row {
+    AttackScenario {
         ids: &["L17"],
         name: "tiny-batches",
         attacker: Attacker::Leader("tiny-batches"),
@@ -111,7 +111,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: true,
     },
     // Faults: F-L21
-    Row {
+    AttackScenario {
         ids: &["L21"],
         name: "storm",
         attacker: Attacker::Followers("storm"),

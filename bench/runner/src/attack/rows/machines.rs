@@ -1,11 +1,11 @@
 //! The attacks on machine resources: unauthenticated connections, floods and overload.
 
-use super::{Attacker, Goal, Measure, Row};
+use super::{AttackScenario, Attacker, Goal, Metric};
 
 /// The rows of the catalogue's section on resources.
-pub(super) const ROWS: &[Row] = &[
+pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-X01
-    Row {
+    AttackScenario {
         ids: &["X01"],
         name: "idle-sockets",
         attacker: Attacker::Crowd("idle-sockets"),
@@ -15,7 +15,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-X02
-    Row {
+    AttackScenario {
         ids: &["X02"],
         name: "handshakes",
         attacker: Attacker::Crowd("handshakes"),
@@ -25,17 +25,17 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-X08
-    Row {
+    AttackScenario {
         ids: &["X08", "K11"],
         name: "overload",
         attacker: Attacker::Overload,
-        goal: Goal { measure: Measure::PeakGoodput, view_changes: Some(0), ..Goal::keep(0.90) },
+        goal: Goal { measure: Metric::PeakGoodput, view_changes: Some(0), ..Goal::keep(0.90) },
         does: "honest clients send ten times as many requests as the cluster can process",
         defence: "what does not fit is refused with a time to try again, before it costs anything (P5)",
         is_long: false,
     },
     // Faults: F-X11
-    Row {
+    AttackScenario {
         ids: &["X11"],
         name: "busy-cores",
         attacker: Attacker::Inside("burn"),
@@ -46,7 +46,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R30
-    Row {
+    AttackScenario {
         ids: &["R30"],
         name: "neighbours",
         attacker: Attacker::Crowd("burn"),
@@ -57,7 +57,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-X20
-    Row {
+    AttackScenario {
         ids: &["X20"],
         name: "cold-storm",
         attacker: Attacker::ColdStart("retry-storm"),
@@ -68,7 +68,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-X13
-    Row {
+    AttackScenario {
         ids: &["X13"],
         name: "http-flood",
         attacker: Attacker::Crowd("http-flood"),
@@ -77,7 +77,7 @@ pub(super) const ROWS: &[Row] = &[
         defence: "HTTP runs on the network's threads, behind the replica's own, with bounds on connections (B3)",
         is_long: false,
     },
-    Row {
+    AttackScenario {
         ids: &["G-23"],
         name: "everything",
         attacker: Attacker::Everything,

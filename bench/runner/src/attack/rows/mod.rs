@@ -29,7 +29,7 @@ pub enum Attacker {
 
 /// What is compared with the baseline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Measure {
+pub enum Metric {
     /// All honest users' goodput.
     Goodput,
     /// The goodput of the one who is served worst.
@@ -42,7 +42,7 @@ pub enum Measure {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Goal {
     /// What is compared.
-    pub measure: Measure,
+    pub measure: Metric,
     /// The share that must be kept over the whole attack.
     pub kept: f64,
     /// The share that must be kept in the second half of the attack, once the attacker is known.
@@ -60,7 +60,7 @@ pub struct Goal {
 impl Goal {
     const fn keep(kept: f64) -> Self {
         Self {
-            measure: Measure::Goodput,
+            measure: Metric::Goodput,
             kept,
             steady: None,
             p99_ratio: None,
@@ -73,7 +73,7 @@ impl Goal {
 
 /// One attack.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Row {
+pub struct AttackScenario {
     /// Its rows of the catalogue of faults.
     pub ids: &'static [&'static str],
     /// Its name on the command line.
@@ -92,7 +92,7 @@ pub struct Row {
 
 /// All attacks, in the order in which they are run.
 #[must_use]
-pub fn all() -> Vec<Row> {
+pub fn all() -> Vec<AttackScenario> {
     [replicas::ROWS, leaders::ROWS, clients::ROWS, machines::ROWS].concat()
 }
 
@@ -109,9 +109,9 @@ pub fn fault_numbers(ids: &[&str]) -> String {
 ///
 /// # Errors
 /// The name that is none.
-pub fn chosen(names: &[String]) -> Result<Vec<Row>, String> {
+pub fn select(names: &[String]) -> Result<Vec<AttackScenario>, String> {
     let all = all();
-    let is_named = |row: &Row, name: &str| {
+    let is_named = |row: &AttackScenario, name: &str| {
         let number = name.to_ascii_uppercase();
         row.name == name || row.ids.contains(&number.trim_start_matches(FAULT_PREFIX))
     };

@@ -1,11 +1,11 @@
 //! The attacks by Byzantine replicas other than the leader.
 
-use super::{Attacker, Goal, Row};
+use super::{AttackScenario, Attacker, Goal};
 
 /// The rows of the catalogue's section on replicas.
-pub(super) const ROWS: &[Row] = &[
+pub(super) const ROWS: &[AttackScenario] = &[
     // Faults: F-R01
-    Row {
+    AttackScenario {
         ids: &["R01"],
         name: "mute",
         attacker: Attacker::Followers("mute"),
@@ -15,7 +15,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R03
-    Row {
+    AttackScenario {
         ids: &["R03"],
         name: "double-votes",
         attacker: Attacker::Followers("equivocate"),
@@ -25,7 +25,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R07
-    Row {
+    AttackScenario {
         ids: &["R07"],
         name: "replay",
         attacker: Attacker::Followers("replay"),
@@ -35,7 +35,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R08
-    Row {
+    AttackScenario {
         ids: &["R08"],
         name: "forge",
         attacker: Attacker::Followers("forge"),
@@ -45,7 +45,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R14
-    Row {
+    AttackScenario {
         ids: &["R14"],
         name: "jump",
         attacker: Attacker::Followers("jump"),
@@ -55,7 +55,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R18
-    Row {
+    AttackScenario {
         ids: &["R18"],
         name: "ask-for-state",
         attacker: Attacker::Followers("ask-for-state"),
@@ -65,7 +65,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R19
-    Row {
+    AttackScenario {
         ids: &["R19"],
         name: "late-votes",
         attacker: Attacker::Followers("late-votes"),
@@ -75,7 +75,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R20
-    Row {
+    AttackScenario {
         ids: &["R20"],
         name: "corrupt-answers",
         attacker: Attacker::Followers("corrupt-answers"),
@@ -85,7 +85,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R25
-    Row {
+    AttackScenario {
         ids: &["R25"],
         name: "flood",
         attacker: Attacker::Followers("flood"),
@@ -96,7 +96,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R31
-    Row {
+    AttackScenario {
         ids: &["R31"],
         name: "omit",
         attacker: Attacker::Followers("omit"),
@@ -107,7 +107,7 @@ pub(super) const ROWS: &[Row] = &[
         is_long: false,
     },
     // Faults: F-R32
-    Row {
+    AttackScenario {
         ids: &["R32"],
         name: "hoard",
         attacker: Attacker::Followers("hoard"),

@@ -84,7 +84,7 @@ impl Attack {
             fs::create_dir_all(folder).map_err(|error| files::cannot("create", folder, &error))?;
         }
         let report = self.measure(&plan)?;
-        output.print(&report, AttackReport::in_words)?;
+        output.print(&report, AttackReport::to_text)?;
         if let Some(path) = &self.record {
             write_record(path, &report)?;
         }
@@ -102,7 +102,7 @@ impl Attack {
     }
 
     fn plan(&self) -> Result<Plan, Failure> {
-        let rows = rows::chosen(&self.only).map_err(|name| {
+        let rows = rows::select(&self.only).map_err(|name| {
             Failure::usage(format!(
                 "there is no attack `{name}`. Run `outvote attack --list` to see all attacks"
             ))
@@ -155,14 +155,14 @@ fn to_json_value(plan: &Plan) -> Value {
     json!({"attacks": plan.rows.iter().map(listed).collect::<Vec<_>>()})
 }
 
-fn listed(row: &rows::Row) -> Value {
+fn listed(row: &rows::AttackScenario) -> Value {
     json!({
         "name": row.name, "row": row.ids.first(), "ids": row.ids, "about": row.does, "goal": row.goal.kept,
     })
 }
 
 fn to_text(plan: &Plan) -> String {
-    let line = |row: &rows::Row| {
+    let line = |row: &rows::AttackScenario| {
         let goal = format!("{:.0} %", row.goal.kept * 100.0);
         format!("{:<12} {:<16} {goal:>5}  {}", rows::fault_numbers(row.ids), row.name, row.does)
     };

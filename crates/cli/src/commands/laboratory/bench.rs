@@ -9,7 +9,9 @@ use outvote::KeyPair;
 use outvote_bench::cluster::{Cluster, ClusterFiles};
 use outvote_bench::library;
 use outvote_bench::load::ReadCall;
-use outvote_bench::{BenchError, CostOf, Fall, Options, PagesPlan, Phrases, ReadsPlan, Signatures};
+use outvote_bench::{
+    BenchError, ChatOperations, LeaderFault, Options, PagesPlan, ReadsPlan, Signatures, SignedPart,
+};
 use outvote_chat::{ChatOperation, ChatQuestion, MAX_PAGE, ReadMark};
 use outvote_command::stopping::unless_stopped;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
@@ -23,7 +25,7 @@ const MESSAGES_PER_SECOND: u64 = 200;
 /// The default number of writing clients.
 const CLIENTS: usize = 64;
 /// The chat operations and queries that `--pages` uses to simulate users and their browsers.
-const PHRASES: Phrases = Phrases {
+const PHRASES: ChatOperations = ChatOperations {
     let_in: |home, people| Box::pin(outvote_chat::let_in(home, people)),
     say: |room, text| ChatOperation::Post { room: room.into(), text: text.into() }.encode(),
     own_rooms: |person, clients, room, page| {
@@ -209,9 +211,9 @@ impl Bench {
         done
     }
 
-    fn falls(&self) -> Option<(usize, Fall)> {
-        let frozen = self.freeze_leader.map(|times| (times, Fall::Frozen));
-        let killed = self.kill_leader.map(|times| (times, Fall::Killed));
+    fn falls(&self) -> Option<(usize, LeaderFault)> {
+        let frozen = self.freeze_leader.map(|times| (times, LeaderFault::Frozen));
+        let killed = self.kill_leader.map(|times| (times, LeaderFault::Killed));
         killed.or(frozen).map(|(times, fall)| (usize::from(times), fall))
     }
 
@@ -275,40 +277,41 @@ impl Bench {
         }
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let app = if self.pages.is_some() { "chat" } else { "kv" };
-        let mut cluster = Cluster::start_held(&program, app, files, self.share).map_err(failure_of)?;
+        let mut cluster =
+            Cluster::start_with_cpu_limit(&program, app, files, self.share).map_err(failure_of)?;
         let progress: &(dyn Fn(&str) + Sync) = &note;
         if self.first_commit {
             let report = outvote_bench::first_commit(&cluster, begun).await.map_err(failure_of)?;
-            output.print(&report, |report| report.in_words())?;
+            output.print(&report, |report| report.to_text())?;
         } else if let Some(seconds) = self.idle {
             let seconds = Duration::from_secs(seconds);
             let report = outvote_bench::idle(&mut cluster, seconds, progress).await.map_err(failure_of)?;
-            output.print(&report, |report| report.in_words())?;
+            output.print(&report, |report| report.to_text())?;
         } else if let Some(plan) = self.reads() {
             let run = outvote_bench::reads(&mut cluster, options, plan, progress);
-            output.print(&run.await.map_err(failure_of)?, |report| report.in_words())?;
+            output.print(&run.await.map_err(failure_of)?, |report| report.to_text())?;
         } else if self.timeline {
             let report = outvote_bench::timeline(&cluster, progress).await.map_err(failure_of)?;
-            output.print(&report, |report| report.in_words())?;
+            output.print(&report, |report| report.to_text())?;
         } else if let Some((times, fall)) = self.falls() {
             let report =
                 outvote_bench::failover(&mut cluster, times, fall, progress).await.map_err(failure_of)?;
-            output.print(&report, |report| report.in_words())?;
+            output.print(&report, |report| report.to_text())?;
         } else if let Some(pages) = self.pages.map(usize::from) {
             let rate = self.rate.unwrap_or(MESSAGES_PER_SECOND);
             let plan = PagesPlan { pages, rate, warm_up: options.warm_up, measured: options.measured };
             if let Some(pairs) = self.pairs.map(usize::from) {
-                let cost_of = if self.questions { CostOf::Questions } else { CostOf::Answers };
+                let cost_of = if self.questions { SignedPart::Questions } else { SignedPart::Answers };
                 let pairs = outvote_bench::signing(&mut cluster, (PHRASES, cost_of), plan, pairs, progress);
-                output.print(&pairs.await.map_err(failure_of)?, |report| report.in_words())?;
+                output.print(&pairs.await.map_err(failure_of)?, |report| report.to_text())?;
             } else {
                 let run = outvote_bench::pages(&mut cluster, PHRASES, plan, progress);
-                output.print(&run.await.map_err(failure_of)?, |report| report.in_words())?;
+                output.print(&run.await.map_err(failure_of)?, |report| report.to_text())?;
             }
         } else {
             let report =
                 outvote_bench::throughput(&mut cluster, options, progress).await.map_err(failure_of)?;
-            output.print(&report, |report| report.in_words())?;
+            output.print(&report, |report| report.to_text())?;
         }
         cluster.stop().await;
         Ok(())

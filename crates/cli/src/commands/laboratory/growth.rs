@@ -9,7 +9,7 @@ use crate::output::{Output, note};
 use clap::Args;
 use outvote_bench::BenchError;
 use outvote_bench::cluster::ClusterFiles;
-use outvote_bench::growth::{self, Growth, Plan, Record};
+use outvote_bench::growth::{self, Plan, Record, ScalingSeries};
 use outvote_command::stopping::unless_stopped;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
 use std::path::PathBuf;
@@ -87,8 +87,8 @@ impl GrowthCommand {
 
     fn plan(&self) -> Result<Plan, Failure> {
         let named = |name: &String| {
-            let known: Vec<&str> = Growth::ALL.iter().map(|series| series.name()).collect();
-            Growth::named(name).ok_or_else(|| {
+            let known: Vec<&str> = ScalingSeries::ALL.iter().map(|series| series.name()).collect();
+            ScalingSeries::named(name).ok_or_else(|| {
                 Failure::usage(format!("there is no series `{name}`. The series are {}", known.join(", ")))
             })
         };

@@ -7,7 +7,7 @@ use crate::connection::multi_thread_runtime;
 use crate::failure::Failure;
 use crate::output::note;
 use outvote_bench::cluster::{Cluster, ClusterFiles, free_ports};
-use outvote_bench::{Fall, Options};
+use outvote_bench::{LeaderFault, Options};
 use outvote_command::stopping::unless_stopped;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, check_ports};
 use outvote_types::{Mode, Quorum};
@@ -98,7 +98,7 @@ async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Me
     };
     let failover_ms = if cluster.quorum().away() > 0 {
         Some(
-            outvote_bench::failover(&mut cluster, 1, Fall::Killed, silent)
+            outvote_bench::failover(&mut cluster, 1, LeaderFault::Killed, silent)
                 .await
                 .map_err(failure_of)?
                 .failover_ms,

@@ -6,7 +6,9 @@ use crate::output::{Output, note};
 use clap::Args;
 use outvote_command::progress::bar;
 use outvote_sim::campaign::cores;
-use outvote_sim::mutation::{Game, Mutation, Options, Report, Tally, campaign, kit, play};
+use outvote_sim::mutation::{
+    Mutation, MutationCounts, MutationScenario, Options, Report, campaign, fixtures, run_scenario,
+};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -78,7 +80,7 @@ impl Mutate {
         bar.finish_and_clear();
         output.print(&to_json_value(&report), |_| to_text(&report))?;
         let bad = report.violations + report.stalls;
-        if !report.is_good() {
+        if !report.passed() {
             return Err(Failure::failed(format!("{bad} of {} runs failed", report.runs)));
         }
         let never = report.never_made();
@@ -90,10 +92,10 @@ impl Mutate {
     }
 
     fn replay(&self, seed: u64, output: Output) -> Result<(), Failure> {
-        let game = Game::of(seed, self.replicas.map(usize::from));
-        let keys = kit(game.replicas, game.has_checkpoints()).map_err(Failure::failed)?;
-        let tally = Tally::default();
-        let verdict = play(&keys, &game, &tally, true);
+        let game = MutationScenario::of(seed, self.replicas.map(usize::from));
+        let keys = fixtures(game.replicas, game.has_checkpoints()).map_err(Failure::failed)?;
+        let tally = MutationCounts::default();
+        let verdict = run_scenario(&keys, &game, &tally, true);
         let path = self.trace.clone().unwrap_or_else(|| format!("mutate-{seed}.trace").into());
         std::fs::write(&path, verdict.end.text.as_deref().unwrap_or_default())
             .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
@@ -133,7 +135,7 @@ fn name(mutation: &Mutation) -> String {
 }
 
 /// Describes a failed run, with the command that replays it.
-fn failing(game: &Game, name: &str, details: &str) -> String {
+fn failing(game: &MutationScenario, name: &str, details: &str) -> String {
     format!("{name}: {details}\nreplay it with: {}", game.command())
 }
 

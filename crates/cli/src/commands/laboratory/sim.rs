@@ -168,7 +168,7 @@ impl Sim {
             let bad = report.violations + report.stalls;
             bar.set_message(format!("{:.0} per second, {bad} failed", report.seeds_per_s));
             bar.set_position(time.map_or(report.seeds, |_| report.wall_seconds as u64));
-            if !outcome.is_good() {
+            if !outcome.passed() {
                 bar.suspend(|| note(&failing(outcome)));
             }
         });
@@ -218,7 +218,7 @@ impl Sim {
                 path.display()
             )
         })?;
-        if outcome.is_good() { Ok(()) } else { Err(Failure::failed(failing(&outcome))) }
+        if outcome.passed() { Ok(()) } else { Err(Failure::failed(failing(&outcome))) }
     }
 }
 

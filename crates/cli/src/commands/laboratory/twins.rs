@@ -7,7 +7,9 @@ use crate::output::{Output, note};
 use clap::Args;
 use outvote_command::progress::bar;
 use outvote_sim::campaign::cores;
-use outvote_sim::twins::{Alphabet, Options, Report, Scenario, What, campaign, kit, play};
+use outvote_sim::twins::{
+    Alphabet, Options, Report, Scenario, ScenarioSelection, campaign, fixtures, run_scenario,
+};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -71,14 +73,14 @@ impl Twins {
         }
     }
 
-    fn what(&self) -> What {
+    fn what(&self) -> ScenarioSelection {
         let replicas = self.replicas.map(usize::from);
         if self.sample {
-            return What::Sampled { replicas, rounds: self.rounds };
+            return ScenarioSelection::Sampled { replicas, rounds: self.rounds };
         }
         let replicas = replicas.unwrap_or_else(|| usize::from(REPLICAS));
         let alphabet = Alphabet { replicas, twins: 1, sets_max: self.sets, losses: self.losses };
-        What::Complete { alphabet, rounds: self.rounds.unwrap_or(ROUNDS) }
+        ScenarioSelection::Complete { alphabet, rounds: self.rounds.unwrap_or(ROUNDS) }
     }
 
     fn campaign(&self, output: Output) -> Result<(), Failure> {
@@ -114,7 +116,7 @@ impl Twins {
         bar.finish_and_clear();
         output.print(&to_json_value(&report), |_| to_text(&report))?;
         let bad = report.violations + report.stalls;
-        if report.is_good() {
+        if report.passed() {
             Ok(())
         } else {
             Err(Failure::failed(format!("{bad} of {} scenarios failed", report.scenarios)))
@@ -123,8 +125,8 @@ impl Twins {
 
     fn replay(&self, text: &str, output: Output) -> Result<(), Failure> {
         let scenario: Scenario = text.parse().map_err(Failure::failed)?;
-        let keys = kit(scenario.replicas, scenario.seats()).map_err(Failure::failed)?;
-        let verdict = play(&keys, &scenario, true);
+        let keys = fixtures(scenario.replicas, scenario.instances()).map_err(Failure::failed)?;
+        let verdict = run_scenario(&keys, &scenario, true);
         let path = self.trace.clone().unwrap_or_else(|| "twins.trace".into());
         std::fs::write(&path, verdict.end.text.as_deref().unwrap_or_default())
             .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;

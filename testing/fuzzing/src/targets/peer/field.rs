@@ -1,7 +1,7 @@
 //! Changes one field of a message, or replaces a part of it with a previously received value.
 
 use super::script::Script;
-use crate::samples::few;
+use crate::samples::bounded_list;
 use outvote_types::fetch::{Data, Fetch};
 use outvote_types::{
     BoundedVec, Certificate, Digest, Header, Message, ReplicaId, Signature, TimeoutCertificate,
@@ -41,7 +41,7 @@ fn list<T: Clone, const MAX: usize>(items: &mut BoundedVec<T, MAX>, script: &mut
         _ if !all.is_empty() => all.insert(at, all[at].clone()),
         _ => {}
     }
-    *items = few(all);
+    *items = bounded_list(all);
 }
 
 fn signers<const MAX: usize>(votes: &mut BoundedVec<(ReplicaId, Signature), MAX>, script: &mut Script) {
@@ -53,7 +53,7 @@ fn signers<const MAX: usize>(votes: &mut BoundedVec<(ReplicaId, Signature), MAX>
     if let Some((id, _)) = all.get_mut(at) {
         script.small(&mut id.0);
     }
-    *votes = few(all);
+    *votes = bounded_list(all);
 }
 
 fn vote(vote: &mut Vote, script: &mut Script, heard: &[Message]) {
@@ -83,7 +83,7 @@ fn header(header: &mut Header, script: &mut Script, heard: &[Message]) {
                 batch.count = batch.count.wrapping_add(u32::from(script.next()));
                 batch.bytes = batch.bytes.wrapping_sub(u32::from(script.next()));
             }
-            header.batches = few(batches);
+            header.batches = bounded_list(batches);
         }
     }
 }

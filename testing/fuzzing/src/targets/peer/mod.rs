@@ -12,8 +12,8 @@ mod script;
 
 use crate::mutation::mutated;
 use field::change_field;
-use outvote_adversary::toolkit::{read, send, send_each};
-use outvote_adversary::{Behaviour, Liar, Toolkit};
+use outvote_adversary::context::{read, send, send_each};
+use outvote_adversary::{Behaviour, Liar, LiarContext};
 use outvote_replica::{Action, Event, Recipients};
 use outvote_sim::plan::Plan;
 use outvote_sim::random::Random;
@@ -35,13 +35,13 @@ const PATIENCE_US: u64 = 60_000_000;
 const REMEMBERED_MAX: usize = 64;
 
 /// The liar's mind.
-struct Bender {
+struct ScriptedLiar {
     script: Script,
     random: Random,
     heard: Vec<Message>,
 }
 
-impl Bender {
+impl ScriptedLiar {
     fn remember(&mut self, frame: &[u8]) {
         if let Some(message) = read(frame) {
             if self.heard.len() >= REMEMBERED_MAX {
@@ -52,7 +52,7 @@ impl Bender {
     }
 
     /// What is said instead of a message.
-    fn other(&mut self, hand: &Toolkit, message: &Message) -> Message {
+    fn other(&mut self, hand: &LiarContext, message: &Message) -> Message {
         let mut other = match self.script.next() % 8 {
             // Something that was heard before, from any member.
             0 => self.heard.get(self.script.below(self.heard.len())).unwrap_or(message).clone(),
@@ -77,15 +77,15 @@ impl Bender {
     }
 }
 
-impl Liar for Bender {
-    fn hear(&mut self, _: &mut Toolkit, _: Instant, event: Event) -> Option<Event> {
+impl Liar for ScriptedLiar {
+    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             self.remember(bytes);
         }
         Some(event)
     }
 
-    fn act(&mut self, hand: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, urgent } = &action else { return out.push(action) };
         let Some(message) = read(frame) else { return out.push(action) };
         match self.script.next() % 16 {
@@ -126,8 +126,11 @@ pub(crate) fn run(input: &[u8]) {
     // Several checkpoints, so that there are some to lie about.
     plan.parameters.checkpoint_interval = 4;
     let mut world = World::new(plan);
-    let mind =
-        Bender { script: Script::new(script), random: Random::new(u64::from(*seed)), heard: Vec::new() };
+    let mind = ScriptedLiar {
+        script: Script::new(script),
+        random: Random::new(u64::from(*seed)),
+        heard: Vec::new(),
+    };
     world.machines[liar.index()].adversary.lie(Box::new(mind));
     let client = world.add_client(REQUESTS);
     world.wake(client);
@@ -139,7 +142,7 @@ pub(crate) fn run(input: &[u8]) {
         world.restart(victim);
     }
     world.run_for(LIES_US);
-    let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_is_done();
+    let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_clients_done();
     let is_done = world.run_until(PATIENCE_US, is_over);
     let found = world.checkers.found();
     assert!(found.is_empty(), "one liar of four broke a rule: {found:?}");

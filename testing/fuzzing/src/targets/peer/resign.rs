@@ -1,10 +1,10 @@
 //! Signs a mutated message again with the liar's key. Parts that name the liar as signer get valid
 //! signatures. Optionally, the liar also signs parts that name other replicas.
 
-use outvote_adversary::Toolkit;
+use outvote_adversary::LiarContext;
 use outvote_types::{Evidence, Message, Signable, Signed};
 
-fn again<B: Signable + Clone>(signed: &mut Signed<B>, hand: &Toolkit, is_bold: bool) {
+fn again<B: Signable + Clone>(signed: &mut Signed<B>, hand: &LiarContext, is_bold: bool) {
     if is_bold || signed.body.signer() == hand.me {
         *signed = hand.sign(signed.body.clone());
     }
@@ -12,7 +12,7 @@ fn again<B: Signable + Clone>(signed: &mut Signed<B>, hand: &Toolkit, is_bold: b
 
 /// Signs every part of it anew that names the liar; with `is_bold`, with its own key also those
 /// that name others.
-pub(super) fn resign(message: &mut Message, hand: &Toolkit, is_bold: bool) {
+pub(super) fn resign(message: &mut Message, hand: &LiarContext, is_bold: bool) {
     match message {
         Message::Propose(propose) => {
             again(&mut propose.header, hand, is_bold);
@@ -29,7 +29,7 @@ pub(super) fn resign(message: &mut Message, hand: &Toolkit, is_bold: bool) {
                 if is_bold || id == hand.me {
                     let mut votes = certificate.votes.to_vec();
                     votes[at].1 = hand.sign(certificate.vote_of(id)).signature;
-                    certificate.votes = crate::samples::few(votes);
+                    certificate.votes = crate::samples::bounded_list(votes);
                 }
             }
         }
@@ -53,7 +53,7 @@ pub(super) fn resign(message: &mut Message, hand: &Toolkit, is_bold: bool) {
     }
 }
 
-fn proof(evidence: &mut Evidence, hand: &Toolkit, is_bold: bool) {
+fn proof(evidence: &mut Evidence, hand: &LiarContext, is_bold: bool) {
     match evidence {
         Evidence::Headers(a, b) => [a, b].into_iter().for_each(|part| again(part, hand, is_bold)),
         Evidence::Votes(a, b) => [a, b].into_iter().for_each(|part| again(part, hand, is_bold)),

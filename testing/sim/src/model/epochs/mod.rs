@@ -26,7 +26,7 @@
 //! all mutants run in the tests.
 
 mod blocks;
-mod judge;
+mod invariants;
 mod mutant;
 mod search;
 mod setup;
@@ -34,7 +34,7 @@ mod state;
 mod steps;
 mod votes;
 
-pub use judge::Failure;
+pub use invariants::Failure;
 pub use mutant::Mutant;
-pub use search::{Finding, search};
+pub use search::{SearchResult, search};
 pub use setup::{Epoch, SETUPS, Setup};

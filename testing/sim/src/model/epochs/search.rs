@@ -1,6 +1,6 @@
 //! Depth-first search over canonical states.
 
-use super::judge::Failure;
+use super::invariants::Failure;
 use super::mutant::Mutant;
 use super::setup::Setup;
 use super::state::{Part, State, World};
@@ -10,7 +10,7 @@ use std::hash::{BuildHasher as _, BuildHasherDefault, Hasher};
 
 /// What a search found. It ends with the first failure, or when it has seen every state.
 #[derive(Clone, Copy, Debug)]
-pub struct Finding {
+pub struct SearchResult {
     /// Canonical states seen.
     pub states: usize,
     /// Those of them in which the last epoch has decided something.
@@ -26,8 +26,8 @@ pub struct Finding {
 ///
 /// # Panics
 /// When it has more than three epochs, five correct machines, four views or 63 blocks an epoch.
-pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<Finding, QuorumError> {
-    let (world, mixer) = (World::new(setup, mutant)?, BuildHasherDefault::<Mixer>::default());
+pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<SearchResult, QuorumError> {
+    let (world, mixer) = (World::new(setup, mutant)?, BuildHasherDefault::<FastHasher>::default());
     let mut seen = HashSet::with_hasher(mixer.clone());
     let (mut open, mut states_at_the_end, mut failure) = (vec![State::default()], 0, None);
     while let Some(state) = open.pop().filter(|_| failure.is_none()) {
@@ -40,7 +40,7 @@ pub fn search(setup: Setup, mutant: Option<Mutant>) -> Result<Finding, QuorumErr
             }
         });
     }
-    Ok(Finding { states: seen.len(), states_at_the_end, failure })
+    Ok(SearchResult { states: seen.len(), states_at_the_end, failure })
 }
 
 impl World {
@@ -73,9 +73,9 @@ impl World {
 
 /// The standard hasher would take most of the search's time.
 #[derive(Default)]
-struct Mixer(u64);
+struct FastHasher(u64);
 
-impl Hasher for Mixer {
+impl Hasher for FastHasher {
     fn finish(&self) -> u64 {
         self.0
     }

@@ -72,7 +72,7 @@ pub fn is_sound(world: &World) {
 
 /// The client submits so many requests and gets all answers within the time.
 pub fn commits_within(world: &mut World, requests: u64, us: u64) {
-    world.clients[0].want(requests);
+    world.clients[0].add_requests(requests);
     world.wake(0);
     let done = world.run_until(us, |world| world.clients[0].is_done());
     assert!(done, "not done: {:?}", (0..world.machines.len()).map(|i| world.status(i)).collect::<Vec<_>>());
@@ -119,7 +119,7 @@ pub fn restart(world: &mut World, index: usize) {
 /// Runs a cluster through a whole plan: faults, healing, all work done.
 pub fn lives(plan: Plan) -> outvote_sim::Outcome {
     let outcome = outvote_sim::run_plan(plan, false);
-    assert!(outcome.is_good(), "{:?} {:?}", outcome.violations, outcome.stall);
+    assert!(outcome.passed(), "{:?} {:?}", outcome.violations, outcome.stall);
     outcome
 }
 
@@ -140,7 +140,7 @@ pub fn long_against_short() -> World {
         world.run_for(10_000);
     }
     let long = status(&world, 3).high_rank;
-    world.strike(&Fault::Partition(vec![id(3)]));
+    world.inject_fault(&Fault::Partition(vec![id(3)]));
     // Nobody else saw a certificate of view 0, so view 1 begins anew. COMMITs reach 0 alone.
     let is_in = |world: &World, view: u64| (1..3).all(|index| status(world, index).view.0 == view);
     let mut is_set = world.run_until(5 * SECOND, |world| is_in(world, 1));
@@ -165,7 +165,7 @@ pub fn long_against_short() -> World {
         (1..4).map(|i| world.status(i)).collect::<Vec<_>>()
     );
     world.links.rules.clear();
-    world.links.mend();
+    world.links.heal_links();
     world
 }
 
@@ -241,7 +241,7 @@ pub fn all_who_have_the_state_restart() -> World {
 
 /// As [`commits`], without looking whether all is sound: a planted bug may have shown already.
 fn try_commits(world: &mut World, requests: u64) {
-    world.clients[0].want(requests);
+    world.clients[0].add_requests(requests);
     world.wake(0);
     world.run_until(30 * SECOND, |world| world.clients[0].is_done());
 }

@@ -6,7 +6,7 @@ use outvote_types::{Digest, Header, Message, ReplicaId, SignedChange, View};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
-pub(super) struct Border {
+pub(super) struct EpochChangeChecker {
     /// The changes that a quorum's operators have said yes to.
     approved: BTreeSet<Digest>,
     /// The blocks that somebody correct has prepared and that are a change or stand on one, with
@@ -14,7 +14,7 @@ pub(super) struct Border {
     closed: BTreeMap<Digest, View>,
 }
 
-impl Border {
+impl EpochChangeChecker {
     pub(super) fn on_approved(&mut self, change: Digest) {
         self.approved.insert(change);
     }

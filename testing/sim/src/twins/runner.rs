@@ -1,7 +1,7 @@
 //! Runs one Twins scenario.
 
-use super::scenario::{Lead, Round, Scenario};
-use crate::arena::{Arena, Ending, Kit, failure_of};
+use super::scenario::{Round, RoundLeader, Scenario};
+use crate::arena::{Arena, FinalState, Fixtures, failure_of};
 use crate::network::Kind;
 use crate::random::Random;
 use outvote_types::{ReplicaId, View};
@@ -18,9 +18,9 @@ const PAUSE_US: u64 = 1_000;
 
 /// What came of a scenario.
 #[derive(Clone, Debug, Default)]
-pub struct GameResult {
+pub struct ScenarioResult {
     /// How it ended.
-    pub end: Ending,
+    pub end: FinalState,
     /// Blocks that some correct replica committed before everything was mended.
     pub committed: u64,
     /// Views after view 0 that were entered before everything was mended.
@@ -31,16 +31,16 @@ pub struct GameResult {
 ///
 /// # Errors
 /// With what is wrong with the size, in words.
-pub fn kit(replicas: usize, seats: usize) -> Result<Kit, String> {
-    Kit::new(replicas, seats + 1, ROUNDS_MAX as u64 + 1, 1_024)
+pub fn fixtures(replicas: usize, seats: usize) -> Result<Fixtures, String> {
+    Fixtures::new(replicas, seats + 1, ROUNDS_MAX as u64 + 1, 1_024)
 }
 
 /// Plays a scenario: the rounds, then everything is mended and work must be done.
 #[must_use]
-pub fn play(kit: &Kit, scenario: &Scenario, keep_text: bool) -> GameResult {
-    let mut result = GameResult::default();
+pub fn run_scenario(kit: &Fixtures, scenario: &Scenario, keep_text: bool) -> ScenarioResult {
+    let mut result = ScenarioResult::default();
     let failure = failure_of(|| {
-        let mut game = Game::new(kit, scenario, keep_text);
+        let mut game = ScenarioRunner::new(kit, scenario, keep_text);
         game.play();
         game.end(&mut result);
     });
@@ -50,7 +50,7 @@ pub fn play(kit: &Kit, scenario: &Scenario, keep_text: bool) -> GameResult {
     result
 }
 
-struct Game<'k> {
+struct ScenarioRunner<'k> {
     arena: Arena<'k>,
     scenario: &'k Scenario,
     view: View,
@@ -59,8 +59,8 @@ struct Game<'k> {
     order: Option<Random>,
 }
 
-impl<'k> Game<'k> {
-    fn new(kit: &'k Kit, scenario: &'k Scenario, keep_text: bool) -> Self {
+impl<'k> ScenarioRunner<'k> {
+    fn new(kit: &'k Fixtures, scenario: &'k Scenario, keep_text: bool) -> Self {
         let mut arena = Arena::new(kit, &scenario.twins, scenario.fenced, &BTreeSet::new());
         if keep_text {
             arena.world.trace.keep_text();
@@ -68,9 +68,9 @@ impl<'k> Game<'k> {
         let mut order = scenario.order.map(Random::new);
         if let Some(order) = &mut order {
             arena.shuffle(order.number());
-            arena.keep_late();
+            arena.retain_dropped();
         }
-        let asked = vec![0; scenario.seats()];
+        let asked = vec![0; scenario.instances()];
         Self { arena, scenario, view: View(0), asked, order }
     }
 
@@ -85,8 +85,8 @@ impl<'k> Game<'k> {
 
     /// The view in which a round is played: the next one of its leader. Views in between are passed
     /// over, as when a quorum gives up each of them with everything else lost.
-    fn next_view(&self, place: usize, lead: Lead) -> View {
-        let Lead::By(leader) = lead else { return self.view };
+    fn next_view(&self, place: usize, lead: RoundLeader) -> View {
+        let RoundLeader::By(leader) = lead else { return self.view };
         let first = if place == 0 { 0 } else { self.view.0 + 1 };
         let quorum = self.arena.kit.quorum;
         (first..).map(View).find(|view| quorum.leader(*view) == leader).unwrap_or(self.view)
@@ -95,9 +95,9 @@ impl<'k> Game<'k> {
     fn round(&mut self, place: usize, round: &Round) {
         let arena = &mut self.arena;
         arena.say(&format!("ROUND {round}"));
-        arena.divide(&round.split);
+        arena.partition(&round.split);
         for (from, to) in &round.deaf {
-            arena.deafen(usize::from(*from), usize::from(*to));
+            arena.drop_link(usize::from(*from), usize::from(*to));
         }
         // Views end when the scenario says so, and only then.
         arena.restrict(Kind::Suspect, 0);
@@ -109,7 +109,7 @@ impl<'k> Game<'k> {
             arena.restrict(Kind::Prepare, ears);
         }
         if self.order.as_mut().is_some_and(|order| order.chance(300_000)) {
-            arena.deliver_late();
+            arena.deliver_dropped();
         }
         let view = self.next_view(place, round.lead);
         let leader = self.arena.kit.quorum.leader(view);
@@ -120,7 +120,7 @@ impl<'k> Game<'k> {
         }
         self.view = view;
         self.arena.settle();
-        if round.lead == Lead::Stays {
+        if round.lead == RoundLeader::Stays {
             // N2: with slots in flight a batch lingers, and so needs time.
             self.arena.run_until(LINGER_US, |_| false);
         }
@@ -130,7 +130,7 @@ impl<'k> Game<'k> {
     /// Each instance of the leader gets work of its own, so that two of them propose two different
     /// blocks.
     fn ask_leaders(&mut self, leader: ReplicaId) {
-        for seat in 0..self.arena.seats() {
+        for seat in 0..self.arena.instances() {
             if self.arena.world.machines[seat].id == leader {
                 self.arena.ask(seat, seat, self.asked[seat]);
                 self.asked[seat] += 1;
@@ -139,15 +139,15 @@ impl<'k> Game<'k> {
     }
 
     /// Both instances go on: together they are one liar, which is not too many.
-    fn end(self, result: &mut GameResult) {
+    fn end(self, result: &mut ScenarioResult) {
         (result.committed, result.views) = (self.arena.height().0, self.view.0);
         // R4: clients without an answer ask everybody in the end; and one more has something new.
         result.end = self.arena.end(PATIENCE_US, |arena| {
-            for seat in 0..arena.seats() {
+            for seat in 0..arena.instances() {
                 for (asker, count) in self.asked.iter().enumerate() {
                     (0..*count).for_each(|place| arena.ask(seat, asker, place));
                 }
-                arena.ask(seat, arena.seats(), 0);
+                arena.ask(seat, arena.instances(), 0);
             }
         });
     }

@@ -1,7 +1,7 @@
 //! A liar that repeatedly requests its peers' whole state, to overload them.
 
+use crate::context::{LiarContext, send};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, send};
 use outvote_replica::{Action, Event, Recipients};
 use outvote_types::limits::STATE_BUCKETS;
 use outvote_types::{Blob, Fetch, Instant, Message, Sequence, ToLedger};
@@ -24,7 +24,7 @@ const BUCKET: [u8; 2] = [15, 4];
 
 /// Requests blocks and state that its replica does not need.
 #[derive(Default)]
-pub struct Asker {
+pub struct StateRequester {
     checkpoint: Sequence,
     /// The sequence number of the latest committed block.
     tip: Sequence,
@@ -32,8 +32,8 @@ pub struct Asker {
     reads_until: Instant,
 }
 
-impl Asker {
-    fn question(&mut self, toolkit: &Toolkit) -> Fetch {
+impl StateRequester {
+    fn question(&mut self, toolkit: &LiarContext) -> Fetch {
         let replica = toolkit.me;
         self.asked = self.asked.wrapping_add(1);
         match self.asked % 4 {
@@ -52,8 +52,8 @@ impl Asker {
     }
 }
 
-impl Liar for Asker {
-    fn hear(&mut self, _: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
+impl Liar for StateRequester {
+    fn hear(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
         // Drop the large useless responses without decoding them. Only a range may be one that the
         // replica really requested.
@@ -70,7 +70,7 @@ impl Liar for Asker {
         Some(event)
     }
 
-    fn act(&mut self, toolkit: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::ToLedger(ToLedger::Ordered(block)) = &action {
             self.tip = block.block.header.body.sequence;
         }

@@ -1,8 +1,8 @@
 //! Compares four Outvote replicas in Byzantine mode with other BFT systems.
 
-use crate::figures::ratio;
 use crate::report::{EACH, Row, row, some};
-use crate::work::{Share, Work, figure};
+use crate::statistics::ratio;
+use crate::workload::{CpuShare, Workload, figure};
 use serde::Serialize;
 
 /// Ours should write so many times as much as this row, on machines of one size.
@@ -10,11 +10,11 @@ const GOAL: (&str, f64) = ("cometbft-tuned", 3.0);
 
 /// A system on one kind of machine.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Rival {
+pub struct BftRow {
     /// What `--only` calls its row.
     pub name: &'static str,
     /// The members' machines.
-    pub share: Share,
+    pub share: CpuShare,
     /// What it writes when saturated, a second.
     pub ops_per_s: Option<f64>,
     /// What ours writes, divided by that.
@@ -34,23 +34,23 @@ pub(crate) fn is_rival(name: &str, system: &str, tolerates: &str) -> bool {
 
 /// Ours and the others, machine by machine; nothing where no other was measured.
 #[must_use]
-pub fn rivals(rows: &[Row], machines: &[Share]) -> Vec<Rival> {
+pub fn bft_rows(rows: &[Row], machines: &[CpuShare]) -> Vec<BftRow> {
     let all: Vec<&Row> = rows.iter().filter(|row| is_rival(row.name, row.system, row.tolerates)).collect();
     if all.iter().all(|row| row.name == EACH) {
         return Vec::new();
     }
-    let figures = |row: Option<&Row>, share: Share| match (row, share) {
+    let figures = |row: Option<&Row>, share: CpuShare| match (row, share) {
         (Some(row), None) => (row.ops_per_s, some(row.one_in_flight_ms.p50)),
         _ => (
-            figure(row, share, Work::Saturated, |measure| measure.ops_per_s),
-            figure(row, share, Work::writers(1), |measure| measure.latency_ms.p50).and_then(some),
+            figure(row, share, Workload::Saturated, |measure| measure.ops_per_s),
+            figure(row, share, Workload::writers(1), |measure| measure.latency_ms.p50).and_then(some),
         ),
     };
-    let rival = |share: Share, other: &Row| {
+    let rival = |share: CpuShare, other: &Row| {
         let ((ops_per_s, wait_ms), ours) = (figures(Some(other), share), figures(row(rows, EACH), share));
         let goal = (other.name == GOAL.0 && share.is_some()).then_some(GOAL.1);
         let (writes_ratio, wait_ratio) = (ratio(ours.0, ops_per_s), ratio(wait_ms, ours.1));
-        Rival { name: other.name, share, ops_per_s, writes_ratio, wait_ms, wait_ratio, goal }
+        BftRow { name: other.name, share, ops_per_s, writes_ratio, wait_ms, wait_ratio, goal }
     };
     machines.iter().flat_map(|share| all.iter().map(|other| rival(*share, other))).collect()
 }

@@ -2,11 +2,11 @@
 
 use crate::cluster::Cluster;
 use crate::error::PeerError;
-use crate::figures::{Measure, Round};
-use crate::load::{Besides, Shape, kill_leader, load};
+use crate::load::{ExtraLoad, LoadProfile, kill_leader, load};
 use crate::plan::{Plan, STEADY_SHARE};
-use crate::systems::{Foreign, Programs};
-use crate::work::{Share, Work};
+use crate::statistics::{Measurement, Round};
+use crate::systems::{ExternalSystem, Programs};
+use crate::workload::{CpuShare, Workload};
 use std::path::Path;
 use std::time::Duration;
 
@@ -23,12 +23,12 @@ pub(crate) fn fresh(folder: &Path) -> Result<(), PeerError> {
 }
 
 /// One system's turn on one kind of machine.
-pub(crate) struct Stage<'a> {
-    pub(crate) foreign: Foreign,
+pub(crate) struct SystemRunner<'a> {
+    pub(crate) foreign: ExternalSystem,
     pub(crate) programs: &'a Programs,
     pub(crate) load: &'a Path,
     pub(crate) members: usize,
-    pub(crate) share: Share,
+    pub(crate) share: CpuShare,
     pub(crate) plan: &'a Plan,
     pub(crate) folder: &'a Path,
     pub(crate) say: &'a dyn Fn(&str),
@@ -36,24 +36,24 @@ pub(crate) struct Stage<'a> {
     pub(crate) read: Option<Cluster>,
 }
 
-impl Stage<'_> {
+impl SystemRunner<'_> {
     fn start(&self) -> Result<Cluster, PeerError> {
         fresh(self.folder)?;
         let members = (self.foreign.prepare)(self.programs, self.folder, self.members)?;
         Cluster::start(members, self.share, self.folder)
     }
 
-    async fn once(&mut self, shape: Shape, besides: Besides) -> Result<Measure, PeerError> {
+    async fn once(&mut self, shape: LoadProfile, besides: ExtraLoad) -> Result<Measurement, PeerError> {
         let mut cluster = self.read.take().map_or_else(|| self.start(), Ok)?;
         let measure = load(self.load, &mut cluster, shape, besides, self.plan, self.folder).await?;
-        self.read = matches!(besides, Besides::Readers(..)).then_some(cluster);
+        self.read = matches!(besides, ExtraLoad::Readers(..)).then_some(cluster);
         Ok(measure)
     }
 
     /// Measures; a cluster that does not serve at all gets a second start, for not every system
     /// survives every first one.
-    async fn measure(&mut self, clients: usize, besides: Besides) -> Result<Measure, PeerError> {
-        let shape = Shape { clients, ..self.foreign.saturating };
+    async fn measure(&mut self, clients: usize, besides: ExtraLoad) -> Result<Measurement, PeerError> {
+        let shape = LoadProfile { clients, ..self.foreign.saturating };
         let first = self.once(shape, besides).await;
         let Err(why) = first else { return first };
         (self.say)(&format!("started again, since it did not serve: {why}"));
@@ -61,20 +61,20 @@ impl Stage<'_> {
     }
 
     /// Measures a single load.
-    pub(crate) async fn work(&mut self, work: Work) -> Result<Measure, PeerError> {
+    pub(crate) async fn work(&mut self, work: Workload) -> Result<Measurement, PeerError> {
         let (clients, besides) = match work {
-            Work::Saturated => (self.foreign.saturating.clients, Besides::Nothing),
-            Work::Writes { clients, in_flight, .. } => (clients * in_flight, Besides::Nothing),
-            Work::Reads { readers, writers, reads } => (writers, Besides::Readers(readers, reads)),
+            Workload::Saturated => (self.foreign.saturating.clients, ExtraLoad::Nothing),
+            Workload::Writes { clients, in_flight, .. } => (clients * in_flight, ExtraLoad::Nothing),
+            Workload::Reads { readers, writers, reads } => (writers, ExtraLoad::Readers(readers, reads)),
         };
         self.measure(clients, besides).await
     }
 
     /// Measures a row of the table of systems.
     pub(crate) async fn round(&mut self) -> Result<Round, PeerError> {
-        let saturated = self.work(Work::Saturated).await?;
-        let one_in_flight = self.work(Work::writers(1)).await?;
-        let even = Besides::Rate(saturated.ops_per_s * STEADY_SHARE);
+        let saturated = self.work(Workload::Saturated).await?;
+        let one_in_flight = self.work(Workload::writers(1)).await?;
+        let even = ExtraLoad::Rate(saturated.ops_per_s * STEADY_SHARE);
         let mut measured = Round { saturated, one_in_flight, ..Round::default() };
         match self.measure(self.foreign.saturating.clients, even).await {
             Ok(steady) => measured.steady = steady,

@@ -2,9 +2,9 @@
 
 /// A SplitMix64 generator.
 #[derive(Clone, Debug)]
-pub struct Dice(u64);
+pub struct SeededRng(u64);
 
-impl Dice {
+impl SeededRng {
     /// Creates a generator from a seed.
     #[must_use]
     pub const fn new(seed: u64) -> Self {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// How the cluster answered a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Heard {
+pub enum PostOutcome {
     /// It stands at this place of the room.
     Stands(u64),
     /// Refused, with this code.
@@ -16,7 +16,7 @@ pub enum Heard {
 
 /// A message that somebody asked to be posted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Posted {
+pub struct PostedMessage {
     /// By whom.
     pub person: u32,
     /// Where.
@@ -26,17 +26,17 @@ pub struct Posted {
     /// When it was asked: nanoseconds since the load's start.
     pub invoked: u64,
     /// What came of it.
-    pub heard: Heard,
+    pub heard: PostOutcome,
 }
 
 /// The text that a person's message has.
 #[must_use]
-pub fn text_of(person: u32, number: u64) -> String {
+pub fn message_text(person: u32, number: u64) -> String {
     format!("{person}-{number}")
 }
 
 /// A room's messages in their order, as one replica shows them.
-pub type Shown = Vec<String>;
+pub type RoomView = Vec<String>;
 
 /// Somebody was put out of a room, as acknowledged at this time.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +51,12 @@ pub struct Removal {
 
 /// Everything that is wrong with a room, given what each replica shows of it.
 #[must_use]
-pub fn wrong_in(room: &str, posted: &[Posted], shown: &[Shown], removal: Option<&Removal>) -> Vec<String> {
+pub fn check_room(
+    room: &str,
+    posted: &[PostedMessage],
+    shown: &[RoomView],
+    removal: Option<&Removal>,
+) -> Vec<String> {
     let mut wrong = Vec::new();
     let Some(first) = shown.first() else { return vec![format!("nobody shows {room}")] };
     for (id, other) in shown.iter().enumerate().filter(|(_, other)| *other != first) {
@@ -65,9 +70,9 @@ pub fn wrong_in(room: &str, posted: &[Posted], shown: &[Shown], removal: Option<
             wrong.push(format!("{room}: {text} stands twice, at {earlier} and {place}"));
         }
     }
-    let own: Vec<&Posted> = posted.iter().filter(|one| one.room == room).collect();
+    let own: Vec<&PostedMessage> = posted.iter().filter(|one| one.room == room).collect();
     let removal = removal.filter(|removal| removal.room == room);
-    let stands = |one: &&Posted| matches!(one.heard, Heard::Stands(_));
+    let stands = |one: &&PostedMessage| matches!(one.heard, PostOutcome::Stands(_));
     // Silence after a removal shows nothing of somebody who was never let in.
     if removal.is_some_and(|removal| !own.iter().any(|one| one.person == removal.person && stands(one))) {
         wrong.push(format!("{room}: whoever was removed had never been heard there"));
@@ -75,16 +80,16 @@ pub fn wrong_in(room: &str, posted: &[Posted], shown: &[Shown], removal: Option<
     let mut known = BTreeSet::new();
     let mut last: BTreeMap<u32, (u64, u64)> = BTreeMap::new();
     for one in own {
-        let text = text_of(one.person, one.number);
+        let text = message_text(one.person, one.number);
         let place = places.get(text.as_str()).copied();
         match (&one.heard, place) {
-            (Heard::Stands(at), Some(place)) if *at != place => {
+            (PostOutcome::Stands(at), Some(place)) if *at != place => {
                 wrong.push(format!("{room}: {text} was said to stand at {at} and stands at {place}"));
             }
-            (Heard::Stands(at), None) => {
+            (PostOutcome::Stands(at), None) => {
                 wrong.push(format!("{room}: {text} was said to stand at {at} and is lost"))
             }
-            (Heard::Refused(code), Some(place)) => {
+            (PostOutcome::Refused(code), Some(place)) => {
                 wrong.push(format!("{room}: {text} was refused ({code}) and stands at {place}"));
             }
             _ => {}

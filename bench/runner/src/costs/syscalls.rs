@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-/// What `strace` is to show of processes, so that [`calls_of`] can read it.
+/// What `strace` is to show of processes, so that [`parse_syscalls`] can read it.
 pub(crate) const SHOWN: [&str; 9] =
     ["-f", "-qq", "-ttt", "-T", "-y", "-s", "0", "-e", "trace=recvfrom,sendto,write,writev,futex,fdatasync"];
 
 /// What a call did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum SyscallEffect {
     /// Read from a socket.
     Reads,
     /// Wrote to a socket.
@@ -22,11 +22,11 @@ pub enum Deed {
 
 /// A call that did something. Times are seconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Call {
+pub struct Syscall {
     /// The thread's number.
     pub thread: u32,
     /// What it did.
-    pub deed: Deed,
+    pub deed: SyscallEffect,
     /// When it began.
     pub begun: f64,
     /// When it was over.
@@ -35,7 +35,7 @@ pub struct Call {
 
 /// The calls of a trace, in the order of their ends.
 #[must_use]
-pub fn calls_of(trace: &str) -> Vec<Call> {
+pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
     let mut unfinished: BTreeMap<u32, (f64, &str)> = BTreeMap::new();
     let mut calls = Vec::new();
     for line in trace.lines() {
@@ -49,7 +49,7 @@ pub fn calls_of(trace: &str) -> Vec<Call> {
         let begun = if said.starts_with("<... ") { unfinished.remove(&thread) } else { Some((time, said)) };
         let Some(((begun, asked), (result, lasted))) = begun.zip(outcome(said)) else { continue };
         if let Some(deed) = deed(asked, result) {
-            calls.push(Call { thread, deed, begun, ended: begun + lasted });
+            calls.push(Syscall { thread, deed, begun, ended: begun + lasted });
         }
     }
     calls
@@ -62,16 +62,16 @@ fn outcome(said: &str) -> Option<(i64, f64)> {
     Some((result.parse().ok()?, lasted.trim_end_matches('>').parse().ok()?))
 }
 
-fn deed(asked: &str, result: i64) -> Option<Deed> {
+fn deed(asked: &str, result: i64) -> Option<SyscallEffect> {
     let (call, about) = asked.split_once('(')?;
     let is_socket = about.split(',').next().is_some_and(|file| file.contains("<socket:"));
     match call {
-        "fdatasync" if result == 0 => Some(Deed::Syncs),
-        "recvfrom" if result > 0 => Some(Deed::Reads),
-        "sendto" | "write" | "writev" if result > 0 && is_socket => Some(Deed::Writes),
+        "fdatasync" if result == 0 => Some(SyscallEffect::Syncs),
+        "recvfrom" if result > 0 => Some(SyscallEffect::Reads),
+        "sendto" | "write" | "writev" if result > 0 && is_socket => Some(SyscallEffect::Writes),
         // How tokio wakes a thread that waits for sockets.
-        "write" if about.contains("[eventfd]") => Some(Deed::Wakes),
-        "futex" if result > 0 && about.contains("FUTEX_WAKE") => Some(Deed::Wakes),
+        "write" if about.contains("[eventfd]") => Some(SyscallEffect::Wakes),
+        "futex" if result > 0 && about.contains("FUTEX_WAKE") => Some(SyscallEffect::Wakes),
         _ => None,
     }
 }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 type Progress = (View, (View, Sequence), Sequence);
 
 #[derive(Default)]
-pub(super) struct Standing {
+pub(super) struct MonotonicityChecker {
     /// Where each replica stood after its last step, if it has taken one since it started.
     last: Vec<Option<Progress>>,
     /// Where the state lies that was just put in place.
@@ -25,7 +25,7 @@ pub(super) struct Standing {
     claimed: Vec<(View, (View, Sequence))>,
 }
 
-impl Standing {
+impl MonotonicityChecker {
     /// C7: what is committed is counted from this state on.
     pub(super) fn on_state(&mut self, replica: ReplicaId, at: Sequence) {
         self.placed.insert(replica, at);

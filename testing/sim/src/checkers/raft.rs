@@ -22,7 +22,7 @@ struct Term {
 }
 
 #[derive(Default)]
-pub(super) struct Terms {
+pub(super) struct RaftChecker {
     starts: BTreeMap<ReplicaId, u64>,
     terms: BTreeMap<View, Term>,
     parents: ByDigest<BlockName>,
@@ -35,7 +35,7 @@ pub(super) struct Terms {
     states: BTreeMap<Sequence, (Digest, Digest)>,
 }
 
-impl Terms {
+impl RaftChecker {
     pub(super) fn on_start(&mut self, replica: ReplicaId) {
         *self.starts.entry(replica).or_default() += 1;
     }

@@ -1,12 +1,12 @@
 //! Runs the chat under the faults that other scenarios apply to the key-value application.
 
 use super::network::proxies;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use rustix::process::Signal;
 use std::time::Duration;
 
 const PATIENCE: Duration = Duration::from_secs(30);
-const CHAT: Setting = Setting { app: "chat", rate: 60.0, ..Setting::MESHED };
+const CHAT: ClusterSetup = ClusterSetup { app: "chat", rate: 60.0, ..ClusterSetup::MESHED };
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-P01, F-N04, F-K14
@@ -25,31 +25,31 @@ pub(super) const ALL: &[Nemesis] = &[
         rows: &["F-P02", "F-K14"],
         about: "people chat, and every replica is killed at once",
         needs: &[],
-        setting: Setting { replicas_least: 1, ..CHAT },
+        setting: ClusterSetup { replicas_least: 1, ..CHAT },
         gap_most: None,
         play: power_cut,
     },
 ];
 
-fn kills_and_cuts(round: &mut Round) -> Played<'_> {
+fn kills_and_cuts(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         for _ in 0..2 {
             let leader = round.cluster.leader().await?;
             round.cluster.kill(leader)?;
-            round.serves(PATIENCE).await?;
+            round.wait_until_serving(PATIENCE).await?;
             round.cluster.start_one(leader)?;
-            round.level().await?;
+            round.wait_until_caught_up().await?;
             let minority = round.some(round.cluster.quorum().away());
             proxies(round)?.join(|one, other| minority.contains(&one) == minority.contains(&other));
             round.pause(2500).await;
             proxies(round)?.heal();
-            round.level().await?;
+            round.wait_until_caught_up().await?;
         }
         Ok("two leaders killed, two minorities cut off".into())
     })
 }
 
-fn power_cut(round: &mut Round) -> Played<'_> {
+fn power_cut(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         for _ in 0..2 {
             round.pause(1500).await;
@@ -60,8 +60,8 @@ fn power_cut(round: &mut Round) -> Played<'_> {
                 round.cluster.kill(id)?;
                 round.cluster.start_one(id)?;
             }
-            round.serves(PATIENCE).await?;
-            round.level().await?;
+            round.wait_until_serving(PATIENCE).await?;
+            round.wait_until_caught_up().await?;
         }
         Ok("all killed twice".into())
     })

@@ -3,7 +3,7 @@
 
 use super::storage::{follower, nemesis, run, text};
 use crate::error::RoundError;
-use crate::round::{Nemesis, Played, Round};
+use crate::round::{Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::{Launch, Process, free_ports};
 use std::fs;
 use std::path::Path;
@@ -55,19 +55,19 @@ async fn observes(round: &mut Round, id: usize) -> Result<Duration, RoundError> 
     }
 }
 
-fn wiped(round: &mut Round) -> Played<'_> {
+fn wiped(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         round.cluster.kill(victim)?;
         fs::remove_dir_all(round.cluster.files.home(victim).join("data"))?;
         round.cluster.start_one(victim)?;
         let said = observes(round, victim).await?;
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         Ok(format!("observes after {said:.2?}, level after {took:.2?} more"))
     })
 }
 
-fn swapped(round: &mut Round) -> Played<'_> {
+fn swapped(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let two = round.some(2);
         let data = |round: &Round, id: usize| round.cluster.files.home(id).join("data");
@@ -84,19 +84,19 @@ fn swapped(round: &mut Round) -> Played<'_> {
         let mut told = Vec::new();
         for id in &two {
             round.cluster.start_one(*id)?;
-            told.push(round.ends_saying(*id, &["belongs to another replica"], PATIENCE).await?);
+            told.push(round.expect_exit_with(*id, &["belongs to another replica"], PATIENCE).await?);
         }
         swap(round)?;
         for id in &two {
             round.cluster.kill(*id)?;
             round.cluster.start_one(*id)?;
         }
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         Ok(told.remove(0))
     })
 }
 
-fn rolled_back(round: &mut Round) -> Played<'_> {
+fn rolled_back(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         let (data, old) = (
@@ -106,19 +106,19 @@ fn rolled_back(round: &mut Round) -> Played<'_> {
         round.cluster.stop_one(victim, PATIENCE).await?;
         run("cp", &["-a", &text(&data), &text(&old)])?;
         round.cluster.start_one(victim)?;
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         round.pause(5000).await;
         round.cluster.kill(victim)?;
         fs::remove_dir_all(&data)?;
         fs::rename(&old, &data)?;
         round.cluster.start_one(victim)?;
         let said = observes(round, victim).await?;
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         Ok(format!("observes after {said:.2?}, level after {took:.2?} more"))
     })
 }
 
-fn twin(round: &mut Round) -> Played<'_> {
+fn twin(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         // One of those that dial, and the one that is only dialled.
         let last = round.cluster.n() - 1;
@@ -139,7 +139,7 @@ async fn copied(round: &mut Round, victim: usize) -> Result<String, RoundError> 
     round.cluster.stop_one(victim, PATIENCE).await?;
     run("cp", &["-a", &text(&home), &text(&copy)])?;
     round.cluster.start_one(victim)?;
-    round.level().await?;
+    round.wait_until_caught_up().await?;
     let met_before = duplicates_met(round).await;
     let begun = Instant::now();
     let mut other = start_elsewhere(round, &copy)?;
@@ -163,7 +163,7 @@ async fn copied(round: &mut Round, victim: usize) -> Result<String, RoundError> 
     if !is_there {
         return Err(RoundError::failed("the original ended"));
     }
-    let level = round.level().await?;
+    let level = round.wait_until_caught_up().await?;
     Ok(format!(
         "a copy of replica {victim} ended after {took:.2?} (goal 5 s), met {met} times; level {level:.2?} after"
     ))
@@ -185,7 +185,7 @@ fn start_elsewhere(round: &Round, home: &Path) -> Result<Process, RoundError> {
     Ok(Process::start(launch.command(round.cluster.program(), "kv", home), &log)?)
 }
 
-fn second_process(round: &mut Round) -> Played<'_> {
+fn second_process(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = follower(round).await?;
         let home = round.cluster.files.home(victim);

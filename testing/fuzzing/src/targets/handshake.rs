@@ -15,13 +15,13 @@ use std::task::{Context, Poll, Waker};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// A stream that has these bytes and then ends, and takes all that is written.
-struct Said<'a> {
+struct ScriptedStream<'a> {
     all: &'a [u8],
     bytes: &'a [u8],
     written: Vec<u8>,
 }
 
-impl<'a> Said<'a> {
+impl<'a> ScriptedStream<'a> {
     fn new(bytes: &'a [u8]) -> Self {
         Self { all: bytes, bytes, written: Vec::new() }
     }
@@ -31,7 +31,7 @@ impl<'a> Said<'a> {
     }
 }
 
-impl AsyncRead for Said<'_> {
+impl AsyncRead for ScriptedStream<'_> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         _: &mut Context<'_>,
@@ -44,7 +44,7 @@ impl AsyncRead for Said<'_> {
     }
 }
 
-impl AsyncWrite for Said<'_> {
+impl AsyncWrite for ScriptedStream<'_> {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.written.extend_from_slice(bytes);
         Poll::Ready(Ok(bytes.len()))
@@ -71,7 +71,7 @@ thread_local! {
 
 pub(crate) fn run(input: &[u8]) {
     let Some((choice, bytes)) = choice(input, 5) else { return };
-    let mut stream = Said::new(bytes);
+    let mut stream = ScriptedStream::new(bytes);
     OURS.with(|ours| match choice {
         0 | 1 => {
             let verdict = now(answer(&mut stream, ours, choice == 0));
@@ -92,7 +92,7 @@ fn key() -> LinkKey {
 }
 
 /// Whatever a member says of our key's processes, we end for a statement under our own key only.
-fn introduced(stream: &mut Said<'_>, ours: &ClusterIdentity) {
+fn introduced(stream: &mut ScriptedStream<'_>, ours: &ClusterIdentity) {
     let (key, own, peer) = (key(), Instance::new(5, [5; 16]), Mutex::new(KnownProcesses::default()));
     let peer_key = LinkKey::new(KeyPair::from_seed([2; 32])).public_key();
     let introduction = InstanceExchange { key: &key, cluster: ours, own, peer_key: &peer_key, peer: &peer };
@@ -105,7 +105,7 @@ fn introduced(stream: &mut Said<'_>, ours: &ClusterIdentity) {
 
 /// What the greeting's own author writes.
 fn greeting(class: Class) -> Vec<u8> {
-    let mut stream = Said::new(&[1]);
+    let mut stream = ScriptedStream::new(&[1]);
     let _ = OURS.with(|ours| now(greet(&mut stream, class, ours)));
     stream.written
 }

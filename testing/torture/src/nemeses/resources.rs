@@ -1,8 +1,8 @@
 //! Fault scenarios that exhaust memory, CPU time and file descriptors.
 
 use crate::error::RoundError;
-use crate::host::Need;
-use crate::round::{Nemesis, Played, Round, Setting};
+use crate::host::HostRequirement;
+use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
 use outvote_bench::cluster::{ControlGroup, Launch};
 use std::time::Duration;
 
@@ -15,8 +15,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "out-of-memory",
         rows: &["F-P09"],
         about: "the kernel kills a replica that has used up its memory",
-        needs: &[Need::MemoryGroup],
-        setting: Setting::DIRECT,
+        needs: &[HostRequirement::MemoryGroup],
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: out_of_memory,
     },
@@ -25,8 +25,8 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "little-processor",
         rows: &["F-P11"],
         about: "one replica that does not lead gets a tenth of a core",
-        needs: &[Need::ProcessorGroup],
-        setting: Setting::DIRECT,
+        needs: &[HostRequirement::ProcessorGroup],
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: little_processor,
     },
@@ -35,14 +35,14 @@ pub(super) const ALL: &[Nemesis] = &[
         name: "few-files",
         rows: &["F-P18", "F-X07"],
         about: "one replica may open 40 files, and clients want more",
-        needs: &[Need::Limits],
-        setting: Setting::DIRECT,
+        needs: &[HostRequirement::Limits],
+        setting: ClusterSetup::DIRECT,
         gap_most: SOME_VIEWS,
         play: few_files,
     },
 ];
 
-fn out_of_memory(round: &mut Round) -> Played<'_> {
+fn out_of_memory(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = round.some(1)[0];
         let group = ControlGroup::memory("oom")?;
@@ -61,17 +61,17 @@ fn out_of_memory(round: &mut Round) -> Played<'_> {
         if ended.is_none() {
             return Err(RoundError::Skipped("way to use up 12 MiB in this replica".into()));
         }
-        round.serves(PATIENCE).await?;
+        round.wait_until_serving(PATIENCE).await?;
         round.cluster.start_one(victim)?;
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         Ok(format!("{how}; after a start it caught up in {took:.2?}"))
     })
 }
 
-fn little_processor(round: &mut Round) -> Played<'_> {
+fn little_processor(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         let from = round.record.now();
         round.pause(5000).await;
         let group = ControlGroup::processor("slow")?;
@@ -89,14 +89,14 @@ fn little_processor(round: &mut Round) -> Played<'_> {
     })
 }
 
-fn few_files(round: &mut Round) -> Played<'_> {
+fn few_files(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let victim = round.someone_but(&[leader]);
+        let victim = round.random_replica_except(&[leader]);
         round.cluster.kill(victim)?;
         round.cluster.set_launch(victim, Launch::open_files(40));
         round.cluster.start_one(victim)?;
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         let address = round.cluster.files.committee.addresses[victim].clone();
         let mut crowd = Vec::new();
         for _ in 0..100 {
@@ -108,16 +108,16 @@ fn few_files(round: &mut Round) -> Played<'_> {
         let served = round.record.ended() - before;
         let is_there = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
         if !is_there {
-            return Err(RoundError::failed(format!("it ended: {}", round.cluster.last_words(victim))));
+            return Err(RoundError::failed(format!("it ended: {}", round.cluster.last_log_line(victim))));
         }
         // Its peers' links are there already: it follows, however many clients wait at its door.
         round.pause(100).await;
         drop(crowd);
-        let took = round.level().await?;
+        let took = round.wait_until_caught_up().await?;
         round.cluster.kill(victim)?;
         round.cluster.set_launch(victim, Launch::default());
         round.cluster.start_one(victim)?;
-        round.level().await?;
+        round.wait_until_caught_up().await?;
         Ok(format!("{} operations a second meanwhile; it was level after {took:.2?}", served / 8))
     })
 }

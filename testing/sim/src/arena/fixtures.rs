@@ -18,7 +18,7 @@ const FIRST_CLIENT: u64 = 1_000;
 const KEY_SEED: u64 = 0x7477_696e_7321;
 
 /// Keys and requests of one committee.
-pub struct Kit {
+pub struct Fixtures {
     /// The committee.
     pub committee: Committee,
     /// Its arithmetic.
@@ -30,7 +30,7 @@ pub struct Kit {
     domain: Domain,
 }
 
-impl Kit {
+impl Fixtures {
     /// A committee of so many, with so many clients, each of whom has signed so many requests.
     ///
     /// # Errors

@@ -1,7 +1,7 @@
 //! Helpers shared by all behaviours: signing, committee information, randomness and delayed
 //! sending.
 
-use crate::dice::Dice;
+use crate::rng::SeededRng;
 use outvote_crypto::{Scheme, sign_body};
 use outvote_replica::{Action, Event, Recipients};
 use outvote_types::{
@@ -17,7 +17,7 @@ const MAX_KEPT: usize = 4096;
 const RELAY: u8 = 13;
 
 /// The capabilities of a liar. It can sign only with its own replica's key.
-pub struct Toolkit {
+pub struct LiarContext {
     scheme: Arc<dyn Scheme>,
     domain: Domain,
     /// The quorum sizes and the leader schedule.
@@ -25,7 +25,7 @@ pub struct Toolkit {
     /// The lying replica's ID.
     pub me: ReplicaId,
     /// The seeded random number generator.
-    pub dice: Dice,
+    pub dice: SeededRng,
     kept: BTreeMap<(Instant, u64), Action>,
     counter: u64,
     /// Flooding behaviours add extra messages to one in this many real messages.
@@ -33,7 +33,7 @@ pub struct Toolkit {
     own: u64,
 }
 
-impl Toolkit {
+impl LiarContext {
     pub(crate) fn new(
         scheme: Arc<dyn Scheme>,
         committee: &Committee,
@@ -42,7 +42,7 @@ impl Toolkit {
         seed: u64,
     ) -> Self {
         let domain = committee.domain();
-        let (dice, kept) = (Dice::new(seed), BTreeMap::new());
+        let (dice, kept) = (SeededRng::new(seed), BTreeMap::new());
         Self { scheme, domain, quorum, me, dice, kept, counter: 0, burdens_every: 1, own: 0 }
     }
 
@@ -58,7 +58,7 @@ impl Toolkit {
     }
 
     /// Returns a random other replica, or `None` if there is none.
-    pub fn somebody_else(&mut self) -> Option<ReplicaId> {
+    pub fn random_peer(&mut self) -> Option<ReplicaId> {
         let others: Vec<ReplicaId> = self.others().collect();
         others.get(self.dice.below(others.len() as u64) as usize).copied()
     }

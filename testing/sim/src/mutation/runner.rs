@@ -1,9 +1,9 @@
 //! Runs the message mutation scenario that one seed generates.
 
-use crate::arena::{Arena, Ending, Kit, failure_of};
+use crate::arena::{Arena, FinalState, Fixtures, failure_of};
 use crate::network::Kind;
 use crate::random::Random;
-use outvote_adversary::mutator::{Habits, Mutator, Scope, Tally};
+use outvote_adversary::mutator::{MutationCounts, Mutator, MutatorSettings, Scope};
 use outvote_adversary::{Adversary, Behaviour};
 use outvote_types::{ReplicaId, View};
 use std::collections::BTreeSet;
@@ -24,7 +24,7 @@ const LOSABLE: [Kind; 5] = [Kind::Commit, Kind::Prepare, Kind::NewView, Kind::Pr
 
 /// What a seed says of its game.
 #[derive(Clone, Debug)]
-pub struct Game {
+pub struct MutationScenario {
     /// The seed.
     pub seed: u64,
     /// Replicas.
@@ -32,7 +32,7 @@ pub struct Game {
     /// Who changes what it says.
     pub liars: BTreeSet<ReplicaId>,
     /// How.
-    pub habits: Habits,
+    pub habits: MutatorSettings,
     rounds: u64,
     /// Who hears nothing for a long time, and is far behind then.
     exile: Option<usize>,
@@ -40,7 +40,7 @@ pub struct Game {
     kinds: u64,
 }
 
-impl Game {
+impl MutationScenario {
     /// The game of a seed; without `replicas` the seed chooses between 4 and 7.
     #[must_use]
     pub fn of(seed: u64, replicas: Option<usize>) -> Self {
@@ -52,8 +52,11 @@ impl Game {
             liars.insert(ReplicaId(random.below(replicas as u64) as u16));
         }
         let scope = if random.chance(600_000) { Scope::Small } else { Scope::Any };
-        let habits =
-            Habits { scope, percent: *random.pick(&[3, 10, 30, 60]), to_some: random.chance(500_000) };
+        let habits = MutatorSettings {
+            scope,
+            percent: *random.pick(&[3, 10, 30, 60]),
+            to_some: random.chance(500_000),
+        };
         let (rounds, kinds) = (random.between(2, 8), random.number());
         let exile = random.chance(300_000).then(|| random.below(replicas as u64) as usize);
         Self { seed, replicas, liars, habits, rounds, exile, kinds }
@@ -78,9 +81,9 @@ impl Game {
 
 /// What came of a game.
 #[derive(Clone, Debug, Default)]
-pub struct GameResult {
+pub struct ScenarioResult {
     /// How it ended.
-    pub end: Ending,
+    pub end: FinalState,
     /// Blocks committed.
     pub blocks: u64,
 }
@@ -89,11 +92,11 @@ pub struct GameResult {
 ///
 /// # Errors
 /// With what is wrong with the size, in words.
-pub fn kit(replicas: usize, has_checkpoints: bool) -> Result<Kit, String> {
+pub fn fixtures(replicas: usize, has_checkpoints: bool) -> Result<Fixtures, String> {
     if has_checkpoints {
-        return Kit::new(replicas, CLIENTS as usize, 1, CHECKPOINT_INTERVAL);
+        return Fixtures::new(replicas, CLIENTS as usize, 1, CHECKPOINT_INTERVAL);
     }
-    let mut kit = Kit::new(replicas, CLIENTS as usize, 1, LONG_INTERVAL)?;
+    let mut kit = Fixtures::new(replicas, CLIENTS as usize, 1, LONG_INTERVAL)?;
     // N2: no time passes between the requests that an exile misses, and a leader that waited for
     // company would put them into one block.
     kit.plan.tunables.batch_growth = 1;
@@ -102,14 +105,19 @@ pub fn kit(replicas: usize, has_checkpoints: bool) -> Result<Kit, String> {
 
 /// Plays a game; what the liars change is added to the tally.
 #[must_use]
-pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> GameResult {
-    let mut result = GameResult::default();
+pub fn run_scenario(
+    kit: &Fixtures,
+    game: &MutationScenario,
+    tally: &MutationCounts,
+    keep_text: bool,
+) -> ScenarioResult {
+    let mut result = ScenarioResult::default();
     let failure = failure_of(|| {
         let mut arena = arena(kit, game, tally);
         if keep_text {
             arena.world.trace.keep_text();
         }
-        let mut stage = Stage { arena, game, view: View(0), asked: 0 };
+        let mut stage = ScenarioRunner { arena, game, view: View(0), asked: 0 };
         let mut random = Random::new(game.seed ^ 0x726f_756e_6473);
         if random.chance(500_000) {
             stage.arena.shuffle(random.number());
@@ -118,7 +126,7 @@ pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> GameResul
             stage.banish(exile);
         }
         // What an exile has missed is gone, or it would not be behind for long.
-        stage.arena.keep_late();
+        stage.arena.retain_dropped();
         for _ in 0..game.rounds {
             stage.round(&mut random);
         }
@@ -130,7 +138,7 @@ pub fn play(kit: &Kit, game: &Game, tally: &Tally, keep_text: bool) -> GameResul
     result
 }
 
-fn arena<'k>(kit: &'k Kit, game: &Game, tally: &Tally) -> Arena<'k> {
+fn arena<'k>(kit: &'k Fixtures, game: &MutationScenario, tally: &MutationCounts) -> Arena<'k> {
     let mut arena = Arena::new(kit, &[], false, &game.liars);
     for id in &game.liars {
         let seed = game.seed ^ u64::from(id.0) << 48;
@@ -144,19 +152,19 @@ fn arena<'k>(kit: &'k Kit, game: &Game, tally: &Tally) -> Arena<'k> {
     arena
 }
 
-struct Stage<'k> {
+struct ScenarioRunner<'k> {
     arena: Arena<'k>,
-    game: &'k Game,
+    game: &'k MutationScenario,
     view: View,
     /// Clients whose request is known to somebody.
     asked: u64,
 }
 
-impl Stage<'_> {
+impl ScenarioRunner<'_> {
     /// The others go on without this one, further than single blocks are asked for.
     fn banish(&mut self, exile: usize) {
-        let split: Vec<u8> = (0..self.arena.seats()).map(|seat| u8::from(seat == exile)).collect();
-        self.arena.divide(&split);
+        let split: Vec<u8> = (0..self.arena.instances()).map(|seat| u8::from(seat == exile)).collect();
+        self.arena.partition(&split);
         for _ in 0..EXILE_REQUESTS {
             for seat in (0..split.len()).filter(|seat| *seat != exile) {
                 self.arena.ask(seat, self.asked as usize, 0);
@@ -171,9 +179,9 @@ impl Stage<'_> {
         if !self.arena.is_sound() {
             return;
         }
-        self.divide(random);
+        self.partition(random);
         if self.game.knows(random, 5, 200_000) {
-            self.arena.deliver_late();
+            self.arena.deliver_dropped();
         }
         if self.game.knows(random, 6, 300_000) {
             self.arena.world.connect_all();
@@ -195,13 +203,13 @@ impl Stage<'_> {
         self.arena.pause(500);
     }
 
-    fn divide(&mut self, random: &mut Random) {
-        let seats = self.arena.seats();
+    fn partition(&mut self, random: &mut Random) {
+        let seats = self.arena.instances();
         let is_whole = !self.game.knows(random, 0, 600_000);
         let split: Vec<u8> = (0..seats).map(|_| u8::from(!is_whole && random.chance(250_000))).collect();
-        self.arena.divide(&split);
+        self.arena.partition(&split);
         while self.game.knows(random, 1, 400_000) {
-            self.arena.deafen(random.below(seats as u64) as usize, random.below(seats as u64) as usize);
+            self.arena.drop_link(random.below(seats as u64) as usize, random.below(seats as u64) as usize);
         }
         if self.game.knows(random, 2, 300_000) {
             self.arena.restrict(*random.pick(&LOSABLE), 0);
@@ -216,8 +224,8 @@ impl Stage<'_> {
         if self.asked + 1 >= CLIENTS {
             return;
         }
-        let ears = random.number() | 1 << random.below(self.arena.seats() as u64);
-        for seat in (0..self.arena.seats()).filter(|seat| ears >> seat & 1 == 1) {
+        let ears = random.number() | 1 << random.below(self.arena.instances() as u64);
+        for seat in (0..self.arena.instances()).filter(|seat| ears >> seat & 1 == 1) {
             self.arena.ask(seat, self.asked as usize, 0);
         }
         self.asked += 1;
@@ -240,10 +248,10 @@ impl Stage<'_> {
         self.arena.enter(self.view, ears);
     }
 
-    fn end(self, result: &mut GameResult) {
+    fn end(self, result: &mut ScenarioResult) {
         // R4: clients without an answer ask everybody in the end; and one more has something new.
         result.end = self.arena.end(PATIENCE_US, |arena| {
-            for seat in 0..arena.seats() {
+            for seat in 0..arena.instances() {
                 (0..self.asked).chain([CLIENTS - 1]).for_each(|client| arena.ask(seat, client as usize, 0));
             }
         });

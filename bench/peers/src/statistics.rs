@@ -1,7 +1,7 @@
 //! Computes medians across rounds, and ratios between medians.
 
 use crate::error::PeerError;
-use crate::work::Point;
+use crate::workload::Point;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -16,7 +16,7 @@ pub struct Milliseconds {
 
 /// What one load measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
-pub struct Measure {
+pub struct Measurement {
     /// Operations that committed, a second.
     pub ops_per_s: f64,
     /// From the intended start to the answer.
@@ -25,7 +25,7 @@ pub struct Measure {
     pub writes_per_s: f64,
 }
 
-impl Measure {
+impl Measurement {
     /// From what a load prints: ours and `outvote bench` agree in these fields.
     ///
     /// # Errors
@@ -46,11 +46,11 @@ impl Measure {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Round {
     /// As many clients as do it best, each waiting for its answer.
-    pub saturated: Measure,
+    pub saturated: Measurement,
     /// One client.
-    pub one_in_flight: Measure,
+    pub one_in_flight: Measurement,
     /// An even rate, 70 % of what was saturated.
-    pub steady: Measure,
+    pub steady: Measurement,
     /// From each SIGKILL of the leader to the next commit.
     pub failovers_ms: Vec<f64>,
     /// Changes of leader beyond one for each of those, also when they came back.

@@ -59,7 +59,7 @@ pub fn goodput(samples: &[Sample], span: Span) -> f64 {
 
 /// The share of the baseline's goodput that the attack left.
 #[must_use]
-pub fn kept_share(baseline: f64, attack: f64) -> f64 {
+pub fn retained_share(baseline: f64, attack: f64) -> f64 {
     if baseline > 0.0 { attack / baseline } else { 0.0 }
 }
 
@@ -94,7 +94,7 @@ pub fn recovery_s(samples: &[Sample], attack: Span, rate: f64) -> Option<f64> {
 /// Seconds from the attack's end until half of what starts within half a second is again as fast as
 /// 1.1 times the baseline's half; `None` if that does not come in the span that was looked at.
 #[must_use]
-pub fn hangover_s(samples: &[Sample], after: Span, baseline_p50_ms: f64) -> Option<f64> {
+pub fn recovery_after_attack_s(samples: &[Sample], after: Span, baseline_p50_ms: f64) -> Option<f64> {
     let last = after.until_us.checked_sub(CALM_WINDOW_US)?;
     let is_calm = |from: &u64| {
         let window = Span::new(*from, from.saturating_add(CALM_WINDOW_US));

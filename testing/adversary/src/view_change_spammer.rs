@@ -1,24 +1,24 @@
 //! Liars that try to force view changes, either constantly or to a view far in the future.
 
+use crate::context::{LiarContext, read, send};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::{Action, Recipients};
 use outvote_types::{
     BoundedVec, Digest, Heartbeat, Instant, Message, Rank, Sequence, Status, Suspect, TimeoutCertificate,
     View, ViewChange, ViewChangeHead,
 };
 
-/// The lowest view number that `Jumper` claims.
+/// The lowest view number that `ViewJumper` claims.
 const FAR: u64 = 1 << 60;
 
 /// Suspects the leaders of the current and the next view whenever its replica sends a message.
 #[derive(Default)]
-pub struct Stormer {
+pub struct ViewChangeSpammer {
     view: View,
 }
 
-impl Liar for Stormer {
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+impl Liar for ViewChangeSpammer {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::Send { frame, .. } = &action {
             self.view = self.view.max(view_of(frame).unwrap_or_default());
             let everybody = Recipients::Others;
@@ -37,10 +37,10 @@ impl Liar for Stormer {
 
 /// Sends messages for views that no replica will ever reach.
 #[derive(Default)]
-pub struct Jumper;
+pub struct ViewJumper;
 
-impl Liar for Jumper {
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+impl Liar for ViewJumper {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if matches!(action, Action::Send { .. }) && toolkit.burden(1) > 0 {
             let (replica, everybody) = (toolkit.me, Recipients::Others);
             let view = View(FAR.saturating_add(toolkit.dice.below(FAR)));

@@ -4,7 +4,7 @@
 use crate::error::BenchError;
 use crate::load::loops::{Schedule, open};
 use crate::load::recorder::Recorder;
-use crate::load::{Crowd, Payloads, Worker, workers};
+use crate::load::{LoadGenerator, Payloads, Worker, workers};
 use crate::options::Options;
 use outvote_client::CommitteeFile;
 use outvote_types::limits::NONCE_WINDOW;
@@ -23,18 +23,18 @@ const MANY_USERS: usize = 1024;
 const HOUR: Duration = Duration::from_secs(3600);
 
 /// Users at work. They stop when this is dropped.
-pub(crate) struct Users {
-    crowd: Crowd,
+pub(crate) struct HonestLoad {
+    crowd: LoadGenerator,
     is_over: Arc<AtomicBool>,
 }
 
-impl Drop for Users {
+impl Drop for HonestLoad {
     fn drop(&mut self) {
         self.is_over.store(true, Ordering::Relaxed);
     }
 }
 
-impl Users {
+impl HonestLoad {
     /// So many operations a second, whatever the cluster does.
     pub(crate) async fn at_rate(
         committee: &CommitteeFile,
@@ -100,7 +100,7 @@ impl Users {
         recorder: &Arc<Recorder>,
         is_over: Arc<AtomicBool>,
     ) -> Self {
-        let mut crowd = Crowd::default();
+        let mut crowd = LoadGenerator::default();
         for (worker, schedule) in workers.into_iter().zip(schedules) {
             crowd.add(worker.run(schedule, in_flight, Arc::clone(recorder)));
         }

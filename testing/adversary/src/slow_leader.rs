@@ -1,7 +1,7 @@
 //! A leader that delays each proposal until just before the view timeout.
 
+use crate::context::{LiarContext, read};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read};
 use outvote_replica::Action;
 use outvote_types::{Instant, Message};
 
@@ -10,12 +10,12 @@ pub const LATE_BY_US: u64 = 450_000;
 
 /// A deliberately slow leader.
 #[derive(Default)]
-pub struct Laggard {
+pub struct SlowLeader {
     last: Instant,
 }
 
-impl Liar for Laggard {
-    fn act(&mut self, toolkit: &mut Toolkit, now: Instant, action: Action, out: &mut Vec<Action>) {
+impl Liar for SlowLeader {
+    fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let is_proposal = match &action {
             Action::Send { frame, .. } => {
                 frame.first() == Some(&0) && matches!(read(frame), Some(Message::Propose(_)))

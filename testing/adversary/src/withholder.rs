@@ -1,7 +1,7 @@
 //! A liar that withholds its votes, blocks and state, while advertising that it has them.
 
+use crate::context::{LiarContext, read, send};
 use crate::liar::Liar;
-use crate::toolkit::{Toolkit, read, send};
 use outvote_replica::{Action, Event, Recipients};
 use outvote_types::{
     BoundedVec, Certificate, Data, Digest, Instant, Message, Phase, Rank, ReplicaId, Sequence, Signature,
@@ -35,7 +35,7 @@ const GONE: [u8; 2] = [DATA, 5];
 /// the other blocks. It then misleads a returning replica with certificates for blocks that the
 /// others have discarded, and with the manifest of a state that it never delivers.
 #[derive(Default)]
-pub struct Hoarder {
+pub struct Withholder {
     /// The PREPARE votes for each block, including its own withheld ones.
     votes: BTreeMap<(Rank, Digest), BTreeMap<ReplicaId, Signature>>,
     certificates: Vec<Certificate>,
@@ -46,8 +46,8 @@ pub struct Hoarder {
     has_shown: bool,
 }
 
-impl Hoarder {
-    fn count(&mut self, toolkit: &Toolkit, vote: &Signed<Vote>) {
+impl Withholder {
+    fn count(&mut self, toolkit: &LiarContext, vote: &Signed<Vote>) {
         let Vote { view, sequence, id, replica, .. } = vote.body;
         let votes = self.votes.entry((vote.body.rank(), id)).or_default();
         let is_new = votes.insert(replica, vote.signature).is_none();
@@ -63,7 +63,7 @@ impl Hoarder {
 
     /// Sends a lagging replica certificates for blocks that the others have discarded, which
     /// happens once the view after a block's own view has ended.
-    fn show(&mut self, toolkit: &mut Toolkit, now: Instant, status: &Status) {
+    fn show(&mut self, toolkit: &mut LiarContext, now: Instant, status: &Status) {
         let Some(aloud) = self.aloud.filter(|_| self.shows_at <= now) else { return };
         let is_meant = |certificate: &&Certificate| {
             certificate.rank() > status.rank && certificate.view.next() < aloud.view
@@ -82,7 +82,7 @@ impl Hoarder {
     }
 
     /// Returns true if this outgoing message should really be sent.
-    fn is_aloud(&mut self, toolkit: &Toolkit, message: &Message) -> bool {
+    fn is_aloud(&mut self, toolkit: &LiarContext, message: &Message) -> bool {
         let vote = match message {
             Message::Propose(propose) => &propose.prepare,
             Message::Prepare(prepare) => &prepare.vote,
@@ -112,8 +112,8 @@ impl Hoarder {
     }
 }
 
-impl Liar for Hoarder {
-    fn hear(&mut self, toolkit: &mut Toolkit, now: Instant, event: Event) -> Option<Event> {
+impl Liar for Withholder {
+    fn hear(&mut self, toolkit: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // Check the tag first, to avoid decoding other messages.
         match event.bytes().and_then(<[u8]>::first) {
             // Hide votes from the replica, or it would make progress or raise its lock while the
@@ -140,7 +140,7 @@ impl Liar for Hoarder {
         (!is_prepare).then_some(event)
     }
 
-    fn act(&mut self, toolkit: &mut Toolkit, _: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, toolkit: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {
         if let Action::ToLedger(ToLedger::Ordered(block)) = &action {
             // Certificates for committed sequence numbers can no longer mislead anybody.
             let agreed = block.block.header.body.sequence;

@@ -7,7 +7,7 @@
 //! each message.
 
 use super::CheckResult;
-use super::votes::Votes;
+use super::votes::VoteChecker;
 use crate::digest_tables::{id_of, place_of};
 use outvote_replica::Record;
 use outvote_types::{Digest, ReplicaId, Sequence, View};
@@ -23,9 +23,9 @@ struct Log {
 }
 
 #[derive(Default)]
-pub(super) struct Written(Vec<Log>);
+pub(super) struct LogWriteChecker(Vec<Log>);
 
-impl Written {
+impl LogWriteChecker {
     /// A process has forgotten what was proposed to the one before.
     pub(super) fn on_start(&mut self, replica: ReplicaId, view: View) {
         *place_of(&mut self.0, replica) = Log { views: (view, view), ..Log::default() };
@@ -41,7 +41,12 @@ impl Written {
         place_of(&mut self.0, replica).unvoted.clear();
     }
 
-    pub(super) fn on_write(&mut self, replica: ReplicaId, records: &[Record], votes: &Votes) -> CheckResult {
+    pub(super) fn on_write(
+        &mut self,
+        replica: ReplicaId,
+        records: &[Record],
+        votes: &VoteChecker,
+    ) -> CheckResult {
         let log = place_of(&mut self.0, replica);
         for record in records {
             let Record::Block(block) = record else { continue };

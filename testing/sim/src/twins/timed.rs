@@ -21,7 +21,7 @@ const PATIENCE_US: u64 = 60_000_000;
 const REQUESTS_PER_ROUND: u64 = 3;
 
 /// Which set each replica is in, by index; the last place is that of the second instance.
-pub type Split = Vec<u8>;
+pub type Partition = Vec<u8>;
 
 /// Who has a twin, and how the world is divided, round after round.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,22 +31,22 @@ pub struct Scenario {
     /// The identity with two instances.
     pub twin: ReplicaId,
     /// One split each.
-    pub rounds: Vec<Split>,
+    pub rounds: Vec<Partition>,
 }
 
 /// All ways to divide the replicas and the second instance of `twin` into at most so many sets; of
 /// two that only swap the instances, one.
 #[must_use]
-pub fn splits(replicas: usize, twin: ReplicaId, sets_max: u8) -> Vec<Split> {
-    let mut all = vec![Split::new()];
+pub fn partitions(replicas: usize, twin: ReplicaId, sets_max: u8) -> Vec<Partition> {
+    let mut all = vec![Partition::new()];
     for _ in 0..=replicas {
-        let longer = |split: Split| {
+        let longer = |split: Partition| {
             let fresh = split.iter().max().map_or(0, |highest| highest + 1);
             (0..=fresh.min(sets_max - 1)).map(move |set| [&split[..], &[set]].concat())
         };
         all = all.into_iter().flat_map(longer).collect();
     }
-    let found: BTreeSet<Split> = all
+    let found: BTreeSet<Partition> = all
         .into_iter()
         .map(|split| {
             let mut swapped = split.clone();
@@ -59,7 +59,7 @@ pub fn splits(replicas: usize, twin: ReplicaId, sets_max: u8) -> Vec<Split> {
 }
 
 /// The same division with its sets numbered in the order in which they appear.
-fn canonical(split: &[u8]) -> Split {
+fn canonical(split: &[u8]) -> Partition {
     let mut names = Vec::new();
     split
         .iter()
@@ -77,7 +77,7 @@ fn canonical(split: &[u8]) -> Split {
 #[must_use]
 pub fn scenarios(replicas: usize, rounds: u32, sets_max: u8) -> Vec<Scenario> {
     let of = |twin: ReplicaId| {
-        let splits = splits(replicas, twin, sets_max);
+        let splits = partitions(replicas, twin, sets_max);
         let count = (splits.len() as u64).pow(rounds);
         (0..count).map(move |number| {
             let mut rest = number;
@@ -97,7 +97,7 @@ pub fn scenarios(replicas: usize, rounds: u32, sets_max: u8) -> Vec<Scenario> {
 ///
 /// # Errors
 /// With what went wrong, in words.
-pub fn play(scenario: &Scenario) -> Result<(), String> {
+pub fn run_scenario(scenario: &Scenario) -> Result<(), String> {
     let mut plan = Plan::quiet(1, scenario.replicas);
     plan.liars = vec![(scenario.twin, Behaviour::Honest)];
     plan.twins = vec![scenario.twin];
@@ -108,17 +108,17 @@ pub fn play(scenario: &Scenario) -> Result<(), String> {
     });
     let client = world.add_client(0);
     for split in &scenario.rounds {
-        divide(&mut world, split);
-        world.clients[client].want(REQUESTS_PER_ROUND);
+        partition(&mut world, split);
+        world.clients[client].add_requests(REQUESTS_PER_ROUND);
         world.wake(client);
         world.run_for(ROUND_US);
     }
     // Both instances go on: together they are one liar, which is not too many.
-    world.links.mend();
+    world.links.heal_links();
     // All that was asked for may be done.
-    world.clients[client].want(1);
+    world.clients[client].add_requests(1);
     world.wake(client);
-    let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_is_done();
+    let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_clients_done();
     let done = world.run_until(PATIENCE_US, is_over);
     let height = world.checkers.height();
     let same = world.run_until(PATIENCE_US, |world| {
@@ -131,8 +131,8 @@ pub fn play(scenario: &Scenario) -> Result<(), String> {
     }
 }
 
-fn divide(world: &mut World, split: &[u8]) {
-    world.links.mend();
+fn partition(world: &mut World, split: &[u8]) {
+    world.links.heal_links();
     for from in world.addresses() {
         for to in world.addresses().filter(|to| split[from.index()] != split[to.index()]) {
             world.links.cut(from, to);

@@ -1,13 +1,13 @@
 //! Describes individual loads and their results, on clusters that either share the whole machine or
 //! have a CPU limit per replica.
 
-use crate::figures::{Measure, median};
 use crate::report::Row;
-use crate::systems::Signed;
+use crate::statistics::{Measurement, median};
+use crate::systems::SigningMode;
 use serde::Serialize;
 
 /// Each member's share in percent of a core; none where all share the whole machine.
-pub type Share = Option<u16>;
+pub type CpuShare = Option<u16>;
 
 /// What a reader asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -22,7 +22,7 @@ pub enum Reads {
 /// What clients do in a closed loop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Work {
+pub enum Workload {
     /// As many write as do that system best.
     Saturated,
     /// So many write.
@@ -32,7 +32,7 @@ pub enum Work {
         /// Requests of each under way.
         in_flight: usize,
         /// What one signature covers.
-        signed: Signed,
+        signed: SigningMode,
     },
     /// So many read, while so many write.
     Reads {
@@ -45,18 +45,18 @@ pub enum Work {
     },
 }
 
-impl Work {
+impl Workload {
     /// So many clients, each with one write under way.
     #[must_use]
     pub const fn writers(clients: usize) -> Self {
-        Self::Writes { clients, in_flight: 1, signed: Signed::Each }
+        Self::Writes { clients, in_flight: 1, signed: SigningMode::Each }
     }
 
     /// For who watches a run.
-    pub(crate) fn in_words(self) -> String {
+    pub(crate) fn to_text(self) -> String {
         match self {
             Self::Saturated => "saturated".to_owned(),
-            Self::Writes { clients, in_flight, signed: Signed::Each } => {
+            Self::Writes { clients, in_flight, signed: SigningMode::Each } => {
                 format!("{} writing", clients * in_flight)
             }
             Self::Writes { clients, .. } => format!("{clients} writing envelopes"),
@@ -71,21 +71,26 @@ impl Work {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Point {
     /// The members' machines.
-    pub share: Share,
+    pub share: CpuShare,
     /// What was done.
-    pub work: Work,
+    pub work: Workload,
     /// What came of it.
-    pub measure: Measure,
+    pub measure: Measurement,
 }
 
 /// The median over the rounds of a figure of one load, if it was measured.
-pub(crate) fn figure(row: Option<&Row>, share: Share, work: Work, pick: fn(&Measure) -> f64) -> Option<f64> {
+pub(crate) fn figure(
+    row: Option<&Row>,
+    share: CpuShare,
+    work: Workload,
+    pick: fn(&Measurement) -> f64,
+) -> Option<f64> {
     let points = row?.rounds.iter().flat_map(|round| &round.points);
     let same = points.filter(|point| (point.share, point.work) == (share, work));
     median(&same.map(|point| pick(&point.measure)).collect::<Vec<_>>())
 }
 
 /// A kind of machine, for people.
-pub(crate) fn machine(share: Share) -> String {
+pub(crate) fn machine(share: CpuShare) -> String {
     share.map_or_else(|| "one shared machine".to_owned(), |percent| format!("{percent} % of a core each"))
 }

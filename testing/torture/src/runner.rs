@@ -5,7 +5,7 @@ use crate::cluster;
 use crate::error::RoundError;
 use crate::linearizability::anomalies;
 use crate::load::{Load, LoadPlan};
-use crate::record::{Record, Recorded};
+use crate::recorder::{HistoryRecorder, RecordedHistory};
 use crate::round::{Nemesis, Round};
 use outvote_bench::cluster::WHOLE_PATIENCE;
 use outvote_chaos::Random;
@@ -59,7 +59,7 @@ pub struct Outcome {
 
 /// What was measured while it ran.
 #[derive(Debug, Default)]
-struct Figures {
+struct Measurements {
     recovery: Duration,
     level: Duration,
     views: u64,
@@ -74,7 +74,7 @@ enum Running {
 }
 
 impl Running {
-    fn record(&self) -> Arc<Record> {
+    fn record(&self) -> Arc<HistoryRecorder> {
         match self {
             Self::Kv(load) => Arc::clone(&load.record),
             Self::Chat(load) => load.record(),
@@ -84,9 +84,9 @@ impl Running {
 
 /// Plays a nemesis in a folder that does not exist yet. It is removed when all went well, and kept
 /// otherwise.
-pub async fn play(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, folder: PathBuf) -> Outcome {
+pub async fn run_round(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, folder: PathBuf) -> Outcome {
     let begun = Instant::now();
-    let mut left = Left { folder: folder.clone(), n, is_kept: false };
+    let mut left = RoundFiles { folder: folder.clone(), n, is_kept: false };
     let mut outcome = Outcome {
         name: nemesis.name,
         rows: nemesis.rows,
@@ -117,13 +117,13 @@ pub async fn play(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, folder
 }
 
 /// What a round leaves on the disk. It goes with this value, also when the round is broken off.
-struct Left {
+struct RoundFiles {
     folder: PathBuf,
     n: usize,
     is_kept: bool,
 }
 
-impl Drop for Left {
+impl Drop for RoundFiles {
     fn drop(&mut self) {
         unmount(&self.folder, self.n);
         if !self.is_kept {
@@ -135,7 +135,7 @@ impl Drop for Left {
 
 /// Takes away the small file systems that a nemesis made.
 fn unmount(folder: &Path, n: usize) {
-    if crate::host::is_apart() {
+    if crate::host::is_in_private_namespace() {
         for id in 0..n {
             // Most have none.
             let _ =
@@ -162,7 +162,7 @@ async fn run(
         _ => Running::Kv(Load::begin(&committee, plan).await?),
     };
     let mut round = Round { cluster, proxies, record: load.record(), random: Random::new(seed) };
-    let mut figures = Figures::default();
+    let mut figures = Measurements::default();
     let harmed = harm(nemesis, &mut round, &mut figures).await;
     if let Some(proxies) = &round.proxies {
         proxies.heal();
@@ -174,7 +174,7 @@ async fn run(
     let kept = match load {
         Running::Kv(load) => {
             let kept = load.end().await.keep();
-            problems.extend(judged(&kept));
+            problems.extend(check_history(&kept));
             kept
         }
         Running::Chat(load) => {
@@ -183,7 +183,7 @@ async fn run(
             kept
         }
     };
-    let height = match round.cluster.whole().await {
+    let height = match round.cluster.wait_until_healthy().await {
         Ok(own) => own.executed,
         // It is said beside what clients saw, and not in its place.
         Err(error) => {
@@ -194,13 +194,13 @@ async fn run(
     figures.memory_mib = round.cluster.peak_mib();
     problems.extend(limits(nemesis, &kept, &figures));
     outcome.operations = kept.samples.len();
-    outcome.detail = in_words(&kept, &figures, height);
+    outcome.detail = to_text(&kept, &figures, height);
     Ok(problems)
 }
 
 /// The calm before, the nemesis, and the calm after.
-async fn harm(nemesis: &Nemesis, round: &mut Round, figures: &mut Figures) -> Result<(), RoundError> {
-    round.serves(WHOLE_PATIENCE).await?;
+async fn harm(nemesis: &Nemesis, round: &mut Round, figures: &mut Measurements) -> Result<(), RoundError> {
+    round.wait_until_serving(WHOLE_PATIENCE).await?;
     tokio::time::sleep(CALM).await;
     let view = round.view().await?;
     let files = most_files(round);
@@ -208,8 +208,8 @@ async fn harm(nemesis: &Nemesis, round: &mut Round, figures: &mut Figures) -> Re
     if let Some(proxies) = &round.proxies {
         proxies.heal();
     }
-    figures.recovery = round.serves(WHOLE_PATIENCE).await?;
-    figures.level = round.level().await?;
+    figures.recovery = round.wait_until_serving(WHOLE_PATIENCE).await?;
+    figures.level = round.wait_until_caught_up().await?;
     tokio::time::sleep(CALM).await;
     figures.views = round.view().await?.saturating_sub(view);
     figures.files_more = most_files(round).saturating_sub(files);
@@ -221,22 +221,22 @@ fn most_files(round: &Round) -> usize {
 }
 
 /// Answers that no single store gives.
-fn wrong_answers(kept: &Recorded) -> Vec<String> {
+fn wrong_answers(kept: &RecordedHistory) -> Vec<String> {
     let mut wrong: Vec<String> = anomalies(&kept.history).iter().map(ToString::to_string).collect();
-    wrong.extend(kept.wrong_reads().iter().map(|read| format!("a certified read is wrong: {read:?}")));
+    wrong.extend(kept.invalid_reads().iter().map(|read| format!("a certified read is wrong: {read:?}")));
     wrong
 }
 
 /// Why a round ended before its time: what clients heard until then counts all the same, and before
 /// what this host cannot do.
-fn ended_early(error: RoundError, kept: &Recorded) -> RoundError {
+fn ended_early(error: RoundError, kept: &RecordedHistory) -> RoundError {
     let wrong = wrong_answers(kept);
     if wrong.is_empty() { error } else { RoundError::failed(format!("{}; {error}", wrong.join("; "))) }
 }
 
 /// What is wrong with what the clients of the key-value application saw in a whole round.
 #[must_use]
-pub fn judged(kept: &Recorded) -> Vec<String> {
+pub fn check_history(kept: &RecordedHistory) -> Vec<String> {
     let mut problems = wrong_answers(kept);
     problems.extend(kept.problems.iter().take(5).cloned());
     if kept.reads.is_empty() {
@@ -249,7 +249,7 @@ pub fn judged(kept: &Recorded) -> Vec<String> {
     problems
 }
 
-fn limits(nemesis: &Nemesis, kept: &Recorded, figures: &Figures) -> Vec<String> {
+fn limits(nemesis: &Nemesis, kept: &RecordedHistory, figures: &Measurements) -> Vec<String> {
     let mut problems = Vec::new();
     if figures.memory_mib > MEMORY_MOST_MIB {
         problems.push(format!("a replica took {:.0} MiB", figures.memory_mib));
@@ -267,7 +267,7 @@ fn limits(nemesis: &Nemesis, kept: &Recorded, figures: &Figures) -> Vec<String> 
     problems
 }
 
-fn in_words(kept: &Recorded, figures: &Figures, height: u64) -> String {
+fn to_text(kept: &RecordedHistory, figures: &Measurements, height: u64) -> String {
     format!(
         "{} operations in {height} blocks, {} certified reads; worst gap {:.2?}, recovery {:.2?}, level {:.2?}; p99 {:.1?}; \
          views +{}; {:.0} MiB at most; files +{}; {}",

@@ -1,7 +1,7 @@
 //! The history recorder shared by all clients of a load.
 
-use crate::history::{Answer, HistoryOperation};
-use outvote_bench::attack::figures::{Span, latency_ms};
+use crate::history::{HistoryOperation, Response};
+use outvote_bench::attack::metrics::{Span, latency_ms};
 use outvote_bench::load::recorder::{Recorder, Sample};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ pub struct CertifiedRead {
 
 /// What a load left behind.
 #[derive(Clone, Debug, Default)]
-pub struct Recorded {
+pub struct RecordedHistory {
     /// Every operation, those of unknown outcome too.
     pub history: Vec<HistoryOperation>,
     /// When those that ended should have started, and when they ended.
@@ -34,20 +34,20 @@ pub struct Recorded {
 
 /// Shared by all clients.
 #[derive(Debug)]
-pub struct Record {
+pub struct HistoryRecorder {
     begun: Instant,
     latencies: Recorder,
-    kept: Mutex<Recorded>,
+    kept: Mutex<RecordedHistory>,
 }
 
-impl Record {
+impl HistoryRecorder {
     /// Begins now.
     #[must_use]
     pub fn begin() -> Self {
         Self { begun: Instant::now(), latencies: Recorder::with_samples(), kept: Mutex::default() }
     }
 
-    fn kept(&self) -> MutexGuard<'_, Recorded> {
+    fn kept(&self) -> MutexGuard<'_, RecordedHistory> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -67,7 +67,7 @@ impl Record {
     }
 
     /// It came back. It should have started at `intended`, whatever waited for what.
-    pub fn returned(&self, number: usize, intended: Instant, back: Answer) {
+    pub fn returned(&self, number: usize, intended: Instant, back: Response) {
         let mut kept = self.kept();
         let ended = self.now();
         let Some(entry) = kept.history.get_mut(number) else { return };
@@ -101,12 +101,12 @@ impl Record {
 
     /// Everything.
     #[must_use]
-    pub fn keep(&self) -> Recorded {
-        Recorded { samples: self.latencies.samples_since(0), ..self.kept().clone() }
+    pub fn keep(&self) -> RecordedHistory {
+        RecordedHistory { samples: self.latencies.samples_since(0), ..self.kept().clone() }
     }
 }
 
-impl Recorded {
+impl RecordedHistory {
     /// Operations of unknown outcome.
     #[must_use]
     pub fn unknown(&self) -> usize {
@@ -132,7 +132,7 @@ impl Recorded {
 
     /// Certified reads that are older than what the client knew, or newer than what it asked for.
     #[must_use]
-    pub fn wrong_reads(&self) -> Vec<CertifiedRead> {
+    pub fn invalid_reads(&self) -> Vec<CertifiedRead> {
         let is_wrong = |read: &&CertifiedRead| !(read.least..=read.most).contains(&read.found);
         self.reads.iter().filter(is_wrong).copied().collect()
     }
