@@ -9,11 +9,14 @@ use outvote_types::{Answer, Instant, PublicKey};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The error codes with which replicas reject a command because other results have used up the
-/// result budget of its request or its block (E12).
-const NO_ROOM_CODES: [&str; 2] = ["answers-too-long", "no-room-for-answer"];
-/// How often such a command is sent again before its caller receives the rejection. The limit is
-/// needed because an application could use the same codes for a final rejection.
+/// The codes and messages with which replicas reject a command because other results have used up
+/// the result budget of its request or its block (E12). Both are replicated, so they never change.
+/// The message is compared too, because an application may use the same code for a final rejection.
+const NO_ROOM_REJECTIONS: [[&str; 2]; 2] = [
+    ["answers-too-long", "the answers to one request may have 1 MiB together: split the request"],
+    ["no-room-for-answer", "other answers take the room of this block: ask again with a new request"],
+];
+/// How often such a command is sent again before its caller receives the rejection.
 const MAX_RESENDS: u8 = 16;
 
 /// The batches of all sessions of a client.
@@ -165,7 +168,7 @@ impl Drop for Batches {
 }
 
 fn had_no_room(answer: &Answer) -> bool {
-    matches!(answer, Answer::Refused { code, .. } if NO_ROOM_CODES.contains(&code.as_str()))
+    matches!(answer, Answer::Refused { code, message } if NO_ROOM_REJECTIONS.contains(&[code.as_str(), message.as_str()]))
 }
 
 fn report(callers: Vec<Caller>, error: &BatchError) {

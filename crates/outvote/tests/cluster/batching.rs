@@ -23,6 +23,9 @@ impl Application for Echo {
         if command.starts_with(b"reject") {
             return Answer::refused("rejected", &String::from_utf8_lossy(command));
         }
+        if let Some(code) = command.strip_prefix(b"code ") {
+            return Answer::refused(&String::from_utf8_lossy(code), "the application's own reason");
+        }
         let mut result = [&(count + 1).to_le_bytes()[..], &context.position.to_le_bytes(), command].concat();
         if command.starts_with(b"long") {
             result.resize(LONG_BYTES, 0);
@@ -122,6 +125,15 @@ async fn each_rejected_command_gets_its_own_reason(client: &Client) {
     assert!(last_index > 0, "no request carried several rejected commands");
 }
 
+async fn an_applications_rejection_is_final_whatever_its_code(client: &Client) {
+    for code in ["answers-too-long", "no-room-for-answer"] {
+        let nonce = client.next_nonce().await.unwrap();
+        let executed = result(client.execute(format!("code {code}"))).await;
+        assert_eq!(executed.answer, Answer::refused(code, "the application's own reason"));
+        assert_eq!(executed.request_id.nonce, nonce, "the command was sent again");
+    }
+}
+
 async fn bad_commands_do_not_affect_their_neighbours(client: &Client) {
     let before = next_count(client).await;
     let (mut good, mut bad) = (Vec::new(), Vec::new());
@@ -179,6 +191,7 @@ async fn commands_are_batched_in_order_and_do_not_affect_each_other() {
     commands_share_requests_and_have_their_own_receipts(&client).await;
     concurrent_tasks_keep_their_own_order(&client).await;
     each_rejected_command_gets_its_own_reason(&client).await;
+    an_applications_rejection_is_final_whatever_its_code(&client).await;
     long_results_do_not_affect_their_neighbours(&client).await;
     // A new client has seen no long results, so only the commands' size limits its batches.
     bad_commands_do_not_affect_their_neighbours(&cluster.client().await.unwrap()).await;
