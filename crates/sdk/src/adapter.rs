@@ -3,6 +3,7 @@
 use crate::codec::{Codec, CodecError};
 use crate::state_machine::StateMachine;
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
+use outvote_types::Operation;
 
 /// The code of a rejection whose message is the application's own error, encoded in hexadecimal.
 /// The error's `Display` text is not used, because rewording it would make replicas disagree.
@@ -33,6 +34,12 @@ impl<M: StateMachine> Application for TypedApplication<M> {
             Ok(query) => to_answer(self.0.query(query, state), M::encode_response),
             Err(_) => M::malformed(),
         }
+    }
+
+    /// Always true. Otherwise a command that `apply` conceals would be visible in the copies that
+    /// arrive too early or twice. Subscriptions use neither those copies nor queries.
+    fn conceals(&self, _: &Operation, _: &StateReader<'_>) -> bool {
+        true
     }
 
     fn application_name(&self) -> Option<&str> {

@@ -63,7 +63,8 @@ pub trait StateMachine: Sized + Send + 'static {
         state: &mut StateWriter<'_>,
     ) -> Result<Self::Output, Self::Error>;
 
-    /// Answers a query. Any client that can reach the replicas may send one.
+    /// Answers a query. Any client that can reach the replicas may send one. If the query goes
+    /// through consensus, other clients can see its response, but not the query itself.
     ///
     /// # Errors
     /// Return an error to reject the query.

@@ -208,10 +208,25 @@ async fn subscriptions_have_no_gaps_or_duplicates() {
     assert_eq!(board.query(post("")).await.unwrap(), 6);
 
     concealed_commands_are_reported(&cluster, &board, events[5].cursor).await;
+    operations_that_bypass_apply_are_concealed(&cluster, &board).await;
     let mut foreign = board.subscribe("1-0-0000000000000001".parse().unwrap());
     assert_eq!(next(&mut foreign).await, Err(SubscriptionError::OtherCluster));
     assert_eq!(foreign.next().await, None);
     cluster.stop().await;
+}
+
+async fn operations_that_bypass_apply_are_concealed(cluster: &Cluster, board: &TypedClient<Board>) {
+    let from = board.untyped().read_latest([]).await.unwrap().sequence.next();
+    in_one_request(board, vec![operation(&post("secret"), true), operation(&post("public"), false)]).await;
+    let other = connect(cluster).await;
+    let mut blocks = other.untyped().follow(from).await.unwrap();
+    let mut payloads = Vec::new();
+    while payloads.len() < 2 {
+        let block = blocks.next().await.unwrap().unwrap();
+        payloads.extend(block.operations.into_iter().map(|operation| operation.payload));
+    }
+    assert!(payloads[0].is_empty(), "{payloads:?}");
+    assert_eq!(payloads[1], operation(&post("public"), false).payload);
 }
 
 async fn concealed_commands_are_reported(cluster: &Cluster, board: &TypedClient<Board>, from: Cursor) {
