@@ -115,6 +115,11 @@ impl<'a> StateReader<'a> {
     }
 
     fn read_range(&self, from: &[u8], to: &[u8], extent: Extent) -> Vec<(Vec<u8>, Vec<u8>)> {
+        // A rejected operation's deletions may be ignored, so a loop that deletes the first entry
+        // until none is left would never end. Ordered queries are still charged for their reads.
+        if self.faults.borrow().is_some() && !self.is_ordered() {
+            return Vec::new();
+        }
         let upper = if to.is_empty() { layout::application_end() } else { layout::application_bound(to) };
         let found = self.source.range(&layout::application_bound(from), &upper, extent);
         let Some(pairs) = self.checked(found) else { return Vec::new() };

@@ -67,6 +67,9 @@ impl ReadState for StateWriter<'_> {
 /// | `unwritable-table` | A value cannot be encoded. The message names the table |
 /// | `unreadable-table` | A stored key or value does not match the table's types |
 ///
+/// Your code keeps running after such a failure, but further writes may be ignored and iterators
+/// may end early.
+///
 /// # Layout
 ///
 /// An entry is stored under the table's name, a zero byte and the encoded key. Renaming a table

@@ -5,6 +5,7 @@ use outvote_sdk::prelude::*;
 use proptest::prelude::*;
 use std::collections::{BTreeMap, HashSet};
 use std::ops::Bound;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 const NUMBERS: Table<i16, u8> = Table::new("numbers");
 
@@ -117,6 +118,24 @@ fn data_that_does_not_fit_its_type_is_rejected_with_the_name_of_the_table() {
     let expected =
         "a value cannot be stored in table `units`, because it contains a collection of zero-sized items";
     assert_eq!(rejection(&units), ("unwritable-table", expected));
+}
+
+#[test]
+fn a_loop_that_empties_a_table_ends_when_the_write_limit_is_exceeded() {
+    static IS_ENDLESS: AtomicBool = AtomicBool::new(false);
+    let answer = run(|state| {
+        NUMBERS.insert(state, &1, &1);
+        let megabyte = vec![0; 1 << 20];
+        (0..16).for_each(|key| state.put(&[key], &megabyte));
+        for _ in 0..2 {
+            let Some((key, _)) = NUMBERS.iter(state).next() else { return };
+            NUMBERS.remove(state, &key);
+        }
+        // A panic would be hidden by the rejection, so report the endless loop in another way.
+        IS_ENDLESS.store(true, Ordering::Relaxed);
+    });
+    assert_eq!(rejection(&answer).0, "too-much-written");
+    assert!(!IS_ENDLESS.load(Ordering::Relaxed));
 }
 
 #[test]
