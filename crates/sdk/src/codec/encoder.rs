@@ -71,11 +71,12 @@ impl<'b> Encoder<'b> {
     }
 }
 
-/// Returns true if `T` is a hash set. Serde presents sets as plain sequences, so only the type's
-/// name shows that the order of the items is random.
-fn is_hash_set<T>() -> bool {
+/// Returns true if `T` is a hash set or a binary heap. Serde presents both as plain sequences, so
+/// only the type's name shows that the order of the items is unspecified.
+fn is_unordered<T>() -> bool {
     let name = std::any::type_name::<T>();
-    name.split_once('<').is_some_and(|(path, _)| path.ends_with("::HashSet"))
+    name.split_once('<')
+        .is_some_and(|(path, _)| path.ends_with("::HashSet") || path.ends_with("::BinaryHeap"))
 }
 
 macro_rules! integers {
@@ -180,7 +181,7 @@ impl<'e, 'b> ser::Serializer for &'e mut Encoder<'b> {
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Done {
         let mut items = items.into_iter();
         let (min, max) = items.size_hint();
-        let is_sorted = min > 1 && is_hash_set::<I>();
+        let is_sorted = min > 1 && is_unordered::<I>();
         if is_sorted || max != Some(min) {
             let mut collection = self.buffered(is_sorted)?;
             items.try_for_each(|item| collection.serialize_element(&item))?;

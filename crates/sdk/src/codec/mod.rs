@@ -17,9 +17,12 @@
 //! | Enums | The variant's index as minimal LEB128, then its fields |
 //! | `Option` | 0, or 1 followed by the value |
 //!
-//! The entries of maps and of a `HashSet` are sorted by their bytes, so they are encoded
+//! The entries of maps, `HashSet` and `BinaryHeap` are sorted by their bytes, so they are encoded
 //! identically on every replica. Your own code must still not depend on the order in which it
-//! iterates over a `HashMap` or `HashSet`.
+//! iterates over a `HashMap`, `HashSet` or `BinaryHeap`.
+//!
+//! Use `u64` instead of `usize` if replicas may run on both 32-bit and 64-bit machines. Otherwise
+//! a large number decodes on some replicas and is rejected by others.
 //!
 //! Decoding is safe on hostile input. It rejects trailing bytes, values nested more than
 //! [`MAX_DEPTH`] levels deep, lengths that exceed the input, and collections whose items take no
@@ -27,7 +30,8 @@
 //!
 //! The format stores no names or type information. It therefore does not support
 //! `serde_json::Value`, or the serde attributes `untagged`, `tag`, `flatten` and
-//! `skip_serializing_if`.
+//! `skip_serializing_if`. Put variants with `#[serde(skip)]` at the end of their enum. Serde counts
+//! them when it encodes but not when it decodes, so later variants would be confused.
 //!
 //! Serde handles a `Vec<u8>` one byte at a time. For fields of many kilobytes, the `serde_bytes`
 //! crate is faster and gives the same encoding.

@@ -4,7 +4,7 @@ use outvote_sdk::codec::MAX_DEPTH;
 use outvote_sdk::prelude::*;
 use outvote_sdk::{Codec, CodecError};
 use proptest::prelude::*;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap, HashSet};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Value {
@@ -67,11 +67,12 @@ proptest! {
 }
 
 #[test]
-fn hash_maps_and_hash_sets_have_one_encoding() {
+fn unordered_collections_have_one_encoding() {
     let sorted = (0..100u8).collect::<BTreeSet<_>>().to_bytes();
     let sorted_map = (0..100u8).zip(100..200u8).collect::<BTreeMap<_, _>>().to_bytes();
     assert_eq!((0..100u8).collect::<HashSet<_>>().to_bytes(), sorted);
     assert_eq!((0..100u8).zip(100..200u8).collect::<HashMap<_, _>>().to_bytes(), sorted_map);
+    assert_eq!((0..100u8).collect::<BinaryHeap<_>>().to_bytes(), sorted);
     // Only the set is sorted, and not a list that contains sets.
     assert_eq!(vec![HashSet::from([9u8, 8]), HashSet::new()].to_bytes().unwrap(), [2, 2, 8, 9, 0]);
 }
