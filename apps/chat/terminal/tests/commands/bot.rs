@@ -136,6 +136,7 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
 
     crash_while_joining(&game);
     crash_while_replying(&mut game);
+    continue_after_a_rejected_reply(&mut game);
 
     // The key changes twice while the bot is not running.
     let key = game.key_number();
@@ -161,7 +162,15 @@ fn the_bot_answers_each_message_once_across_crashes_rotations_and_a_new_replica(
     drop(bot);
 
     let index = chat(&game.stage, "ada", &["send", "game", "are you there?"])["index"].as_u64().unwrap();
-    let calls = use_the_library(game.stage.path("bot-data"), index);
+    run(use_the_library(game.stage.path("bot-data"), index));
+
+    game.stage.done_at_last(&["chat", "register", "eve", "--home", "net"]);
+    chat(&game.stage, "eve", &["create", "game"]);
+    let link = chat(&game.stage, "eve", &["invite", "game"])["link"].as_str().unwrap().to_owned();
+    run(use_a_public_room_with_the_same_name(game.stage.path("bot-data"), link));
+}
+
+fn run(calls: impl Future<Output = ()> + Send + 'static) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     // Spawning also checks that the library's futures are `Send`.
     runtime.block_on(async { tokio::time::timeout(PATIENCE, tokio::spawn(calls)).await }).unwrap().unwrap();
@@ -192,6 +201,20 @@ fn crash_while_replying(game: &mut Game) {
         game.kill_when(game.start_bot(), || is_at_step(game) || game.has_handled(index));
         game.assert_each_roll_is_answered_once(&mut game.start_bot());
     }
+}
+
+/// The muted bot skips a roll, instead of exiting and receiving it again after every restart.
+fn continue_after_a_rejected_reply(game: &mut Game) {
+    chat(&game.stage, "ada", &["mute", "game", "dice"]);
+    let index = game.roll();
+    game.rolls.pop();
+    let mut bot = game.start_bot();
+    until("the bot has skipped the roll", PATIENCE, || {
+        game.assert_running(&mut bot);
+        game.has_handled(index).then_some(())
+    });
+    chat(&game.stage, "ada", &["mute", "game", "dice", "--off"]);
+    game.assert_each_roll_is_answered_once(&mut bot);
 }
 
 fn replace_replica_2(stage: &Stage) -> Running {
@@ -265,4 +288,14 @@ async fn use_the_library(directory: PathBuf, index: u64) {
     assert_eq!(chat.send("game", "").await.unwrap_err().kind(), ErrorKind::InvalidInput);
     assert_eq!(chat.send("nowhere", "hello").await.unwrap_err().rejection_code(), Some("no-such-room"));
     assert!(matches!(&chat.devices().await.unwrap()[..], [device] if device.is_this_device));
+}
+
+/// The ID of Eve's public room `game` must not select the encrypted room with that title.
+async fn use_a_public_room_with_the_same_name(directory: PathBuf, link: String) {
+    let chat = ChatClient::open_or_join(&directory, &link, "dice").await.unwrap();
+    let public = chat.rooms().await.unwrap().into_iter().find(|room| !room.is_encrypted).unwrap();
+    chat.send(&public.id, "hello").await.unwrap();
+    let history = chat.history(&public.id, 10).await.unwrap();
+    let messages: Vec<_> = history.iter().map(|message| (message.room_id(), message.text())).collect();
+    assert_eq!(messages, [("game~open", "hello")]);
 }
