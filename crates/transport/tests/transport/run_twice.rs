@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use tokio::io::duplex;
 
 /// Waits until this process hears that it must end; who said so.
-async fn shutdown_signal(member: &mut Member) -> ReplicaId {
+async fn told_to_end(member: &mut Member) -> ReplicaId {
     loop {
         if let LinkEvent::Younger { shown_by, .. } = member.event().await {
             return shown_by;
@@ -52,7 +52,7 @@ async fn a_copy_of_the_member_that_dials_is_told_to_end_and_the_original_keeps_i
     let (mut a, mut b, members) = pair(limits()).await;
     let (listener, _) = loopback();
     let mut copy = Member::start(config(0, &members, limits()), &key(1), listener);
-    assert_eq!(shutdown_signal(&mut copy).await, ReplicaId(1));
+    assert_eq!(told_to_end(&mut copy).await, ReplicaId(1));
     until_duplicate(&mut b, 0).await;
     // It goes on calling, since here nobody ends it: to the original that is nothing any more.
     talk_once_up(&mut a, &mut b).await;
@@ -65,7 +65,7 @@ async fn a_copy_of_a_member_that_nobody_dials_knocks_and_is_told_to_end() {
     // At an address of its own, which nobody knows.
     let (listener, _) = loopback();
     let mut copy = Member::start(config(1, &members, limits()), &key(2), listener);
-    assert_eq!(shutdown_signal(&mut copy).await, ReplicaId(0));
+    assert_eq!(told_to_end(&mut copy).await, ReplicaId(0));
     until_duplicate(&mut a, 1).await;
     drop(copy);
     talk_once_up(&mut a, &mut b).await;
@@ -82,7 +82,7 @@ async fn a_process_that_is_started_again_while_a_copy_lives_is_the_younger_one()
     let mut copy = Member::start(config(1, &members, limits()), &key(2), at_home);
     copy.until_up(0).await;
     let mut original = Member::start(config(1, &members, limits()), &key(2), loopback().0);
-    assert_eq!(shutdown_signal(&mut original).await, ReplicaId(0));
+    assert_eq!(told_to_end(&mut original).await, ReplicaId(0));
     until_duplicate(&mut a, 1).await;
 }
 
