@@ -2,6 +2,7 @@
 //! adds advice that names commands and flags.
 
 use outvote::ClientError;
+use outvote_chat::explain_rejection;
 use outvote_chat::terminal::escape_name;
 use outvote_chat_client::low_level::{ErrorDetails, Remedy, RoomNames};
 use outvote_chat_client::{Error, ErrorKind};
@@ -104,8 +105,12 @@ impl From<ClientError> for CommandError {
 
 impl From<DirError> for CommandError {
     fn from(error: DirError) -> Self {
-        let rejection = error.rejection().map(|(code, reason)| (code.into(), reason.into()));
-        Self { failure: error.into(), rejection }
+        let Some((code, original)) = error.rejection().map(|(code, text)| (code.to_owned(), text.to_owned()))
+        else {
+            return Failure::from(error).into();
+        };
+        let reason = explain_rejection(&code, &original);
+        Self { failure: Failure::from(error).with(&original, &reason), rejection: Some((code, reason)) }
     }
 }
 

@@ -56,7 +56,7 @@ fn the_demo_chats_on_through_a_dead_leader_a_liar_and_a_restart() {
 
     let refused = demo.run(&["chat", "send", "no-such-room", "x"]);
     assert_eq!(refused.code, 3, "{refused:?}");
-    assert!(refused.err.contains("no room \"no-such-room\" is open to you"), "{refused:?}");
+    assert!(refused.err.contains("the room \"no-such-room\" does not exist or is private"), "{refused:?}");
 
     let dead = demo.some_leader();
     kill(&dead);

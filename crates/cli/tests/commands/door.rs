@@ -88,7 +88,7 @@ fn an_owner_comes_by_the_printed_link_and_a_friend_by_the_owners() {
     let made = chat(&stage, "ada", &["invite", "lobby", "--people", "1"]);
     let invited = made.lines().next().unwrap();
     let taken = stage.run(&["join", invited, "--as", "ada"]);
-    assert!(taken.code == 3 && taken.err.contains("the name \"ada\" belongs to another key"), "{taken:?}");
+    assert!(taken.code == 3 && taken.err.contains("the name \"ada\" is already taken"), "{taken:?}");
     assert!(!stage.path("outvote-chat/client/identities/ada.key").exists());
     assert!(done(&stage, &["join", invited, "--as", "ben"]).contains("as ben, invited by ada"));
     chat(&stage, "outvote-chat", &["send", "lobby", "here I am"]);
