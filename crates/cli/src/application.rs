@@ -49,8 +49,8 @@ impl App {
             // state comes from another program.
             Ok(None) if wanted.is_none() && home.root().join("data/state.redb").exists() => {
                 return Err(Failure::usage(format!(
-                    "{shown} contains the state of another program's application, so start it with \
-                     that program. If it does contain the chat or the key-value store, pass --app"
+                    "{shown} contains the state of another program's application, so start it with that \
+                     program. If the directory does contain the chat or the key-value store, pass --app"
                 )));
             }
             Ok(None) => return Ok(wanted.unwrap_or(Self::Chat)),
@@ -65,8 +65,8 @@ impl App {
         match (known, wanted) {
             (None, _) => Err(Failure::usage(format!(
                 "{shown} belongs to the application `{owner}`, which this program does not include. \
-                 Start it with that application's program, or choose another --home. If it does \
-                 contain the chat or the key-value store, write chat or kv into {}",
+                 Start it with that application's program, or choose another --home. If the directory \
+                 does contain the chat or the key-value store, write chat or kv into {}",
                 path.display()
             ))),
             (Some(known), Some(wanted)) if known != wanted => Err(Failure::usage(format!(

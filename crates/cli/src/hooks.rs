@@ -81,7 +81,9 @@ impl Hooks for AppOption {
     }
 
     fn removal_warning(&self) -> Option<String> {
-        Some(format!("{BROWSER_KEYS}. Its owner must keep client/ in its directory if that holds chat keys"))
+        Some(format!(
+            "{BROWSER_KEYS}. Its owner must keep client/ in the replica directory if client/ holds chat keys"
+        ))
     }
 
     fn retirement_advice(&self, home: &Path) -> String {
@@ -98,7 +100,8 @@ impl Hooks for AppOption {
             )
         };
         format!(
-            "{BROWSER_KEYS}. Stop it after that, once `outvote status` shows that the current members are running. {directory}"
+            "{BROWSER_KEYS}. Stop this replica after that, once `outvote status` shows that the current \
+             members are running. {directory}"
         )
     }
 }

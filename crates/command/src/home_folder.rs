@@ -132,7 +132,8 @@ impl HomeFolder {
         }
         others.push(self.home.clone());
         Err(Failure::usage(format!(
-            "there is more than one chat in the current directory, so it is unclear which one the new key is for. {}",
+            "there is more than one chat in the current directory, so it is unclear which chat the new \
+             user key is for. {}",
             selection_hint(&others)
         )))
     }
@@ -152,7 +153,7 @@ pub(crate) fn no_committee_hint(dir: &Path) -> String {
     } else if others.is_empty() {
         "Create a replica directory with `outvote init`, or pass the right directory with --home".into()
     } else {
-        format!("Another directory nearby has one. {}", selection_hint(&others))
+        format!("Another directory nearby has a committee file. {}", selection_hint(&others))
     }
 }
 

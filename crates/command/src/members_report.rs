@@ -62,8 +62,11 @@ fn confirm(change: &mut Value, reports: &[&Value], f: usize) {
         lists.iter().flatten().copied().filter(is_confirmed).collect::<BTreeSet<_>>().into_iter().collect();
     let is_agreed = |version: &Value| version["waits_for"].as_str().is_some_and(|reason| !reason.is_empty());
     let agreed: Vec<&Value> = versions.iter().copied().filter(|version| is_agreed(version)).collect();
-    let unconfirmed =
-        if agreed.len() > f { "the replicas report different reasons; try again in a moment" } else { "" };
+    let unconfirmed = if agreed.len() > f {
+        "the replicas report different reasons for the delay; try again in a moment"
+    } else {
+        ""
+    };
     set_obstacle(change, most_common(&agreed, f), unconfirmed);
     for (index, newcomer) in change["come"].as_array_mut().into_iter().flatten().enumerate() {
         let versions: Vec<&Value> = versions.iter().map(|version| &version["come"][index]).collect();

@@ -40,14 +40,16 @@ pub fn format_duration(us: u64) -> String {
 pub fn describe_wrong_clock(replica: &Value) -> String {
     let ahead_us = replica["clock_ahead_us"].as_i64().unwrap_or(0);
     let (side, consequence) = match (ahead_us < 0, prevents_voting(ahead_us)) {
-        (true, _) => {
-            ("behind", "this replica does not vote for their blocks, and the cluster has one vote fewer")
-        }
+        (true, _) => (
+            "behind",
+            "this replica does not vote for the blocks that the others propose, and the cluster has one \
+             vote fewer",
+        ),
         (false, true) => (
             "ahead of",
             "this replica and the others reject each other's blocks, and the cluster has one vote fewer",
         ),
-        (false, false) => ("ahead of", "they do not vote for its blocks, and it cannot be the leader"),
+        (false, false) => ("ahead of", "the others do not vote for its blocks, and it cannot be the leader"),
     };
     format!(
         "{} {side} the other replicas' clocks, so {consequence}",
@@ -71,7 +73,7 @@ pub fn describe_clock_offsets(report: &Value) -> String {
 pub fn future_date_warning(report: &Value) -> Option<String> {
     let day = day(report["dated_us"].as_u64()?);
     Some(format!(
-        "new messages are dated {day} (UTC), because the replicas' clocks were once set to that date. The cluster's time never goes \
-         backwards, so it stays there until the clocks catch up"
+        "new messages are dated {day} (UTC), because the replicas' clocks were once set to that date. \
+         The cluster's time never goes backwards, so it stays at that date until the clocks catch up"
     ))
 }

@@ -152,8 +152,8 @@ pub(crate) fn describe_change_with_fix(change: &Value, report: &Value) -> String
 pub(crate) fn describe_fork(fork: &Value) -> String {
     let signers: Vec<String> = list(fork, "signed_both").map(Value::to_string).collect();
     format!(
-        "two conflicting membership changes were committed in epoch {}, so more replicas lied than the \
-         cluster tolerates. Replicas {} signed both",
+        "two conflicting membership changes were committed in epoch {} (that is, by the same committee), \
+         so more replicas lied than the cluster tolerates. Replicas {} signed both",
         fork["epoch"],
         signers.join(" and ")
     )

@@ -40,8 +40,8 @@ impl SnapshotMarker {
         );
         if mark == Self::Signed {
             note(
-                "your signature on the snapshot stays valid, but the snapshot will not include \
-                 anything that is written from now on. Ask the operator who requested it to delete it",
+                "your signature on the snapshot stays valid, but the snapshot will not include anything \
+                 that is written from now on. Ask the operator who requested the snapshot to delete it",
             );
         }
         if !is_forced && !confirm("Start this replica anyway?").unwrap_or(mark == Self::Saved) {

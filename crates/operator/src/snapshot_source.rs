@@ -51,8 +51,8 @@ impl SnapshotSource {
         if !key.exists() {
             let key = key.display();
             note(&format!(
-                "warning: {key} is missing, so clients cannot verify that the new cluster succeeds the \
-                 old one, and browsers will show a warning"
+                "warning: {key} is missing, so clients cannot verify that the new cluster is the \
+                 successor of the old one, and browsers will show a warning"
             ));
         }
         let text = self.snapshot.successor(mode, members, demo, parameters)?;

@@ -83,8 +83,9 @@ impl Display for Notice {
         match self {
             Self::RoomTampering { room, reason } => write!(f, "{}: {reason}", escape_name(room)),
             Self::FalseNames => f.write_str(
-                "warning: the replicas are lying about names: they contradict the member list of an encrypted room. \
-                 The verified names are shown instead. Tell the people who run the replicas",
+                "warning: the replicas are lying about names: the user names that they report contradict \
+                 the member list of an encrypted room. The verified names are shown instead. Tell the \
+                 people who run the replicas",
             ),
             Self::MissingKeys { count } => write!(
                 f,
@@ -94,7 +95,8 @@ impl Display for Notice {
             ),
             Self::DuplicateTitle { title, name } => write!(
                 f,
-                "you are now in another room called {}: use the name {} for the new one",
+                "you are now in another room called {}: use the name {} for the new one, because the two \
+                 rooms have the same title",
                 escape_name(title),
                 escape_name(name)
             ),
@@ -109,7 +111,8 @@ impl Display for Notice {
                 backup.display()
             ),
             Self::KeysNotSaved { reason } => {
-                write!(f, "{reason}. Reading still works, but this program saves nothing that it learns")
+                write!(f, "{reason}. Reading still works, but this program saves nothing, not even the \
+                     room keys that it receives")
             }
             Self::RequestNotSaved { reason } => write!(
                 f,

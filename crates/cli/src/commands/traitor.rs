@@ -80,9 +80,9 @@ impl Traitor {
                  vote again and only follows the log."
             ),
             _ if is_trusted_mode => format!(
-                "Replica {liar} is now lying ({name}), and the others trust it. Watch `outvote status` \
-                 and the other replicas' web apps. Run `outvote traitor {liar} honest` to stop it, but \
-                 a forked log stays forked."
+                "Replica {liar} is now lying ({name}), and the others trust it, because crash-tolerant \
+                 mode assumes that nobody lies. Watch `outvote status` and the other replicas' web apps. \
+                 Run `outvote traitor {liar} honest` to stop it, but a forked log stays forked."
             ),
             _ => format!(
                 "Replica {liar} is now lying ({name}). Watch `outvote status` and `outvote evidence \

@@ -32,7 +32,7 @@ const TURNS: u16 = 4;
 /// A checkpoint counts as large from this many state rows plus KiB of blocks. Smaller ones are
 /// written within milliseconds.
 const LONG_ROWS: usize = 4096;
-const LOST: &str = "an earlier commit was interrupted";
+const LOST: &str = "the state database cannot be used, because an earlier commit was interrupted";
 
 /// Returns how long this replica delays writing a large checkpoint. All replicas have the same data
 /// to write, but a client needs only `f + 1` replies and a block needs only a quorum of votes. It
@@ -245,8 +245,9 @@ impl Backend for RedbBackend {
     }
 
     fn has_savepoint(&self) -> Result<bool, BackendError> {
-        let store =
-            self.store.writer().ok_or_else(|| failed("the state marker cannot be read during a commit"))?;
+        let store = self.store.writer().ok_or_else(|| {
+            failed("the state database's savepoint cannot be read while a commit is in progress")
+        })?;
         store.has_savepoint().map_err(failed)
     }
 

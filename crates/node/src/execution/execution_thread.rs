@@ -238,9 +238,9 @@ impl ExecutionThread {
                 Output::FetchBegins { checkpoint: Sequence(0), .. } => {
                     tracing::error!(
                         "this replica lacks the snapshot from which its cluster started, so it is \
-                         waiting for the other replicas' next checkpoint. If they have none yet, stop \
-                         it, delete its data/state.redb (which is still empty), and run `outvote \
-                         snapshot restore FILE`"
+                         waiting to copy the state from the other replicas' next checkpoint. If they \
+                         have none yet, stop it, delete its data/state.redb (which is still empty), and \
+                         run `outvote snapshot restore FILE`"
                     );
                     self.status.set_repairing(true);
                 }
@@ -249,7 +249,11 @@ impl ExecutionThread {
                     self.status.set_repairing(repair);
                 }
                 Output::Blame { from, why } => {
-                    tracing::warn!(from = from.0, why, "a peer sent a state that the quorum did not sign");
+                    tracing::warn!(
+                        from = from.0,
+                        why,
+                        "a peer sent a state that the quorum did not sign, so that state was rejected"
+                    );
                 }
                 Output::Alarm { sequence, alarm } => alarms::raise(sequence, &alarm),
             }

@@ -86,7 +86,11 @@ fn of_the_cluster(registry: &mut Registry, report: &Report, quorum: Option<Quoru
     );
     let help = "Times that a second process using another replica's keys was detected";
     registry.register("duplicate_processes_met", help, counter(met));
-    registry.register("twins_met", "Duplicate processes detected, as a gauge", gauge(met));
+    registry.register(
+        "twins_met",
+        "Times that a second process using a replica's keys was detected, as a gauge",
+        gauge(met),
+    );
 }
 
 fn of_this_replica(registry: &mut Registry, me: &ReplicaReport) {
@@ -134,7 +138,11 @@ fn of_each(registry: &mut Registry, report: &Report) {
     gauges("replica_evidence", "Proofs of misbehaviour held against this replica", &|replica| {
         report.evidence.iter().filter(|evidence| evidence.accused == replica.id).count() as u64
     });
-    gauges("replica_twins_met", "Duplicate processes detected, as a gauge", &|replica| replica.twins_met);
+    gauges(
+        "replica_twins_met",
+        "Times that a second process using a replica's keys was detected, as a gauge",
+        &|replica| replica.twins_met,
+    );
     let met = Family::<[(&'static str, u16); 1], Counter>::default();
     for replica in &report.replicas {
         met.get_or_create(&[("replica", replica.id)]).inc_by(replica.twins_met);
@@ -164,7 +172,8 @@ fn votes_and_clocks(registry: &mut Registry, report: &Report) {
     );
     gauges(
         "replica_clock_wrong",
-        "Whether this replica's clock offset exceeds the protocol's limit, which costs the cluster its vote",
+        "Whether this replica's clock offset exceeds the protocol's limit, so that the cluster has one \
+         vote fewer",
         &|replica| replica.clock_ahead_us.map(|_| f64::from(u8::from(replica.clock_wrong))),
     );
 }

@@ -126,8 +126,8 @@ fn renew_date(report: &mut Report, me: ReplicaId, committed: WallTime) -> bool {
     if dated_us.is_some() && report.dated_us.is_none() {
         tracing::warn!(
             "new messages get a timestamp in the future, because the replicas' clocks were once ahead. \
-             The agreed time never goes back, so it stays there until the clocks catch up (`outvote \
-             status` shows the date)"
+             The agreed time never goes back, so it stays at that date until the clocks catch up \
+             (`outvote status` shows the date)"
         );
     }
     std::mem::replace(&mut report.dated_us, dated_us) != dated_us

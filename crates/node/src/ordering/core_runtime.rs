@@ -15,7 +15,8 @@ impl CoreRuntime {
         Ok(Self(Some(runtime.map_err(NodeError::Thread)?)))
     }
 
-    /// Returns the handle on which to spawn the urgent connections.
+    /// Returns the runtime's handle, for spawning the tasks of the urgent peer connections, which
+    /// carry votes and the other messages that consensus waits for.
     pub(crate) fn handle(&self) -> Option<Handle> {
         self.0.as_ref().map(|runtime| runtime.handle().clone())
     }

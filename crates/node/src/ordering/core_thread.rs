@@ -311,7 +311,7 @@ impl CoreThread {
                 file = writer.file(),
                 seconds = waits.as_secs(),
                 "a disk write is stalled: until it finishes, this replica does not lead, and holds back \
-                 messages that must be persisted first"
+                 the messages, such as votes, that must be written to disk before they are sent"
             ),
             None => tracing::warn!("the stalled disk write has finished; this replica is resuming"),
         }

@@ -42,14 +42,16 @@ pub(crate) fn log_note(note: &Note) {
         Note::Entered { view, leader } => {
             tracing::info!(view = view.0, leader = leader.0, "entered a new view")
         }
-        Note::Opened { view } => tracing::info!(view = view.0, "the new view is active"),
+        Note::Opened { view } => {
+            tracing::info!(view = view.0, "the new view is active: its leader can now propose blocks")
+        }
         Note::VotesAgain { view } => tracing::info!(view = view.0, "this replica is voting again"),
         Note::Diverged { sequence } => {
             tracing::error!(
                 sequence = sequence.0,
-                "this replica's state was outvoted, so it stops answering and repairs its state. Check \
-                 that it runs the same version as the others, and that the application is \
-                 deterministic"
+                "this replica's state was outvoted: it differs from the state that a quorum of replicas \
+                 computed, so it stops answering and repairs its state. Check that it runs the same \
+                 version as the others, and that the application is deterministic"
             );
         }
         Note::Repaired { sequence } => {
@@ -61,8 +63,9 @@ pub(crate) fn log_note(note: &Note) {
                 view,
                 sequence,
                 block,
-                "the log has lost the certificate for this replica's locked block; this replica cannot \
-                 take part in view changes until a peer sends that certificate or a higher one"
+                "the log has lost the certificate (a quorum's signed votes) for the block that this \
+                 replica is locked on; this replica cannot help to replace a leader until a peer sends \
+                 that certificate or a newer one"
             );
         }
         Note::BlockMissing { sequence, id } => {

@@ -158,7 +158,10 @@ pub enum NodeError {
         source: io::Error,
     },
     /// A listening socket cannot be registered with the async runtime.
-    #[error("cannot watch a socket: {0}. Raise the limit on open files (ulimit -n)")]
+    #[error(
+        "cannot register a listening socket with the async runtime: {0}. Raise the limit on open files \
+         (ulimit -n)"
+    )]
     Socket(io::Error),
     /// The storage layer failed or refused an operation.
     #[error(transparent)]
@@ -183,11 +186,10 @@ pub enum NodeError {
     /// Another process that started earlier is voting with the same keys (D27).
     #[error(
         "another process with the keys of this replica runs, and started {earlier_s} seconds before this \
-         one (reported by replica {shown_by}). This process is exiting, because two processes with \
-         one key count as a liar. To keep this one, stop the other first and use its replica \
-         directory, which is more recent. If you did not start the other process, the keys were \
-         copied and someone else can vote as this replica: replace it with `outvote committee \
-         replace`"
+         one (reported by replica {shown_by}). This process is exiting, because two processes with one \
+         key count as a liar. To keep this process, stop the other process first and use its replica \
+         directory, which is more recent. If you did not start the other process, the keys were copied \
+         and someone else can vote as this replica: replace it with `outvote committee replace`"
     )]
     RunsTwice {
         /// The replica that provided the proof.

@@ -403,8 +403,7 @@ impl Copier {
         if !was_different && self.is_shown(DigestComparison::Different) {
             tracing::error!(
                 "executing the fetched blocks produced a different state than on the members, so this \
-                 node does not consent to joining. Check that it runs the same version as the \
-                 members"
+                 node refuses to join the committee. Check that it runs the same version as the members"
             );
         }
     }

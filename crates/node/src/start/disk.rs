@@ -121,9 +121,9 @@ fn check_rules(home: &Home, committee: &Committee, application: &dyn Application
     let rules = committee.initial_rules();
     let Some(known) = application.newest_rules().filter(|known| *known < rules) else { return Ok(()) };
     let error = CommitteeFileError::Unsound(format!(
-        "the cluster starts with rules version {rules}, but this program supports only versions up to \
-         {known}. Upgrade the program, or create a new committee with `outvote committee create \
-         --rules {known}`"
+        "the cluster starts with rules version {rules} of the application's logic, but this program \
+         supports only versions up to {known}. Upgrade the program, or create a new committee with \
+         `outvote committee create --rules {known}`"
     ));
     Err(NodeError::Committee { path: home.committee(), error })
 }

@@ -291,12 +291,14 @@ impl Epochs {
         match role {
             Role::Former => {
                 tracing::info!(
-                    "this replica is no longer a member, and serves the others until they have the state"
+                    "this replica is no longer a member, and serves the others until they have the \
+                     state, because new members may need to copy it"
                 );
             }
             Role::Newcomer if !log.may_vote() => tracing::error!(
-                "this machine can never become a member, because the voting state that `outvote init` wrote to its data/ directory \
-                 is lost. Put the original files back, or run `outvote init` with a new directory and have that identity proposed"
+                "this machine can never become a member, because the voting state that `outvote init` \
+                 wrote to its data/ directory is lost. Put the original files back, or run `outvote \
+                 init` with a new directory and ask a member to propose the new identity"
             ),
             Role::Newcomer => tracing::info!(
                 code = crate::serving::newcomer_code(&resources.own()),

@@ -220,8 +220,10 @@ impl Home {
     pub fn load_committee(&self) -> Result<CommitteeFile, NodeError> {
         load_committee(&self.committee()).map_err(|error| match error {
             NodeError::NoCommittee { path, source } if self.root.join("committee.toml").is_file() => {
-                let reason =
-                    format!("{source}; there is a committee.toml in the parent directory, so move it here");
+                let reason = format!(
+                    "{source}; there is a committee.toml in the parent directory, so move that file into \
+                     the config directory"
+                );
                 NodeError::NoCommittee { path, source: io::Error::new(source.kind(), reason) }
             }
             other => other,

@@ -198,7 +198,8 @@ impl MembershipMaintenance {
             Role::Behind | Role::Newcomer => Ok(()),
         });
         if let Err(error) = cleared.await {
-            tracing::error!(%error, "cannot delete the log of the previous epoch; the next start tries again");
+            tracing::error!(%error, "cannot delete the log of the previous epoch (from before the last \
+                 membership change); the next start tries again");
         }
     }
 
@@ -229,7 +230,8 @@ async fn keep_fetched_evidence(resources: &Arc<NodeResources>) {
         fetched.iter().try_for_each(|proof| evidence_files::save(resources, proof.epoch, &proof.evidence))
     };
     if let Err(error) = blocking(resources, save).await {
-        tracing::warn!(%error, "cannot save evidence from an earlier epoch; it is fetched again after a restart");
+        tracing::warn!(%error, "cannot save evidence from an earlier epoch (before a membership change); \
+             the evidence is fetched again after a restart");
     }
     let identity = state.identity();
     state.status.change(|report| {

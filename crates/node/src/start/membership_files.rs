@@ -82,7 +82,11 @@ impl LoadedMembership {
         let (given, path) =
             (VerifiedCommitteeFile::read(&home.committee())?, home.root().join(CURRENT_COMMITTEE_FILE));
         let kept = path.exists().then(|| VerifiedCommitteeFile::read(&path)).and_then(|read| {
-            read.map_err(|error| tracing::error!(%error, "cannot read the saved epoch change proofs; fetching them from peers again")).ok()
+            read.map_err(|error| {
+                tracing::error!(%error, "cannot read the saved epoch change proofs, which record past \
+                     membership changes; fetching them from peers again")
+            })
+            .ok()
         });
         // Prefer the file that the operator installed if it has a later epoch or a different
         // history.

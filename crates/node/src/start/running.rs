@@ -233,11 +233,10 @@ impl RunningNode {
     pub fn behave(&self, behaviour: &str) -> Result<(), String> {
         let (sender, verdict) = channel();
         let answer = Box::new(move |result: Result<(), String>| drop(sender.send(result)));
-        let core = self
-            .shutdown
-            .0
-            .core()
-            .ok_or("no replica is running: this node is not a member, or is still catching up")?;
+        let core = self.shutdown.0.core().ok_or(
+            "cannot change the behaviour, because no replica is running in this process: this node is \
+             not a member of the committee, or is still catching up",
+        )?;
         if !core.send(CoreEvent::Behave { behaviour: behaviour.into(), answer }) {
             return Err("the replica is stopping".into());
         }

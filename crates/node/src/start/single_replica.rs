@@ -84,8 +84,8 @@ fn last_promise(recovered: &Recovered) -> Option<VotingState> {
         _ => None,
     })?;
     match recovered.voting {
-        // D13: no message that depends on an unfinished write was sent, so the previous voting
-        // state applies.
+        // D13: a crash interrupted the write of the latest voting state's certificate. A replica
+        // sends a vote only after such a write finishes, so the previous voting state is safe.
         Voting::AllowedAfterGap { before } if !is_proven(recovered, &latest) => Some(before),
         _ => Some(latest),
     }

@@ -176,9 +176,12 @@ impl Verify {
         let today = match entry["accused_now"].as_u64() {
             _ if entry["epoch"] == current_epoch => String::new(),
             Some(id) => format!(
-                ", as the members were numbered then. That machine is still a member, as replica {id}"
+                ", as the members were numbered then, before a membership change. That machine is still \
+                 a member, as replica {id}"
             ),
-            None => ", as the members were numbered then. That machine is no longer a member".into(),
+            None => ", as the members were numbered then, before a membership change. That machine is no \
+                 longer a member"
+                .into(),
         };
         output.print(&entry, |entry| format!("the proof is valid: {}{today}", to_text(entry, &current_epoch)))
     }

@@ -154,8 +154,8 @@ async fn report_membership_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: 
         handle.until_after(handle.lineage().epoch()).await;
         if handle.place().is_none() && !handle.lineage().base().former_keys.contains(&own.consensus_key) {
             note(
-                "The membership has changed without this replica. Any earlier proposal to add it is \
-                 cancelled, and must be made again.",
+                "The membership has changed without this replica being added. Any earlier proposal to \
+                 add it is cancelled, and must be made again.",
             );
         }
         note(&membership_status(hooks, handle, own));

@@ -188,7 +188,8 @@ impl ChatClient {
         let (state, me) = (DeviceState::of(session).await?, session.sender()?.key());
         let devices = state.chain.listed().map(|(key, record)| DeviceInfo {
             key: key.to_hex(),
-            // The label of a recovery code is its owner tag, which is not meant for people.
+            // Hide a recovery code's label: it is not a readable name, but a tag that proves which
+            // user created the code.
             label: if record.is_code { String::new() } else { record.label.clone() },
             is_this_device: *key == me,
             is_recovery_code: record.is_code,

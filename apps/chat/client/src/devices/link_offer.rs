@@ -141,7 +141,10 @@ async fn make_offer(session: &ChatSession, key: PublicKey, until: WallTime) -> R
 
 /// Waits for the answer to an offer. The caller must authenticate it.
 async fn wait_for_answer(reader: &Reader, key: PublicKey) -> Result<Proposal, Error> {
-    let too_late = || Error::refused("no device answered in time").with_remedy(Remedy::NewPairingCode);
+    let too_late = || {
+        Error::refused("no device answered in time: the code was not entered on a new device")
+            .with_remedy(Remedy::NewPairingCode)
+    };
     let waiting = async {
         let mut missed = 0;
         while missed < MAX_POLLS {

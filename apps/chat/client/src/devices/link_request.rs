@@ -86,7 +86,8 @@ async fn open_offer(session: &ChatSession, keys: &KeyPair) -> Result<OfferView, 
 }
 
 fn not_added() -> Error {
-    Error::refused("the other device did not confirm this one").with_remedy(Remedy::NewPairingCode)
+    Error::refused("the other device did not confirm this one, so this device was not linked")
+        .with_remedy(Remedy::NewPairingCode)
 }
 
 /// Answers both offers, shows the digits, and waits for the list that adds this device.

@@ -33,7 +33,8 @@ impl DeviceState {
                 return Err(upgrade_required());
             }
             return Err(Error::refused(
-                "this chat does not know that recovery code: compare it with your paper. It may also be for another chat",
+                "this chat does not know that recovery code: compare it with your paper copy. The code \
+                 may also be for another chat",
             ));
         };
         // K2: lists that were verified in this directory before are never undone.
@@ -143,8 +144,11 @@ impl<'a> Recovery<'a> {
                 .new_code
                 .map_or_else(|| DeviceEntry::again(code_key), |code| code.listed(&chain.person()));
             chain.next(stays, vec![device.clone()], vec![code]).map_err(|_| {
-                let message = format!("you have reached the limit of {MAX_DEVICES} devices. Remove one on another device, or remove all others as part of the recovery");
-Error::refused(message).with_remedy(Remedy::RemoveDevice)
+                let message = format!(
+                    "you have reached the limit of {MAX_DEVICES} devices. Remove one from a device that \
+                     is already linked, or remove all others as part of the recovery"
+                );
+                Error::refused(message).with_remedy(Remedy::RemoveDevice)
             })
         };
         devices.change(here, Some(&keys), next).await.map(drop)

@@ -16,7 +16,9 @@ impl DeviceState {
                 return Err(Error::refused("this device was removed, so it cannot remove other devices"));
             }
             if chain.listed().all(|(key, known)| stays(key, known)) {
-                return Err(Error::refused("another device has just made the same change"));
+                return Err(Error::refused(
+                    "another device has just made the same change, so there is nothing left to remove",
+                ));
             }
             next_list((chain, me), stays, Vec::new(), Vec::new())
         };

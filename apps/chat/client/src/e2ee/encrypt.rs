@@ -153,7 +153,7 @@ impl Device {
                 return Ok(state);
             }
         }
-        Err(Error::pending("the replicas respond too slowly to confirm the room's key. Try again"))
+        Err(Error::pending("the replicas respond too slowly to confirm the room's encryption key. Try again"))
     }
 
     /// Returns a ready `KeyState` for a room that is encrypted or must become so.
@@ -260,7 +260,9 @@ impl Device {
             self.keyring.room(&room, |data| data.title()).map_or(1, |old| old.number.saturating_add(1));
         let state = self.rotate(session, &room).await?;
         if state.key.is_none() || !state.asked.is_fresh() {
-            return Err(Error::pending("the room's key changed during the renaming. Try again"));
+            return Err(Error::pending(
+                "the room's encryption key changed while the room was being renamed. Try again",
+            ));
         }
         let sent = self.post_title(session, &state, (&TitleEntry { number, title }, true)).await?;
         Ok(Sent { answer: ChatAnswer::RoomRenamed { room }, ..sent })

@@ -20,7 +20,10 @@ const ROSTER_ATTEMPTS: usize = 3;
 
 /// Returns the retryable error for responses that reflect different points in time.
 pub(crate) fn stale_response() -> Error {
-    Error::pending("the replicas responded with an earlier state than before. Try again")
+    Error::pending(
+        "the replicas responded with an earlier state than before, so their response is out of date. Try \
+         again",
+    )
 }
 
 /// Returns the error for a response that no honest replica gives.

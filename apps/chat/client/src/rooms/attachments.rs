@@ -58,7 +58,8 @@ impl ChatSession {
         if self.is_unresolved(room) && device.find_room(room).await?.is_some_and(|found| found != room) {
             return Err(Error::new(
                 ErrorKind::Unavailable,
-                "the room name could not be resolved in time. Send the file again",
+                "the file was not sent, because the replicas did not respond in time when the room was \
+                 looked up by its name. Send the file again",
             ));
         }
         device.requires_encryption(room).await

@@ -225,8 +225,11 @@ impl ChatSession {
 }
 
 pub(crate) fn no_identity() -> Error {
-    Error::new(ErrorKind::Directory, "no user is selected. Choose one of this directory's users by name")
-        .with_remedy(Remedy::ChooseUser)
+    Error::new(
+        ErrorKind::Directory,
+        "no user is selected. Choose one of the users whose keys are in this directory",
+    )
+    .with_remedy(Remedy::ChooseUser)
 }
 
 /// Rejects an invitation link that was given in place of a name, because its secret would be

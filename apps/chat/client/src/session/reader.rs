@@ -216,7 +216,7 @@ impl Reader {
         if self.is_invitation_only().await? {
             return Err(Error::new(
                 ErrorKind::Unavailable,
-                "the replicas are too busy to agree on a response. Try again",
+                "the replicas are too busy to agree on a response to this query. Try again",
             ));
         }
         query_unsigned(&self.client, question).await

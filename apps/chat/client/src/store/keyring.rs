@@ -300,11 +300,15 @@ impl Keyring {
     fn load(&self) -> Result<KeyringData, Error> {
         let text = files::read_secret(&self.path)?;
         let mut data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|why| {
-            Error::new(ErrorKind::Directory, format!(
-                "{} is damaged: {why}. Move it away, or restore it from a copy. Without it, your other devices and the members \
-                 of your rooms will share the room keys with this device again",
-                self.path.display()
-            ))
+            Error::new(
+                ErrorKind::Directory,
+                format!(
+                    "{} is damaged: {why}. Move it away, or restore it from a copy. If you move the file \
+                     away, your other devices and the members of your rooms will share the room keys \
+                     with this device again",
+                    self.path.display()
+                ),
+            )
         })?;
         if data.cluster.read() != Some(self.cluster) {
             // A chat that moved to a new cluster may have continued from an earlier state.

@@ -96,8 +96,10 @@ impl QueueDir {
         let _ = folder.lock();
         let numbers = self.numbers();
         if numbers.len() >= QUEUED_MAX {
-            let message =
-                format!("this was not sent, because the send queue already holds {QUEUED_MAX} messages");
+            let message = format!(
+                "this message was not sent, because the send queue already holds {QUEUED_MAX} messages \
+                 that are waiting for the replicas"
+            );
             return Err(Error::new(ErrorKind::QueueFull, message).with_remedy(Remedy::CheckCluster));
         }
         let number = numbers.last().map_or(0, |last| last.saturating_add(1)).max(now_us());

@@ -92,8 +92,9 @@ pub(super) async fn explain_refusal(
     let called = context.room_names().of(room);
     let (name, room_word, name_word) = (escape_name(typed), shell_word(&called), shell_word(typed));
     if person == me {
-        let advice =
-            format!("you cannot do this to yourself. To leave, run `outvote chat leave {room_word}`");
+        let advice = format!(
+            "as an owner, you cannot do this to yourself. To leave, run `outvote chat leave {room_word}`"
+        );
         return CommandError::with_code("not-allowed", &advice);
     }
     let otherwise = if context.is_encrypted(room) {

@@ -54,8 +54,8 @@ fn names(seats: &[RosterEntry]) -> String {
 
 fn not_encrypted(typed: &str) -> CommandError {
     CommandError::rejected(format!(
-        "{} is not one of your end-to-end encrypted rooms. If it exists, the replicas' operators can read it. An \
-         owner can encrypt a private room with `outvote chat encrypt`",
+        "{} is not one of your end-to-end encrypted rooms. If the room exists, the replicas' operators \
+         can read it. An owner can encrypt a private room with `outvote chat encrypt`",
         escape_name(typed)
     ))
 }
@@ -100,8 +100,9 @@ impl Digits {
         let (checked, seats) = (&look.checked, &look.checked.roster().seats);
         let (digits, number) = (checked.safety_number(), checked.number());
         let mut words = format!(
-            "{digits}\nThis is the safety number of room key {number}, which is shared by {}. Compare it with the \
-             other members. If two of you see different safety numbers for the same room key, the replicas are lying",
+            "{digits}\nThis is the safety number of room key {number}, which is shared by {}. Compare it \
+             with the number that the other members see. If two of you see different safety numbers for \
+             the same room key, the replicas are lying",
             names(seats)
         );
         let missing = device.missing(&look.seal, checked);
@@ -111,8 +112,8 @@ impl Digits {
                 .seat(&key.person)
                 .map_or("somebody who has left".into(), |seat| escape_name(&seat.name));
             words.push_str(&format!(
-                "\nKey {number}, created by {maker}, could not be decrypted on this device. It has been requested \
-                 from the other members"
+                "\nKey {number}, created by {maker}, could not be decrypted on this device. It has been \
+                 requested from the other members, whose devices can share it again"
             ));
         }
         let readers: Vec<&str> = seats.iter().map(|seat| &*seat.name).collect();

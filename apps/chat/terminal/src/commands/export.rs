@@ -89,7 +89,10 @@ impl Export {
         json.finish()?;
         if earlier > 0 {
             let earlier = counted(earlier, "message");
-            note(&format!("{earlier} exported without a receipt, because an earlier cluster committed them"));
+            note(&format!(
+                "{earlier} exported without a receipt, because an earlier cluster committed them before \
+                 the chat moved to this one"
+            ));
         }
         let value = json!({"folder": folder.to_string_lossy(), "messages": count, "receipts": receipts});
         Ok(CommandOutput::new(value, format!("{} in {}", counted(count, "message"), folder.display())))

@@ -151,8 +151,8 @@ impl Ban {
 impl Claim {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let words = format!(
-            "you have claimed {}. Run this command again in a week. The room then goes to one of the members who \
-             claimed it: moderators first, then the longest-standing member",
+            "you have claimed {}. Run this command again in a week. Ownership of the room then goes to \
+             one of the members who claimed it: moderators first, then the longest-standing member",
             escape_name(&self.room)
         );
         let room = context.resolve_room(&self.room).await?;

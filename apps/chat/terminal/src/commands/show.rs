@@ -92,7 +92,8 @@ impl Show {
         value["complete"] = skipped.is_empty().into();
         if !skipped.is_empty() {
             words.push_str(&format!(
-                "\nedits and reactions in entries {} to {} were not searched for; pass --all to include them",
+                "\nthe room's entries {} to {} were not searched, so edits of this message or reactions \
+                 to it may be missing; pass --all to include them",
                 skipped.start,
                 skipped.end - 1
             ));

@@ -60,8 +60,11 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
     let line = |(key, known): &(&PublicKey, &DeviceRecord)| {
         let state = match (known.struck, used(key)) {
             (Some(struck), _) => {
-                let votes =
-                    if chain.has_vote(key, now) { "; it can still vote in a recovery override" } else { "" };
+                let votes = if chain.has_vote(key, now) {
+                    "; it can still vote in a recovery override (`outvote chat devices vote`)"
+                } else {
+                    ""
+                };
                 format!(
                     "removed {} UTC by {}{votes}",
                     LogTime::of_agreed(struck.time.0),
@@ -80,7 +83,8 @@ fn listed(chain: &Chain, me: Option<PublicKey>, used: &[KeyUsed], now: WallTime)
         )
     };
     let value = |(key, known): &(&PublicKey, &DeviceRecord)| {
-        // The label of a recovery code is its owner tag, which is not meant for people.
+        // Hide a recovery code's label: it is not a readable name, but a tag that proves which
+        // user created the code.
         let label = if known.is_code { "" } else { &known.label };
         json!({
             "key": key.to_hex(), "label": label, "is_code": known.is_code, "is_this": me == Some(**key),

@@ -96,8 +96,9 @@ pub(super) fn active_code_warning(chain: &Chain, gone: &[PublicKey], now: WallTi
     let command = vote_command(chain.listed().map(|(key, _)| key));
     (!codes.is_empty()).then(|| {
         format!(
-            "{} still works for 90 days, in case a thief removed it. To disable it now, run {command} on two \
-             devices that are older than it, or use it yourself: `outvote chat recover --new-code`",
+            "{} still works for 90 days, in case a thief removed it. To disable the code now, run \
+             {command} on two devices that were linked before the code was created, or use the code \
+             yourself: `outvote chat recover --new-code`",
             describe_keys(chain, &codes)
         )
     })
@@ -151,7 +152,7 @@ impl Remove {
         own.revoke(context, &gone).await?;
         let chain = &own.chain;
         let mut lines = vec![format!(
-            "removed {}. Data that it has already received may remain on it",
+            "removed {}. A removed device may keep the data that it has already received",
             describe_keys(chain, &gone)
         )];
         let mut guests: Vec<_> =
@@ -160,7 +161,7 @@ impl Remove {
         guests.dedup();
         if !guests.is_empty() {
             lines.push(format!(
-                "it had added {}. Remove any of these that are not yours",
+                "before its removal, it had added {}. Remove any of these that are not yours",
                 describe_keys(chain, &guests)
             ));
         }
@@ -199,7 +200,8 @@ impl Vote {
         let holds = own.sign_override(context, &kept).await?;
         let mut words = if holds {
             format!(
-                "two devices have voted, so the override took effect. You now have {}",
+                "two devices have voted, so the override took effect and replaced your device list. You \
+                 now have {}",
                 describe_keys(&own.chain, &kept)
             )
         } else {

@@ -12,8 +12,8 @@ pub(super) fn note_deleted(count: usize) {
     if count > 0 {
         let count = counted(count as u64, "deleted message");
         note(&format!(
-            "{count} of yours in this encrypted room cannot be checked for duplicates. If the files contain them, \
-             they will be posted again"
+            "{count} of yours in this encrypted room cannot be checked for duplicates. If the files that \
+             you import contain those messages, they will be posted again"
         ));
     }
 }

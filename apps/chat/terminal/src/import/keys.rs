@@ -37,8 +37,8 @@ impl NickKeys {
         let Some(text) = files::read_secret(path)? else { return Ok(keys) };
         let damaged = |what: String| {
             CommandError::usage(format!(
-                "{} is not a valid file of imported users' keys: {what}. Restore it from a backup. Without it, \
-                 later imports cannot post under the same names",
+                "{} is not a valid file of imported users' keys: {what}. Restore it from a backup. \
+                 Without this file, later imports cannot post under the same names",
                 path.display()
             ))
         };

@@ -153,7 +153,7 @@ fn has_twelve_hours<R: BufRead>(lines: &LogLines<R>, clock: Option<Clock>) -> bo
         (Some(Clock::TwentyFour), _) | (None, None) => false,
         (Some(_), _) if dial.is_possible() => true,
         (Some(_), _) => {
-            note(&format!("{file}: its times are unambiguous, so --clock is ignored"));
+            note(&format!("{file}: its times can only be from a 24-hour clock, so --clock is ignored"));
             false
         }
         (None, Some(ClockTurn { line, is_evident: true })) => {

@@ -84,8 +84,9 @@ pub(super) async fn read(
     if forgotten > 0 {
         let count = counted(forgotten, "deleted message");
         note(&format!(
-            "{count} from an earlier cluster cannot be checked for duplicates. If the files contain them, they will \
-             be posted again"
+            "{count} from an earlier cluster cannot be checked for duplicates, because the chat has \
+             since moved to a new cluster. If the files that you import contain those messages, they \
+             will be posted again"
         ));
     }
     Ok(Found { posted, is_closed, deleted })

@@ -36,13 +36,16 @@ impl Unfinished {
     pub(super) fn load(path: &Path) -> Result<Self, CommandError> {
         let session = files::read_secret(path)?.map(|text| {
             let saved = serde_json::from_str(&text).map_err(|error| error.to_string());
-            saved.and_then(|saved: Saved| pair_of(&saved).ok_or_else(|| "its key is damaged".into())).map_err(|what: String| {
-                CommandError::usage(format!(
-                    "{} is not a valid import session file: {what}. Restore it from a backup. Without it, messages \
-                     from a recently interrupted import could be posted twice",
-                    path.display()
-                ))
-            })
+            saved.and_then(|saved: Saved| pair_of(&saved).ok_or_else(|| "its key is damaged".into())).map_err(
+                |what: String| {
+                    CommandError::usage(format!(
+                        "{} is not a valid import session file: {what}. Restore it from a backup. \
+                         Without this file, messages from a recently interrupted import could be posted \
+                         twice",
+                        path.display()
+                    ))
+                },
+            )
         });
         Ok(Self { path: path.into(), session: session.transpose()?.map(Arc::new) })
     }

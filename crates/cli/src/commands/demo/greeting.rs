@@ -77,7 +77,7 @@ fn traitor_hint(mode: Mode, quorum: Quorum) -> String {
         _ if quorum.n() == 1 => return String::new(),
         Mode::Byzantine => (2, "the others outvote it"),
         // Replica 0 is the first leader, and federated replicas believe their leader's lies.
-        Mode::Federated => (0, "this mode cannot outvote it"),
+        Mode::Federated => (0, "in crash-tolerant mode, the others cannot outvote it"),
     };
     format!("  outvote traitor {liar} equivocate    makes replica {liar} lie; {what}\n")
 }

@@ -96,7 +96,8 @@ impl GrowthCommand {
         let only = only.into_iter().map(named).collect::<Result<Vec<_>, _>>()?;
         if !dropped.is_empty() {
             note(
-                "The series `simulated` is skipped: it was a forecast. `--only members` measures real clusters.",
+                "The series `simulated` is skipped: it was only a forecast, and has been removed. \
+                 `--only members` measures real clusters.",
             );
         }
         let plan = if self.quick { Plan::quick() } else { Plan::full() };

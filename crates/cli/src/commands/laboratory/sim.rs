@@ -242,12 +242,14 @@ fn judge_forks(report: &Report) -> Result<(), Failure> {
     }
     if forks == 0 {
         return Err(Failure::failed(
-            "no seed produced a fork, so the evidence was not tested. Run more seeds",
+            "no seed produced a fork (two conflicting histories), so the evidence against the liars was \
+             not tested. Run more seeds",
         ));
     }
     if named * 1_000 < forks * IDENTIFIED_PER_MILLE {
         return Err(Failure::failed(format!(
-            "the evidence identified enough liars in only {named} of {forks} forks"
+            "the evidence identified enough liars in only {named} of {forks} forks (runs that ended with \
+             conflicting histories)"
         )));
     }
     Ok(())

@@ -97,8 +97,8 @@ impl Twins {
             if let (0, Some(total), Some(words)) = (report.scenarios, report.total, report.unreduced) {
                 bar.suspend(|| {
                     note(&format!(
-                        "{total} scenarios, reduced from {words} by skipping those that only rename \
-                         the replicas"
+                        "{total} scenarios, reduced from {words} by skipping scenarios that differ only \
+                         in how the replicas are numbered"
                     ))
                 });
             }

@@ -102,12 +102,12 @@ impl Get {
         match tokio::time::timeout(OUTCOME_TIMEOUT, asking).await {
             Ok(Ok(receipt)) if receipt.operation.request == operation.request => Ok(receipt),
             Ok(Ok(_)) => Err(Failure::failed(
-                "the request was not applied and never will be, because another request of its session \
-                 used the same request number",
+                "the request was not applied and never will be, because another request from the same \
+                 client session used the same request number",
             )),
             Err(_) | Ok(Err(ClientError::Deadline)) => Err(Failure::pending(
-                "the request has no outcome yet. An earlier request of its session may still be \
-                 missing, or the replicas may have deleted the block. Try again later",
+                "the request has no outcome yet. An earlier request from the same client session may \
+                 still be missing, or the replicas may have deleted the request's block. Try again later",
             )),
             Ok(Err(error)) => Err(error.into()),
         }

@@ -188,7 +188,9 @@ impl Gateway {
             ToClient::Busy { session, nonce, retry_after_ms: RETRY_AFTER_MS }
         } else {
             let reason =
-                b"the nonce is not valid for this session: look up the session's next nonce".to_vec();
+                b"the nonce is not valid for this session: look up the session's next nonce (request \
+                     number), and sign the request with that"
+                    .to_vec();
             ToClient::Invalid { session, nonce, reason: outvote_types::Blob::new(reason).unwrap_or_default() }
         };
         let subscribers: Vec<ConnectionId> =

@@ -104,7 +104,10 @@ impl GossipPeer {
         // Everything before an invalid item is kept. After a fork, the peer's later proofs are
         // invalid for this node.
         if membership.take(&news.gossip).is_err() {
-            tracing::debug!(address, "ignoring an invalid item in membership gossip");
+            tracing::debug!(
+                address,
+                "ignoring an invalid item in the membership information that a peer sent"
+            );
         }
         Ok((*news, shown))
     }

@@ -124,8 +124,9 @@ impl NewcomerObstacle {
             Self::WrongMachine => (
                 "wrong-machine",
                 "cannot be reached, because a different replica answers at ADDRESS",
-                "If it takes over that address, stop the old replica and start the new one. Otherwise run `outvote committee \
-                 address HOST:PORT` on the new machine",
+                "If the new machine is meant to take over the address of an old replica, stop the old \
+                 replica and start the new one. Otherwise run `outvote committee address HOST:PORT` on \
+                 the new machine",
             ),
             Self::LostVotingState => (
                 "lost-voting-state",
@@ -136,19 +137,22 @@ impl NewcomerObstacle {
             Self::NeedsSnapshot => (
                 "needs-snapshot",
                 "cannot copy the state, because the cluster began from a snapshot and has no checkpoint yet",
-                "Stop the new machine, delete its data/state.redb (which is still empty), run `outvote snapshot restore FILE` \
-                 there with the snapshot that the cluster began from, and start it again. Otherwise it waits for the first \
-                 checkpoint",
+                "Stop the new machine, delete its data/state.redb (which is still empty), run `outvote \
+                 snapshot restore FILE` there with the snapshot that the cluster began from, and start \
+                 it again. Otherwise the new machine waits for the first checkpoint",
             ),
             Self::DifferentState => (
                 "different-state",
                 "computes a different state than the members",
-                "Install the members' version of the program on it, delete its data/state.redb, and start it again",
+                "Install the members' version of the program on the new machine, delete its \
+                 data/state.redb, and start it again",
             ),
             Self::TooSlow => (
                 "too-slow",
-                "keeps starting its copy again, because the members delete old blocks before it has fetched them",
-                "Raise `limits.retain_blocks` on the members, give it a faster connection, or write less until it has joined",
+                "has to copy the state again and again, because the members delete old blocks before it \
+                 has fetched them",
+                "Raise `limits.retain_blocks` on the members, give the new machine a faster connection, \
+                 or send the cluster fewer writes until it has joined",
             ),
             Self::CannotReachMembers => (
                 "cannot-reach-members",
@@ -194,7 +198,11 @@ impl ClusterObstacle {
                 "the members have not yet agreed on the state after the previous change".into(),
                 "",
             ),
-            Self::Forbidden => ("forbidden", "the rules do not allow this change".into(), "Withdraw it"),
+            Self::Forbidden => (
+                "forbidden",
+                "the rules do not allow this change, because the resulting committee would be invalid".into(),
+                "Withdraw it",
+            ),
             Self::NextMembersNotReady(unready) => (
                 "next-members-not-ready",
                 format!(
@@ -203,7 +211,7 @@ impl ClusterObstacle {
                 ),
                 "Start those replicas and let them catch up, or replace them first. `outvote doctor` shows the state of each",
             ),
-            Self::Ordering => ("ordering", "the leader has not put it into a block yet".into(), ""),
+            Self::Ordering => ("ordering", "the leader has not put the change into a block yet".into(), ""),
         };
         Explanation { code, reason, remedy }
     }

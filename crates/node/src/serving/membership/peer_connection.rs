@@ -55,7 +55,9 @@ impl PeerConnection {
             let (reader, writer, shown) =
                 connect_unpinned(address, &limits).await.map_err(|error| error.to_string())?;
             if expected.is_some_and(|expected| expected != shown) {
-                return Err(format!("a different node answers at {address}"));
+                return Err(format!(
+                    "a different node answers at {address}: its key is not the expected one"
+                ));
             }
             let mut connection = Connection { address: address.into(), reader, writer, shown };
             let answer = connection.ask(&frames).await?;

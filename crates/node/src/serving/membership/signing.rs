@@ -85,7 +85,10 @@ pub enum ChangeRefusal {
     )]
     Outdated,
     /// This member has withdrawn its approval and cannot approve the same change again.
-    #[error("this member has withdrawn its approval, which cannot be undone: propose the change again")]
+    #[error(
+        "this member has withdrawn its approval, which cannot be undone: propose the change again if it \
+         is still needed"
+    )]
     Withdrawn,
     /// This member has no approval to withdraw.
     #[error("this member has not approved the change")]

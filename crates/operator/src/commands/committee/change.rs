@@ -22,9 +22,9 @@ use outvote_types::SignedChange;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-const NEEDS_SNAPSHOT: &str = "this cluster started from a snapshot and has no checkpoint yet, so a new replica cannot download \
-     the state from the others. Before you first start the new replica, run `outvote snapshot restore \
-     FILE` on it with that snapshot";
+const NEEDS_SNAPSHOT: &str = "this cluster started from a snapshot and has no checkpoint yet (a state \
+     that a quorum has signed), so a new replica cannot download the state from the others. Before you \
+     first start the new replica, run `outvote snapshot restore FILE` on its machine with that snapshot";
 
 /// The options that select the signing replica and skip the confirmation prompt.
 #[derive(Debug, Args)]

@@ -125,8 +125,8 @@ fn initial_rules(wanted: Option<NonZeroU16>, identities: &[PublicIdentity]) -> R
     let known = identities.iter().map(PublicIdentity::newest_rules).min().unwrap_or(1);
     match wanted.map(NonZeroU16::get) {
         Some(wanted) if wanted > known => Err(Failure::usage(format!(
-            "--rules {wanted} is not supported by every replica. Choose at most {known}, or upgrade \
-             the replicas and ask for their public identities again"
+            "--rules {wanted} is not supported by every replica's program. Choose a rules version of at \
+             most {known}, or upgrade the replicas and ask for their public identities again"
         ))),
         wanted => Ok(wanted.unwrap_or(known)),
     }
@@ -140,10 +140,11 @@ fn warn_of_older_programs(identities: &[PublicIdentity], own_rules: u16) {
         identities.iter().enumerate().filter(|(_, identity)| identity.newest_rules() < newest)
     {
         note(&format!(
-            "warning: replica {id} ({}) runs an older program, so the cluster starts with an older \
-             rules version. It can switch once all replicas support the newer one. To \
-             start with the newer version, upgrade that replica, and create this file again with the \
-             output of `outvote init --again --address {0}`",
+            "warning: replica {id} ({}) runs an older program, so the cluster starts with an older rules \
+             version, which lacks the application's newest features. The cluster can switch to the newer \
+             version once all replicas support it. To use that version from the start, upgrade that \
+             replica, and create the committee file again with the output of `outvote init --again \
+             --address {0}`",
             identity.address
         ));
     }

@@ -145,9 +145,9 @@ impl ChangeSummary {
             self.warnings.push(match (self.leave.contains(&id), is_missing) {
                 (true, true) => {
                     format!(
-                        "{who} may never learn that it was removed. Save its client/ directory, and \
-                         then destroy its disk and all copies of its keys/, which can still sign for \
-                         this committee"
+                        "{who} may never learn that it was removed. Save its client/ directory, and then \
+                         destroy its disk and all copies of its keys/, because those keys can still sign \
+                         for this committee"
                     )
                 }
                 (false, true) if self.after.n > self.before.n => {
@@ -158,7 +158,10 @@ impl ChangeSummary {
                 }
                 (false, true) => format!("{who} is not voting, but stays in the committee"),
                 (false, false) if replica["reachable"] == true && replica["standing"].is_null() => {
-                    format!("{who} runs an older program, which would stop at this change. Upgrade it first")
+                    format!(
+                        "{who} runs an older program, which would stop at this change because it does \
+                         not support membership changes. Upgrade it first"
+                    )
                 }
                 _ => continue,
             });

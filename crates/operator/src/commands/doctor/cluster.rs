@@ -343,8 +343,8 @@ fn divergence(report: &Value) -> Finding {
     Finding::fail(
         "state",
         format!("the replicas' states differ at block {}: {}", sides.executed, sides.to_text()),
-        "the minority is lying or damaged. A damaged replica repairs itself. If the difference stays, \
-         compare the replicas' program versions and check their disks",
+        "the replicas in the minority are lying or damaged. A damaged replica repairs itself. If the \
+         difference stays, compare the replicas' program versions and check their disks",
     )
 }
 

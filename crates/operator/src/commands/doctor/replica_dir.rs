@@ -56,8 +56,8 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
             Err(KeyFileError::Io { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
                 findings.push(Finding::note(
                     format!("{name}: {} key", role.word()),
-                    "not checked, because this user cannot read the key file. That is correct: only \
-                     its owner should be able to",
+                    "not checked, because this user cannot read the key file. That is correct, because \
+                     only its owner should be able to read a key file",
                     run_as_owner_hint(path),
                 ));
             }

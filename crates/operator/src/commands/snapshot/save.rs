@@ -66,7 +66,8 @@ impl Save {
             let (file, key, words) = (self.file.display(), key.display(), to_text(shown));
             format!(
                 "Saved {file}. {words}\n\
-                 Keep {key} with the snapshot: that key signs the handover to the new cluster."
+                 Keep {key} with the snapshot: that key signs the handover to the new cluster, \
+                 which proves to clients that it is this cluster's successor."
             )
         })
     }

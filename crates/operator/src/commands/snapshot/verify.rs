@@ -57,8 +57,8 @@ pub(super) fn to_text(shown: &Value) -> String {
         String::new()
     } else {
         format!(
-            "\nThe cluster's members had changed, so check that `outvote committee show` prints this \
-             committee digest: {}",
+            "\nThe cluster's members had changed before this snapshot was saved, so check that `outvote \
+             committee show` prints this committee digest: {}",
             word("committee")
         )
     };
