@@ -58,7 +58,7 @@
   <button class="paper" tabindex={isStop ? 0 : -1} onclick={save}>
     <Icon name="file" /><span class="grow">
       <span class="cut"><bdi>{name}</bdi></span><br /><span class="t12 dim">
-        {errorText === '' ? `${formatSize(file.size)} · Download` : errorText}
+        {errorText === '' ? `${formatSize(file.size)} · Download` : `Not saved: ${errorText}`}
       </span>
     </span>
   </button>

@@ -52,7 +52,7 @@
       <p>Look for it in the list, or ask for an invitation.</p>
     {:else}
       <h2>Messages could not be loaded</h2>
-      <p>{escapeName(sentence(room.error))}</p>
+      <p>If this continues, reload the page. Reason: {escapeName(sentence(room.error))}</p>
     {/if}
   </div>
 {:else if room.isLoaded}

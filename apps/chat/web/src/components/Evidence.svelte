@@ -60,8 +60,8 @@
     {/each}
   </ul>
   <p>
-    Both versions claim the same position in the chat’s history, and {midSentence(liar)} signed both. An honest machine never does that,
-    so anybody can check that it lied.
+    The two versions disagree about what happened at one point in the chat’s history, and {midSentence(liar)} signed both. An honest
+    machine never does that, so anybody can check that it lied.
   </p>
   <p>The other machines keep this proof, and will never choose {midSentence(liar)} as their leader again.</p>
   <div class="ends"><button class="btn main" onclick={save}>Save the evidence</button></div>

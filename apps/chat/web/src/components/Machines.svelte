@@ -179,7 +179,7 @@
     </p>{/each}
   <p class="t13" role="status">{answer === '' ? '' : `${escapeName(answer)}.`}</p>
   {#each lost as { id } (id)}<p class="t13 about">
-      {cluster.nameOf(id)} signed two conflicting versions, and has permanently lost its vote.
+      {cluster.nameOf(id)} signed two conflicting versions of the chat’s history, so it is permanently excluded from confirming messages.
     </p>{/each}
   {#if answer !== '' || lost.length > 0}<StartOver />{/if}
   {#if cluster.status?.clocks_agree === false}<p class="t13 about">
@@ -204,12 +204,16 @@
           {replica.leader ? 'leader, ' : ''}view {replica.view}, {lag === 0
             ? 'up to date'
             : `${lag} behind`}{replica.behaviour === '' ? '' : `, ${escapeName(replica.behaviour)}`}
-          {#each cluster.caught[replica.id] ?? [] as why (why)}<br /><span class="bad">Caught: {escapeName(why)}.</span>{/each}
+          {#each cluster.caught[replica.id] ?? [] as why (why)}<br /><span class="bad">
+              Caught sending false data, which was ignored: {escapeName(why)}.
+            </span>{/each}
         </dd>
       {/each}
       {#each cluster.unattributed as { replica, why } (`${replica} ${why}`)}
         <dt>{addressOf(replica) ?? 'A former machine'}</dt>
-        <dd class="bad" data-address>No machine has confirmed that this address is its own. Rejected: {escapeName(why)}.</dd>
+        <dd class="bad" data-address>
+          An unidentified server at this address sent false data, which was ignored. Reason: {escapeName(why)}.
+        </dd>
       {/each}
       {#each cluster.recentEvents as one (one)}
         <dt><time datetime={machineTime(one.atMs * 1_000)}>{clock(one.atMs * 1_000)}</time></dt>

@@ -190,8 +190,8 @@
         </fieldset>
         <p>
           {name}
-          {step === 'stop' ? 'can still read, but cannot write' : 'cannot rejoin or write until then'}. Everybody here sees that
-          you did it.
+          {step === 'stop' ? 'can still read, but cannot write' : 'cannot rejoin or write for the time that you choose'}.
+          Everybody here sees that you did it.
         </p>
       {:else}
         <p>

@@ -55,7 +55,7 @@
     >
       {#snippet more()}
         <dt>Position</dt>
-        <dd>message {index} in this room, entry {line?.entry.position} in its block</dd>
+        <dd>message {index} in this room, entry {line?.entry.position} in its block (a batch of messages)</dd>
       {/snippet}
     </Signatures>
   {:else if check?.kind === 'absent' && check.isEarlier}

@@ -64,7 +64,9 @@
         <textarea class="field" id="why" rows="2" bind:value={why} maxlength="500" data-first></textarea>
       </div>
       <p class="t13 dim" role="status">
-        {told === null ? `They see your name. ${name} is not notified.` : 'That did not work. Try again in a moment.'}
+        {told === null
+          ? `Whoever gets the report sees your name. ${name} is not notified.`
+          : 'That did not work. Try again in a moment.'}
       </p>
       <div class="ends">
         <button type="button" class="btn" onclick={() => view.dismiss()}>Cancel</button>

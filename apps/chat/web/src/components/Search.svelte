@@ -124,7 +124,7 @@
             name,
             kind: 'room',
             text: `Open the room “${escapeName(name)}”`,
-            about: 'If it exists and you have access',
+            about: 'Works if the room exists and you have access',
             go: () => chat.open(name),
           },
         ];

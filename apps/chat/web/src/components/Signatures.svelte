@@ -62,7 +62,7 @@
     'not needed': 'M1 1h8v8H1zM2.2 2.2v5.6h5.6V2.2z',
     lied: 'M5 .3 10 9.5H0z',
     'signed two versions': 'M5 .3 10 9.5H0z',
-    'has lost its vote': 'M5 .3 10 9.5H0z',
+    'excluded for lying': 'M5 .3 10 9.5H0z',
   };
 
   /** Formats bytes as groups of eight hex digits, which are easier to compare by eye. */
@@ -75,7 +75,7 @@
       Number(verdict.ordered),
     ];
     if (lied < here && !hasSigned) {
-      return 'has lost its vote';
+      return 'excluded for lying';
     }
     // Signatures that a replica made before it lied remain valid.
     return lied !== here ? (hasSigned ? 'signed' : 'not needed') : hasSigned ? 'signed two versions' : 'lied';

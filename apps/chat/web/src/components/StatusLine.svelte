@@ -78,8 +78,10 @@
     <span class="phone">{shown.trust.short}: others may see different messages.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if cluster.noticed !== null}
-    <span class="desk">One machine sent conflicting versions of a message, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
-    <span class="phone">One machine lied, and was {isTrusting ? 'believed' : 'outvoted'}.</span>
+    <span class="desk">
+      One machine sent conflicting versions of a message, and was {isTrusting ? 'not stopped' : 'outvoted'}.
+    </span>
+    <span class="phone">One machine lied, and was {isTrusting ? 'not stopped' : 'outvoted'}.</span>
     {#if chat.hasStage}
       <button class="link" onclick={() => view.open('stage', 'lies')}>Watch the replay</button>
     {:else}

@@ -185,7 +185,7 @@
       Then use the browser in which you first picked the name. Only that browser can write as <bdi>{escapeName(taken)}</bdi>.
       {#if others.length > 0}
         <span class="dim">
-          If it was this browser, you used another address:
+          If it was this browser, try the chat’s other web addresses:
           {#each others as { url }, at (url)}{at === 0 ? '' : ', '}<a class="link" href="{url}/{location.hash}">
               {new URL(url).host}
             </a>{/each}.
@@ -215,16 +215,16 @@
         ? 'This room is end-to-end encrypted: only its members can read what you write.'
         : 'This room is end-to-end encrypted. But this address has no HTTPS, so an attacker in your network could change the web app to read your messages.'}
     {:else if !isSecureContext}
-      This address has no HTTPS, so others in your network can read public rooms and could change the web app.
+      This address has no HTTPS, so others in your network can read public rooms and tamper with this page.
     {/if}
-    {isTrusting ? 'This chat does not detect a machine that lies.' : ''}
+    {isTrusting ? 'This chat cannot detect false data from its own machines.' : ''}
   </small>
   {#if chat.hasDevices && taken === ''}
     <small class="been">
       {#if isGuest && inviter !== ''}
-        Are you <bdi>{inviter}</bdi>, or already a member? Each address of this chat counts as another device.
+        Are you <bdi>{inviter}</bdi>, or already a member? Sign in here with your existing account.
       {:else}
-        Been here before, or at another address of this chat?
+        Already have an account in this chat?
       {/if}
       <br />
       <button class="link" onclick={() => (chat.devices.way = 'device')}>Link this device</button>

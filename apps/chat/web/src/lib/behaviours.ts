@@ -12,8 +12,8 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'equivocate',
     does: 'vote both ways',
-    about: 'Sends different messages to different machines. Loses its vote permanently',
-    shows: 'Send a message for it to lie about. Once caught, it stays a liar until the chat starts over.',
+    about: 'Sends different messages to different machines. Once caught, it is excluded for good',
+    shows: 'Send a message for it to lie about. Once caught, it is excluded until the demo is reset.',
   },
   { name: 'mute', does: 'fall silent', about: 'As if its plug was pulled' },
   {
@@ -25,29 +25,34 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'censor',
     does: 'ignore one person',
-    about: 'As leader, drops the next person’s messages',
-    shows: 'As leader, it drops the next person’s messages. The others notice the delay, and choose a new leader.',
+    about: 'While it leads, ignores whoever sends the next message',
+    shows:
+      'While this machine leads, it ignores everything from whoever writes next. The others notice the delay, and choose a new leader.',
   },
 ];
 
 /** The behaviours listed in the "More" submenu. */
 export const MORE_BEHAVIOURS: readonly Behaviour[] = [
-  { name: 'forge', does: 'forge signatures', about: 'Votes in others’ names, and invents times' },
-  { name: 'omit', does: 'leave things out', about: 'Drops each kind of protocol message in turn' },
+  { name: 'forge', does: 'forge signatures', about: 'Pretends to be other machines, and reports false times' },
+  { name: 'omit', does: 'leave things out', about: 'Skips some of what it should tell the other machines' },
   { name: 'hoard', does: 'keep things to itself', about: 'Claims to have data, but never sends it' },
   { name: 'replay', does: 'repeat old messages', about: 'Again and again' },
-  { name: 'late-votes', does: 'vote last', about: 'Nobody waits for it' },
+  { name: 'late-votes', does: 'vote last', about: 'Responds late, so the others go on without it' },
   { name: 'flood', does: 'flood the others', about: 'With useless messages' },
   { name: 'storm', does: 'call for a new leader', about: 'Again and again' },
-  { name: 'jump', does: 'invent new leaders', about: 'Claims that the leader changed many times' },
+  { name: 'jump', does: 'invent new leaders', about: 'Falsely claims that the leading machine was replaced many times' },
   { name: 'ask-for-state', does: 'ask for all data', about: 'Again and again' },
-  { name: 'half-batch', does: 'send to half of them', about: 'As leader, and is silent in between' },
-  { name: 'slow', does: 'be as slow as possible', about: 'As leader, just fast enough not to be replaced' },
-  { name: 'slow-1ms', does: 'be 1 ms late', about: 'With every proposal, as leader' },
-  { name: 'slow-10ms', does: 'be 10 ms late', about: 'With every proposal, as leader' },
-  { name: 'slow-100ms', does: 'be 100 ms late', about: 'With every proposal, as leader' },
-  { name: 'smart', does: 'be late now and then', about: 'With every second proposal, as leader' },
-  { name: 'tiny-batches', does: 'handle one message at a time', about: 'As leader, however many are waiting' },
+  {
+    name: 'half-batch',
+    does: 'send to half of them',
+    about: 'While it leads, sends data to only half of the machines, then goes silent',
+  },
+  { name: 'slow', does: 'be as slow as possible', about: 'While it leads, delays messages almost long enough to be replaced' },
+  { name: 'slow-1ms', does: 'be 1 ms late', about: 'While it leads, delays every batch of messages' },
+  { name: 'slow-10ms', does: 'be 10 ms late', about: 'While it leads, delays every batch of messages' },
+  { name: 'slow-100ms', does: 'be 100 ms late', about: 'While it leads, delays every batch of messages' },
+  { name: 'smart', does: 'be late now and then', about: 'While it leads, delays every second batch of messages' },
+  { name: 'tiny-batches', does: 'handle one message at a time', about: 'While it leads, even if many messages are waiting' },
 ];
 
 /**
@@ -60,5 +65,5 @@ export function restoreLabel(behaviour: string | undefined): string {
 
 /** Returns the explanation of whether ending the behaviour fully restores the replica. */
 export function restoreHint(behaviour: string | undefined): string {
-  return behaviour === 'mute' ? 'It lost nothing' : 'A lost vote is not restored';
+  return behaviour === 'mute' ? 'It takes part in the chat as before' : 'If it was excluded for lying, it stays excluded';
 }

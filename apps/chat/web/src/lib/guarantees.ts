@@ -9,10 +9,10 @@ export function describeFaultTolerance({ mode, n, f, quorum }: Sizes): string {
     return `${capital(quorum)} machines must agree on each message. The chat keeps working if ${number(f)} of the ${number(n)} ${f === 1 ? 'fails or lies' : 'fail or lie'}.`;
   }
   if (n === 1) {
-    return 'One machine decides alone. If it lies, it is believed.';
+    return 'One machine runs this chat, so nobody can check whether it lies.';
   }
   const away = n === quorum ? 'All must be online.' : `${capital(n - quorum)} may be offline.`;
-  return `The machines trust each other, and ${number(quorum)} must agree on each message. ${away} A machine that lies is believed.`;
+  return `The machines trust each other, and ${number(quorum)} must agree on each message. ${away} There is no protection against a machine that lies.`;
 }
 
 /** Returns a text that describes what this many signatures on a message guarantee. */

@@ -122,7 +122,7 @@ const OBSTACLES = new Map([
   ['unreachable', 'the new machine does not respond at its address'],
   ['wrong-machine', 'a different machine responds at the new machine’s address'],
   ['lost-voting-state', 'the new machine has lost its data and must be set up again'],
-  ['needs-snapshot', 'the new machine needs the snapshot that this chat started from'],
+  ['needs-snapshot', 'the new machine needs the backup (snapshot) that this chat started from'],
   ['different-state', 'the new machine’s copy of the chat differs from the others'],
   ['too-slow', 'the new machine copies the chat too slowly'],
   ['few-members-reach-it', 'too few machines can reach the new machine'],
@@ -131,7 +131,7 @@ const OBSTACLES = new Map([
   ['catching-up', 'the new machine is catching up'],
   ['too-few-members', 'too few machines are online'],
   ['previous-change', 'the previous change is not finished'],
-  ['forbidden', 'the rules do not allow this change'],
+  ['forbidden', 'this change of machines is not allowed'],
   ['next-members-not-ready', 'too few of the remaining machines are ready'],
 ]);
 

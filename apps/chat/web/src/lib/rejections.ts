@@ -4,7 +4,7 @@
  */
 
 const OUTDATED = 'this version of the app cannot do that. Reload the page';
-const CHANGED = 'something changed at the same time. Try again';
+const CHANGED = 'somebody else made a change at the same moment. Try again';
 
 /**
  * Each row has an error code, a part of the original message, and the text to show. The part tells

@@ -24,7 +24,7 @@ export const MAX_ANSWER_BYTES = 2.25 * 1024 * 1024;
 /** The web app's own wording for the error codes that a visitor can act on. */
 const REFUSALS = new Map([
   ['busy', 'the machine is busy. Try again in a moment'],
-  ['cannot-write', 'the demo cannot write to its directory'],
+  ['cannot-write', 'the demo cannot save its files'],
   ['not-a-demo', 'this is only possible in a demo'],
   ['not-the-owner', 'only the owner may do this'],
   ['one-too-many', 'too many machines would be failing or lying at once'],
@@ -89,7 +89,11 @@ async function ask(fetching: Fetch, url: string, init: RequestInit, timeoutMs: n
   try {
     json = parseJson(text);
   } catch (error) {
-    throw new UnreachableError(error instanceof JsonError ? error.message : 'the server’s response is not valid JSON');
+    throw new UnreachableError(
+      error instanceof JsonError
+        ? `the server’s response is unreadable (${error.message})`
+        : 'the server’s response is unreadable',
+    );
   }
   if (status >= 200 && status < 300) {
     return json;

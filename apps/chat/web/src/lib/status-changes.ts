@@ -28,7 +28,7 @@ function changes(before: ReplicaStatus, now: ReplicaStatus, name: string): Statu
     [before.reachable !== now.reachable, 'link', now.reachable ? 'is back online' : 'stopped responding'],
     [isLying(now) && before.behaviour !== now.behaviour, 'behaviour', `was told to lie: ${now.behaviour}`],
     [isLying(before) && now.behaviour === 'honest', 'behaviour', 'is honest again'],
-    [!before.observer && now.observer, 'vote', 'has permanently lost its vote'],
+    [!before.observer && now.observer, 'vote', 'is permanently excluded from confirming messages'],
     [
       before.repairing !== now.repairing,
       'data',

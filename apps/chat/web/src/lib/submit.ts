@@ -74,7 +74,7 @@ function isEnd({ kind, answer }: VerifiedReceipt): boolean {
 }
 
 function displaced(verdict: VerifiedReceipt, receipt: Json): Outcome {
-  const reason = 'it clashed with something else that you sent. Send it again';
+  const reason = 'something else that you sent took its place. Send it again';
   return { kind: 'rejected', code: 'nonce-reused', reason, verdict, receipt };
 }
 

@@ -21,7 +21,7 @@ function whyTooMany(chat: Chat, replica: number): string {
   }
   const { n, f, quorum } = chat.committee;
   const does = cluster.isLost(first)
-    ? 'has permanently lost its vote'
+    ? 'is permanently excluded from confirming messages'
     : `is already ${first.behaviour === 'mute' ? 'silent' : 'lying'}`;
   const bearable = `${capital(n)} machines can tolerate only ${number(f)} that ${f === 1 ? 'fails or lies' : 'fail or lie'}`;
   return n - 1 - others.length < quorum ? `${bearable}, and ${midSentence(cluster.nameOf(first.id))} ${does}` : '';

@@ -14,8 +14,8 @@ import { view } from './view.svelte.ts';
 
 /** The web app's own wording for the error codes of `/api/v1/members`. */
 const REFUSALS = new Map([
-  ['no-member', 'It is not a member of this chat.'],
-  ['not-the-owner', 'Only the person who joined through this machine’s own link can approve changes for it.'],
+  ['no-member', 'It is not one of the machines that run this chat.'],
+  ['not-the-owner', 'Only this machine’s owner, who joined with its owner link, can approve changes for it.'],
   ['bad-signature', 'The machines may have changed. Reload this page and try again.'],
   ['outdated', 'Check that the clocks of this device and of the machine are right, then reload this page.'],
   [

@@ -17,11 +17,11 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Replica
     case 'agrees':
       return 'agrees';
     case 'lies':
-      return replica.observer ? 'lied, lost its vote' : 'lying';
+      return replica.observer ? 'lied, now excluded' : 'lying';
     case 'away':
       return sinceUs === null ? 'offline' : `offline since ${dayName(sinceUs).replace('Today', clock(sinceUs))}`;
     case 'voteless':
-      return 'lost its vote';
+      return 'excluded';
     case 'clock':
       return `clock ${Math.round(Math.abs(behindUs) / 100_000) / 10} s ${behindUs > 0 ? 'behind' : 'ahead'}`;
   }
@@ -38,7 +38,7 @@ export function titleOfChange({ cluster }: Chat, { leave, come }: Pick<PendingCh
   const gone = leave.map((id) => midSentence(cluster.nameOf(id))).join(' and ');
   const others = come.map(({ name }) => (name === '' ? 'a new machine' : `${escapeName(name)}’s machine`)).join(' and ');
   if (gone === '') {
-    return others === '' ? 'Change how far the machines trust each other' : `Add ${others}`;
+    return others === '' ? 'Change whether the chat is protected against lying machines' : `Add ${others}`;
   }
   return others === '' ? `Continue without ${gone}` : `Replace ${gone} with ${others}`;
 }

@@ -252,7 +252,7 @@ test('the recovery code brings all back, also on other machines, and is never us
   const laptop = await visit(cluster.url(2));
   await press(laptop, 'Use a recovery code');
   await recover(laptop, code.slice(1));
-  await expect(laptop.getByRole('status')).toHaveText('That is not your code. Compare it with your paper.');
+  await expect(laptop.getByRole('status')).toHaveText('That is not your code. Compare it with the one that you wrote down.');
   await look(laptop, 'lost');
   await recover(laptop, code.toUpperCase().replace(/.{4}/g, '$& '));
   await expect(laptop.locator('.told')).toContainText('Welcome back, Mira. Is your old phone lost?');

@@ -49,5 +49,5 @@ test('the page names who could read a room of before, and who could change the p
   );
   await Promise.all([noor.waitForResponse('**/profiles'), noor.reload()]);
   await title(noor).click();
-  await expect(noor.locator('.readers')).toContainText('it may belong to somebody who is not in this room');
+  await expect(noor.locator('.readers')).toContainText('may be somebody who is not in this room');
 });

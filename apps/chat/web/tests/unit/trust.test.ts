@@ -70,11 +70,11 @@ test('where machines trust each other, nobody promises that a liar is outvoted',
   assert.equal(some(3, { 1: { behaviour: 'equivocate' } }).spoken, 'One machine lies and is believed');
   assert.equal(
     describeFaultTolerance(sizes(3)),
-    'The machines trust each other, and two must agree on each message. One may be offline. A machine that lies is believed.',
+    'The machines trust each other, and two must agree on each message. One may be offline. There is no protection against a machine that lies.',
   );
   assert.equal(
     describeFaultTolerance(sizes(2)),
-    'The machines trust each other, and two must agree on each message. All must be online. A machine that lies is believed.',
+    'The machines trust each other, and two must agree on each message. All must be online. There is no protection against a machine that lies.',
   );
   assert.equal(
     describeFaultTolerance(four),
@@ -123,7 +123,7 @@ test('what happened between two reports is told once, in words', () => {
   assert.deepEqual(told(status(0), lying), ['Machine 2 was told to lie: equivocate.']);
   assert.deepEqual(told(lying, status(0, { 2: { observer: true } })), [
     'Machine 2 is honest again.',
-    'Machine 2 has permanently lost its vote.',
+    'Machine 2 is permanently excluded from confirming messages.',
   ]);
 });
 

@@ -108,8 +108,8 @@
   {:else if way === 'device'}
     <h1>Link this device to your account</h1>
     <p class="lead">
-      On your other device, press your profile picture, then “Link a new device”. Type the code that it shows. Each address of
-      this chat counts as a separate device, even in the same browser.
+      On your other device, press your profile picture, then “Link a new device”. Type the code that it shows. If you open this
+      chat at a different web address, you must link again, even in the same browser.
     </p>
     <StorageWarning isReturning />
     <form onsubmit={submit}>

@@ -14,7 +14,9 @@
   <button class="link wide" onclick={() => ownKey.answer(null)}>Yes</button>
   <button class="link wide" onclick={() => ownKey.answer('copied')}>No</button>
 {:else}
-  <span class="desk">Then somebody has copied this device’s key. Link another device, and remove this one.</span>
+  <span class="desk">
+    Somebody has copied this device’s key, and can use your account. Link another device, and remove this one.
+  </span>
   <span class="phone">Its key was copied. Replace this device.</span>
   <button class="link" onclick={() => (ownKey.answer(null), (view.dialog = { kind: 'profile' }))}>Your devices</button>
 {/if}

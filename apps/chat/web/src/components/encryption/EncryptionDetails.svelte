@@ -54,7 +54,7 @@
     <p>
       As with any web app, you must trust the server that delivers this page, because a modified page could read your messages.
       {#if host !== null}That server belongs to {host}, who is not in this room.{:else if !isServerKnown}
-        That server has not proven whose it is, so it may belong to somebody who is not in this room.{/if}
+        The owner of that server is unknown, and may be somebody who is not in this room.{/if}
       To avoid this, open the chat from your own machine or use <code>outvote chat</code> in a terminal.
     </p>
   {/if}

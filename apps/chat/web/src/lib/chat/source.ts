@@ -348,7 +348,7 @@ export class ChatSource {
       from = next;
     }
     if (toHex(hasher.digest()) !== file) {
-      throw new Error('the file does not match its message. Ask the sender to send it again');
+      throw new Error('the file is damaged or was changed. Ask the sender to send it again');
     }
     return concat(...parts);
   }

@@ -26,7 +26,7 @@ export async function encryptFile(key: Uint8Array, bytes: Uint8Array): Promise<U
 export async function decryptFile(key: Uint8Array, sealed: Uint8Array, size: number): Promise<Uint8Array> {
   const plain = await decrypt(key, sealed);
   if (plain === null || plain.length < size) {
-    throw new Error('the file does not match its message. Ask the sender to send it again');
+    throw new Error('the file is damaged or was changed. Ask the sender to send it again');
   }
   return plain.slice(0, size);
 }

@@ -114,7 +114,7 @@ export function describeVotes(seats: string, answers: Labels): string {
     b: `${spokenB} in round one`,
     B: `${spokenB} in round two`,
     D: 'two conflicting votes',
-    k: 'asks for the next leader',
+    k: 'asks for a new leader',
     n: 'saw no quorum',
     '.': 'nothing yet',
     '-': 'no vote',

@@ -20,7 +20,7 @@ const MAX_TRIES = 4;
 
 export const TOO_MANY = `You have reached the limit of ${MAX_DEVICES} devices. Remove one first.`;
 
-export const NO_CODE = 'That is not your code. Compare it with your paper.';
+export const NO_CODE = 'That is not your code. Compare it with the one that you wrote down.';
 
 export const errorMessageOf = (error: unknown): string => sentence(error instanceof Error ? error.message : String(error));
 

@@ -312,7 +312,7 @@ export class SignIn {
       if (errorText !== '') {
         return this.#giveUp(key, errorText);
       }
-      return (await adopt(chat, key)) ? '' : 'The machines do not show this device yet. Reload the page.';
+      return (await adopt(chat, key)) ? '' : 'This device does not appear in your account yet. Reload the page.';
     });
   }
 }
@@ -329,7 +329,7 @@ function stayingWith(lists: DeviceChain, code: string, consent: Consent): Device
     return [...lists.ever.values()].filter(({ key }) => key === code);
   }
   if (isRevoked(lists, code)) {
-    throw new Error('one of your devices has removed this code just now. Try again to override that');
+    throw new Error('one of your devices has removed this code just now. Try again to use the code anyway');
   }
   return lists.keys.filter(({ key }) => key !== consent?.key);
 }

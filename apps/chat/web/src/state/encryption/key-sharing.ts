@@ -139,7 +139,7 @@ export class KeySharing {
         const bytes = await share(encryptionKey, some);
         const end = bytes && (await sender.send({ kind: 'share-keys', room: room.name, device, first, last, sealed: bytes }).end);
         if (end !== null && end.kind !== 'agreed') {
-          throw new Error('the machines did not accept all room keys. Try again');
+          throw new Error('some of the room’s encryption keys could not be shared. Try again');
         }
       }
     }
