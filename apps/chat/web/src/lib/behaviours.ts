@@ -12,7 +12,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'equivocate',
     does: 'vote both ways',
-    about: 'Sends different messages to different machines. Once caught, it is excluded for good',
+    about: 'Sends conflicting votes. Excluded once caught',
     shows: 'Send a message for it to lie about. Once caught, it is excluded until the demo is reset.',
   },
   { name: 'mute', does: 'fall silent', about: 'As if its plug was pulled' },
@@ -25,7 +25,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   {
     name: 'censor',
     does: 'ignore one person',
-    about: 'While it leads, ignores whoever sends the next message',
+    about: 'As leader, ignores the next person who writes',
     shows:
       'While this machine leads, it ignores everything from whoever writes next. The others notice the delay, and choose a new leader.',
   },
@@ -33,26 +33,22 @@ export const BEHAVIOURS: readonly Behaviour[] = [
 
 /** The behaviours listed in the "More" submenu. */
 export const MORE_BEHAVIOURS: readonly Behaviour[] = [
-  { name: 'forge', does: 'forge signatures', about: 'Pretends to be other machines, and reports false times' },
-  { name: 'omit', does: 'leave things out', about: 'Skips some of what it should tell the other machines' },
+  { name: 'forge', does: 'forge signatures', about: 'Poses as other machines, and reports false times' },
+  { name: 'omit', does: 'leave things out', about: 'Skips some messages to the other machines' },
   { name: 'hoard', does: 'keep things to itself', about: 'Claims to have data, but never sends it' },
   { name: 'replay', does: 'repeat old messages', about: 'Again and again' },
   { name: 'late-votes', does: 'vote last', about: 'Responds late, so the others go on without it' },
   { name: 'flood', does: 'flood the others', about: 'With useless messages' },
   { name: 'storm', does: 'call for a new leader', about: 'Again and again' },
-  { name: 'jump', does: 'invent new leaders', about: 'Falsely claims that the leading machine was replaced many times' },
+  { name: 'jump', does: 'invent new leaders', about: 'Falsely claims that the leader changed often' },
   { name: 'ask-for-state', does: 'ask for all data', about: 'Again and again' },
-  {
-    name: 'half-batch',
-    does: 'send to half of them',
-    about: 'While it leads, sends data to only half of the machines, then goes silent',
-  },
-  { name: 'slow', does: 'be as slow as possible', about: 'While it leads, delays messages almost long enough to be replaced' },
-  { name: 'slow-1ms', does: 'be 1 ms late', about: 'While it leads, delays every batch of messages' },
-  { name: 'slow-10ms', does: 'be 10 ms late', about: 'While it leads, delays every batch of messages' },
-  { name: 'slow-100ms', does: 'be 100 ms late', about: 'While it leads, delays every batch of messages' },
-  { name: 'smart', does: 'be late now and then', about: 'While it leads, delays every second batch of messages' },
-  { name: 'tiny-batches', does: 'handle one message at a time', about: 'While it leads, even if many messages are waiting' },
+  { name: 'half-batch', does: 'send to half of them', about: 'As leader, sends data to only half the machines' },
+  { name: 'slow', does: 'be as slow as possible', about: 'As leader, is just fast enough to stay leader' },
+  { name: 'slow-1ms', does: 'be 1 ms late', about: 'As leader, delays every batch of messages' },
+  { name: 'slow-10ms', does: 'be 10 ms late', about: 'As leader, delays every batch of messages' },
+  { name: 'slow-100ms', does: 'be 100 ms late', about: 'As leader, delays every batch of messages' },
+  { name: 'smart', does: 'be late now and then', about: 'As leader, delays every second batch of messages' },
+  { name: 'tiny-batches', does: 'take one message at a time', about: 'As leader, even if many messages are waiting' },
 ];
 
 /**
