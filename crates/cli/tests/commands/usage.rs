@@ -250,7 +250,7 @@ fn a_cluster_has_the_size_and_keeps_the_mode_that_fit_each_other() {
     assert_usage(&stage, &three, &["3 replicas", "at least 4", "--mode federated"]);
     let federated = ["testnet", "--mode", "federated", "-o", "three", "-n"];
     assert_usage(&stage, &[&federated[..], &["0"]].concat(), &["at least one replica"]);
-    assert_usage(&stage, &[&federated[..], &["129"]].concat(), &["129 replicas", "more than the 128"]);
+    assert_usage(&stage, &[&federated[..], &["129"]].concat(), &["129 replicas", "exceed the limit of 128"]);
     assert!(!stage.path("three").exists());
     assert_eq!(stage.run(&[&federated[..], &["3"]].concat()).code, 0);
     let other = ["demo", "--mode", "byzantine", "--home", "three"];

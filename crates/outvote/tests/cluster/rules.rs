@@ -30,7 +30,7 @@ async fn a_cluster_begins_with_the_rules_that_all_know_and_an_older_program_does
     client.submit_bytes("").await.expect("agreed");
     assert_eq!(client.query("").await.expect("answered").answer, Answer::done(b"5".to_vec()));
     let refusal = cluster.start_replica(ReplicaId(3)).await.expect_err("too old").to_string();
-    assert!(refusal.contains("begins with rules 5") && refusal.contains("up to 4"), "{refusal}");
+    assert!(refusal.contains("starts with rules version 5") && refusal.contains("up to 4"), "{refusal}");
     cluster.start_replica(ReplicaId(3)).await.expect("upgraded");
     cluster.stop().await;
 }
