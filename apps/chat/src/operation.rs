@@ -344,7 +344,7 @@ pub enum ChatOperation {
     OpenSeat {
         /// The link's public key.
         key: PublicKey,
-        /// The replica's signature on [`crate::seat_statement`].
+        /// The replica's signature on [`crate::owner_link_statement`].
         approval: GivenApproval,
     } = 28,
 }

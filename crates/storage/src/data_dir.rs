@@ -206,7 +206,7 @@ pub fn check_version(disk: &mut impl Disk, directory: &str) -> Result<(), Storag
             file,
             offset: 0,
             what: "it does not contain a known version".to_owned(),
-            remedy: "check that this is the right directory; if it is, restore the version file from a backup",
+            cure: "check that this is the right directory; if it is, restore the version file from a backup",
         }),
     }
 }
@@ -232,7 +232,7 @@ pub fn check_owner(disk: &mut impl Disk, directory: &str, owner: &str) -> Result
             file: format!("{directory}/{OWNER_FILE}"),
             offset: 0,
             what: "it does not contain a cluster ID".into(),
-            remedy: "if you are sure that this data belongs to the installed committee file, remove this \
+            cure: "if you are sure that this data belongs to the installed committee file, remove this \
                     file and start again",
         });
     };

@@ -77,7 +77,7 @@ pub enum StorageError {
         expected: String,
     },
     /// A file is corrupted.
-    #[error("{file} is damaged at byte {offset}: {what}; {remedy}")]
+    #[error("{file} is damaged at byte {offset}: {what}; {cure}")]
     Damaged {
         /// The corrupted file.
         file: String,
@@ -86,12 +86,12 @@ pub enum StorageError {
         /// A description of the damage.
         what: String,
         /// The suggested fix.
-        remedy: &'static str,
+        cure: &'static str,
     },
     /// Data was lost, and there is no other replica to restore it from.
     #[error(
         "{file} {what}. This is the only replica, so there is no other copy, and the remaining files \
-         were left unchanged. {remedy}"
+         were left unchanged. {cure}"
     )]
     OnlyCopy {
         /// The affected file or directory.
@@ -99,10 +99,10 @@ pub enum StorageError {
         /// The problem, phrased to follow the file name in a sentence.
         what: String,
         /// The suggested fix.
-        remedy: String,
+        cure: String,
     },
     /// A value exceeds its size limit.
-    #[error("{what} has size {size}, but the limit is {max}: {remedy}")]
+    #[error("{what} has size {size}, but the limit is {max}: {cure}")]
     TooLarge {
         /// A description of the value.
         what: &'static str,
@@ -111,7 +111,7 @@ pub enum StorageError {
         /// The maximum allowed size.
         max: u64,
         /// The suggested fix.
-        remedy: &'static str,
+        cure: &'static str,
     },
     /// New voting state cannot be written, because this disk has lost earlier voting state.
     #[error(

@@ -18,12 +18,12 @@
 //! One writer thread owns the [`Log`] and uses it like this:
 //!
 //! ```
-//! use outvote_storage::{LogEntry, Log, LogOptions, Promises, SimDisk};
+//! use outvote_storage::{Log, LogEntry, LogOptions, SimDisk, VotingStatus};
 //!
 //! # fn main() -> Result<(), outvote_storage::StorageError> {
 //! let identity = [7; 32]; // of this cluster and this key: another log is refused
 //! let (mut log, _) = Log::open(SimDisk::new(), identity, LogOptions::default())?;
-//! log.init_promise(b"view 0")?; // once, when the key is made
+//! log.init_voting_state(b"view 0")?; // once, when the key is made
 //! let block = log.append(1, b"a block")?;
 //! log.promise(b"view 1")?;
 //! log.sync()?; // one write, one sync: only now may anything be sent that rests on these
@@ -31,7 +31,7 @@
 //!
 //! let (log, recovery) = Log::open(log.into_disk(), identity, LogOptions::default())?;
 //! assert!(recovery.torn_tail.is_none());
-//! assert!(matches!(log.promises(), Promises::Held(promise) if promise.payload == b"view 1"));
+//! assert!(matches!(log.promises(), VotingStatus::Held(record) if record.payload == b"view 1"));
 //! for entry in log.records() {
 //!     match entry? {
 //!         LogEntry::Record(record) => assert_eq!(record.payload, b"a block"),

@@ -81,7 +81,7 @@ impl OfferCode {
         KeyPair::from_seed(derive(&self.0, b"outvote offer"))
     }
 
-    /// Returns the key pair of the second pairing offer; see [`super::Link`].
+    /// Returns the key pair of the second pairing offer; see [`super::PairingSecret`].
     #[must_use]
     pub fn second_keys(&self) -> KeyPair {
         KeyPair::from_seed(derive(&self.0, b"outvote second offer"))

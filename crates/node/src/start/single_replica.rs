@@ -27,7 +27,7 @@ pub(super) fn check_log(
     origin: Origin,
     what: &str,
 ) -> Result<(), StorageError> {
-    let remedy = match (gap_in(from_nothing), origin == Origin::default()) {
+    let cure = match (gap_in(from_nothing), origin == Origin::default()) {
         (None, true) => return Ok(()),
         (None, false) => FIRST_STATE.into(),
         (Some(gap), _) => format!("The state cannot be rebuilt, because the log {gap}. {LATEST_COPY}"),
@@ -35,7 +35,7 @@ pub(super) fn check_log(
     Err(StorageError::OnlyCopy {
         file: directory.state_path().display().to_string(),
         what: what.into(),
-        remedy,
+        cure,
     })
 }
 
@@ -47,18 +47,18 @@ pub(super) fn check_state(
     is_first_state_lost: bool,
 ) -> Result<(), StorageError> {
     if is_first_state_lost {
-        let (file, remedy) = (directory.state_path().display().to_string(), FIRST_STATE.into());
+        let (file, cure) = (directory.state_path().display().to_string(), FIRST_STATE.into());
         return Err(StorageError::OnlyCopy {
             file,
             what: "lacks the snapshot from which the cluster started".into(),
-            remedy,
+            cure,
         });
     }
     // D17: a replica that has lost its voting state commits no more blocks, but it may still serve
     // the data that it has.
     let gap = gap_in(recovered).filter(|_| !matches!(recovered.voting, Voting::Observer { .. }));
     let file = directory.log_path(epoch.0).display().to_string();
-    gap.map_or(Ok(()), |what| Err(StorageError::OnlyCopy { file, what, remedy: LATEST_COPY.into() }))
+    gap.map_or(Ok(()), |what| Err(StorageError::OnlyCopy { file, what, cure: LATEST_COPY.into() }))
 }
 
 /// Signs the last block's COMMIT certificate again if the log has lost it.

@@ -189,6 +189,20 @@ impl StoppedReplica {
         let signed = || sign_body(&self.keys.consensus, &self.committee().domain(), body).signature;
         self.found.votes.then(signed)
     }
+
+    /// The original name of [`execute_up_to`](Self::execute_up_to).
+    ///
+    /// # Errors
+    /// Fails whenever that method does.
+    pub fn go_on_to(&mut self, id: Digest) -> Result<bool, NodeError> {
+        self.execute_up_to(id)
+    }
+
+    /// The original name of [`is_lock_current`](Self::is_lock_current).
+    #[must_use]
+    pub const fn is_lock_told(&self) -> bool {
+        self.is_lock_current()
+    }
 }
 
 /// The data in the log that goes beyond the executed state.

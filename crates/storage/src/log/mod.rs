@@ -325,11 +325,11 @@ fn write_group(disk: &mut impl Disk, group: &Group, target: Target) -> Result<()
     disk.sync_data(&name)
 }
 
-fn check_size(what: &'static str, size: usize, max: usize, remedy: &'static str) -> Result<(), StorageError> {
+fn check_size(what: &'static str, size: usize, max: usize, cure: &'static str) -> Result<(), StorageError> {
     if size <= max {
         return Ok(());
     }
-    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, remedy })
+    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, cure })
 }
 
 const _: () = assert!(

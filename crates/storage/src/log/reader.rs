@@ -42,7 +42,7 @@ pub(super) fn read_at(
             file: file_name(position.segment),
             offset: u64::from(position.sector) * SECTOR_BYTES as u64,
             what: format!("record {} cannot be read", position.index),
-            remedy: "it will be fetched from the other replicas",
+            cure: "it will be fetched from the other replicas",
         }),
     }
 }

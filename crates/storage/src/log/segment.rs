@@ -155,7 +155,7 @@ impl<'d, D: Disk> SegmentReader<'d, D> {
             file: name.clone(),
             offset: 0,
             what: "it exceeds the maximum segment size".to_owned(),
-            remedy: "move it away and keep it; its contents will be fetched from the other replicas",
+            cure: "move it away and keep it; its contents will be fetched from the other replicas",
         })?;
         Ok(Self {
             disk,

@@ -95,7 +95,7 @@ impl Guard {
         if let Some(suspect) = &self.suspect {
             let _ = fs::write(suspect, &what);
         }
-        StorageError::Damaged { file: self.name.clone(), offset: 0, what, remedy: REMEDY }
+        StorageError::Damaged { file: self.name.clone(), offset: 0, what, cure: REMEDY }
     }
 
     fn error(&self, operation: &'static str, error: redb::Error) -> StorageError {

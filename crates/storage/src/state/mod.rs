@@ -405,6 +405,6 @@ fn check_size(what: &'static str, size: usize, max: usize) -> Result<(), Storage
     if size <= max {
         return Ok(());
     }
-    let remedy = "the application must split it";
-    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, remedy })
+    let cure = "the application must split it";
+    Err(StorageError::TooLarge { what, size: size as u64, max: max as u64, cure })
 }
