@@ -52,7 +52,7 @@
 //! | key | value |
 //! | --- | --- |
 //! | `o` 0 key(32) | the key of the owner link that this replica signed |
-//! | `o` 1 key(32) | [`crate::records::Seat`] |
+//! | `o` 1 key(32) | [`crate::records::OwnerInvitation`] |
 //!
 //! Encrypted rooms use the tags `j`, `w` and `z`; see [`sealing`].
 //!
