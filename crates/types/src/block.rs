@@ -116,8 +116,8 @@ pub struct Header {
     /// The digest of the NEWVIEW body that started the view. Set only in the first block of a view,
     /// for auditing.
     pub new_view_digest: Option<Digest>,
-    /// A membership change, encoded by [`crate::Control`]. A block with a membership change has no
-    /// batches.
+    /// A membership change, encoded by [`crate::SignedChange`]. A block with a membership change
+    /// has no batches.
     pub control: Option<Blob<MAX_CONTROL_BYTES>>,
 }
 

@@ -8,7 +8,7 @@
 //! Start reading with [`id`], [`digest`], [`quorum`] and [`signing`]. Then read the messages in the
 //! order in which a replica encounters them: [`request`], [`block`], [`vote`], [`view_change`],
 //! [`checkpoint`], [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`],
-//! [`message`], [`client`], [`status_statement`], [`change`], [`border`], [`handover`].
+//! [`message`], [`client`], [`status_statement`], [`change`], [`epoch_change`], [`handover`].
 #![no_std]
 
 extern crate alloc;
