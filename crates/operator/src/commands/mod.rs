@@ -31,6 +31,7 @@ pub enum Commands<E: Args> {
         after_help = "Example: outvote committee create ada.json ben.json cy.json dee.json -o committee.toml"
     )]
     Committee(committee::Committee),
+    #[group(skip)]
     Start {
         #[command(flatten)]
         extra: E,
@@ -46,6 +47,7 @@ pub enum Commands<E: Args> {
     /// Saves a stopped cluster's state in a file, from which a new cluster can start.
     #[command(subcommand, after_help = "Example: outvote snapshot save --home ./net -o state.snapshot")]
     Snapshot(snapshot::Snapshot),
+    #[group(skip)]
     Testnet {
         #[command(flatten)]
         extra: E,
