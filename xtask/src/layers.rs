@@ -28,6 +28,8 @@ const ADVERSARY: &str = "outvote-adversary";
 const STORAGE: &str = "outvote-storage";
 const WAL: &str = "outvote-wal";
 const TRANSPORT: &str = "outvote-transport";
+const HTTPS: &str = "outvote-https";
+const OVERLAY: &str = "outvote-overlay";
 const CLIENT: &str = "outvote-client";
 const CLIENT_DIR: &str = "outvote-client-dir";
 const SDK: &str = "outvote-sdk";
@@ -64,6 +66,8 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: Some(&["emojis", "unicode-normalization"]),
         must_not_reach: &[],
     },
+    Row { name: HTTPS, may_name: &[FSYNC], may_use: None, must_not_reach: &[] },
+    Row { name: OVERLAY, may_name: &[FSYNC, TRANSPORT], may_use: None, must_not_reach: &[] },
     Row {
         name: PROTOCOL,
         may_name: &[TYPES],
