@@ -4,7 +4,11 @@ import { defineConfig } from '@playwright/test';
 /** The file from which `cargo xtask check` reads the test results. */
 const results = process.env['OUTVOTE_PAGE_RESULTS'];
 /** The system's Chromium. Without one, Playwright uses its own. */
-const executablePath = process.env['PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH'] ?? ['/usr/bin/chromium'].find(existsSync);
+const fullBrowser = process.env['PLAYWRIGHT_CHROMIUM_EXECUTABLE_PATH'] ?? ['/usr/bin/chromium'].find(existsSync);
+/** Chromium without its user interface runs the same tests in less CPU time. */
+const headlessShell = ['/usr/bin/chromium-headless-shell'].find(existsSync) ?? fullBrowser;
+/** The headless shell cannot show notifications. */
+const NEED_FULL_BROWSER = ['people.spec.ts'];
 
 /** Chromium reads only the last `--disable-features`, so this list replaces Playwright's own. */
 const DISABLED_FEATURES = [
@@ -26,6 +30,24 @@ const DISABLED_FEATURES = [
   'Translate',
 ];
 
+function launchOptions(path: string | undefined) {
+  return {
+    ...(path === undefined ? {} : { executablePath: path }),
+    // The browser's sandbox needs rights that test machines often lack; the pages come from this
+    // repository alone.
+    args: [
+      '--no-sandbox',
+      '--disable-gpu',
+      '--disable-quic',
+      '--no-first-run',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
+      `--disable-features=${DISABLED_FEATURES.join(',')}`,
+    ],
+  };
+}
+
 const sizeOf = (name: string) => statSync(`tests/browser/${name}`).size;
 
 export default defineConfig({
@@ -35,35 +57,19 @@ export default defineConfig({
   projects: readdirSync('tests/browser')
     .filter((name) => name.endsWith('.spec.ts'))
     .sort((one, other) => sizeOf(other) - sizeOf(one))
-    .map((name) => ({ testMatch: `**/${name}` })),
-  // Each has four replicas and some pages, which keep a core busy.
+    .map((name) => ({
+      testMatch: `**/${name}`,
+      use: { launchOptions: launchOptions(NEED_FULL_BROWSER.includes(name) ? fullBrowser : headlessShell) },
+    })),
+  // Each worker runs four replicas and several pages, which keep one core busy.
   workers: 2,
   fullyParallel: false,
   forbidOnly: true,
   retries: 0,
-  // As long as the commands' tests give a cluster for any one thing on a busy machine. An answer
-  // that got lost is asked for again by the page itself only after 15 seconds.
+  // Generous enough for a busy machine. The web app repeats a lost query only after 15 seconds.
   expect: { timeout: 60_000 },
-  // For a test that hangs. Some take a quarter of a minute, and several times as long where much
-  // else runs.
+  // This limit only ends a test that hangs. Slow tests take several minutes on a busy machine.
   timeout: 300_000,
   reporter: results === undefined ? 'list' : [['list'], ['json', { outputFile: results }]],
-  use: {
-    browserName: 'chromium',
-    launchOptions: {
-      ...(executablePath === undefined ? {} : { executablePath }),
-      // The browser's sandbox needs rights that test machines often lack; the pages come from this
-      // repository alone.
-      args: [
-        '--no-sandbox',
-        '--disable-gpu',
-        '--disable-quic',
-        '--no-first-run',
-        '--disable-background-networking',
-        '--disable-component-update',
-        '--disable-sync',
-        `--disable-features=${DISABLED_FEATURES.join(',')}`,
-      ],
-    },
-  },
+  use: { browserName: 'chromium' },
 });

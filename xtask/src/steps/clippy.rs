@@ -5,12 +5,11 @@ use crate::process::{cargo, run_behind};
 use crate::report::Report;
 use crate::tree::Tree;
 
-// The release profile everywhere: one set of built dependencies serves clippy, documentation, tests
-// and the binary.
-const EVERYTHING: &[&str] = &["--workspace", "--all-targets", "--release"];
-/// What packages are made of: without the feature `demo`, and so without a switch that makes a
-/// replica lie. In the workspace as a whole, so that dependencies keep their features and only the
-/// crates above the switch are looked at again.
+/// All code. `--all-targets` would check every library a second time, as an empty benchmark. The
+/// release profile lets clippy share build scripts and macros with the tests.
+const EVERYTHING: &[&str] = &["--workspace", "--lib", "--bins", "--tests", "--examples", "--release"];
+/// The code without optional features such as `demo`, which lets a replica lie. Selecting the whole
+/// workspace keeps the dependencies' features, so only the affected crates are checked again.
 const WITHOUT_DEMO: &[&str] = &["--workspace", "--lib", "--bins", "--no-default-features", "--release"];
 
 pub(crate) fn run(tree: &Tree) -> Report {

@@ -21,6 +21,9 @@ const REBUILT: &str = "xtask-page";
 /// The browser for the tests.
 const BROWSER: SystemPackage =
     SystemPackage { name: "chromium", programs: &["chromium", "chromium-browser", "google-chrome"] };
+/// A lighter build of that browser, which most tests prefer when it is installed.
+const HEADLESS_SHELL: SystemPackage =
+    SystemPackage { name: "chromium-headless-shell", programs: &["chromium-headless-shell"] };
 /// Tells the browser's tests where to write what became of each.
 const RESULTS_VARIABLE: &str = "OUTVOTE_PAGE_RESULTS";
 /// Where that is, below the target folder.
@@ -51,7 +54,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
     }
     report.add(judge(tested, "npm run test:unit", "see `npm run test:unit`"));
     // Install it while other steps compile. The browser tests report any failure.
-    let _ = BROWSER.find_or_install(tree);
+    let _ = BROWSER.find_or_install(tree).and_then(|_| HEADLESS_SHELL.find_or_install(tree));
     report
 }
 

@@ -115,7 +115,7 @@ async function show(page: Page, batch: string[]): Promise<string[]> {
           [...row.querySelectorAll('.words')].map((element) => element.textContent ?? ''),
         );
       }
-      log.scrollTop -= log.clientHeight / 2;
+      log.scrollTop -= log.clientHeight * 0.9;
       await frame();
     }
     return [...texts].sort(([a], [b]) => a - b).flatMap(([, words]) => words);
