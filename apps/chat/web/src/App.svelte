@@ -16,7 +16,7 @@
 {:else if phase.kind === 'failed'}
   <main class="alone">
     <h1>The chat could not be loaded</h1>
-    <p>Try again, or open the chat at another machine’s address. Reason: {escapeName(phase.why)}.</p>
+    <p>Try again, or open the chat at another machine’s address. Reason: {escapeName(phase.reason)}.</p>
     <button class="btn main" onclick={() => startup.start()}>Try again</button>
   </main>
 {:else if phase.kind === 'waiting'}

@@ -12,7 +12,7 @@
   type Props = {
     room: Room;
     author: string;
-    file: Omit<File, 'kind' | 'text' | 'reply' | 'saidUs'>;
+    file: Omit<File, 'kind' | 'text' | 'reply' | 'originalTimeUs'>;
     isStop?: boolean;
     onopen?: () => void;
   };

@@ -14,7 +14,7 @@
 
 <Choice
   icon="block"
-  words="{isBlocked ? 'Unblock' : 'Block'} {name}"
+  label="{isBlocked ? 'Unblock' : 'Block'} {name}"
   about="{isBlocked ? 'Shows' : 'Hides'} {name}’s messages. {name} is not notified."
   onclick={change}
 />

@@ -36,7 +36,7 @@
   /**
    * Whether this browser is being added to an existing account, or was revoked from its account.
    */
-  let isElsewhere = $derived(chat.devices.way !== null || chat.devices.isRevoked);
+  let isElsewhere = $derived(chat.devices.signInMethod !== null || chat.devices.isRevoked);
   let isWaiting = $derived(
     lazy.parts === null &&
       (isElsewhere ||
@@ -115,13 +115,13 @@
   <Welcome />
 {:else}
   <div class={['app', view.panel]} data-at={at}>
-    <Rooms {rooms} isAlone={phone.current && view.isAtList} />
+    <Rooms {rooms} isFullWidth={phone.current && view.isAtList} />
     {#if rooms.current !== null}
       <Conversation room={rooms.current} {newsElsewhere} />
       {#if view.panel === 'details'}
         {#key rooms.current}{#if lazy.parts !== null}<lazy.parts.Details
               room={rooms.current}
-              isAlone={phone.current}
+              isFullWidth={phone.current}
             />{/if}{/key}
       {:else if view.panel === 'stage' && chat.hasStage}
         <div class="panel" role="complementary" aria-label="Stage">

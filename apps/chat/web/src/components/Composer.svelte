@@ -4,7 +4,7 @@
   import { mentionsIn } from '../lib/chat/markup.ts';
   import { AT, partialMention } from '../lib/chat/mentions.ts';
   import { isTouchDevice, leadTo } from '../lib/fields.ts';
-  import { isTextMeant, formatSize } from '../lib/files.ts';
+  import { prefersPastedText, formatSize } from '../lib/files.ts';
   import { sendDraft, sendFiles } from '../state/actions.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -30,7 +30,7 @@
   let attached = $derived(composer.editing === null ? composer.attached : []);
   let files = $derived(attached.filter(({ isStuck }) => !isStuck));
   let isReady = $derived(canSend && (composer.text.trim() !== '' || files.length > 0) && bytes <= MAX_BYTES);
-  let reply = $derived(composer.reply === null ? undefined : room.lines.item(composer.reply));
+  let reply = $derived(composer.reply === null ? undefined : room.entries.item(composer.reply));
   /** The partial name between an `@` and the caret, if the user may be typing a mention. */
   let asked = $derived(partialMention(composer.text.slice(0, caret)));
   let names = $derived(
@@ -61,12 +61,12 @@
   });
   $effect(() => {
     const named = hasAt ? mentionsIn(composer.text, members) : [];
-    members.filter(({ key }) => named.includes(key)).forEach(({ key, name }) => chat.people.hear(key, name));
+    members.filter(({ key }) => named.includes(key)).forEach(({ key, name }) => chat.people.noteName(key, name));
   });
 
   $effect(() => {
     composer.dropEditIf((index) => {
-      const item = room.lines.item(index);
+      const item = room.entries.item(index);
       return item?.kind === 'message' && item.isDeleted;
     });
   });
@@ -128,7 +128,7 @@
   }
 
   function editLatest() {
-    const item = room.lines.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
+    const item = room.entries.recent.findLast((one) => one.kind === 'message' && one.key === chat.me && !one.isDeleted);
     if (item?.kind === 'message' && chat.version > 1) {
       composer.change(item.index, item.text);
     }
@@ -187,7 +187,7 @@
   function pasted(event: ClipboardEvent) {
     const { clipboardData: data } = event;
     const names = Array.from(data?.files ?? [], ({ name }) => name);
-    if (!isTextMeant(data?.getData('text/plain') ?? '', names) && add(data?.files)) {
+    if (!prefersPastedText(data?.getData('text/plain') ?? '', names) && add(data?.files)) {
       event.preventDefault();
     }
   }

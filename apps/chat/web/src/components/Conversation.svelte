@@ -32,12 +32,12 @@
   );
   /** The user's mute or ban in this room: when it ends, and whether it is a ban. */
   let silenced = $derived.by(() => {
-    const latest = room.lines.recent.findLast(
+    const latest = room.entries.recent.findLast(
       (item) => item.kind === 'change' && SILENCING.includes(item.change) && item.person === chat.me,
     );
     return latest?.kind === 'change' && latest.untilUs / 1_000 > now.ms ? latest : null;
   });
-  let isEncrypted = $derived(chat.sealed.mustBeEncrypted(room.name) && chat.version > 1);
+  let isEncrypted = $derived(chat.encryption.mustBeEncrypted(room.name) && chat.version > 1);
   let about = $derived(
     info === undefined
       ? ''
@@ -87,14 +87,14 @@
       class="chip"
       style:display={hasChip ? undefined : 'none'}
       style:visibility={shown === null ? 'hidden' : undefined}
-      title={shown?.trust.spoken}
+      title={shown?.trust.ariaLabel}
       aria-expanded={view.isAskingMachines}
       onclick={() => (view.isAskingMachines = !view.isAskingMachines)}
     >
       <StatusIcon marks={shown?.marks ?? ['agrees', 'agrees', 'agrees', 'agrees']} />
-      <span class="desk" aria-hidden="true">{shown?.trust.words ?? 'All agree'}</span>
+      <span class="desk" aria-hidden="true">{shown?.trust.label ?? 'All agree'}</span>
       {#if shown?.trust.short}<span class="phone" aria-hidden="true">{shown.trust.short}</span>{/if}
-      <span class="sr">{shown?.trust.spoken}</span>
+      <span class="sr">{shown?.trust.ariaLabel}</span>
     </button>
   </div>
   {#key room}
@@ -117,7 +117,7 @@
         {#if hasComposer}Your draft was not sent. You can still copy it.{/if}
       </p>
     {/if}
-    {#if silenced === null && chat.sealed.known(room.name)?.isHalted}
+    {#if silenced === null && chat.encryption.known(room.name)?.isHalted}
       {#if lazy.parts !== null}<lazy.parts.SendingBlocked room={room.name} />{/if}
     {:else if hasComposer}<Composer bind:this={composer} {room} {title} {canSend} onsend={() => messages?.toEnd()} />{/if}
   {/key}

@@ -23,7 +23,7 @@
 
   const chat = getChat();
 
-  let { room, isAlone }: { room: Room; isAlone: boolean } = $props();
+  let { room, isFullWidth }: { room: Room; isFullWidth: boolean } = $props();
   const LEVELS: readonly [Level, string][] = [
     ['always', 'Always'],
     ['mentions', 'Mentions'],
@@ -56,23 +56,23 @@
   async function save() {
     [saving, errorText] = ['Collecting the messages …', ''];
     errorText = await import('../state/export.ts')
-      .then(({ exportRoom }) => exportRoom(chat, room.name, title, (words) => (saving = words)))
+      .then(({ exportRoom }) => exportRoom(chat, room.name, title, (text) => (saving = text)))
       .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
     saving = '';
   }
 </script>
 
-<div class="panel" role={isAlone ? 'main' : 'complementary'} aria-label="Room details">
+<div class="panel" role={isFullWidth ? 'main' : 'complementary'} aria-label="Room details">
   <div class="bar">
     <button class="icon back" aria-label="Back to the room" onclick={() => view.close()}><Icon name="back" /></button>
-    <svelte:element this={isAlone ? 'h1' : 'h2'} class="grow">Details</svelte:element>
+    <svelte:element this={isFullWidth ? 'h1' : 'h2'} class="grow">Details</svelte:element>
     <button class="icon desk" aria-label="Close details" onclick={() => view.close()}><Icon name="x" /></button>
   </div>
   <!-- Focusable, so that keyboard users can scroll the panel. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="scroll" tabindex="0" role="region" aria-label={title}>
     <div class="card">
-      <Avatar name={title} kind={isGroup ? 'room' : 'person'} size="l" look={chat.rooms.appearances.of(room.name)} />
+      <Avatar name={title} kind={isGroup ? 'room' : 'person'} size="l" appearance={chat.rooms.appearances.of(room.name)} />
       <h2><bdi>{title}</bdi></h2>
       <p class="t13 dim">
         {info?.access === 'public'
@@ -91,7 +91,7 @@
       <fieldset>
         <legend>Notify me</legend>
         <div class="seg">
-          {#each LEVELS as [level, words] (level)}
+          {#each LEVELS as [level, text] (level)}
             <label>
               <input
                 class="sr"
@@ -99,7 +99,7 @@
                 name="notify"
                 checked={notificationSettings.level(info) === level}
                 onchange={() => notificationSettings.set(room.name, level)}
-              />{words}
+              />{text}
             </label>
           {/each}
         </div>
@@ -122,7 +122,7 @@
               'person',
               'people',
             )}
-          </b>{#if chat.sealed.isRoomEncrypted(room.name)}<span class="only dim"> Only they can read this room. </span>{/if}
+          </b>{#if chat.encryption.isRoomEncrypted(room.name)}<span class="only dim"> Only they can read this room. </span>{/if}
         </h2>
         {#if isGroup}<button class="btn small" onclick={() => (view.dialog = { kind: 'invite', room: room.name })}>
             Invite
@@ -145,16 +145,16 @@
     </div>
     {#if info?.access === 'invite-only'}<EncryptionDetails room={room.name} />{/if}
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
-    <JumpTo room={room.name} onjump={() => isAlone && view.close()} />
+    <JumpTo room={room.name} onjump={() => isFullWidth && view.close()} />
     <ul class="rows">
-      <Choice icon="save" words={saving || 'Export messages and files'} disabled={saving !== ''} onclick={save} />
+      <Choice icon="save" label={saving || 'Export messages and files'} disabled={saving !== ''} onclick={save} />
       {#if isGroup && own !== undefined}
-        <Choice icon="leave" words="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
+        <Choice icon="leave" label="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
         {#if chat.version > 1 && people.every(({ role }) => role !== 'owner')}
-          <Choice icon="plus" words="Become the room’s owner" onclick={() => change({ kind: 'claim-room', room: room.name })} />
+          <Choice icon="plus" label="Become the room’s owner" onclick={() => change({ kind: 'claim-room', room: room.name })} />
         {/if}
       {:else if info?.access === 'public' && members.isKnown}
-        <Choice icon="plus" words="Join the room" onclick={() => change({ kind: 'join', room: room.name })} />
+        <Choice icon="plus" label="Join the room" onclick={() => change({ kind: 'join', room: room.name })} />
       {/if}
     </ul>
   </div>

@@ -36,7 +36,7 @@
 
   let dialog = $derived(view.dialog);
   let room = $derived(dialog !== null && 'index' in dialog ? chat.rooms.room(dialog.room) : undefined);
-  let item = $derived(dialog !== null && 'index' in dialog ? room?.lines.item(dialog.index) : undefined);
+  let item = $derived(dialog !== null && 'index' in dialog ? room?.entries.item(dialog.index) : undefined);
 
   // Prefetch these modules. The replica that served the web app may be offline when they are
   // needed, and scripts may not be loaded from other replicas.

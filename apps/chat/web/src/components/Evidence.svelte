@@ -9,36 +9,36 @@
   const chat = getChat();
 
   let { id }: { id: string } = $props();
-  let shown = $derived(chat.cluster.evidence.find(({ said }) => said.id === id));
+  let shown = $derived(chat.cluster.evidence.find(({ reported }) => reported.id === id));
   let proven = $derived(shown?.check?.kind === 'proven' ? shown.check : null);
 
-  let liar = $derived(chat.cluster.nameOf(proven?.accused ?? shown?.said.accused ?? 0));
-  let ids = $derived(conflictingBlocksIn(shown?.said.proof ?? ''));
+  let liar = $derived(chat.cluster.nameOf(proven?.accused ?? shown?.reported.accused ?? 0));
+  let ids = $derived(conflictingBlocksIn(shown?.reported.proof ?? ''));
 
   const [LINE, OTHER] = ['M.5.5h9v9h-9z', 'M5 .3 10 9.5H0z'];
   /** The recipients of each conflicting message, if the web app recorded them. */
-  let told = $state.raw<SentVote[] | null>(null);
+  let sentVotes = $state.raw<SentVote[] | null>(null);
   let stories = $derived(
     (ids ?? ['', '']).map((hash, at) => ({
       hash,
       isLine: at === 0,
       title: at === 0 ? 'First version' : 'Second version',
-      ...(told?.[at] ?? { to: '', what: '' }),
+      ...(sentVotes?.[at] ?? { to: '', what: '' }),
     })),
   );
 
   $effect(() => {
     const [liar, both] = [proven?.accused, ids];
     if (chat.hasStage && liar !== undefined && both !== null) {
-      void import('../stage/messages.ts').then(({ conflictingVotesOf }) => (told = conflictingVotesOf(chat, liar, both)));
+      void import('../stage/messages.ts').then(({ conflictingVotesOf }) => (sentVotes = conflictingVotesOf(chat, liar, both)));
     }
   });
 
   function save() {
     if (shown !== undefined) {
       saveBytes(
-        `${JSON.stringify({ id: shown.said.id, accused: shown.said.accused, proof: shown.said.proof }, null, 2)}\n`,
-        `evidence-${shown.said.id.slice(0, 8)}.json`,
+        `${JSON.stringify({ id: shown.reported.id, accused: shown.reported.accused, proof: shown.reported.proof }, null, 2)}\n`,
+        `evidence-${shown.reported.id.slice(0, 8)}.json`,
         'application/json',
       );
     }

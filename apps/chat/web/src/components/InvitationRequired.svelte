@@ -16,7 +16,7 @@
   </p>
   {#if isKnown}<LazyStorageWarning />{/if}
   <div class="ways">
-    <button class="btn" onclick={() => (devices.way = 'device')}>Link this device</button>
-    <button class="btn" onclick={() => (devices.way = 'code')}>Use a recovery code</button>
+    <button class="btn" onclick={() => (devices.signInMethod = 'device')}>Link this device</button>
+    <button class="btn" onclick={() => (devices.signInMethod = 'code')}>Use a recovery code</button>
   </div>
 </WelcomeLayout>

@@ -29,7 +29,7 @@
   let days = $state<number>(7);
   let label = $state('');
   let hasHistory = $state(false);
-  let isRoomEncrypted = $derived(chat.sealed.isRoomEncrypted(room));
+  let isRoomEncrypted = $derived(chat.encryption.isRoomEncrypted(room));
   let members = $derived(chat.rooms.info(room)?.members);
 
   // Refresh the links when the member count changes, because someone may join while the dialog is
@@ -45,14 +45,14 @@
     isChanging = links.errorText !== '';
   }
 
-  function titleOf({ label, by, came }: IssuedInvitation): string {
-    const guests = came.map(({ name }) => escapeName(name)).join(', ');
+  function titleOf({ label, by, guests: joined }: IssuedInvitation): string {
+    const guests = joined.map(({ name }) => escapeName(name)).join(', ');
     return escapeName(label) || guests || (by === chat.me ? 'Your link' : `By ${chat.people.shown(by) || 'somebody else'}`);
   }
 
-  function stateOf({ came, uses, untilUs, isOpen }: IssuedInvitation): string {
-    const last = came.at(-1)?.timeUs ?? 0;
-    return `${came.length} of ${plural(uses, 'person', 'people')} joined, ${isOpen ? `until ${lastDay(untilUs)}` : dayName(last).replace('Today', 'today')}`;
+  function stateOf({ guests: joined, uses, untilUs, isOpen }: IssuedInvitation): string {
+    const last = joined.at(-1)?.timeUs ?? 0;
+    return `${joined.length} of ${plural(uses, 'person', 'people')} joined, ${isOpen ? `until ${lastDay(untilUs)}` : dayName(last).replace('Today', 'today')}`;
   }
 </script>
 
@@ -83,8 +83,8 @@
     <fieldset>
       <legend>For how long?</legend>
       <div class="seg">
-        {#each DAYS as [value, words] (value)}<label>
-            <input class="sr" type="radio" name="days" {value} bind:group={days} />{words}
+        {#each DAYS as [value, text] (value)}<label>
+            <input class="sr" type="radio" name="days" {value} bind:group={days} />{text}
           </label>{/each}
       </div>
     </fieldset>
@@ -128,7 +128,7 @@
       <h3 class="t13">Links in use</h3>
       <ul class="rows">
         {#each links.inUse as invitation (invitation.key)}
-          <li title={invitation.came.map(({ name }) => escapeName(name)).join(', ')}>
+          <li title={invitation.guests.map(({ name }) => escapeName(name)).join(', ')}>
             <div class="grow">
               <bdi>{titleOf(invitation)}</bdi>
               <div class="dim">{stateOf(invitation)}</div>

@@ -10,13 +10,13 @@
     label = 'Who do you want to invite?',
     hasHistory = false,
   }: { room: string; label?: string; hasHistory?: boolean } = $props();
-  let who = $state('');
+  let person = $state('');
   let [errorText, done] = $state(['', '']);
 
   async function invite(event: SubmitEvent) {
     event.preventDefault();
     [errorText, done] = ['', ''];
-    const found = await findInvitee(chat, who.trim());
+    const found = await findInvitee(chat, person.trim());
     if (typeof found === 'string') {
       errorText = found;
       return;
@@ -24,7 +24,7 @@
     errorText = await admitMember(chat, room, [found.key], hasHistory);
     if (errorText === '') {
       const history = hasHistory ? ' They can also read the earlier messages.' : '';
-      [done, who] = [`${found.name} can read and write here now.${history}`, ''];
+      [done, person] = [`${found.name} can read and write here now.${history}`, ''];
     }
   }
 </script>
@@ -35,7 +35,7 @@
     <input
       class="field"
       id="invited"
-      bind:value={who}
+      bind:value={person}
       placeholder="A name"
       maxlength="64"
       autocomplete="off"

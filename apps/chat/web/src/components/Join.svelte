@@ -13,7 +13,7 @@
   const { invitationFlow } = chat;
   let inviter = $derived(chat.people.shown(invitationFlow.inviter));
   let room = $derived(
-    invitationFlow.room === '' ? 'the room' : titleOf({ name: invitationFlow.room, direct: null }, invitationFlow.look),
+    invitationFlow.room === '' ? 'the room' : titleOf({ name: invitationFlow.room, direct: null }, invitationFlow.appearance),
   );
   let isBusy = $state(false);
 

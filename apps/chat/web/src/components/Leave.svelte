@@ -22,10 +22,12 @@
   let isBusy = $state(false);
   let info = $derived(chat.rooms.info(room));
   /** Returns a reason not to make this person the room's owner, or `''` if there is none. */
-  const doubtOf = ({ key, mutedUntilUs }: Person) =>
+  const successorWarning = ({ key, mutedUntilUs }: Person) =>
     blocked.has(key) ? 'you blocked them' : mutedUntilUs > clusterNowMs() * 1_000 ? 'muted' : '';
-  let candidates = $derived(chat.version > 1 ? ownerCandidates(members.all, chat.me, (person) => doubtOf(person) !== '') : []);
-  let heir = $derived((candidates.find(({ key }) => key === picked) ?? candidates[0])?.key);
+  let candidates = $derived(
+    chat.version > 1 ? ownerCandidates(members.all, chat.me, (person) => successorWarning(person) !== '') : [],
+  );
+  let successor = $derived((candidates.find(({ key }) => key === picked) ?? candidates[0])?.key);
   let after = $derived.by(() => {
     if (info?.access === 'public') {
       return 'You can join again.';
@@ -38,7 +40,7 @@
   async function submit(event: SubmitEvent) {
     event.preventDefault();
     isBusy = true;
-    errorText = await leave(chat, room, heir);
+    errorText = await leave(chat, room, successor);
     isBusy = false;
   }
 </script>
@@ -54,8 +56,8 @@
             <div class="whole">
               <label class="act">
                 <Avatar {name} size="s" /><span class="grow cut"><bdi>{chat.people.shown(key, name)}</bdi></span>
-                {#if doubtOf(person) !== ''}<span class="t13 dim">{doubtOf(person)}</span>{/if}
-                <input type="radio" name="heir" checked={key === heir} onchange={() => (picked = key)} />
+                {#if successorWarning(person) !== ''}<span class="t13 dim">{successorWarning(person)}</span>{/if}
+                <input type="radio" name="heir" checked={key === successor} onchange={() => (picked = key)} />
               </label>
             </div>
           {/each}

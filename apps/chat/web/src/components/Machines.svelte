@@ -34,9 +34,9 @@
    * Why a request was refused, and which replicas were faulty at the time. The error is hidden once
    * the faulty replicas change.
    */
-  let refused = $state.raw({ why: '', broken: '' });
+  let refused = $state.raw({ reason: '', broken: '' });
   let broken = $derived(cluster.broken.map(({ id, behaviour }) => `${id} ${behaviour}`).join());
-  let answer = $derived(refused.broken === broken ? refused.why : '');
+  let answer = $derived(refused.broken === broken ? refused.reason : '');
   let isAlone = $derived(
     chat.replicas.origins.filter(({ id }) => id === cluster.me || cluster.isAtOwnAddress(id)).length < committee.weak,
   );
@@ -64,17 +64,17 @@
   });
 
   async function ask(id: number, behaviour: string) {
-    refused = { why: '', broken };
-    const why = await setReplicaBehaviour(chat, id, behaviour);
-    refused = { why, broken };
+    refused = { reason: '', broken };
+    const reason = await setReplicaBehaviour(chat, id, behaviour);
+    refused = { reason, broken };
   }
 
-  async function mend(id: number) {
+  async function makeHonest(id: number) {
     chosen = null;
     await ask(id, 'honest');
   }
 
-  async function tell(behaviour: string) {
+  async function applyBehaviour(behaviour: string) {
     if (chosen !== null) {
       const id = chosen;
       // Close the menu, so that the user can see the result.
@@ -133,7 +133,7 @@
           <button
             class="link t13"
             aria-label="Fix it: {midSentence(cluster.nameOf(replica.id))}"
-            onclick={() => mend(replica.id)}
+            onclick={() => makeHonest(replica.id)}
           >
             Fix it
           </button>
@@ -142,7 +142,7 @@
             class="link t13"
             aria-expanded={chosen === replica.id}
             aria-label="Break it: {midSentence(cluster.nameOf(replica.id))}"
-            onclick={() => ([chosen, refused] = [chosen === replica.id ? null : replica.id, { why: '', broken }])}
+            onclick={() => ([chosen, refused] = [chosen === replica.id ? null : replica.id, { reason: '', broken }])}
           >
             Break it
           </button>
@@ -161,7 +161,7 @@
           <div class="menu" role="group" aria-label="{cluster.nameOf(replica.id)} should">
             <div class="h">{cluster.nameOf(replica.id)} should</div>
             {#each isMore ? [...BEHAVIOURS, ...MORE_BEHAVIOURS] : BEHAVIOURS as { name, does, about: what } (name)}
-              <button class={{ now: replica.behaviour === name }} title={name} onclick={() => tell(name)}>
+              <button class={{ now: replica.behaviour === name }} title={name} onclick={() => applyBehaviour(name)}>
                 {does}<span>{what}</span>
               </button>
             {/each}
@@ -204,15 +204,15 @@
           {replica.leader ? 'leader, ' : ''}view {replica.view}, {lag === 0
             ? 'up to date'
             : `${lag} behind`}{replica.behaviour === '' ? '' : `, ${escapeName(replica.behaviour)}`}
-          {#each cluster.caught[replica.id] ?? [] as why (why)}<br /><span class="bad">
-              Caught sending false data, which was ignored: {escapeName(why)}.
+          {#each cluster.caught[replica.id] ?? [] as reason (reason)}<br /><span class="bad">
+              Caught sending false data, which was ignored: {escapeName(reason)}.
             </span>{/each}
         </dd>
       {/each}
-      {#each cluster.unattributed as { replica, why } (`${replica} ${why}`)}
+      {#each cluster.unattributed as { replica, reason } (`${replica} ${reason}`)}
         <dt>{addressOf(replica) ?? 'A former machine'}</dt>
         <dd class="bad" data-address>
-          An unidentified server at this address sent false data, which was ignored. Reason: {escapeName(why)}.
+          An unidentified server at this address sent false data, which was ignored. Reason: {escapeName(reason)}.
         </dd>
       {/each}
       {#each cluster.recentEvents as one (one)}
@@ -222,8 +222,8 @@
     </dl>
   </details>
   <div class="ends">
-    {#each cluster.evidence.slice(0, 1) as { said } (said.id)}
-      <button class="btn small" onclick={() => (view.dialog = { kind: 'evidence', id: said.id })}>See the evidence</button>
+    {#each cluster.evidence.slice(0, 1) as { reported: evidence } (evidence.id)}
+      <button class="btn small" onclick={() => (view.dialog = { kind: 'evidence', id: evidence.id })}>See the evidence</button>
     {/each}
     {#if chat.hasStage}<button class="btn small" onclick={seeThemVote}>See them vote</button>{/if}
   </div>

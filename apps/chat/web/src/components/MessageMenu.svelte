@@ -4,7 +4,7 @@
   import { copy } from '../lib/copy.ts';
   import { FAVOURITES } from '../lib/emoji.ts';
   import { react } from '../state/actions.ts';
-  import { remove, reportGoesTo } from '../state/moderation.ts';
+  import { remove, reportRecipients } from '../state/moderation.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -23,7 +23,10 @@
   let isInCharge = $derived(role === 'owner' || role === 'moderator');
   /** A user who is the room's only moderator has nobody to report a message to. */
   let mayReport = $derived(
-    isNew && !isOwn && chat.rooms.info(room.name)?.direct === null && (!isInCharge || reportGoesTo(chat, room, item).length > 0),
+    isNew &&
+      !isOwn &&
+      chat.rooms.info(room.name)?.direct === null &&
+      (!isInCharge || reportRecipients(chat, room, item).length > 0),
   );
   let name = $derived(chat.people.shown(item.key, item.author));
 

@@ -4,7 +4,7 @@
   import type { Item, MessageItem } from '../lib/chat/timeline.ts';
   import { escapeName } from '../lib/escape.ts';
   import { placeOf } from '../lib/rows.ts';
-  import { clock, dayName, dayOf, machineTime, saidTime } from '../lib/times.ts';
+  import { clock, dayName, dayOf, machineTime, originalTime } from '../lib/times.ts';
   import { blocked } from '../state/blocked.svelte.ts';
   import { getChat } from '../state/context.ts';
   import { lazy } from '../state/lazy.svelte.ts';
@@ -56,19 +56,18 @@
   function belongs(earlier: Item | undefined, next: Item | undefined): boolean {
     const isSameAuthor =
       earlier?.kind === 'message' && next?.kind === 'message' && earlier.key === next.key && earlier.nick === next.nick;
-    const [from, to] = [earlier, next].map((item) => (item?.kind === 'message' ? item.saidUs : null) ?? item?.timeUs ?? 0) as [
-      number,
-      number,
-    ];
+    const [from, to] = [earlier, next].map(
+      (item) => (item?.kind === 'message' ? item.originalTimeUs : null) ?? item?.timeUs ?? 0,
+    ) as [number, number];
     // Directly above a picture, "Deleted by" would look like its caption, so do not group the two.
     const isMisread = isSameAuthor && earlier.isDeleted && next.file !== null;
     return isSameAuthor && !isMisread && to - from < JOINED_US && dayOf(from) === dayOf(to);
   }
 
-  const called = (key: string, said: string) => chat.people.shown(key, said);
+  const called = (key: string, claimedName: string) => chat.people.shown(key, claimedName);
   const meet = () => (view.dialog = { kind: 'person', room: room.name, key: item.key });
-  const said = (message: MessageItem) => message.text || message.file?.name || '';
-  const spoken = () => `${nick === undefined ? '' : `${escapeName(nick)}, via `}${shown}, ${clock(item.timeUs)}:`;
+  const claimedName = (message: MessageItem) => message.text || message.file?.name || '';
+  const ariaLabel = () => `${nick === undefined ? '' : `${escapeName(nick)}, via `}${shown}, ${clock(item.timeUs)}:`;
 
   /**
    * Returns true for a plain text message. Most messages are plain, and take a cheaper rendering
@@ -97,13 +96,13 @@
 {:else}
   {#snippet more(message: MessageItem)}
     {#if message.reply !== null}
-      {@const quoted = room.lines.item(message.reply)}
+      {@const quoted = room.entries.item(message.reply)}
       <button class="quote cut" tabindex={isActive ? 0 : -1} onclick={() => message.reply !== null && ongo(message.reply)}>
         {#if quoted?.kind !== 'message'}An earlier message{:else if quoted.isDeleted}A deleted message{:else if blocked.has(quoted.key)}A
           hidden message{:else}<b>
             <bdi>{chat.people.shown(quoted.key, quoted.author)}</bdi>
           </b>
-          {said(quoted).slice(0, 160)}{/if}
+          {claimedName(quoted).slice(0, 160)}{/if}
       </button>
     {/if}
     {#if message.isDeleted}
@@ -114,7 +113,7 @@
             ? 'You deleted this'
             : `Deleted by ${escapeName(message.deletedBy)}`}
       </p>
-    {:else if message.isUnknown && room.lines.at(message.index)?.entry.locked !== undefined}
+    {:else if message.isUnknown && room.entries.at(message.index)?.entry.locked !== undefined}
       <p class="gone">Waiting for this message. It appears when somebody who has read it is online.</p>
     {:else if message.isUnknown}
       <p class="gone">This message needs a newer version of the app.</p>
@@ -176,7 +175,7 @@
         </div>
       {/if}
     {:else if place.isJoined}
-      <div class="body"><span class="sr">{spoken()}</span>{@render body(item)}{@render marks(item)}</div>
+      <div class="body"><span class="sr">{ariaLabel()}</span>{@render body(item)}{@render marks(item)}</div>
     {:else}
       <button class="who" tabindex="-1" aria-hidden="true" onclick={meet}><Avatar name={nick ?? name} /></button>
       <div class="body">
@@ -185,7 +184,7 @@
             {#if nick === undefined}<b><bdi>{shown}</bdi></b>{:else}<bdi>{escapeName(nick)}</bdi>
               <span class="t12 dim">imported by <b><bdi>{shown}</bdi></b></span>{/if}
           </button><time datetime={machineTime(item.timeUs)}>
-            {item.saidUs === null ? clock(item.timeUs) : saidTime(item.saidUs)}
+            {item.originalTimeUs === null ? clock(item.timeUs) : originalTime(item.originalTimeUs)}
           </time>
         </div>
         {@render body(item)}{@render marks(item)}

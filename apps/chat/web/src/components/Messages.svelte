@@ -27,7 +27,7 @@
   /** Scrolling counts as finished after this pause. Other work is deferred until then. */
   const REST_MS = 100;
   /** During continuous scrolling, visible messages are still marked as read at this interval. */
-  const LOOK_MS = 1_000;
+  const POLL_MS = 1_000;
 
   let scroller = $state<HTMLElement | null>(null);
   let list = $state<HTMLElement | null>(null);
@@ -38,11 +38,11 @@
   let items = $derived(room.items);
   const viewport = new Viewport(() => items);
   const visibleRows = new VisibleRows(chat.people);
-  let recent = $derived(room.lines.recent);
+  let recent = $derived(room.entries.recent);
   let own = $derived(
     recent
       .filter(({ key }) => key === chat.me)
-      .map(({ index }) => ({ index, content: room.lines.at(index)?.entry.content ?? '' })),
+      .map(({ index }) => ({ index, content: room.entries.at(index)?.entry.content ?? '' })),
   );
   let pending = $derived(
     notShownYet(
@@ -55,16 +55,16 @@
   const unreadFrom = (rows: readonly Item[], index: number) =>
     rows.slice(placeOf(rows, index)).filter((item) => item.kind === 'message' && !item.isDeleted && item.key !== chat.me);
   /** Whether the unread messages begin before the loaded ones. */
-  let isNewEarlier = $derived(items.length > 0 && room.hasEarlier && (room.firstNew ?? Infinity) < room.lines.start);
+  let isNewEarlier = $derived(items.length > 0 && room.hasEarlier && (room.firstNew ?? Infinity) < room.entries.start);
   let firstNew = $derived(room.firstNew === null || isNewEarlier ? undefined : unreadFrom(items, room.firstNew)[0]?.index);
   let news = $derived.by(() => {
     const [next, info] = [chat.rooms.reading.next(room.name), chat.rooms.info(room.name)];
     const loaded = unreadFrom(recent, next).length;
-    return next < room.lines.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
+    return next < room.entries.first && info !== undefined ? Math.max(loaded, chat.rooms.unread(info)) : loaded;
   });
 
-  let resting: ReturnType<typeof setTimeout> | undefined;
-  let lookedAtMs = 0;
+  let idleTimer: ReturnType<typeof setTimeout> | undefined;
+  let checkedAtMs = 0;
 
   /** Handles scrolling. It runs once per frame while the user scrolls. */
   function scrolled() {
@@ -75,15 +75,15 @@
     viewport.scrolled(scrollTop, !room.hasLater && scrollHeight - scrollTop - clientHeight < NEAR);
     room.isFollowed = viewport.isAtEnd;
     loadMore();
-    if (Date.now() - lookedAtMs > LOOK_MS) {
-      look();
+    if (Date.now() - checkedAtMs > POLL_MS) {
+      updateVisible();
     }
-    clearTimeout(resting);
-    resting = setTimeout(rest, REST_MS);
+    clearTimeout(idleTimer);
+    idleTimer = setTimeout(rest, REST_MS);
   }
 
   function rest() {
-    resting = undefined;
+    idleTimer = undefined;
     if (scroller !== null && viewport.height > 0) {
       // A list that is too short to scroll counts as scrolled to the end.
       viewport.isAtEnd ||= !room.hasLater && scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < NEAR;
@@ -93,17 +93,17 @@
     if (pointed !== undefined) {
       [active, pointed] = [pointed, undefined];
     }
-    look();
+    updateVisible();
   }
 
   /** Marks the visible messages as read. */
-  function look() {
-    lookedAtMs = Date.now();
-    visibleRows.look(viewport.shown, viewport.isMoving);
+  function updateVisible() {
+    checkedAtMs = Date.now();
+    visibleRows.update(viewport.shown, viewport.isMoving);
     if (visibility === 'visible' && viewport.height > 0 && room.isLoaded) {
-      chat.rooms.reading.saw(
+      chat.rooms.reading.markRead(
         room.name,
-        (viewport.isAtEnd && !room.hasLater ? room.lines.newest : (viewport.lowest?.index ?? -1)) + 1,
+        (viewport.isAtEnd && !room.hasLater ? room.entries.newest : (viewport.lowest?.index ?? -1)) + 1,
       );
     }
   }
@@ -196,7 +196,7 @@
       if (room.error === '') {
         loadMore();
       }
-      resting ??= setTimeout(rest, REST_MS);
+      idleTimer ??= setTimeout(rest, REST_MS);
     });
   });
 
@@ -225,7 +225,7 @@
     }
   });
   $effect(() => () => {
-    clearTimeout(resting);
+    clearTimeout(idleTimer);
     wanted = undefined;
     room.closeWindow();
     room.isFollowed = true;

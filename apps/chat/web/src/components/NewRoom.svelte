@@ -23,7 +23,7 @@
     }
     [isBusy, errorText] = [true, ''];
     await chat.learnVersion();
-    if (access === 'invite-only' && chat.sealed.isPossible) {
+    if (access === 'invite-only' && chat.encryption.isPossible) {
       ({ room, errorText } = await createEncryptedRoom(chat, { title: room, sign: '', hue: null }));
     } else {
       errorText = await submitOperation(chat, { kind: 'create-room', room, access });

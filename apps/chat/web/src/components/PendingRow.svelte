@@ -17,9 +17,9 @@
    * shows a status only if sending is slow.
    */
   let { room, one }: { room: Room; one: OutgoingRequest } = $props();
-  let text = $derived(one.said.kind === 'text' || one.said.kind === 'file' ? one.said.text : '');
+  let text = $derived(one.decoded.kind === 'text' || one.decoded.kind === 'file' ? one.decoded.text : '');
   let trust = $derived(chat.cluster.shown?.trust);
-  let isOffline = $derived(trust?.words === 'Offline');
+  let isOffline = $derived(trust?.label === 'Offline');
   let isCopied = $state(false);
 
   const REASONS: Record<string, string> = {
@@ -28,11 +28,11 @@
     muted: 'a moderator has muted or banned you in this room',
     banned: 'a moderator has muted or banned you in this room',
   };
-  let why = $derived(
+  let reason = $derived(
     one.state.kind === 'rejected'
       ? (REASONS[one.state.code] ?? one.state.reason)
       : one.state.kind === 'unsent'
-        ? one.state.why
+        ? one.state.reason
         : '',
   );
 
@@ -50,12 +50,12 @@
 <li class="m mine" data-state={one.state.kind}>
   <div class="bubble">
     <span class="sr">You: </span>
-    {#if one.said.kind === 'file'}<Attachment {room} author={chat.me} file={one.said} />{/if}
+    {#if one.decoded.kind === 'file'}<Attachment {room} author={chat.me} file={one.decoded} />{/if}
     {#if text !== ''}<MessageText {text} />{/if}
   </div>
   <div class="state" role="status">
     {#if one.isOver}
-      Not sent: {escapeName(why)}.
+      Not sent: {escapeName(reason)}.
       {#if room.isClosed}
         <button class="link" onclick={async () => (isCopied = await copy(text))}>{isCopied ? 'Copied' : 'Copy'}</button>
       {:else}

@@ -53,7 +53,7 @@
   let isStopped = $derived((person?.mutedUntilUs ?? 0) / 1_000 > clusterNowMs());
   let isOut = $derived((person?.bannedUntilUs ?? 0) / 1_000 > clusterNowMs());
   let mayAct = $derived(person !== undefined && info?.direct === null && outranks(own, person.role) && (hasRoles || !isPublic));
-  let encrypted = $derived(info?.direct === null ? chat.sealed.known(room) : undefined);
+  let encrypted = $derived(info?.direct === null ? chat.encryption.known(room) : undefined);
   let isCoOwner = $derived(own === 'owner' && person?.role === 'owner' && key !== chat.me && info?.direct === null);
   /** Whether this device has room keys from before the person was invited. */
   let hasOlderKeys = $derived.by(() => {
@@ -133,15 +133,15 @@
       <p class="grow t13 dim">{about}</p>
     </div>
     <ul class="rows">
-      {#if hasRoles && !info?.direct}<Choice icon="chat" words="Write to {name}" onclick={write} />{/if}
+      {#if hasRoles && !info?.direct}<Choice icon="chat" label="Write to {name}" onclick={write} />{/if}
       <BlockChoice {key} {name} />
-      {#if hasOlderKeys}<Choice icon="clock" words="Share earlier messages" asks onclick={() => ask('history')} />{/if}
+      {#if hasOlderKeys}<Choice icon="clock" label="Share earlier messages" asks onclick={() => ask('history')} />{/if}
     </ul>
     {#if isCoOwner}
       <p class="t13 dim">Owners cannot remove or demote each other. You can ask {name} to leave.</p>
       {#if encrypted !== undefined}
         <ul class="rows">
-          <Choice icon="leave" words="Continue in a new room without {name}" asks onclick={() => ask('without')} />
+          <Choice icon="leave" label="Continue in a new room without {name}" asks onclick={() => ask('without')} />
         </ul>
       {/if}
     {/if}
@@ -150,20 +150,20 @@
         <h3 class="t13">As {own === 'owner' ? 'an owner' : 'a moderator'} of <bdi>{titleByName(chat, room)}</bdi></h3>
         <ul class="rows">
           {#if isOut}
-            <Choice icon="people" words="Unban {name}" onclick={() => restrict('ban', 0)} />
+            <Choice icon="people" label="Unban {name}" onclick={() => restrict('ban', 0)} />
           {:else}
             {#if hasRoles && own === 'owner'}<Choice
                 icon="people"
-                words="Role: {person?.role}"
+                label="Role: {person?.role}"
                 asks
                 onclick={() => ask('role')}
               />{/if}
             {#if isStopped}
-              <Choice icon="pen" words="Unmute {name}" onclick={() => restrict('mute', 0)} />
+              <Choice icon="pen" label="Unmute {name}" onclick={() => restrict('mute', 0)} />
             {:else if hasRoles}
-              <Choice icon="hush" words="Mute {name} in this room" asks onclick={() => ask('stop')} />
+              <Choice icon="hush" label="Mute {name} in this room" asks onclick={() => ask('stop')} />
             {/if}
-            <Choice icon="leave" words="Remove {name} from the room" asks onclick={() => ask('out')} />
+            <Choice icon="leave" label="Remove {name} from the room" asks onclick={() => ask('out')} />
           {/if}
         </ul>
       </div>
@@ -184,8 +184,8 @@
         </fieldset>
       {:else if step === 'stop' || isPublic}
         <fieldset class="seg" aria-label="For how long">
-          {#each Object.entries(LENGTHS[step]) as [words, value] (value)}
-            <label><input class="sr" type="radio" name="length" {value} bind:group={hours} />{words}</label>
+          {#each Object.entries(LENGTHS[step]) as [text, value] (value)}
+            <label><input class="sr" type="radio" name="length" {value} bind:group={hours} />{text}</label>
           {/each}
         </fieldset>
         <p>

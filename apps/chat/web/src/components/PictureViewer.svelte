@@ -66,7 +66,7 @@
     }
   });
 
-  const apart = (a: Point, b: Point) => Math.hypot(a.x - b.x, a.y - b.y);
+  const distance = (a: Point, b: Point) => Math.hypot(a.x - b.x, a.y - b.y);
   const move = (factor: number, from: Point, to = from) => (zoom = moved(zoom, factor, from, to, shown, space));
 
   function pointOf({ clientX, clientY, currentTarget }: MouseEvent): Point {
@@ -97,7 +97,7 @@
     }
     fingers.set(event.pointerId, to);
     if (other !== undefined) {
-      move(apart(to, other) / (apart(from, other) || 1), other);
+      move(distance(to, other) / (distance(from, other) || 1), other);
     } else if (zoom.scale > 1) {
       move(1, from, to);
     } else if (!press.isPinch) {
@@ -116,7 +116,7 @@
       view.dismiss();
     } else if (Math.abs(x) > PULL) {
       turn(-Math.sign(x));
-    } else if (apart(press.from, pointOf(event)) < STILL) {
+    } else if (distance(press.from, pointOf(event)) < STILL) {
       const isDouble = event.timeStamp - tappedAtMs < DOUBLE_MS;
       tappedAtMs = isDouble ? -Infinity : event.timeStamp;
       if (isDouble) {

@@ -28,8 +28,8 @@
     if (code.label === '') {
       return `${since}. Please make a new one: this code is from an older version, and lying machines could link it to the wrong account`;
     }
-    const isYoung = !wasListedLongEnough(code, chat.source.nowUs);
-    return isYoung
+    const isTooNew = !wasListedLongEnough(code, chat.source.nowUs);
+    return isTooNew
       ? `${since}. Protects you if a device is stolen, starting ${fullDate(code.sinceUs + OVERRIDE_AFTER_US)}`
       : since;
   });
@@ -37,10 +37,10 @@
 
   function becomeAnother() {
     view.dismiss();
-    chat.devices.way = 'device';
+    chat.devices.signInMethod = 'device';
   }
 
-  $effect(() => blocked.keys.forEach((one) => chat.people.hear(one, '')));
+  $effect(() => blocked.keys.forEach((one) => chat.people.noteName(one, '')));
 </script>
 
 {#snippet profile()}
@@ -53,7 +53,7 @@
       </p>
     </div>
   </div>
-  {#if !key.isLasting}
+  {#if !key.isKeyPersistent}
     <p>This window cannot store your account, so you lose it when you close the window.</p>
   {:else if !chat.hasDevices}
     <p>If you clear this site’s data in your browser, you lose your account.</p>
@@ -63,20 +63,20 @@
   {#if chat.hasDevices}<DeviceRows />{/if}
   <ul class="rows">
     {#if chat.hasDevices}
-      <Choice icon="key" words="Recovery code" about={aboutCode} asks onclick={() => (view.dialog = { kind: 'recovery' })} />
+      <Choice icon="key" label="Recovery code" about={aboutCode} asks onclick={() => (view.dialog = { kind: 'recovery' })} />
     {/if}
     <Choice
       icon="laptop"
-      words="Machines"
-      about={chat.cluster.shown?.trust.spoken ?? ''}
+      label="Machines"
+      about={chat.cluster.shown?.trust.ariaLabel ?? ''}
       asks
       onclick={() => (view.dialog = { kind: 'machines' })}
     />
-    <Choice icon="leave" words="Sign out" about="For a borrowed or shared computer" asks onclick={() => (isSigningOut = true)} />
+    <Choice icon="leave" label="Sign out" about="For a borrowed or shared computer" asks onclick={() => (isSigningOut = true)} />
     {#each blocked.keys as one (one)}
-      {@const who = chat.people.shown(one)}
+      {@const person = chat.people.shown(one)}
       <!-- This browser may have blocked people in an earlier chat. -->
-      {#if who !== ''}<Choice icon="block" words="Unblock {who}" onclick={() => blocked.set(one, false)} />{/if}
+      {#if person !== ''}<Choice icon="block" label="Unblock {person}" onclick={() => blocked.set(one, false)} />{/if}
     {/each}
   </ul>
   <details>

@@ -11,8 +11,8 @@
   const chat = getChat();
 
   let { room, index }: { room: Room; index: number } = $props();
-  let line = $derived(room.lines.at(index));
-  let item = $derived(room.lines.item(index));
+  let line = $derived(room.entries.at(index));
+  let item = $derived(room.entries.item(index));
   let check = $derived(line?.check);
   let isOwn = $derived(item?.key === chat.me);
   let author = $derived(item === undefined ? '' : chat.people.shown(item.key, item.author));

@@ -23,10 +23,10 @@
 
   function point(symbol: string, keys: readonly string[]) {
     pointed = isTouchDevice ? null : symbol;
-    named(keys).forEach((key) => chat.people.hear(key, ''));
+    named(keys).forEach((key) => chat.people.noteName(key, ''));
   }
 
-  function who(keys: readonly string[]): string {
+  function namesOf(keys: readonly string[]): string {
     const names = [...(isMine(keys) ? ['You'] : []), ...named(keys).map((key) => chat.people.shown(key) || '…')];
     return list(names.length < keys.length ? [...names, `${keys.length - names.length} more`] : names);
   }
@@ -57,6 +57,6 @@
     >
       <span aria-hidden="true">{symbol}</span>{keys.length}
     </button>
-    {#if pointed === symbol}<span class="reactors" id="reactors-{item.index}" role="tooltip">{who(keys)}</span>{/if}
+    {#if pointed === symbol}<span class="reactors" id="reactors-{item.index}" role="tooltip">{namesOf(keys)}</span>{/if}
   {/each}
 </div>

@@ -18,7 +18,7 @@
   let others = $derived(keys.filter((key) => key !== chat.me));
   let isMine = $derived(others.length < keys.length);
 
-  $effect(() => others.slice(0, MAX_NAMED).forEach((key) => chat.people.hear(key, '')));
+  $effect(() => others.slice(0, MAX_NAMED).forEach((key) => chat.people.noteName(key, '')));
 
   function change() {
     react(chat, room, item, symbol);

@@ -18,7 +18,7 @@
 
 <Dialog {title}>
   {#if one !== undefined && state !== null}
-    <blockquote class="bubble"><MessageText text={one.said.kind === 'text' ? one.said.text : ''} /></blockquote>
+    <blockquote class="bubble"><MessageText text={one.decoded.kind === 'text' ? one.decoded.text : ''} /></blockquote>
     <Signatures
       verdict={state.verdict}
       receipt={state.receipt}

@@ -47,15 +47,15 @@
 
   async function save(event: SubmitEvent) {
     event.preventDefault();
-    const isRoomEncrypted = chat.sealed.mustBeEncrypted(room);
-    const look = { title: title === plain && !isRoomEncrypted ? '' : title, sign, hue };
-    const isSame = look.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
+    const isRoomEncrypted = chat.encryption.mustBeEncrypted(room);
+    const appearance = { title: title === plain && !isRoomEncrypted ? '' : title, sign, hue };
+    const isSame = appearance.title === (before?.title ?? '') && sign === (before?.sign ?? '') && hue === (before?.hue ?? null);
     isBusy = true;
     errorText = isSame
       ? ''
       : await (isRoomEncrypted
-          ? nameEncryptedRoom(chat, room, look)
-          : submitOperation(chat, { kind: 'rename-room', room, ...look }));
+          ? nameEncryptedRoom(chat, room, appearance)
+          : submitOperation(chat, { kind: 'rename-room', room, ...appearance }));
     isBusy = false;
     if (errorText === '' && view.dialog?.kind === 'rename') {
       view.dismiss();
@@ -70,7 +70,7 @@
   {:else}
     <form onsubmit={save} style:display="contents">
       <div class="person">
-        <Avatar name={title} kind="room" size="l" look={{ title, sign, hue }} />
+        <Avatar name={title} kind="room" size="l" appearance={{ title, sign, hue }} />
         <input
           class="field grow"
           aria-label="Name"

@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { MessageItem } from '../lib/chat/timeline.ts';
   import { list } from '../lib/english.ts';
-  import { report, reportGoesTo } from '../state/moderation.ts';
+  import { report, reportRecipients } from '../state/moderation.ts';
   import { getChat } from '../state/context.ts';
   import type { Room } from '../state/room.svelte.ts';
   import { view } from '../state/view.svelte.ts';
@@ -13,14 +13,14 @@
 
   let { room, item }: { room: Room; item: MessageItem } = $props();
   const MAX_NAMED = 3;
-  let why = $state('');
+  let reason = $state('');
   let isBusy = $state(false);
   /** The recipients of the report, or `null` until it has been sent. */
-  let told = $state.raw<readonly string[] | null>(null);
-  let isDone = $derived(told !== null && told.length > 0);
+  let notified = $state.raw<readonly string[] | null>(null);
+  let isDone = $derived(notified !== null && notified.length > 0);
   let info = $derived(chat.rooms.info(room.name));
   let name = $derived(chat.people.shown(item.key, item.author));
-  let recipients = $derived(reportGoesTo(chat, room, item));
+  let recipients = $derived(reportRecipients(chat, room, item));
   let isAuthorInCharge = $derived(info?.moderators.includes(item.key) === true);
   let title = $derived.by(() => {
     if (recipients.length === 0) {
@@ -29,7 +29,7 @@
     return isDone ? 'Reported' : `Report to ${named(recipients)}`;
   });
 
-  $effect(() => recipients.slice(0, MAX_NAMED).forEach((key) => chat.people.hear(key, '')));
+  $effect(() => recipients.slice(0, MAX_NAMED).forEach((key) => chat.people.noteName(key, '')));
 
   function named(keys: readonly string[]): string {
     const names = keys.map((key) => chat.people.shown(key));
@@ -39,7 +39,7 @@
   async function send(event: SubmitEvent) {
     event.preventDefault();
     isBusy = true;
-    told = await report(chat, room, item, why);
+    notified = await report(chat, room, item, reason);
     isBusy = false;
   }
 </script>
@@ -51,20 +51,20 @@
     <ul class="rows">
       <BlockChoice key={item.key} {name} />
       {#if info?.role}
-        <Choice icon="leave" words="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
+        <Choice icon="leave" label="Leave the room" onclick={() => (view.dialog = { kind: 'leave', room: room.name })} />
       {/if}
     </ul>
   {:else if isDone}
-    <p role="status">Your report went to {named(told ?? [])}. {name} is not notified.</p>
+    <p role="status">Your report went to {named(notified ?? [])}. {name} is not notified.</p>
     <ul class="rows"><BlockChoice key={item.key} {name} /></ul>
   {:else}
     <form onsubmit={send} style:display="contents">
       <div>
         <label class="name" for="why">What is wrong? You may leave this empty.</label>
-        <textarea class="field" id="why" rows="2" bind:value={why} maxlength="500" data-first></textarea>
+        <textarea class="field" id="why" rows="2" bind:value={reason} maxlength="500" data-first></textarea>
       </div>
       <p class="t13 dim" role="status">
-        {told === null
+        {notified === null
           ? `Whoever gets the report sees your name. ${name} is not notified.`
           : 'That did not work. Try again in a moment.'}
       </p>

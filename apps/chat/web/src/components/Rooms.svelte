@@ -20,14 +20,14 @@
 
   const chat = getChat();
 
-  let { rooms, isAlone }: { rooms: Rooms; isAlone: boolean } = $props();
+  let { rooms, isFullWidth }: { rooms: Rooms; isFullWidth: boolean } = $props();
   let name = $derived(chat.name ?? '');
   /** The room list is a single tab stop. The arrow keys move between its rooms. */
   let stop = $derived(rooms.current?.name ?? rooms.list[0]?.name);
 
   // Record the names of direct message partners, in the same way as those of message authors.
   $effect(() => {
-    rooms.list.forEach(({ direct }) => direct !== null && chat.people.hear(direct.key, direct.name));
+    rooms.list.forEach(({ direct }) => direct !== null && chat.people.noteName(direct.key, direct.name));
   });
 
   /**
@@ -79,9 +79,9 @@
   }
 </script>
 
-<div class="rooms" role={isAlone ? 'main' : undefined}>
-  <header class="bar" role={isAlone ? 'none' : undefined}>
-    <svelte:element this={isAlone ? 'h1' : 'h2'} class="brand">
+<div class="rooms" role={isFullWidth ? 'main' : undefined}>
+  <header class="bar" role={isFullWidth ? 'none' : undefined}>
+    <svelte:element this={isFullWidth ? 'h1' : 'h2'} class="brand">
       <StatusIcon marks={['agrees', 'agrees', 'lies', 'agrees']} size={18} isLogo />Outvote
     </svelte:element>
     <button class="icon" aria-label="Your profile, {escapeName(name)}" onclick={() => (view.dialog = { kind: 'profile' })}>
@@ -108,10 +108,10 @@
             <Avatar
               name={shownTitle(chat, room)}
               kind={room.direct === null ? 'room' : 'person'}
-              look={rooms.appearances.of(room.name)}
+              appearance={rooms.appearances.of(room.name)}
             />
             <b class="cut">
-              {#if chat.sealed.mustBeEncrypted(room.name)}<Icon name="lock" />{/if}<bdi>
+              {#if chat.encryption.mustBeEncrypted(room.name)}<Icon name="lock" />{/if}<bdi>
                 {shownTitle(chat, room)}
               </bdi>
             </b>
@@ -136,7 +136,9 @@
       {/each}
     </ul>
   </nav>
-  {#if isAlone && !chat.committee.demo && lazy.parts !== null}<p class="told" role="status"><lazy.parts.ApprovalPrompt /></p>{/if}
+  {#if isFullWidth && !chat.committee.demo && lazy.parts !== null}<p class="told" role="status">
+      <lazy.parts.ApprovalPrompt />
+    </p>{/if}
   <LazySignedInNotice />
   <div class="foot">
     <button class="btn" onclick={() => (view.dialog = { kind: 'new-room' })}><Icon name="plus" />New room</button>

@@ -5,7 +5,7 @@
   import { MAX_ROOMS } from '../lib/chat/source.ts';
   import { excerpt } from '../lib/chat/text.ts';
   import { escapeName } from '../lib/escape.ts';
-  import { fullDate, fullTime, saidTime } from '../lib/times.ts';
+  import { fullDate, fullTime, originalTime } from '../lib/times.ts';
   import { plural } from '../lib/english.ts';
   import { openDirectMessage } from '../state/actions.ts';
   import { blocked } from '../state/blocked.svelte.ts';
@@ -25,7 +25,7 @@
     group: string;
     name: string;
     kind: 'room' | 'person';
-    look?: Appearance | undefined;
+    appearance?: Appearance | undefined;
     text: string;
     about: string;
     go: () => unknown;
@@ -36,8 +36,8 @@
   let chosen = $state(0);
   let field = $state<HTMLElement | null>(null);
   let list = $state<HTMLElement | null>(null);
-  let sought = $derived(wanted.trim().toLocaleLowerCase());
-  const fits = (text: string) => text.toLocaleLowerCase().includes(sought);
+  let searched = $derived(wanted.trim().toLocaleLowerCase());
+  const fits = (text: string) => text.toLocaleLowerCase().includes(searched);
 
   let rooms = $derived(
     chat.rooms.list
@@ -50,7 +50,7 @@
           group: 'Rooms and people',
           name: shownTitle(chat, room),
           kind: room.direct === null ? 'room' : 'person',
-          look: chat.rooms.appearances.of(room.name),
+          appearance: chat.rooms.appearances.of(room.name),
           text: shownTitle(chat, room),
           about,
           go: () => chat.open(room.name),
@@ -58,7 +58,7 @@
       }),
   );
   let people = $derived(
-    sought === '' || chat.version === 1
+    searched === '' || chat.version === 1
       ? []
       : chat.people.all
           .filter(({ key, name }) => key !== chat.me && fits(name) && !chat.rooms.list.some((room) => room.direct?.key === key))
@@ -74,23 +74,23 @@
           })),
   );
   const searching = new Searching(chat.rooms, chat.source);
-  let isSearching = $derived(sought.length >= 2);
+  let isSearching = $derived(searched.length >= 2);
   let matches = $derived(searching.matches.filter(({ key }) => !blocked.has(key)));
   let shownMatches = $state(MAX_MESSAGES);
   let messages = $derived(
     !isSearching
       ? []
-      : matches.slice(0, shownMatches).map(({ room, index, key, author, timeUs, saidUs, text }): Hit => {
+      : matches.slice(0, shownMatches).map(({ room, index, key, author, timeUs, originalTimeUs, text }): Hit => {
           const name = chat.people.shown(key, author);
           const title = shownTitle(chat, chat.rooms.info(room) ?? { name: room, direct: null });
-          const about = `${name} in ${title}, ${saidUs === null ? fullTime(timeUs) : saidTime(saidUs)}`;
-          const words = excerpt(text, text.toLocaleLowerCase().indexOf(sought));
+          const about = `${name} in ${title}, ${originalTimeUs === null ? fullTime(timeUs) : originalTime(originalTimeUs)}`;
+          const label = excerpt(text, text.toLocaleLowerCase().indexOf(searched));
           return {
             id: `message ${room} ${index}`,
             group: 'Messages',
             name,
             kind: 'person',
-            text: words,
+            text: label,
             about,
             go: () => chat.goTo(room, index),
           };
@@ -136,7 +136,7 @@
   });
 
   $effect(() => {
-    const query = isSearching ? sought : '';
+    const query = isSearching ? searched : '';
     void untrack(() => searching.setQuery(query));
   });
   $effect(() => {
@@ -197,8 +197,8 @@
 
   /** Splits the text into the part before the match, the match, and the part after it. */
   function parts(text: string): [string, string, string] {
-    const at = sought === '' ? -1 : text.toLocaleLowerCase().indexOf(sought);
-    return at < 0 ? [text, '', ''] : [text.slice(0, at), text.slice(at, at + sought.length), text.slice(at + sought.length)];
+    const at = searched === '' ? -1 : text.toLocaleLowerCase().indexOf(searched);
+    return at < 0 ? [text, '', ''] : [text.slice(0, at), text.slice(at, at + searched.length), text.slice(at + searched.length)];
   }
 </script>
 
@@ -232,7 +232,7 @@
       <!-- Keyboard users choose a result from the search field. -->
       <!-- svelte-ignore a11y_click_events_have_key_events -->
       <div role="option" id="hit-{at}" tabindex="-1" aria-selected={at === chosen} onclick={() => take(hit)}>
-        <Avatar name={hit.name} kind={hit.kind} look={hit.look} />
+        <Avatar name={hit.name} kind={hit.kind} appearance={hit.appearance} />
         <div class="grow">
           <div class="cut">{before}<mark>{found}</mark>{behind}</div>
           <div class="t13 dim cut">{hit.about}</div>
@@ -246,7 +246,7 @@
       <button class="link" onclick={() => press(() => (shownMatches += 5 * MAX_MESSAGES))}>Show more results</button>
     </p>
   {/if}
-  {#if sought === '' && chat.rooms.current !== null}
+  {#if searched === '' && chat.rooms.current !== null}
     <div class="h">In <bdi>{titleByName(chat, chat.rooms.current.name)}</bdi></div>
     <div class="extra"><JumpTo room={chat.rooms.current.name} onjump={() => view.dismiss()} /></div>
   {:else if isSearching && searching.isBusy}
@@ -256,7 +256,7 @@
       {#if searching.hasOlder}{@render searchAll()}{/if}
       <progress value={searching.progress} aria-label="Search progress"></progress>
     </div>
-  {:else if sought !== '' && (hits.length === 0 || reached !== '' || locked > 0)}
+  {:else if searched !== '' && (hits.length === 0 || reached !== '' || locked > 0)}
     <p class="none" role="status">
       {#if hits.length === 0}
         {!isSearching

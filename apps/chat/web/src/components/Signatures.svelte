@@ -49,9 +49,9 @@
   let vouched = $state('');
   let author = $derived(chat.people.nameOf(vouched || toHex(verdict.author)));
   $effect(() => {
-    const [whose, device] = [person, toHex(verdict.author)];
-    void chat.lists.vouches(whose, device).then(
-      (isTheirs) => (vouched = isTheirs ? whose : ''),
+    const [owner, device] = [person, toHex(verdict.author)];
+    void chat.lists.vouches(owner, device).then(
+      (isTheirs) => (vouched = isTheirs ? owner : ''),
       () => undefined,
     );
   });

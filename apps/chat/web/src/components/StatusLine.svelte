@@ -61,7 +61,7 @@
   {:else if chat.committeeFollower.hasLeft}
     <span>The machine at this address has left the chat.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
-  {:else if shown?.trust.words === 'Offline'}
+  {:else if shown?.trust.label === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
     <span class="desk">The latest messages cannot be verified right now, so some may be missing.</span>
@@ -74,7 +74,7 @@
     <span class="phone">Now connected to {other}.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if shown !== null && lying > chat.committee.f}
-    <span class="desk">{shown.trust.spoken}. Other people may see different messages.</span>
+    <span class="desk">{shown.trust.ariaLabel}. Other people may see different messages.</span>
     <span class="phone">{shown.trust.short}: others may see different messages.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if cluster.noticed !== null}
@@ -93,7 +93,7 @@
   {:else if cluster.unattributed.length > 0}
     <span>A server sent false data, which was ignored.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
-  {:else if chat.sealed.ownKey.doubt !== null && lazy.parts !== null}
+  {:else if chat.encryption.ownKey.keyWarning !== null && lazy.parts !== null}
     <lazy.parts.CopiedKeyWarning />
   {:else if demo.news !== null}
     <span>{demo.news}</span>
@@ -105,13 +105,13 @@
     <span class="phone">Confirmed in {first.tookMs} ms.</span>
     {#if chat.hasStage}<button class="link" onclick={() => view.open('stage', 'agree')}>Watch the replay</button>{/if}
   {:else if !isDemo && lazy.parts !== null}
-    <lazy.parts.ApprovalPrompt>{@render calm()}</lazy.parts.ApprovalPrompt>
+    <lazy.parts.ApprovalPrompt>{@render normalStatus()}</lazy.parts.ApprovalPrompt>
   {:else}
-    {@render calm()}
+    {@render normalStatus()}
   {/if}
 </div>
 
-{#snippet calm()}
+{#snippet normalStatus()}
   {#if notificationSettings.isRefused && notificationSettings.permission === 'denied'}
     <span>Your browser blocks notifications.</span>
     <button class="link" onclick={() => (view.dialog = { kind: 'notices' })}>What to do</button>
@@ -120,7 +120,7 @@
     <span class="phone">Get notified of replies?</span>
     <button class="link wide" onclick={() => notificationSettings.allow()}>Yes</button>
     <button class="link wide" onclick={() => notificationSettings.decline()}>No</button>
-  {:else if !isDemo && chat.sealed.canEncrypt(room.name) && lazy.parts !== null}
+  {:else if !isDemo && chat.encryption.canEncrypt(room.name) && lazy.parts !== null}
     <lazy.parts.EncryptionOffer room={room.name}><LazyDeviceReminder /></lazy.parts.EncryptionOffer>
   {:else}
     <LazyDeviceReminder />

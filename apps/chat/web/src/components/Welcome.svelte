@@ -42,7 +42,7 @@
   let inviter = $derived(chat.people.shown(chat.invitationFlow.inviter));
   let isGuest = $derived(chat.invitationFlow.invitation !== null);
   let { isOwnerLink } = $derived(chat.invitationFlow);
-  let room = $derived(titleOf({ name: chat.invitationFlow.room, direct: null }, chat.invitationFlow.look));
+  let room = $derived(titleOf({ name: chat.invitationFlow.room, direct: null }, chat.invitationFlow.appearance));
 
   $effect(() => untrack(() => field)?.focus());
 
@@ -53,7 +53,7 @@
   async function findFree(wanted: string): Promise<string> {
     for (let at = 2; at < MAX_TRIES; at += 1) {
       const free = `${wanted}${at}`;
-      if ((await chat.people.keyOf(free)) === null && (await chat.findAlike(free)).length === 0) {
+      if ((await chat.people.keyOf(free)) === null && (await chat.findLookalikes(free)).length === 0) {
         return free;
       }
     }
@@ -71,9 +71,9 @@
       return;
     }
     [errorText, free, taken, isSame, isBusy, invitationFlow.errorText] = ['', '', '', false, true, ''];
-    const [alike] = await chat.findAlike(wanted);
-    if (alike !== undefined) {
-      [taken, free] = [alike, await findFree(alike)];
+    const [lookalike] = await chat.findLookalikes(wanted);
+    if (lookalike !== undefined) {
+      [taken, free] = [lookalike, await findFree(lookalike)];
       isBusy = false;
       return;
     }
@@ -114,7 +114,7 @@
   {:else if isGuest}
     <div class="pair">
       {#if inviter !== ''}<Avatar name={chat.people.nameOf(chat.invitationFlow.inviter)} size="l" />{/if}
-      {#if room !== ''}<Avatar name={room} kind="room" size="l" look={chat.invitationFlow.look} />{/if}
+      {#if room !== ''}<Avatar name={room} kind="room" size="l" appearance={chat.invitationFlow.appearance} />{/if}
     </div>
     <h1 class="invitation" aria-live="polite">
       {#if inviter === ''}You are invited{:else}<bdi>{inviter}</bdi> invites you{/if}
@@ -128,9 +128,9 @@
         ? 'All machines show the same message: “at 7”.'
         : 'Three machines show the message “at 7”. One shows “at 9”, and is outvoted.'}
     >
-      {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as said, at (at)}
-        <figure class:no={said === 'at 9'}>
-          <span>{said}</span>
+      {#each isTrusting ? Array.from({ length: Math.min(4, committee.n) }, () => 'at 7') : ['at 7', 'at 7', 'at 9', 'at 7'] as sample, at (at)}
+        <figure class:no={sample === 'at 9'}>
+          <span>{sample}</span>
           <svg
             width="56"
             height="36"
@@ -201,7 +201,10 @@
   </p>
   {#if taken !== ''}
     <div class="asks">
-      {#if !isSame}<button class="btn" onclick={() => (chat.hasDevices ? (chat.devices.way = 'device') : (isSame = true))}>
+      {#if !isSame}<button
+          class="btn"
+          onclick={() => (chat.hasDevices ? (chat.devices.signInMethod = 'device') : (isSame = true))}
+        >
           Yes, that is me
         </button>{/if}
       {#if free !== ''}<button class="btn" onclick={() => take(free)}>
@@ -227,8 +230,8 @@
         Already have an account in this chat?
       {/if}
       <br />
-      <button class="link" onclick={() => (chat.devices.way = 'device')}>Link this device</button>
-      <button class="link" onclick={() => (chat.devices.way = 'code')}>Use a recovery code</button>
+      <button class="link" onclick={() => (chat.devices.signInMethod = 'device')}>Link this device</button>
+      <button class="link" onclick={() => (chat.devices.signInMethod = 'code')}>Use a recovery code</button>
     </small>
   {/if}
 </WelcomeLayout>

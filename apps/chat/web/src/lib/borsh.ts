@@ -111,18 +111,18 @@ export class Reader {
     this.#at = end;
     return part;
   }
-  blob(most: number): Uint8Array {
-    return this.fixed(this.#length(most));
+  blob(max: number): Uint8Array {
+    return this.fixed(this.#length(max));
   }
-  string(most: number): string {
+  string(max: number): string {
     try {
-      return STRICT_UTF8.decode(this.blob(most));
+      return STRICT_UTF8.decode(this.blob(max));
     } catch (error) {
       throw error instanceof BorshError ? error : new BorshError('a string is not UTF-8');
     }
   }
-  list<T>(most: number, read: (reader: this) => T): T[] {
-    const count = this.#length(most);
+  list<T>(max: number, read: (reader: this) => T): T[] {
+    const count = this.#length(max);
     const items: T[] = [];
     for (let at = 0; at < count; at += 1) {
       items.push(read(this));
@@ -142,10 +142,10 @@ export class Reader {
     }
   }
 
-  #length(most: number): number {
+  #length(max: number): number {
     const length = this.u32();
-    if (length > most) {
-      throw new BorshError(`a length of ${length} exceeds its bound of ${most}`);
+    if (length > max) {
+      throw new BorshError(`a length of ${length} exceeds its bound of ${max}`);
     }
     return length;
   }

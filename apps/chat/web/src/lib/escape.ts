@@ -49,7 +49,7 @@ function writtenOut(character: string): string {
 }
 
 /** Escapes each character that NFC normalization would merge with the previous one or replace. */
-function takenApart(name: string): string {
+function escapeNonNfc(name: string): string {
   if (name.normalize('NFC') === name) {
     return name;
   }
@@ -70,7 +70,7 @@ function takenApart(name: string): string {
  * words are kept, as are joiners that visibly change their neighbours.
  */
 export function escapeName(given: string): string {
-  const name = takenApart(given);
+  const name = escapeNonNfc(given);
   const pictures =
     PICTURES !== null && (name.includes('\u200d') || name.includes('\ufe0f')) ? Array.from(name.matchAll(PICTURES)) : [];
   return name.replace(UNSEEN, (character, at: number) => {

@@ -37,7 +37,7 @@ export type News = ServerEvent | { kind: 'open' | 'lost'; origin: Origin };
 export class Events {
   readonly #replicas: Replicas;
   readonly #path: () => Promise<string>;
-  readonly #tell: (news: News) => void;
+  readonly #emit: (news: News) => void;
   readonly #isIdle: boolean;
   /** The replicas whose connection failed in this round of attempts. A pause follows each round. */
   readonly #tried = new Set<number>();
@@ -52,11 +52,11 @@ export class Events {
   /**
    * `path` is called for every connection, because the path may contain a signature that expires.
    */
-  constructor(replicas: Replicas, path: () => Promise<string>, tell: (news: News) => void, isIdle = false) {
+  constructor(replicas: Replicas, path: () => Promise<string>, emit: (news: News) => void, isIdle = false) {
     this.#isIdle = isIdle;
     this.#replicas = replicas;
     this.#path = path;
-    this.#tell = tell;
+    this.#emit = emit;
   }
 
   /**
@@ -79,7 +79,7 @@ export class Events {
     leaveIn(OPEN_MS);
     source.onopen = () => {
       leaveIn(silenceMs);
-      this.#tell({ kind: 'open', origin });
+      this.#emit({ kind: 'open', origin });
     };
     // The browser would keep retrying the same dead replica, so switch to the next, which has the
     // same data.
@@ -93,7 +93,7 @@ export class Events {
           this.#leave(origin);
         } else if (count <= MAX_EVENTS) {
           leaveIn(silenceMs);
-          this.#tell({ kind, data, origin });
+          this.#emit({ kind, data, origin });
         }
       });
     }
@@ -108,7 +108,7 @@ export class Events {
 
   #leave(origin: Origin): void {
     this.stop();
-    this.#tell({ kind: 'lost', origin });
+    this.#emit({ kind: 'lost', origin });
     const isLast = this.#tried.add(origin.id).size >= this.#replicas.origins.length;
     if (isLast) {
       this.#tried.clear();

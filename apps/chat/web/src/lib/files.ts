@@ -56,7 +56,7 @@ export function fileName(given: string, media: string): string {
  * add a picture of copied text, whereas file managers add the names of copied files and browsers
  * add the URL of a copied picture.
  */
-export function isTextMeant(text: string, fileNames: readonly string[]): boolean {
+export function prefersPastedText(text: string, fileNames: readonly string[]): boolean {
   const isAboutFile = (line: string) =>
     /^(?:https?|file|blob|data):\S+$/.test(line) || fileNames.some((name) => line.endsWith(name));
   return text.split(/[\r\n]/).some((line) => line.trim() !== '' && !isAboutFile(line.trim()));

@@ -13,12 +13,12 @@ export function storageEvictingBrowser({
   userAgent,
   maxTouchPoints,
   standalone,
-}: Browser): { who: string; isDock: boolean } | null {
+}: Browser): { name: string; isDock: boolean } | null {
   const isWebKit = /AppleWebKit/.test(userAgent) && /iPhone|iPad|Macintosh/.test(userAgent) && !/Chrome\//.test(userAgent);
   if (!isWebKit || standalone === true) {
     return null;
   }
   // An iPad's user agent claims to be a Mac, but a Mac has no touch points.
   const isDock = /Macintosh/.test(userAgent) && maxTouchPoints === 0;
-  return { who: /CriOS|FxiOS|EdgiOS/.test(userAgent) ? 'This browser' : 'Safari', isDock };
+  return { name: /CriOS|FxiOS|EdgiOS/.test(userAgent) ? 'This browser' : 'Safari', isDock };
 }

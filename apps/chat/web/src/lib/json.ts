@@ -39,8 +39,8 @@ class Parser {
     return value;
   }
 
-  #fail(why: string): never {
-    throw new JsonError(`invalid JSON at character ${this.#at}: ${why}`);
+  #fail(reason: string): never {
+    throw new JsonError(`invalid JSON at character ${this.#at}: ${reason}`);
   }
 
   #space(): void {

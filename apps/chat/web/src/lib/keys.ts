@@ -117,7 +117,7 @@ export type SigningKey = Signer & {
   /** Whether scripts in the web app can read the private key. */
   isExtractable: boolean;
   /** Whether the key survives closing the tab. */
-  isLasting: boolean;
+  isKeyPersistent: boolean;
   /** Whether the key was created during this visit, and so has never signed anything before. */
   isNew: boolean;
   /** Whether the key substitutes for an earlier stored key that is currently unreadable. */
@@ -127,7 +127,7 @@ export type SigningKey = Signer & {
 function own(stored: StoredKey, about: Partial<SigningKey>): SigningKey {
   return {
     person: toHex(stored.publicKey),
-    isLasting: true,
+    isKeyPersistent: true,
     isNew: false,
     isStandIn: false,
     ...about,
@@ -166,9 +166,9 @@ export async function ownKey(cluster: string): Promise<SigningKey> {
     if (stored === null) {
       break;
     }
-    return own(stored, { isLasting: await isPersistent(), isNew: known === 'none', isStandIn });
+    return own(stored, { isKeyPersistent: await isPersistent(), isNew: known === 'none', isStandIn });
   }
-  return own(generateSecret(), { isLasting: false, isNew: true, isStandIn });
+  return own(generateSecret(), { isKeyPersistent: false, isNew: true, isStandIn });
 }
 
 /**

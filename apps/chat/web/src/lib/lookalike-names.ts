@@ -66,7 +66,7 @@ export function tagged(name: string, key: string, others: readonly string[]): st
 }
 
 /** Returns true if the name ends with something that looks like a key tag. */
-export function looksTagged(name: string): boolean {
+export function hasTagSuffix(name: string): boolean {
   return TAG.test(name.normalize('NFKC'));
 }
 

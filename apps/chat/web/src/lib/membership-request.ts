@@ -71,10 +71,16 @@ export async function signChangeRequest(
 ) {
   const [wish, timeUs] = [JSON.stringify(wanted), nowMs * 1_000];
   const key = committee.members[machine]?.consensusKey ?? new Uint8Array();
-  const said = digest(utf8("outvote owner's wish"), key, committee.digest, new Writer().u64(BigInt(timeUs)).bytes(), utf8(wish));
+  const statement = digest(
+    utf8("outvote owner's wish"),
+    key,
+    committee.digest,
+    new Writer().u64(BigInt(timeUs)).bytes(),
+    utf8(wish),
+  );
   return {
     wish,
     time_us: timeUs,
-    signature: toHex(await device.sign(signingBytes(committee.clientDomain, Kind.Question, said))),
+    signature: toHex(await device.sign(signingBytes(committee.clientDomain, Kind.Question, statement))),
   };
 }

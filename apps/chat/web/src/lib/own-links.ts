@@ -15,7 +15,7 @@ export type OwnLink = {
 };
 
 /** The maximum number of stored links, which is more than one room can have. */
-const MOST = 200;
+const MAX_LINKS = 200;
 
 export class OwnLinks {
   readonly #place: string;
@@ -40,7 +40,7 @@ export class OwnLinks {
   keep(link: OwnLink): void {
     const others = this.#all.filter(({ key }) => key !== link.key);
     try {
-      localStorage.setItem(this.#place, JSON.stringify([...others, link].slice(-MOST)));
+      localStorage.setItem(this.#place, JSON.stringify([...others, link].slice(-MAX_LINKS)));
     } catch {
       // The link still works, but it cannot be shown again.
     }

@@ -86,20 +86,20 @@ async function nameOf(key: Uint8Array, signers: Uint8Array[], addresses: Json[],
   return '';
 }
 
-async function check(told: Json, addresses: Json[], committee: Committee, nowMs: number): Promise<PendingChange[]> {
-  const bytes = bytesIn(field(told, 'change'));
+async function check(reported: Json, addresses: Json[], committee: Committee, nowMs: number): Promise<PendingChange[]> {
+  const bytes = bytesIn(field(reported, 'change'));
   const [change, id] = [decode(bytes, readChange), digest(bytes)];
   if (change?.mode === undefined || change.expiresUs <= nowMs * 1_000) {
     return [];
   }
   const { mode, leave } = change;
-  const approvedBy = await approvers(field(told, 'approvals'), id, committee);
+  const approvedBy = await approvers(field(reported, 'approvals'), id, committee);
   if (approvedBy.length === 0 || !leave.every((place, at) => place > (leave[at - 1] ?? -1) && place < committee.n)) {
     return [];
   }
   const proposers = approvedBy.flatMap((replica) => committee.members[replica]?.consensusKey ?? []);
   const come = change.come.map(async ({ key, linkKey }) => {
-    const consent = listIn(field(told, 'consents'), MAX_MEMBERS).find((one) => areEqual(bytesIn(field(one, 'key')), key));
+    const consent = listIn(field(reported, 'consents'), MAX_MEMBERS).find((one) => areEqual(bytesIn(field(one, 'key')), key));
     const consented = signingBytes(committee.replicaDomain, Kind.Consent, digest(id, key));
     return {
       name: await nameOf(key, [key, ...proposers], addresses, committee),
@@ -113,8 +113,8 @@ async function check(told: Json, addresses: Json[], committee: Committee, nowMs:
 /** The changes in a response of `/api/v1/changes` that a member approved. It may be any JSON. */
 export async function changesIn(response: Json, committee: Committee, nowMs = Date.now()): Promise<PendingChange[]> {
   const addresses = listIn(field(response, 'addresses'), MAX_ADDRESSES);
-  const told = listIn(field(response, 'changes'), CHANGES_PER_MEMBER * committee.n);
-  return (await Promise.all(told.map((one) => check(one, addresses, committee, nowMs)))).flat();
+  const reported = listIn(field(response, 'changes'), CHANGES_PER_MEMBER * committee.n);
+  return (await Promise.all(reported.map((one) => check(one, addresses, committee, nowMs)))).flat();
 }
 
 /** The web app's own wording for the `obstacle` codes in `/status`. */

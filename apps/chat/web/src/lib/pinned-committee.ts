@@ -29,12 +29,12 @@ export function committeeIn(cluster: Json): Committee {
     throw new CommitteeError('the server did not say which machines run the chat');
   }
   const committee = decodeCommittee(bytes);
-  const said: [string, Uint8Array][] = [
+  const fields: [string, Uint8Array][] = [
     ['cluster', committee.cluster],
     ['client_domain', committee.clientDomain],
     ['replica_domain', committee.replicaDomain],
   ];
-  const wrong = said.find(([name, value]) => field(cluster, name) !== undefined && field(cluster, name) !== toHex(value));
+  const wrong = fields.find(([name, value]) => field(cluster, name) !== undefined && field(cluster, name) !== toHex(value));
   if (wrong !== undefined) {
     throw new CommitteeError(`the server’s ${wrong[0]} does not match its list of machines`);
   }

@@ -66,7 +66,7 @@ export class QueryClient {
       const from = Math.max(this.mark, origin.id === this.#hint.replica ? this.#hint.sequence : 0);
       const json = await this.#replicas.getFrom(origin, `/api/v1/answers?question=${toHex(question)}&from=${from}`);
       const signed = await this.#check(json, question);
-      const block = this.#judge(signed, origin, from);
+      const block = this.#verify(signed, origin, from);
       if (block === null) {
         others.push(signed);
         throw new UnreachableError('the response could not be verified');
@@ -89,7 +89,7 @@ export class QueryClient {
    */
   async take(json: Json, question: Uint8Array, from: Origin): Promise<{ answer: Uint8Array; block: number } | null> {
     const signed = await this.#check(json, question);
-    const block = this.#judge(signed, from, 0);
+    const block = this.#verify(signed, from, 0);
     return block === null ? null : { answer: done(signed), block };
   }
 
@@ -106,7 +106,7 @@ export class QueryClient {
    * Returns the response's block. If the response is outdated or lacks signatures, reports the
    * sender as a liar and returns `null`.
    */
-  #judge(signed: SignedAnswer, origin: Origin, from: number): number | null {
+  #verify(signed: SignedAnswer, origin: Origin, from: number): number | null {
     const block = provenBlock(signed, this.#committee);
     if (block === null || block < from) {
       this.#onLie(

@@ -10,7 +10,7 @@ const CHANGED = 'somebody else made a change at the same moment. Try again';
  * Each row has an error code, a part of the original message, and the text to show. The part tells
  * apart the rejections that share a code. The first row that matches is used.
  */
-const WORDING: readonly (readonly [string, string, string])[] = [
+const TRANSLATIONS: readonly (readonly [string, string, string])[] = [
   ['no-such-room', '', 'this room does not exist, or you have no access to it'],
   ['room-exists', '', 'a room with this name already exists'],
   ['already-registered', '', 'this device already has an account'],
@@ -53,5 +53,5 @@ function withoutPlaceholders(refusal: string): string {
 
 /** Returns the reason for a rejection in lower case and without a full stop. */
 export function describeRejection({ code, message }: { code: string; message: string }): string {
-  return WORDING.find((row) => row[0] === code && message.includes(row[1]))?.[2] ?? withoutPlaceholders(message);
+  return TRANSLATIONS.find((row) => row[0] === code && message.includes(row[1]))?.[2] ?? withoutPlaceholders(message);
 }

@@ -17,7 +17,7 @@ export const HEDGE_MS = 300;
  */
 const MAX_POSTS = 3;
 /** How long a replica is asked last after it has failed. */
-const SHUNNED_MS = 30_000;
+const AVOID_MS = 30_000;
 /** The maximum response size: the longest query result in hexadecimal, plus its signatures. */
 export const MAX_ANSWER_BYTES = 2.25 * 1024 * 1024;
 
@@ -51,7 +51,7 @@ export class UnreachableError extends Error {}
  * Called when a response could not have come from an honest replica. `isSigned` means that the
  * member's own signature proves it. Otherwise `replica` only identifies the address that responded.
  */
-export type OnLie = (replica: number, why: string, isSigned?: boolean) => void;
+export type OnLie = (replica: number, reason: string, isSigned?: boolean) => void;
 
 export type Origin = { id: number; url: string };
 
@@ -167,7 +167,7 @@ export class Replicas {
 
   /** Returns the replicas in the order in which to ask them, with recently failed ones last. */
   order(): Origin[] {
-    const isSilent = (origin: Origin) => performance.now() - (this.#failedMs.get(origin.id) ?? -Infinity) < SHUNNED_MS;
+    const isSilent = (origin: Origin) => performance.now() - (this.#failedMs.get(origin.id) ?? -Infinity) < AVOID_MS;
     return [...this.origins.filter((origin) => !isSilent(origin)), ...this.origins.filter(isSilent)];
   }
 
@@ -220,7 +220,7 @@ export class Replicas {
   first<T>(attempt: (origin: Origin) => Promise<T>, hedgeMs = HEDGE_MS): Promise<T> {
     const from = this.order();
     return new Promise((resolve, reject) => {
-      const troubles: unknown[] = [];
+      const errors: unknown[] = [];
       const waited = new Set<Origin>();
       let [asked, isDone] = [0, false];
       let timer: ReturnType<typeof setTimeout> | undefined;
@@ -228,8 +228,8 @@ export class Replicas {
         clearTimeout(timer);
         const [origin, earlier] = [from[asked], from.slice(0, asked)];
         if (isDone || origin === undefined) {
-          if (troubles.length >= from.length) {
-            reject(new AggregateError(troubles));
+          if (errors.length >= from.length) {
+            reject(new AggregateError(errors));
           }
           return;
         }
@@ -245,7 +245,7 @@ export class Replicas {
           },
           (error: unknown) => {
             waited.delete(origin);
-            troubles.push(error);
+            errors.push(error);
             askNext();
           },
         );

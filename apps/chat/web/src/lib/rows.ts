@@ -15,7 +15,7 @@ export class Rows {
   #sums = new Float64Array(1);
 
   /** Replaces the list's rows and rebuilds the layout. */
-  lay(rows: readonly Row[]): void {
+  layOut(rows: readonly Row[]): void {
     if (rows === this.#rows) {
       return;
     }

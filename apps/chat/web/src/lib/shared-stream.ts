@@ -6,21 +6,21 @@
 import { scoped } from './scope.ts';
 
 /** Opens the stream, and returns a function that closes it. */
-export type Source<T> = (tell: (news: T) => void) => () => void;
+export type Source<T> = (emit: (news: T) => void) => () => void;
 
 /**
  * A message between tabs: an event for all tabs, an event for one late tab (`to`), or a late tab's
  * request to catch up (`from`).
  */
-type Word<T> = { news: T; to?: number } | { from: number };
+type TabMessage<T> = { news: T; to?: number } | { from: number };
 
 export type Sharing<T> = {
   /** The name of the lock and the channel. Tabs with the same name share a stream. */
   name: string;
   source: Source<T>;
-  hear: (news: T) => void;
+  onEvent: (news: T) => void;
   /** Returns the events that a tab needs to catch up after joining late. */
-  recap?: () => T[];
+  catchUpEvents?: () => T[];
   /**
    * After this long without events, a visible tab takes the stream over, because its holder is
    * probably suspended. If this is unset, silence is ignored.
@@ -55,7 +55,7 @@ export class SharedStream<T> {
     }
     if (this.isShared && this.#channel === null) {
       this.#channel = new BroadcastChannel(this.#sharing.name);
-      this.#channel.onmessage = ({ data }: MessageEvent<Word<T>>) => this.#take(data);
+      this.#channel.onmessage = ({ data }: MessageEvent<TabMessage<T>>) => this.#take(data);
     }
     this.#queue(false);
     this.#watchSilence();
@@ -68,17 +68,17 @@ export class SharedStream<T> {
     this.#turn = null;
   }
 
-  #tell(word: Word<T>): void {
-    this.#channel?.postMessage(word);
+  #emit(message: TabMessage<T>): void {
+    this.#channel?.postMessage(message);
   }
 
-  #take(word: Word<T>): void {
+  #take(message: TabMessage<T>): void {
     this.#watchSilence();
-    if ('from' in word) {
-      const missed = this.#isHolding ? (this.#sharing.recap?.() ?? []) : [];
-      missed.forEach((news) => this.#tell({ news, to: word.from }));
-    } else if (!this.#isHolding && (word.to === undefined || word.to === this.#id)) {
-      this.#sharing.hear(word.news);
+    if ('from' in message) {
+      const missed = this.#isHolding ? (this.#sharing.catchUpEvents?.() ?? []) : [];
+      missed.forEach((news) => this.#emit({ news, to: message.from }));
+    } else if (!this.#isHolding && (message.to === undefined || message.to === this.#id)) {
+      this.#sharing.onEvent(message.news);
     }
   }
 
@@ -86,7 +86,7 @@ export class SharedStream<T> {
   #queue(steal: boolean): void {
     const turn = new AbortController();
     this.#turn = turn;
-    this.#tell({ from: this.#id });
+    this.#emit({ from: this.#id });
     if (!this.isShared) {
       this.#hold(turn, () => undefined);
       return;
@@ -112,8 +112,8 @@ export class SharedStream<T> {
     this.#held = turn;
     clearTimeout(this.#silence);
     const end = this.#sharing.source((news) => {
-      this.#tell({ news });
-      this.#sharing.hear(news);
+      this.#emit({ news });
+      this.#sharing.onEvent(news);
     });
     turn.signal.addEventListener('abort', () => {
       end();

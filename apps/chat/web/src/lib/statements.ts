@@ -96,7 +96,7 @@ export class Statements {
   }
 
   /** True if a member that is not known to be offline lacks a fresh statement. */
-  get isDoubtful(): boolean {
+  get isUncertain(): boolean {
     return this.#fresh().length < this.present;
   }
 
@@ -201,7 +201,7 @@ export class Statements {
    */
   async survey(onAnswer: (origin: Origin, count: number) => void = () => undefined): Promise<void> {
     const challenge = { hex: toHex(crypto.getRandomValues(new Uint8Array(16))), sentMs: this.#now() };
-    const [patience, { epoch }] = [setTimeout(this.#getReady, READY_MS), this.#committee];
+    const [timeout, { epoch }] = [setTimeout(this.#getReady, READY_MS), this.#committee];
     await Promise.all(
       this.#replicas.origins.map(async (origin) => {
         const json = await this.#replicas
@@ -215,7 +215,7 @@ export class Statements {
         this.#away.add(id);
       }
     });
-    clearTimeout(patience);
+    clearTimeout(timeout);
     this.#getReady();
   }
 }

@@ -41,8 +41,8 @@ type Member = { statement: Statement | undefined; isAway: boolean };
  * Returns a replica's demo behaviour. Only a short identifier is accepted, because one replica
  * signed it and the web app shows it as its own text.
  */
-function behaviourOf(said: Statement | undefined): string {
-  const behaviour = said?.behaviour ?? '';
+function behaviourOf(signed: Statement | undefined): string {
+  const behaviour = signed?.behaviour ?? '';
   return /^[a-z0-9-]{0,24}$/.test(behaviour) ? behaviour : 'unknown';
 }
 
@@ -58,19 +58,19 @@ export function statusOf(members: readonly Member[], convicts: readonly number[]
   // A member that responds but hears no other member counts as unreachable, provided that other
   // members are connected.
   const isCutOff = ({ hears }: Statement) => hears.length <= 1 && here.filter((other) => other.hears.length > 1).length > f;
-  const replicas = members.map(({ statement: said, isAway }, id) => ({
+  const replicas = members.map(({ statement: signed, isAway }, id) => ({
     id,
-    reachable: said !== undefined && !isAway && !isCutOff(said),
+    reachable: signed !== undefined && !isAway && !isCutOff(signed),
     leader: id === view % n,
-    view: said?.view ?? 0,
-    committed: said?.committed ?? 0,
-    executed: said?.executed ?? 0,
-    sitting_out: said?.isSittingOut ?? false,
-    observer: said?.mayVote === false || convicts.includes(id),
-    repairing: said?.isRepairing ?? false,
-    behaviour: behaviourOf(said),
-    clock_wrong: said?.isClockWrong ?? false,
-    clock_ahead_us: said?.isClockWrong === true ? said.clockAheadUs : null,
+    view: signed?.view ?? 0,
+    committed: signed?.committed ?? 0,
+    executed: signed?.executed ?? 0,
+    sitting_out: signed?.isSittingOut ?? false,
+    observer: signed?.mayVote === false || convicts.includes(id),
+    repairing: signed?.isRepairing ?? false,
+    behaviour: behaviourOf(signed),
+    clock_wrong: signed?.isClockWrong ?? false,
+    clock_ahead_us: signed?.isClockWrong === true ? signed.clockAheadUs : null,
   }));
   return {
     view,

@@ -23,17 +23,17 @@ const ASK_ALL_MS = 2_000;
 export type Outcome =
   | { kind: 'agreed'; verdict: VerifiedReceipt; receipt: Json }
   | { kind: 'rejected'; code: string; reason: string; verdict: VerifiedReceipt; receipt: Json }
-  /** No outcome was proven in time. `why` is the most recent reason. */
-  | { kind: 'pending'; why: string }
+  /** No outcome was proven in time. `reason` is the most recent reason. */
+  | { kind: 'pending'; reason: string }
   /** A gateway claimed an outcome with an invalid receipt, and no other outcome was proven. */
-  | { kind: 'unproven'; claimed: string; why: string };
+  | { kind: 'unproven'; claimed: string; reason: string };
 
-export type Report = { outcome: Outcome; liars: { replica: number; why: string }[] };
+export type Report = { outcome: Outcome; liars: { replica: number; reason: string }[] };
 
-type Heard = { proven: Outcome } | { claimed: string; why: string } | { pending: string };
+type Response = { proven: Outcome } | { claimed: string; reason: string } | { pending: string };
 
 /** Verifies one gateway's response, and classifies it as proven, pending or a false claim. */
-async function judge(json: Json, request: SignedRequest, session: Uint8Array, committee: Committee): Promise<Heard> {
+async function verifyResponse(json: Json, request: SignedRequest, session: Uint8Array, committee: Committee): Promise<Response> {
   const claimed = field(json, 'outcome');
   const receipt = field(json, 'receipt');
   if (claimed !== 'committed' && claimed !== 'rejected') {
@@ -58,10 +58,10 @@ async function judge(json: Json, request: SignedRequest, session: Uint8Array, co
     // E2: a nonce is used only once. If an abandoned request with this nonce was executed after
     // all, this request never will be.
     const isDisplaced = isItsNonce && !isIt && isEnd(verdict);
-    return isDisplaced ? { proven: displaced(verdict, receipt) } : { claimed, why: 'the proof is about another operation' };
+    return isDisplaced ? { proven: displaced(verdict, receipt) } : { claimed, reason: 'the proof is about another operation' };
   } catch (error) {
     if (error instanceof ReceiptError) {
-      return { claimed, why: error.message };
+      return { claimed, reason: error.message };
     }
     throw error;
   }
@@ -78,7 +78,7 @@ function displaced(verdict: VerifiedReceipt, receipt: Json): Outcome {
   return { kind: 'rejected', code: 'nonce-reused', reason, verdict, receipt };
 }
 
-function proven(verdict: VerifiedReceipt, receipt: Json): Heard {
+function proven(verdict: VerifiedReceipt, receipt: Json): Response {
   if (verdict.kind === 'held') {
     return { pending: 'it is waiting for an earlier message of yours' };
   }
@@ -104,36 +104,36 @@ export async function submit(
   timeoutMs = SUBMIT_TIMEOUT_MS,
 ): Promise<Report> {
   const liars: Report['liars'] = [];
-  let last: Outcome = { kind: 'pending', why: 'no machine responded in time' };
+  let last: Outcome = { kind: 'pending', reason: 'no machine responded in time' };
   let finish: (outcome: Outcome) => void = () => undefined;
   const finished = new Promise<Outcome>((resolve) => {
     finish = resolve;
   });
   const body = { request: toHex(request.bytes) };
 
-  const handIn = async (origin: Origin): Promise<boolean> => {
+  const submitNow = async (origin: Origin): Promise<boolean> => {
     try {
       const json = await replicas.post(origin, '/api/v1/submit', body, timeoutMs);
-      const heard = await judge(json, request, session, committee);
-      if ('proven' in heard) {
-        finish(heard.proven);
+      const response = await verifyResponse(json, request, session, committee);
+      if ('proven' in response) {
+        finish(response.proven);
         return true;
       }
-      if ('pending' in heard) {
-        last = last.kind === 'unproven' ? last : { kind: 'pending', why: heard.pending };
+      if ('pending' in response) {
+        last = last.kind === 'unproven' ? last : { kind: 'pending', reason: response.pending };
       } else {
-        liars.push({ replica: origin.id, why: heard.why });
-        last = { kind: 'unproven', claimed: heard.claimed, why: heard.why };
+        liars.push({ replica: origin.id, reason: response.reason });
+        last = { kind: 'unproven', claimed: response.claimed, reason: response.reason };
       }
     } catch (error) {
       const isRefusal = error instanceof HttpError && last.kind === 'pending';
-      last = isRefusal ? { kind: 'pending', why: error.message } : last;
+      last = isRefusal ? { kind: 'pending', reason: error.message } : last;
     }
     return false;
   };
 
   const deadline = delay(timeoutMs);
-  const everybody = askInWaves(replicas.order(), handIn, Math.min(ASK_ALL_MS, timeoutMs / 2));
+  const everybody = askInWaves(replicas.order(), submitNow, Math.min(ASK_ALL_MS, timeoutMs / 2));
   // The first proven outcome ends the wait, without waiting for the remaining responses.
   const outcome = await Promise.race([finished, everybody.then((isProven) => (isProven ? finished : null)), deadline.over]);
   deadline.cancel();
@@ -146,7 +146,7 @@ export async function submit(
  */
 async function askInWaves(
   order: readonly Origin[],
-  handIn: (origin: Origin) => Promise<boolean>,
+  submitNow: (origin: Origin) => Promise<boolean>,
   allMs: number,
 ): Promise<boolean> {
   const asked: Promise<boolean>[] = [];
@@ -159,7 +159,7 @@ async function askInWaves(
     [order.slice(0, 1), Math.min(HEDGE_MS, allMs)],
     [order.slice(1, 2), allMs],
   ] as const) {
-    asked.push(...wave.map((origin) => handIn(origin).then(note)));
+    asked.push(...wave.map((origin) => submitNow(origin).then(note)));
     const pause = delay(pauseMs);
     await Promise.race([Promise.all(asked), pause.over]);
     pause.cancel();
@@ -167,7 +167,7 @@ async function askInWaves(
       return true;
     }
   }
-  asked.push(...order.slice(2).map(handIn));
+  asked.push(...order.slice(2).map(submitNow));
   return (await Promise.all(asked)).includes(true);
 }
 

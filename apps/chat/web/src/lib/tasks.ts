@@ -50,12 +50,12 @@ export function coalesced(work: () => Promise<void>): () => Promise<void> {
 
 /** A bounded queue that handles items sequentially, each in its own task. */
 export class Backlog<T> {
-  readonly #most: number;
+  readonly #max: number;
   readonly #waiting: T[] = [];
   readonly #drain: () => Promise<void>;
 
-  constructor(most: number, handle: (item: T) => Promise<void>) {
-    this.#most = most;
+  constructor(max: number, handle: (item: T) => Promise<void>) {
+    this.#max = max;
     this.#drain = coalesced(async () => {
       for (let item = this.#waiting.shift(); item !== undefined; item = this.#waiting.shift()) {
         await nextTask();
@@ -69,7 +69,7 @@ export class Backlog<T> {
    * useful.
    */
   add(item: T): void {
-    if (this.#waiting.push(item) > this.#most) {
+    if (this.#waiting.push(item) > this.#max) {
       this.#waiting.shift();
     }
     void this.#drain();

@@ -76,7 +76,7 @@ const ELSEWHERE = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', time
  * Formats an imported message's original time without converting it, because its time zone is
  * unknown.
  */
-export function saidTime(timeUs: number): string {
+export function originalTime(timeUs: number): string {
   return ELSEWHERE.format(moment(timeUs));
 }
 

@@ -36,10 +36,10 @@ export function markOf(side: ReplicaState): Mark {
   return side === 'agrees' || side === 'lies' ? side : 'away';
 }
 
-/** The chip's texts. `short` is for phones, and `spoken` is for screen readers. */
-export type Trust = { words: string; short: string; spoken: string; isEnough: boolean };
+/** The chip's texts. `short` is for phones, and `ariaLabel` is for screen readers. */
+export type Trust = { label: string; short: string; ariaLabel: string; isEnough: boolean };
 
-export const OFFLINE: Trust = { words: 'Offline', short: 'Offline', spoken: 'You are offline', isEnough: false };
+export const OFFLINE: Trust = { label: 'Offline', short: 'Offline', ariaLabel: 'You are offline', isEnough: false };
 
 export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
 
@@ -47,32 +47,32 @@ export function trust(sides: readonly ReplicaState[], { mode, n, f, quorum }: Si
   const on = (side: ReplicaState) => sides.filter((other) => other === side).length;
   const [lying, agreeing] = [on('lies'), on('agrees')];
   if (agreeing >= n) {
-    const spoken = n === 1 ? 'The machine is online' : `All ${number(n)} machines agree`;
-    return { words: n === 1 ? 'Online' : 'All agree', short: '', spoken, isEnough: true };
+    const ariaLabel = n === 1 ? 'The machine is online' : `All ${number(n)} machines agree`;
+    return { label: n === 1 ? 'Online' : 'All agree', short: '', ariaLabel, isEnough: true };
   }
   const liars = `${lying} ${lying === 1 ? 'machine lies' : 'machines lie'}`;
-  const spokenLiars = `${capital(lying)} ${lying === 1 ? 'machine lies and is' : 'machines lie and are'}`;
+  const liarsLabel = `${capital(lying)} ${lying === 1 ? 'machine lies and is' : 'machines lie and are'}`;
   if (mode === 'federated' && lying > 0) {
-    return { words: liars, short: 'Careful', spoken: `${spokenLiars} believed`, isEnough: lying + agreeing >= quorum };
+    return { label: liars, short: 'Careful', ariaLabel: `${liarsLabel} believed`, isEnough: lying + agreeing >= quorum };
   }
   if (lying > f) {
     return {
-      words: liars,
+      label: liars,
       short: 'Careful',
-      spoken: `${spokenLiars} too many to be outvoted. New messages may be delayed, or the chat may split`,
+      ariaLabel: `${liarsLabel} too many to be outvoted. New messages may be delayed, or the chat may split`,
       isEnough: false,
     };
   }
   if (agreeing < quorum) {
-    const spoken = `${capital(agreeing)} of ${number(n)} machines agree. New messages wait for a ${ordinal(quorum)} machine`;
-    return { words: `Waiting for a ${ordinal(quorum)} machine`, short: 'Waiting', spoken, isEnough: false };
+    const ariaLabel = `${capital(agreeing)} of ${number(n)} machines agree. New messages wait for a ${ordinal(quorum)} machine`;
+    return { label: `Waiting for a ${ordinal(quorum)} machine`, short: 'Waiting', ariaLabel, isEnough: false };
   }
   if (lying > 0) {
-    return { words: `${liars}, outvoted`, short: 'Outvoted', spoken: `${spokenLiars} outvoted`, isEnough: true };
+    return { label: `${liars}, outvoted`, short: 'Outvoted', ariaLabel: `${liarsLabel} outvoted`, isEnough: true };
   }
   const isAbout = on('away') > 0 ? 'online' : 'voting';
-  const spoken = `${capital(agreeing)} of ${number(n)} machines are ${isAbout}, which is enough`;
-  return { words: `${agreeing} of ${n} ${isAbout}`, short: `${agreeing} of ${n}`, spoken, isEnough: true };
+  const ariaLabel = `${capital(agreeing)} of ${number(n)} machines are ${isAbout}, which is enough`;
+  return { label: `${agreeing} of ${n} ${isAbout}`, short: `${agreeing} of ${n}`, ariaLabel, isEnough: true };
 }
 
 /**

@@ -1,6 +1,6 @@
 <script lang="ts">
   import { DINNER } from '../lib/stage/film.ts';
-  import { ENOUGH_TRIES, type Game, LIARS, outcomeOf, QUORUM, flipCard, TWO_LIARS, WAYS } from '../lib/stage/game.ts';
+  import { ENOUGH_TRIES, type Game, LIARS, outcomeOf, QUORUM, flipCard, TWO_LIARS, COMBINATIONS } from '../lib/stage/game.ts';
   import Arena from './Arena.svelte';
   import Ballot from './Ballot.svelte';
   import Frame from './Frame.svelte';
@@ -10,9 +10,9 @@
 
   let outcome = $derived(outcomeOf(game));
   let tries = $derived(game.tried.length);
-  let isAlone = $derived(outcome.liars.length === 1);
+  let isSingleLiar = $derived(outcome.liars.length === 1);
   let [label, isMain, press] = $derived<[string, boolean, () => void]>(
-    isAlone
+    isSingleLiar
       ? ['Add a second liar', tries >= ENOUGH_TRIES, () => (game = TWO_LIARS)]
       : outcome.isSplit && !game.hasCompared
         ? ['Let them compare', true, () => (game = { ...game, hasCompared: true })]
@@ -34,12 +34,12 @@
       </li>
     {/each}
   </ul>
-  <div class="narrator"><div class="current"><Caption what={outcome.what} why={outcome.why} /></div></div>
+  <div class="narrator"><div class="current"><Caption what={outcome.what} reason={outcome.reason} /></div></div>
   <div class="controls">
     <span class="tries">
-      {#if isAlone}
-        {#each { length: WAYS }, way (way)}<i class={{ on: way < tries }}></i>{/each}
-        <span>{tries} of {WAYS} <span class="desk">ways tried</span></span>
+      {#if isSingleLiar}
+        {#each { length: COMBINATIONS }, way (way)}<i class={{ on: way < tries }}></i>{/each}
+        <span>{tries} of {COMBINATIONS} <span class="desk">ways tried</span></span>
       {:else if game.hasCompared}
         Four machines tolerate one liar. Two liars require seven.
       {/if}

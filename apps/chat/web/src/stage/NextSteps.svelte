@@ -22,8 +22,8 @@
 {#snippet sign(title: string, about: string)}
   <summary><span class="grow">{title}<small>{about}</small></span><Icon name="next" /></summary>
 {/snippet}
-{#snippet onward(words: string, page: string)}
-  <a class="link" href="manual/{page}.html" target="_blank">{words}</a>
+{#snippet onward(text: string, page: string)}
+  <a class="link" href="manual/{page}.html" target="_blank">{text}</a>
 {/snippet}
 {#snippet bars(title: string, all: Bar[])}
   <b>{title}</b>

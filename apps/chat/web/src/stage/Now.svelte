@@ -41,7 +41,7 @@
   {/each}
 </div>
 {#each notices as notice, at (at)}<div class="notice">
-    <Caption what={notice.what} why={notice.why} />
+    <Caption what={notice.what} reason={notice.reason} />
     {#each notice.actions as action (action.label)}
       <button class="btn small" onclick={() => onact(action)}>
         {#if action.kind !== 'write'}<Icon name="play" small />{/if}{action.label}

@@ -48,7 +48,7 @@
     player.goTo(at);
     const evidence = chat.cluster.evidence.find(({ check }) => check?.kind === 'proven' && check.accused === step.liars[0]);
     if (film.here !== undefined && evidence !== undefined) {
-      view.dialog = { kind: 'evidence', id: evidence.said.id };
+      view.dialog = { kind: 'evidence', id: evidence.reported.id };
     } else {
       signed = step;
     }
@@ -79,7 +79,7 @@
   <div class="narrator">
     {#each steps as one (one)}
       <div class={{ current: one === step }}>
-        <Caption what={one.what} why={one.why} />
+        <Caption what={one.what} reason={one.reason} />
         {#if one.more === 'order'}
           {@const order = orderOf(one)}
           <div

@@ -28,9 +28,9 @@
     picture.roles?.[id] ?? (silent.includes(id) || id === cut ? 'offline' : id === leader ? 'leader' : isLiar ? 'liar' : ''),
   );
   let note = $derived(picture.notes?.[id] ?? 'Not responding.');
-  let said = $derived(verdict(picture, id, answers));
+  let status = $derived(verdict(picture, id, answers));
   let name = $derived(machineName(answers, id));
-  let decision = $derived(/^(Decide|Commits)/.test(said) ? (picture.isSplit === true ? 'split' : 'ok') : '');
+  let decision = $derived(/^(Decide|Commits)/.test(status) ? (picture.isSplit === true ? 'split' : 'ok') : '');
 
   const word = (card: string, from: number) =>
     card === '-' ? (liars.includes(from) ? 'liar' : 'offline') : wordOn(card, answers);
@@ -52,9 +52,9 @@
     <span class="seats" aria-hidden="true">
       {#each seats as card, from (from)}
         {@const before = waiting(from)}
-        {@const isStruck = picture.isStruck === true && liars.includes(from)}
+        {@const isCrossedOut = picture.isCrossedOut === true && liars.includes(from)}
         <span class={{ awaited: before }} style:--landing="{before?.untilMs ?? 0}ms">
-          <Ballot {card} from={initial(answers, from)} word={word(card, from)} kind={isStruck ? 'struck' : ''} />
+          <Ballot {card} from={initial(answers, from)} word={word(card, from)} kind={isCrossedOut ? 'struck' : ''} />
           {#if before}<Ballot
               card={before.card}
               from={initial(answers, from)}
@@ -64,7 +64,7 @@
         </span>
       {/each}
     </span>
-    <span class={['verdict', decision, { open: /^(\d+ of|Waits)/.test(said) }]}>{said}</span>
+    <span class={['verdict', decision, { open: /^(\d+ of|Waits)/.test(status) }]}>{status}</span>
     <span class="sr">{describeVotes(seats, answers)}</span>
   {/if}
 </div>

@@ -36,7 +36,7 @@
 
   const chat = getChat();
   const player: Player = new Player(SCENES, () => {
-    [showing, offered, aside, menu, sought] = [player.showing, player.offered, null, null, null];
+    [showing, offered, aside, menu, query] = [player.showing, player.offered, null, null, null];
     game = player.showing.kind === 'game' ? game : ONE_LIAR;
   });
   let showing = $state.raw(player.showing);
@@ -49,24 +49,24 @@
    * Finds the replay that the user opened the Stage to see. Its events may arrive shortly after the
    * Stage opens.
    */
-  let sought = $state.raw<(() => Story | undefined) | null>(null);
+  let query = $state.raw<(() => Story | undefined) | null>(null);
   /** The notice for a trace file that the user dropped on the Stage. */
   let dropped = $state.raw<Notice | null>(null);
   let back = $state<number | null>(null);
-  let told = $state<number | null>(null);
+  let sent = $state<number | null>(null);
   let region = $state<HTMLElement>();
 
-  let facts = $derived({ ...factsOf(chat), back, told });
+  let facts = $derived({ ...factsOf(chat), back, sent });
   let isConnected = $derived(chat.cluster.isLive && facts.machines.length > 0);
   let notice = $derived(
     aside ??
       (isConnected
         ? noticeOf(facts)
-        : { what: 'No machine is responding.', why: 'You can still watch the scenes below.', actions: [] }),
+        : { what: 'No machine is responding.', reason: 'You can still watch the scenes below.', actions: [] }),
   );
   let footer = $derived(footerOf(facts));
   let scene = $derived('scene' in showing ? showing.scene : null);
-  let spoken = $derived(
+  let ariaLabel = $derived(
     showing.kind === 'film'
       ? showing.film.steps[showing.at]
       : showing.kind === 'game'
@@ -111,22 +111,22 @@
         // Skip view changes. They have the same position as the first block after them, and that
         // block's replay is the one to show.
         const isOfLine = ({ kind, place }: Story) => kind !== 'dies' && place === sequenceOf(chat, line);
-        sought = () => [...recorder.news, ...recorder.plain].find(isOfLine);
+        query = () => [...recorder.news, ...recorder.plain].find(isOfLine);
         aside = {
           what: 'The votes on this message were not recorded.',
-          why: 'The web app records votes only while it is open. Press “Begin” to see an example.',
+          reason: 'The web app records votes only while it is open. Press “Begin” to see an example.',
           actions: [],
         };
       } else if (wanted !== null) {
         player.backToLive();
-        sought = () => recorder.news.find(({ kind }) => wanted !== 'lies' || kind === 'lies' || kind === 'leader');
+        query = () => recorder.news.find(({ kind }) => wanted !== 'lies' || kind === 'lies' || kind === 'leader');
       }
       [view.scene, view.line, demo.news] = [null, null, null];
     });
   });
 
   $effect(() => {
-    const story = sought?.();
+    const story = query?.();
     untrack(() => story && player.replay(filmOf(story)));
   });
 
@@ -134,15 +134,15 @@
     const line = messageAt(chat, story.place);
     const { agreed } = chat;
     const known = { line, waitedMs: agreed?.room === line?.room && agreed?.index === line?.index ? agreed?.tookMs : undefined };
-    const whose = story.kind === 'agree' ? `${line?.isMine === true ? 'your' : 'a'} message at ` : '';
+    const subject = story.kind === 'agree' ? `${line?.isMine === true ? 'your' : 'a'} message at ` : '';
     const how = story.kind === 'made' ? 'the machines’ answers' : 'slowed down';
-    return replay(story, isNow ? 'Just now' : 'Replay', `${whose}${clock(story.atUs)}, ${how}`, known);
+    return replay(story, isNow ? 'Just now' : 'Replay', `${subject}${clock(story.atUs)}, ${how}`, known);
   }
 
-  async function tell(id: number, behaviour: string) {
-    [menu, aside, sought, told] = [null, null, null, id];
-    const why = await setReplicaBehaviour(chat, id, behaviour);
-    aside = why === '' ? null : { what: 'The machine refused.', why: `${escapeName(why)}.`, actions: [] };
+  async function applyBehaviour(id: number, behaviour: string) {
+    [menu, aside, query, sent] = [null, null, null, id];
+    const reason = await setReplicaBehaviour(chat, id, behaviour);
+    aside = reason === '' ? null : { what: 'The machine refused.', reason: `${escapeName(reason)}.`, actions: [] };
   }
 
   function act(action: Action) {
@@ -151,7 +151,7 @@
     } else if (action.kind === 'show') {
       player.replay(action.film);
     } else if (action.kind === 'tell') {
-      void tell(action.id, action.behaviour);
+      void applyBehaviour(action.id, action.behaviour);
     } else if (action.kind === 'why-three') {
       player.openScene(SCENES.length - 1);
     } else if (chat.rooms.current !== null) {
@@ -218,7 +218,7 @@
   <h2>Stage</h2>
   <button class="icon" aria-label="Close the Stage" onclick={onclose}><Icon name="x" /></button>
 </div>
-<p class="sr" role="status">{spoken?.what} {spoken?.why}</p>
+<p class="sr" role="status">{ariaLabel?.what} {ariaLabel?.reason}</p>
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
 <div
   class="scroll boards"
@@ -277,5 +277,5 @@
 {/if}
 {#if menu !== null}
   {@const id = menu}
-  <MachineMenu {id} onchoose={(behaviour) => tell(id, behaviour)} onclose={() => (menu = null)} />
+  <MachineMenu {id} onchoose={(behaviour) => applyBehaviour(id, behaviour)} onclose={() => (menu = null)} />
 {/if}

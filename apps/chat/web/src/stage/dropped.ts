@@ -16,19 +16,19 @@ const [MAX_BYTES, MAX_MEMBERS, MAX_STORIES] = [2 * 1024 * 1024, 16, 20];
  */
 export async function noticeOfTrace(file: File): Promise<Notice> {
   const name = escapeName(file.name);
-  const heard = readTrace(await file.slice(0, MAX_BYTES).text());
-  const members = heard.reduce((most, { from, to }) => Math.max(most, from + 1, to + 1), 3);
-  const all = members > MAX_MEMBERS ? [] : findStories(heard, members);
+  const events = readTrace(await file.slice(0, MAX_BYTES).text());
+  const members = events.reduce((max, { from, to }) => Math.max(max, from + 1, to + 1), 3);
+  const all = members > MAX_MEMBERS ? [] : findStories(events, members);
   const actions = (all.some(isNews) ? all.filter(isNews).slice(0, MAX_STORIES) : all.slice(0, 1)).map((story, at): Action => ({
     kind: 'show',
     label: `${at + 1}. ${summary(story)}`,
     film: replay(story, 'Replay', name),
   }));
   return actions.length > 0
-    ? { what: name, why: 'These events come from the trace file, not from your chat.', actions }
+    ? { what: name, reason: 'These events come from the trace file, not from your chat.', actions }
     : {
         what: `${name} contains no events that the Stage can replay.`,
-        why: 'Drop a trace file, such as the one that “outvote sim --seed 36 --trace FILE” writes.',
+        reason: 'Drop a trace file, such as the one that “outvote sim --seed 36 --trace FILE” writes.',
         actions,
       };
 }

@@ -22,7 +22,7 @@ function stateOf({ cluster }: Chat, replica: ReplicaStatus): Machine['state'] {
   return side === 'away' || side === 'voteless' ? side : replica.behaviour === 'corrupt-answers' && hasMadeUp ? 'lies' : 'here';
 }
 
-export function factsOf(chat: Chat): Omit<ClusterFacts, 'back' | 'told'> {
+export function factsOf(chat: Chat): Omit<ClusterFacts, 'back' | 'sent'> {
   const { cluster, rooms } = chat;
   const room = rooms.current;
   const messages = room?.items.filter((item) => item.kind === 'message' && !item.isDeleted) ?? [];
@@ -41,7 +41,7 @@ export function factsOf(chat: Chat): Omit<ClusterFacts, 'back' | 'told'> {
   const last = messages.findLast(({ key }) => key === chat.me);
   return {
     machines: machines.sort((a, b) => a.id - b.id),
-    lines: room === null || room.hasEarlier ? null : messages.length,
+    messageCount: room === null || room.hasEarlier ? null : messages.length,
     news: recorder.news,
     own: last && recorder.plain.find((story) => story.place === place(last.index)),
   };

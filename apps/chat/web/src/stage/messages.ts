@@ -8,7 +8,7 @@ import { recorder } from './recorder.svelte.ts';
 
 /** Returns the position of the block that contains this message, if the message is loaded. */
 export function sequenceOf(chat: Chat, { room, index }: MessageAddress): number | undefined {
-  const sequence = chat.rooms.room(room).lines.at(index)?.entry.sequence;
+  const sequence = chat.rooms.room(room).entries.at(index)?.entry.sequence;
   return sequence === undefined ? undefined : sequence - chat.blocksBefore;
 }
 
@@ -35,9 +35,9 @@ export function conflictingVotesOf(chat: Chat, liar: number, ids: readonly strin
     if ((story.kind === 'lies' || story.kind === 'leader') && votes.every(({ length }) => length > 0)) {
       const line = messageAt(chat, story.place);
       const other = story.kind === 'leader' ? 'another version of it' : 'an invented message';
-      return votes.map((told) => {
-        const isLine = told[0]?.id === story.id;
-        const to = list([...new Set(told.map((vote) => vote.to))].sort());
+      return votes.map((sent) => {
+        const isLine = sent[0]?.id === story.id;
+        const to = list([...new Set(sent.map((vote) => vote.to))].sort());
         return { to, what: !isLine ? other : line === null ? 'a chat message' : `“${line.text}”`, isLine };
       });
     }

@@ -25,35 +25,35 @@ class Recorder {
   begin({ committee, replicas, hasStage }: Chat): void {
     const cluster = toHex(committee.cluster);
     const key = `outvote.stage.${cluster}`;
-    const chronicle = new StoryLog(
+    const storyLog = new StoryLog(
       committee.n,
       stored(() => localStorage.getItem(key)),
     );
-    this.news = chronicle.news;
+    this.news = storyLog.news;
     const stream = new SharedStream<[event: string, data: string]>({
       name: `outvote.demo.${cluster}`,
-      source: (tell) => {
+      source: (emit) => {
         const sources = replicas.origins.map(({ url }) => new EventSource(`${url}/api/v1/heard`));
-        const hear = ({ type, data }: MessageEvent) => tell([type, String(data)]);
-        sources.forEach((source) => EVENTS.forEach((event) => source.addEventListener(event, hear)));
+        const onEvent = ({ type, data }: MessageEvent) => emit([type, String(data)]);
+        sources.forEach((source) => EVENTS.forEach((event) => source.addEventListener(event, onEvent)));
         return () => sources.forEach((source) => source.close());
       },
-      hear: ([event, data]) => (event === 'heard' ? hasStage && this.#hear(chronicle, key, data) : demo.hearRestart(data)),
+      onEvent: ([event, data]) => (event === 'heard' ? hasStage && this.#onEvent(storyLog, key, data) : demo.onRestart(data)),
     });
     // Keep the event streams open only while the tab is visible.
-    const look = () => (document.visibilityState === 'visible' ? stream.start() : stream.stop());
-    document.addEventListener('visibilitychange', look);
-    look();
+    const onVisibility = () => (document.visibilityState === 'visible' ? stream.start() : stream.stop());
+    document.addEventListener('visibilitychange', onVisibility);
+    onVisibility();
   }
 
-  #hear(chronicle: StoryLog, key: string, lines: string): void {
+  #onEvent(storyLog: StoryLog, key: string, lines: string): void {
     const known = this.news;
-    chronicle.take(lines);
-    [this.news, this.plain] = [chronicle.news, chronicle.plain];
+    storyLog.take(lines);
+    [this.news, this.plain] = [storyLog.news, storyLog.plain];
     if (this.news === known) {
       return;
     }
-    stored(() => localStorage.setItem(key, chronicle.save()));
+    stored(() => localStorage.setItem(key, storyLog.save()));
     for (const story of this.news.filter((one) => !known.includes(one)).reverse()) {
       this.onnews?.(story);
       // Proven lies need no offer, because the status line already reports them.

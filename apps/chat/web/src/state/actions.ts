@@ -27,7 +27,7 @@ function write(
   content: Parameters<typeof encodeContent>[0],
   notify: readonly string[] = [],
 ): OutgoingRequest {
-  const after = room.isLoaded ? room.lines.newest : null;
+  const after = room.isLoaded ? room.entries.newest : null;
   return chat.sender.send({ kind: 'post-content', room: room.name, notify, content: encodeContent(content) }, after);
 }
 
@@ -45,7 +45,7 @@ function keep(room: Room, written: Written, sending: OutgoingRequest): void {
 
 /** Sends a text message without touching the current draft. */
 export function sendText(chat: Chat, room: Room, text: string): void {
-  write(chat, room, { kind: 'text', text, reply: null, saidUs: null });
+  write(chat, room, { kind: 'text', text, reply: null, originalTimeUs: null });
 }
 
 /** Sends the composer's text as a new message, a reply or an edit. */
@@ -53,16 +53,16 @@ export function sendDraft(chat: Chat, room: Room, written: string): void {
   const text = wellFormed(written);
   const { reply, editing } = room.composer;
   if (chat.version === 1) {
-    const after = room.isLoaded ? room.lines.newest : null;
+    const after = room.isLoaded ? room.entries.newest : null;
     keep(room, { text, reply }, chat.sender.send({ kind: 'post', room: room.name, text }, after));
   } else if (editing !== null) {
     // An edit notifies only the users that the message did not already mention.
-    const before = room.lines.item(editing);
-    const told = before?.kind === 'message' ? mentioned(chat, before.text) : [];
-    const named = mentioned(chat, text).filter((key) => !told.includes(key));
+    const before = room.entries.item(editing);
+    const alreadyMentioned = before?.kind === 'message' ? mentioned(chat, before.text) : [];
+    const named = mentioned(chat, text).filter((key) => !alreadyMentioned.includes(key));
     write(chat, room, { kind: 'edit', index: editing, text }, named);
   } else {
-    keep(room, { text, reply }, write(chat, room, { kind: 'text', text, reply, saidUs: null }, mentioned(chat, text)));
+    keep(room, { text, reply }, write(chat, room, { kind: 'text', text, reply, originalTimeUs: null }, mentioned(chat, text)));
   }
   room.composer.sent();
 }
@@ -90,7 +90,19 @@ export async function sendFiles(chat: Chat, room: Room, files: readonly Upload[]
         write(
           chat,
           room,
-          { kind: 'file', file, size, name, media, width, height, text, reply, saidUs: null, ...(key !== undefined && { key }) },
+          {
+            kind: 'file',
+            file,
+            size,
+            name,
+            media,
+            width,
+            height,
+            text,
+            reply,
+            originalTimeUs: null,
+            ...(key !== undefined && { key }),
+          },
           mentioned(chat, text),
         ),
       );
@@ -128,7 +140,7 @@ export function roleIn(chat: Chat, room: RoomInfo | undefined, { key, role }: Pe
 
 /** Returns a sentence that explains why a request failed, or `''` if it did not fail. */
 export function failureMessage(end: OutgoingState): string {
-  return end.kind === 'rejected' ? sentence(end.reason) : end.kind === 'unsent' ? sentence(end.why) : '';
+  return end.kind === 'rejected' ? sentence(end.reason) : end.kind === 'unsent' ? sentence(end.reason) : '';
 }
 
 /** Submits an operation other than a message. Returns an error message, or `''` on success. */

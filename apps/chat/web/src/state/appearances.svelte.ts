@@ -13,14 +13,14 @@ export class Appearances {
   readonly #asked = new Map<string, { nextIndex: number }>();
 
   /** Returns an encrypted room's title, which the replicas do not know. */
-  sealed: (room: string) => Appearance | undefined = () => undefined;
+  encrypted: (room: string) => Appearance | undefined = () => undefined;
 
   constructor(source: Pick<ChatSource, 'titles' | 'version'>) {
     this.#source = source;
   }
 
   of(room: string): Appearance | undefined {
-    return this.sealed(room) ?? this.#all.get(room);
+    return this.encrypted(room) ?? this.#all.get(room);
   }
 
   /**
@@ -36,7 +36,7 @@ export class Appearances {
       if (asked !== undefined && asked.nextIndex === latest?.index) {
         asked.nextIndex += 1;
       }
-      return direct === null && this.sealed(name) === undefined && nextIndex > (asked?.nextIndex ?? 0);
+      return direct === null && this.encrypted(name) === undefined && nextIndex > (asked?.nextIndex ?? 0);
     });
     const parts = Array.from({ length: Math.ceil(due.length / AT_ONCE) }, (_, at) => due.slice(at * AT_ONCE, (at + 1) * AT_ONCE));
     await Promise.all(parts.map((part) => this.#ask(part)));
@@ -48,15 +48,15 @@ export class Appearances {
     const found = await this.#source.titles([...questions.keys()]).catch(() => null);
     const all = new Map(this.#all);
     for (const [name, question] of questions) {
-      const look = found?.get(name);
+      const appearance = found?.get(name);
       if (this.#asked.get(name) !== question) {
         continue; // A newer query for this room supersedes this response.
       } else if (found === null) {
         this.#asked.delete(name);
-      } else if (look === undefined) {
+      } else if (appearance === undefined) {
         all.delete(name);
       } else {
-        all.set(name, look);
+        all.set(name, appearance);
       }
     }
     this.#all = all;

@@ -28,10 +28,10 @@ export class Attachments {
     if (known !== undefined) {
       return known;
     }
-    const made = this.bytes(room, author, file).then((bytes) => toDataUrl(bytes, file.media));
-    this.keep(file.file, made);
-    made.catch(() => this.#pictures.delete(file.file));
-    return made;
+    const loading = this.bytes(room, author, file).then((bytes) => toDataUrl(bytes, file.media));
+    this.keep(file.file, loading);
+    loading.catch(() => this.#pictures.delete(file.file));
+    return loading;
   }
 
   /** Adds a picture to the cache. Uploads use this to avoid downloading the user's own pictures. */

@@ -12,7 +12,7 @@ const PAUSE_MS = 300;
 /**
  * Returns an error message if one more faulty replica would leave no quorum, and `''` otherwise.
  */
-function whyTooMany(chat: Chat, replica: number): string {
+function liarLimitText(chat: Chat, replica: number): string {
   const { cluster } = chat;
   const others = cluster.broken.filter(({ id }) => id !== replica);
   const [first] = others;
@@ -23,8 +23,8 @@ function whyTooMany(chat: Chat, replica: number): string {
   const does = cluster.isLost(first)
     ? 'is permanently excluded from confirming messages'
     : `is already ${first.behaviour === 'mute' ? 'silent' : 'lying'}`;
-  const bearable = `${capital(n)} machines can tolerate only ${number(f)} that ${f === 1 ? 'fails or lies' : 'fail or lie'}`;
-  return n - 1 - others.length < quorum ? `${bearable}, and ${midSentence(cluster.nameOf(first.id))} ${does}` : '';
+  const tolerance = `${capital(n)} machines can tolerate only ${number(f)} that ${f === 1 ? 'fails or lies' : 'fail or lie'}`;
+  return n - 1 - others.length < quorum ? `${tolerance}, and ${midSentence(cluster.nameOf(first.id))} ${does}` : '';
 }
 
 /**
@@ -35,30 +35,30 @@ export async function setReplicaBehaviour(chat: Chat, replica: number, behaviour
   if (behaviour !== 'honest') {
     // Replicas check this too, but they first wait for any silent replica, so checking here is
     // faster.
-    await chat.refreshSelves();
-    const tooMany = whyTooMany(chat, replica);
+    await chat.refreshProfiles();
+    const tooMany = liarLimitText(chat, replica);
     if (tooMany !== '') {
       return tooMany;
     }
   }
   const deadline = Date.now() + TIMEOUT_MS;
   const { replicas } = chat;
-  let why = 'No machine responded. Check that the demo is still running';
+  let reason = 'No machine responded. Check that the demo is still running';
   while (Date.now() < deadline) {
     for (const origin of replicas.order()) {
       try {
         await replicas.post(origin, '/api/v1/traitor', { replica, behaviour }, 5_000);
-        chat.cluster.told.set(replica, behaviour);
-        void chat.refreshSelves();
+        chat.cluster.requestedBehaviours.set(replica, behaviour);
+        void chat.refreshProfiles();
         return '';
       } catch (error) {
-        why = error instanceof Error ? error.message : String(error);
+        reason = error instanceof Error ? error.message : String(error);
         if (error instanceof HttpError && error.status < 500) {
-          return why;
+          return reason;
         }
       }
     }
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
-  return why;
+  return reason;
 }

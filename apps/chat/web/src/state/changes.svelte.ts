@@ -26,7 +26,7 @@ const REFUSALS = new Map([
 ]);
 
 /** Returns a message for the user that explains why their replica did not sign. */
-export function whyNotSigned(error: unknown): string {
+export function signingErrorText(error: unknown): string {
   const advice = error instanceof HttpError ? REFUSALS.get(error.code) : undefined;
   return `Your machine did not approve the change. ${advice ?? 'Check that it is running, and try again.'}`;
 }
@@ -35,7 +35,7 @@ export function whyNotSigned(error: unknown): string {
  * The polling interval while the user is viewing the replicas. Otherwise polling is five times
  * slower.
  */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 const TIMEOUT_MS = 5_000;
 
 const known = new WeakMap<Chat, Changes>();
@@ -48,7 +48,7 @@ export function changesOf(chat: Chat): Changes {
 
 class Changes {
   readonly #chat: Chat;
-  #told = $state.raw({ epoch: -1, open: [] as PendingChange[], status: null as Json });
+  #reported = $state.raw({ epoch: -1, open: [] as PendingChange[], status: null as Json });
   #isLooking = false;
 
   constructor(chat: Chat) {
@@ -57,15 +57,15 @@ class Changes {
     setInterval(() => {
       const isWatched = view.isAskingMachines || ['machines', 'change', 'replace'].includes(view.dialog?.kind ?? '');
       if ((turn++ % 5 === 0 || isWatched) && document.visibilityState === 'visible' && this.isHost) {
-        void this.#look();
+        void this.#poll();
       }
-    }, LOOK_MS);
+    }, POLL_MS);
   }
 
   /** True if the user joined through the owner's link of the replica that serves the web app. */
   get isOwner(): boolean {
-    const { sealed, cluster, me } = this.#chat;
-    return sealed.hosts.ownerOf(cluster.me)?.key === me;
+    const { encryption, cluster, me } = this.#chat;
+    return encryption.hosts.ownerOf(cluster.me)?.key === me;
   }
 
   get isHost(): boolean {
@@ -77,11 +77,11 @@ class Changes {
    * to other replicas.
    */
   get #isPresent(): boolean {
-    return BigInt(this.#told.epoch) === this.#chat.committee.epoch;
+    return BigInt(this.#reported.epoch) === this.#chat.committee.epoch;
   }
 
   get open(): PendingChange[] {
-    return this.#isPresent ? this.#told.open : [];
+    return this.#isPresent ? this.#reported.open : [];
   }
 
   /** A change that still needs approvals and that the serving replica has not approved. */
@@ -92,25 +92,25 @@ class Changes {
 
   /** Why a change that has enough approvals is still waiting, or `''` if it lacks approvals. */
   delayOf(change: PendingChange): string {
-    return change.approvedBy.length < this.#chat.committee.quorum ? '' : delayOf(change, this.#told.status);
+    return change.approvedBy.length < this.#chat.committee.quorum ? '' : delayOf(change, this.#reported.status);
   }
 
   /** This time is unsigned, so it is only taken from the visitor's own machine. */
   offlineSinceUs(id: number): number | null {
     const { cluster, ownMachine, committee } = this.#chat;
-    const { status } = this.#told;
+    const { status } = this.#reported;
     const isOwn = cluster.serving !== null && (this.isOwner || ownMachine === cluster.serving);
     return isOwn && count(field(status, 'epoch')) === Number(committee.epoch) ? (readOfflineSince(status)[id] ?? null) : null;
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     if (!this.#isLooking) {
       this.#isLooking = true;
       const [committee, own] = [{ ...this.#chat.committee }, { id: this.#chat.cluster.me, url: baseUrl() }];
       const get = (path: string) => this.#chat.replicas.getFrom(own, path).catch(() => null);
       try {
         const [changes, status] = await Promise.all([get('/api/v1/changes'), get('/status')]);
-        this.#told = { epoch: Number(committee.epoch), open: await changesIn(changes, committee), status };
+        this.#reported = { epoch: Number(committee.epoch), open: await changesIn(changes, committee), status };
       } finally {
         this.#isLooking = false;
       }
@@ -121,12 +121,12 @@ class Changes {
    * Asks the user's replica to sign a proposal or an approval. Returns the change's ID, or throws
    * on failure.
    */
-  async wish(wanted: MembershipChangeRequest): Promise<string> {
+  async request(wanted: MembershipChangeRequest): Promise<string> {
     const { replicas, cluster, committee, key, source } = this.#chat;
     const signed = await signChangeRequest(wanted, key, { ...committee }, cluster.me);
     const body = { ...signed, question: await source.ownRooms() };
     const answer = await replicas.post({ id: cluster.me, url: baseUrl() }, '/api/v1/members', body, TIMEOUT_MS);
-    void this.#look();
+    void this.#poll();
     return textIn(field(answer, 'change'));
   }
 }

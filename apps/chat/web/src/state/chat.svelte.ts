@@ -66,7 +66,7 @@ export class Chat {
   readonly devices: OwnDevices;
   readonly rooms: Rooms;
   readonly sender: Sender;
-  readonly sealed: EncryptedRooms;
+  readonly encryption: EncryptedRooms;
   readonly cluster = new Cluster();
   readonly invitationFlow = new InvitationFlow();
   readonly attachments = new Attachments(this);
@@ -94,7 +94,7 @@ export class Chat {
     const { cluster } = this;
     [cluster.committee, cluster.me] = [committee, own];
     cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
-    cluster.doubt = (replica, why, accuse) => this.committeeFollower.doubt(replica, why, accuse);
+    cluster.suspect = (replica, reason, accuse) => this.committeeFollower.suspect(replica, reason, accuse);
     cluster.isAtOwnAddress = (replica) => this.committeeFollower.isAtOwnAddress(replica);
     cluster.currentBlock = () => this.#statements.current();
     this.committee = committee;
@@ -110,9 +110,9 @@ export class Chat {
     this.people = new People(source);
     this.lists = new CheckedLists(source, clustersOf(description, first));
     this.devices = new OwnDevices(this);
-    this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.tell(room, entry));
-    this.sealed = source.opener = new EncryptedRooms(this);
-    this.rooms.appearances.sealed = (room) => this.sealed.marks.of(room)?.title;
+    this.rooms = new Rooms({ source, receipts }, new Reading(clusterId), me, (room, entry) => this.notifier.notify(room, entry));
+    this.encryption = source.opener = new EncryptedRooms(this);
+    this.rooms.appearances.encrypted = (room) => this.encryption.marks.of(room)?.title;
     this.sender = new Sender(
       key,
       committee,
@@ -120,7 +120,7 @@ export class Chat {
       cluster,
       (outcome, sending) => this.#agreed(outcome, sending),
       clusterBefore(clusterId),
-      this.sealed.sealing,
+      this.encryption.sealing,
     );
     this.#live = new Live(this, this.#statements, queryClient);
   }
@@ -154,7 +154,7 @@ export class Chat {
   #crossed(before: Committee): void {
     this.cluster.me = Number(field(this.committeeFollower.description, 'me'));
     this.cluster.renumber(before, this.committee);
-    this.sealed.hosts.forget();
+    this.encryption.hosts.forget();
     this.#live.crossed();
   }
 
@@ -223,7 +223,7 @@ export class Chat {
     this.name = name;
     if (name !== null) {
       this.source.guest = null;
-      this.people.hear(this.me, name);
+      this.people.noteName(this.me, name);
       try {
         localStorage.setItem(this.#nameSlot, name);
         localStorage.setItem(CALLED, name);
@@ -311,7 +311,7 @@ export class Chat {
     }
     const { end, room } = await invitationFlow.redeem(this, invitationFlow.invitation, name);
     if (room === null) {
-      invitationFlow.end(invitationFlow.errorText || (end.kind === 'unsent' ? sentence(end.why) : ''));
+      invitationFlow.end(invitationFlow.errorText || (end.kind === 'unsent' ? sentence(end.reason) : ''));
       this.follow();
     } else {
       await this.rooms.learn(room);
@@ -338,13 +338,13 @@ export class Chat {
       return;
     }
     if (rooms.reading.next(entry.room) === entry.index) {
-      rooms.reading.saw(entry.room, entry.index + 1);
+      rooms.reading.markRead(entry.room, entry.index + 1);
     }
-    if (entry.room === this.sealed.notebook && sending.room === null && rooms.info(entry.room) === undefined) {
+    if (entry.room === this.encryption.notebook && sending.room === null && rooms.info(entry.room) === undefined) {
       return;
     }
     const room = rooms.room(entry.room);
-    const { entries } = await this.sealed.open(entry.room, { entries: [entry], nextIndex: entry.index + 1 });
+    const { entries } = await this.encryption.open(entry.room, { entries: [entry], nextIndex: entry.index + 1 });
     entries.forEach((opened) => room.addOwn(opened, { kind: 'checked', verdict, receipt }));
     if (sending.room !== null) {
       const isFirst = this.agreed === null && localStorage.getItem(scoped('outvote.wrote')) === null;
@@ -354,7 +354,7 @@ export class Chat {
       this.agreed = { room: entry.room, index: entry.index, tookMs: sending.tookMs, by, isFirst };
       localStorage.setItem(scoped('outvote.wrote'), 'yes');
     }
-    if (room.lines.newest < entry.index) {
+    if (room.entries.newest < entry.index) {
       void room.refresh();
     }
   }
@@ -381,7 +381,7 @@ export class Chat {
   }
 
   /** Requests a fresh status statement from every replica. */
-  async refreshSelves(): Promise<void> {
+  async refreshProfiles(): Promise<void> {
     await this.#live.survey();
   }
 
@@ -390,11 +390,11 @@ export class Chat {
     // Replicas compare names case-sensitively, and users often type in lower case.
     const spellings = new Set([startsWith, startsWith.replace(/^./u, (first) => first.toUpperCase())].filter(Boolean));
     const found = await Promise.all([...spellings].map((start) => this.source.directory(start, MAX_FOUND).catch(() => [])));
-    found.flat().forEach(({ key, name }) => this.people.hear(key, name));
+    found.flat().forEach(({ key, name }) => this.people.noteName(key, name));
   }
 
   /** Returns other users' names that look like this one. */
-  async findAlike(name: string): Promise<string[]> {
+  async findLookalikes(name: string): Promise<string[]> {
     const found = await this.source.directory('', MAX_COMPARED).catch(() => []);
     return found
       .filter((other) => other.key !== this.me && other.name !== name && skeletonOf(other.name) === skeletonOf(name))

@@ -23,7 +23,7 @@ import type { EvidenceCheck } from '../lib/verify/evidence.ts';
  * `accused` fields hold the liar's number in the current committee.
  */
 export type ShownEvidence = {
-  said: { id: string; accused: number; proof: string };
+  reported: { id: string; accused: number; proof: string };
   check: EvidenceCheck & { kind: 'proven' };
   key: string;
 };
@@ -31,21 +31,21 @@ export type ShownEvidence = {
 /** The evidence with the liar's number in this committee, unless the liar has left it. */
 function numberedIn(committee: Committee, evidence: ShownEvidence): ShownEvidence[] {
   const accused = keysOf(committee).indexOf(evidence.key);
-  return accused < 0 ? [] : [{ ...evidence, said: { ...evidence.said, accused }, check: { ...evidence.check, accused } }];
+  return accused < 0 ? [] : [{ ...evidence, reported: { ...evidence.reported, accused }, check: { ...evidence.check, accused } }];
 }
 
 /**
  * A response that no honest replica would send. Unless `isSigned` is set, it identifies an address
  * and not a member.
  */
-type Fault = { replica: number; why: string; isSigned: boolean };
+type Fault = { replica: number; reason: string; isSigned: boolean };
 
 /** The maximum pieces of evidence kept per member, because a liar can generate any number. */
 const MAX_EVIDENCE = 8;
 /** Reasons kept per replica, so that a persistent liar cannot fill the page. */
 const MAX_REASONS = 5;
 /** The maximum number of entries in the list of recent cluster events. */
-const MAX_HAPPENINGS = 8;
+const MAX_STATUS_CHANGES = 8;
 /** Problems that last less than this are not shown. */
 const TROUBLE_MS = 2_000;
 
@@ -86,7 +86,7 @@ export class Cluster {
    * The demo behaviours that this tab assigned. An entry is removed when its replica's behaviour
    * changes again.
    */
-  readonly told = new SvelteMap<number, string>();
+  readonly requestedBehaviours = new SvelteMap<number, string>();
   /** The local time at which each offline replica was seen to go offline. */
   readonly #offlineFromMs = new Map<number, number>();
   /** True once the initial status is known. Only later changes are reported as events. */
@@ -107,7 +107,7 @@ export class Cluster {
   /** By member, the faults that its signature ties to it, directly or through a signed address. */
   get caught(): Readonly<Record<number, string[]>> {
     const caught: Record<number, string[]> = {};
-    this.#faults.filter((fault) => this.#isProven(fault)).forEach(({ replica, why }) => (caught[replica] ??= []).push(why));
+    this.#faults.filter((fault) => this.#isProven(fault)).forEach(({ replica, reason }) => (caught[replica] ??= []).push(reason));
     return caught;
   }
 
@@ -152,7 +152,7 @@ export class Cluster {
    * Updates the displayed status. A full recovery is shown at once, but a problem only if it lasts.
    * The initial status is shown immediately.
    */
-  look(): void {
+  refresh(): void {
     const { sides, committee, isLive, isOwnSilent } = this;
     if (committee === null || (sides.length === 0 && isLive)) {
       this.#next = null;
@@ -208,26 +208,29 @@ export class Cluster {
     // Skip unchanged statuses, which an idle cluster sends twice a second.
     if (JSON.stringify(now) !== JSON.stringify(before)) {
       for (const { id, behaviour } of before?.replicas ?? []) {
-        if (this.told.get(id) === behaviour && now.replicas.find((one) => one.id === id)?.behaviour !== behaviour) {
-          this.told.delete(id);
+        if (
+          this.requestedBehaviours.get(id) === behaviour &&
+          now.replicas.find((one) => one.id === id)?.behaviour !== behaviour
+        ) {
+          this.requestedBehaviours.delete(id);
         }
       }
       this.status = now;
-      this.look();
+      this.refresh();
       if (before !== null) {
         import('../lib/status-changes.ts').then(
-          ({ statusChanges }) => this.#tell(statusChanges(before, now, this.nameOf)),
+          ({ statusChanges }) => this.#announce(statusChanges(before, now, this.nameOf)),
           () => undefined, // The list of events is optional.
         );
       }
     }
   }
 
-  #tell(news: readonly StatusChange[]): void {
+  #announce(news: readonly StatusChange[]): void {
     if (news.length > 0) {
       const atMs = Date.now();
       const others = this.recentEvents.filter(({ about }) => !news.some((other) => other.about === about));
-      this.recentEvents = [...others, ...news.map((one) => ({ ...one, atMs }))].slice(-MAX_HAPPENINGS);
+      this.recentEvents = [...others, ...news.map((one) => ({ ...one, atMs }))].slice(-MAX_STATUS_CHANGES);
     }
   }
 
@@ -243,28 +246,28 @@ export class Cluster {
       if (check.kind === 'proven') {
         const key = keysOf(signedIn)[check.accused] ?? '';
         const id = toHex(digest(fromHex(proof) ?? new Uint8Array()));
-        const found = { said: { id, accused: check.accused, proof }, check, key };
+        const found = { reported: { id, accused: check.accused, proof }, check, key };
         return numberedIn(committee, found).forEach((evidence) => this.#keepEvidence(evidence));
       }
     }
   }
 
   #keepEvidence(evidence: ShownEvidence): void {
-    const { id, accused } = evidence.said;
-    const known = this.evidence.filter(({ said }) => said.accused === accused);
-    if (known.length >= MAX_EVIDENCE || known.some(({ said }) => said.id === id)) {
+    const { id, accused } = evidence.reported;
+    const known = this.evidence.filter(({ reported }) => reported.accused === accused);
+    if (known.length >= MAX_EVIDENCE || known.some(({ reported }) => reported.id === id)) {
       return;
     }
     this.evidence = [...this.evidence, evidence];
     if (this.status !== null && !this.#accusedBefore.includes(accused)) {
       const text = `${this.nameOf(accused)} was caught lying: it signed two conflicting versions of the chat’s history.`;
-      this.#tell([{ about: `evidence ${accused}`, text }]);
+      this.#announce([{ about: `evidence ${accused}`, text }]);
       this.noticed = { accused, id };
     }
   }
 
   /** A hook that decides whether and when to call `accuse` for a suspected replica. */
-  doubt = (_replica: number, _why: string, accuse: () => void): void => accuse();
+  suspect = (_replica: number, _reason: string, accuse: () => void): void => accuse();
 
   /**
    * Updates replica IDs after a membership change from the committee `before`. Signed proof of a
@@ -273,7 +276,7 @@ export class Cluster {
   renumber(before: Committee, now: Committee): void {
     const [old, keys] = [keysOf(before), keysOf(now)];
     this.evidence = this.evidence.flatMap((one) => numberedIn(now, one));
-    this.noticed = this.evidence.find(({ said }) => said.id === this.noticed?.id)?.said ?? null;
+    this.noticed = this.evidence.find(({ reported }) => reported.id === this.noticed?.id)?.reported ?? null;
     this.#faults = this.#faults
       .map((fault) => ({ ...fault, replica: keys.indexOf(old[fault.replica] ?? '') }))
       .filter(({ replica, isSigned }) => isSigned && replica >= 0);
@@ -282,15 +285,15 @@ export class Cluster {
     clearTimeout(this.#errorTimer);
     this.#errorTimer = undefined;
     this.#offlineFromMs.clear();
-    this.told.clear();
-    this.#tell([{ about: 'members', text: 'The machines that run the chat have changed.' }]);
+    this.requestedBehaviours.clear();
+    this.#announce([{ about: 'members', text: 'The machines that run the chat have changed.' }]);
   }
 
-  catchLiar(replica: number, why: string, isSigned = false): void {
-    this.doubt(replica, why, () => {
+  catchLiar(replica: number, reason: string, isSigned = false): void {
+    this.suspect(replica, reason, () => {
       const known = this.#faults.filter((fault) => fault.replica === replica && fault.isSigned === isSigned);
-      if (known.length < MAX_REASONS && !known.some((fault) => fault.why === why)) {
-        this.#faults = [...this.#faults, { replica, why, isSigned }];
+      if (known.length < MAX_REASONS && !known.some((fault) => fault.reason === reason)) {
+        this.#faults = [...this.#faults, { replica, reason, isSigned }];
       }
     });
   }

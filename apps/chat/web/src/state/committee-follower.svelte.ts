@@ -24,9 +24,9 @@ const [TIMEOUT_MS, PAUSE_MS] = [1_500, 250];
  */
 const BORDER_MS = 10_000;
 /** The maximum number of accusations that can be waiting for a decision. */
-const MAX_DOUBTS = 64;
+const MAX_SUSPICIONS = 64;
 
-type Doubt = { origin: Origin; accuse: () => void };
+type Suspicion = { origin: Origin; accuse: () => void };
 type Shown = { origin: Origin; description: Json; committee: Committee };
 
 export class CommitteeFollower {
@@ -47,7 +47,7 @@ export class CommitteeFollower {
   fork = $state.raw<Fork | null>(null);
   #present: Committee;
   #crossedMs: number;
-  readonly #doubts = new Map<string, Doubt>();
+  readonly #suspicions = new Map<string, Suspicion>();
   #isLooking = false;
   readonly #replicas: Replicas;
   readonly #onEpochChange: (before: Committee) => void;
@@ -80,10 +80,10 @@ export class CommitteeFollower {
   }
 
   /** Handles an invalid response. The replica is accused unless a membership change explains it. */
-  doubt(replica: number, why: string, accuse: () => void): void {
+  suspect(replica: number, reason: string, accuse: () => void): void {
     const origin = this.#replicas.origins.find(({ id }) => id === replica) ?? { id: replica, url: '' };
-    if (this.#doubts.size < MAX_DOUBTS) {
-      this.#doubts.set(`${replica} ${why}`, { origin, accuse });
+    if (this.#suspicions.size < MAX_SUSPICIONS) {
+      this.#suspicions.set(`${replica} ${reason}`, { origin, accuse });
     }
     void this.#settle();
   }
@@ -93,12 +93,12 @@ export class CommitteeFollower {
       return;
     }
     this.#isLooking = true;
-    while (this.#doubts.size > 0) {
-      const doubts = [...this.#doubts.values()];
-      this.#doubts.clear();
-      const behind = await this.#look();
+    while (this.#suspicions.size > 0) {
+      const suspicions = [...this.#suspicions.values()];
+      this.#suspicions.clear();
+      const behind = await this.#refresh();
       if (this.fork === null && Math.abs(Date.now() - this.#crossedMs) > BORDER_MS) {
-        doubts.filter(({ origin }) => !behind.includes(origin)).forEach(({ accuse }) => accuse());
+        suspicions.filter(({ origin }) => !behind.includes(origin)).forEach(({ accuse }) => accuse());
       }
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
@@ -109,7 +109,7 @@ export class CommitteeFollower {
    * H22: asks all replicas for their committee, switches to the latest verified one, and returns
    * the replicas that are behind.
    */
-  async #look(): Promise<Origin[]> {
+  async #refresh(): Promise<Origin[]> {
     const [present, shown] = [this.#present, [] as Shown[]];
     const [isPresent, answers] = [toHex(present.bytes), await this.#replicas.getAll('/api/v1/cluster', TIMEOUT_MS)];
     for (const { origin, json: description } of answers.filter(({ json }) => field(json, 'committee') !== isPresent)) {
@@ -134,8 +134,8 @@ export class CommitteeFollower {
   #cross({ origin, description, committee }: Shown): void {
     // A new replica may have taken over the address that served the web app, so prefer the ID that
     // it reports.
-    const said = origin.url === baseUrl() ? count(field(description, 'me')) : null;
-    const me = said ?? placeIn(committee, this.#present, Number(field(this.description, 'me')));
+    const claimed = origin.url === baseUrl() ? count(field(description, 'me')) : null;
+    const me = claimed ?? placeIn(committee, this.#present, Number(field(this.description, 'me')));
     const standing = me === NO_REPLICA_ID ? 'former' : 'member';
     this.description = { ...(description as JsonObject), me: BigInt(me), standing };
     const before = this.#present;

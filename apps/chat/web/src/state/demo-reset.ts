@@ -12,19 +12,19 @@ const NOTICE_S = 20;
  * success.
  */
 async function postToAny({ replicas }: Chat, path: string, body: unknown): Promise<string> {
-  let why = 'No machine responded. Check that the demo is still running';
+  let reason = 'No machine responded. Check that the demo is still running';
   for (const origin of replicas.order()) {
     try {
       await replicas.post(origin, path, body, 5_000);
       return '';
     } catch (error) {
-      why = error instanceof Error ? error.message : String(error);
+      reason = error instanceof Error ? error.message : String(error);
       if (error instanceof HttpError && error.status < 500) {
         break;
       }
     }
   }
-  return why;
+  return reason;
 }
 
 /**
@@ -33,7 +33,7 @@ async function postToAny({ replicas }: Chat, path: string, body: unknown): Promi
  */
 export async function startOver(chat: Chat): Promise<string> {
   rememberName(chat.name ?? '');
-  return postToAny(chat, '/api/v1/start-over', { ...(await chat.source.wishToStartOver()), wait_s: NOTICE_S });
+  return postToAny(chat, '/api/v1/start-over', { ...(await chat.source.resetChallenge()), wait_s: NOTICE_S });
 }
 
 /** Cancels an announced reset. */

@@ -25,14 +25,14 @@ class Demo {
   #offerEnds: ReturnType<typeof setTimeout> | undefined;
 
   /** Handles a `start-over` event. Every replica sends it, at slightly different times. */
-  hearRestart(data: string): void {
-    const [said, before] = [parseJson(data), this.restart];
-    const inS = count(field(said, 'in_s'));
+  onRestart(data: string): void {
+    const [parsed, before] = [parseJson(data), this.restart];
+    const inS = count(field(parsed, 'in_s'));
     // If an announcement ends in its last second, the reset was carried out and not cancelled.
     const isDue = before !== null && before.inS <= 1;
     if (inS !== null) {
       // Do not let a slightly older event move the countdown back up.
-      this.restart = { by: String(field(said, 'by') ?? ''), inS: inS === (before?.inS ?? -2) + 1 ? inS - 1 : inS };
+      this.restart = { by: String(field(parsed, 'by') ?? ''), inS: inS === (before?.inS ?? -2) + 1 ? inS - 1 : inS };
     } else {
       this.restart = isDue ? { ...before, inS: 0 } : null;
     }

@@ -62,7 +62,7 @@ export class EncryptedSendQueue {
   /** The retry timers of rooms whose letters are waiting for the replicas. */
   readonly #stuck = new Map<string, ReturnType<typeof setTimeout>>();
   /** The freshness of each payload that was not submitted yet, by its digest. */
-  readonly #looks = new Map<string, () => boolean>();
+  readonly #freshnessChecks = new Map<string, () => boolean>();
   /** Serializes outbox changes with the updates of what this tab displays. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -89,7 +89,7 @@ export class EncryptedSendQueue {
       sending.letter = await this.#outbox.enqueue(written.room, payload, encryptor.isUrgent(written), Date.now());
     }).then(
       () => this.#send(written.room),
-      () => this.#post.finish(sending, { kind: 'unsent', why: 'this browser could not save the message' }),
+      () => this.#post.finish(sending, { kind: 'unsent', reason: 'this browser could not save the message' }),
     );
     return true;
   }
@@ -106,7 +106,7 @@ export class EncryptedSendQueue {
   }
 
   /** Retries the stalled queues immediately, because the replicas are reachable again. */
-  hurry(): void {
+  retryNow(): void {
     [...this.#stuck.keys()].forEach((room) => this.#send(room));
   }
 
@@ -138,23 +138,23 @@ export class EncryptedSendQueue {
    * no-op request consumes the nonce instead. If that nonce is already used, the replicas already
    * have the letter.
    */
-  async submit(payload: Uint8Array, handIn: () => Promise<Report>, instead: (payload: Uint8Array) => Promise<Report>) {
+  async submit(payload: Uint8Array, submitNow: () => Promise<Report>, instead: (payload: Uint8Array) => Promise<Report>) {
     const [written, name] = [decodeWritten(payload), toHex(digest(payload))];
-    const isFresh = written === null || this.#looks.get(name)?.() === true;
-    this.#looks.delete(name);
+    const isFresh = written === null || this.#freshnessChecks.get(name)?.() === true;
+    this.#freshnessChecks.delete(name);
     const isCurrent = isFresh || (await this.#encryptor?.isCurrent(written).catch(() => undefined));
     if (isCurrent === undefined) {
-      return { outcome: { kind: 'pending', why: 'no machine responded in time' }, liars: [] } satisfies Report;
+      return { outcome: { kind: 'pending', reason: 'no machine responded in time' }, liars: [] } satisfies Report;
     }
     if (isCurrent || written === null) {
-      return handIn();
+      return submitNow();
     }
     const report = await instead(encodeOperation({ kind: 'hide-message', room: written.room, index: Number.MAX_SAFE_INTEGER }));
     const { outcome } = report;
     if (outcome.kind !== 'rejected') {
       return report;
     }
-    return outcome.code === 'nonce-reused' ? handIn() : { ...report, outcome: { ...outcome, code: 'key-outdated' } };
+    return outcome.code === 'nonce-reused' ? submitNow() : { ...report, outcome: { ...outcome, code: 'key-outdated' } };
   }
 
   #roundOf(room: string): () => Promise<void> {
@@ -183,7 +183,7 @@ export class EncryptedSendQueue {
       const { waiting } = await this.#outbox.letters().catch(() => ({ waiting: [] }));
       for (const sending of this.#post.waiting()) {
         if (sending.state.kind === 'sending' && waiting.some((one) => one.id === sending.letter && one.room === room)) {
-          sending.state = { kind: 'pending', why: 'no machine responded in time' };
+          sending.state = { kind: 'pending', reason: 'no machine responded in time' };
         }
       }
     }
@@ -205,7 +205,7 @@ export class EncryptedSendQueue {
       const { content, isFresh } = await this.#encryptor.seal(written);
       const payload = encodeOperation({ kind: 'post-content', ...written, content });
       if ((await this.#outbox.claim(letter, payload, Date.now())) !== null) {
-        this.#looks.set(toHex(digest(payload)), isFresh);
+        this.#freshnessChecks.set(toHex(digest(payload)), isFresh);
       }
     } catch (error) {
       if (!(error instanceof UnsendableError)) {
@@ -240,7 +240,7 @@ export class EncryptedSendQueue {
     for (const letter of now.waiting.filter((one) => one.room === room)) {
       const sending = post.waiting().find((one) => one.letter === letter.id) ?? post.adopt(letter);
       if (letter.refusal !== undefined && !sending.isOver) {
-        post.finish(sending, { kind: 'unsent', why: letter.refusal });
+        post.finish(sending, { kind: 'unsent', reason: letter.refusal });
         // Only failed messages stay visible. Other failed letters are deleted.
         await (sending.room === null ? this.#outbox.failQueuedMessage(letter.id) : undefined);
       }

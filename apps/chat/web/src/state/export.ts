@@ -18,10 +18,10 @@ import type { Room } from './room.svelte.ts';
 const AT_ONCE = 8;
 
 /**
- * Exports a room, and returns a message about anything that was omitted, or `''`. `tell` receives
+ * Exports a room, and returns a message about anything that was omitted, or `''`. `onProgress` receives
  * progress text.
  */
-export async function exportRoom(chat: Chat, name: string, title: string, tell: (words: string) => void): Promise<string> {
+export async function exportRoom(chat: Chat, name: string, title: string, onProgress: (text: string) => void): Promise<string> {
   const room = chat.rooms.copyOf(name);
   await room.refresh();
   if (room.error !== '' || !(await room.reach(0))) {
@@ -29,16 +29,16 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
   }
   const { items } = room;
   const messages = items.filter((item) => item.kind === 'message');
-  const standing = messages.filter(({ isDeleted }) => !isDeleted);
+  const undeleted = messages.filter(({ isDeleted }) => !isDeleted);
   const [files, receipts]: [(ZipEntry | null)[], (ZipEntry | null)[]] = [[], []];
   /**
    * The digest of each saved file, by message index. For an encrypted file it differs from the
    * digest in the room.
    */
   const saved = new Map<number, string>();
-  for (let start = 0; start < standing.length; start += AT_ONCE) {
-    tell(`${start} of ${plural(standing.length, 'message')}`);
-    const some = standing.slice(start, start + AT_ONCE);
+  for (let start = 0; start < undeleted.length; start += AT_ONCE) {
+    onProgress(`${start} of ${plural(undeleted.length, 'message')}`);
+    const some = undeleted.slice(start, start + AT_ONCE);
     files.push(...(await Promise.all(some.flatMap((item) => fileOf(chat, room, item, saved)))));
     receipts.push(...(await Promise.all(some.map(({ index }) => receiptOf(room, index)))));
   }
@@ -47,8 +47,8 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
     file: item.file && { ...item.file, file: saved.get(item.index) ?? item.file.file },
   });
   // `outvote chat import` creates an encrypted room unless the export says that it was public.
-  const access = chat.rooms.info(name)?.access === 'public' && !chat.sealed.isRoomEncrypted(name) ? 'public' : 'invite-only';
-  const json = { access, messages: messages.map((item) => messageJson(name, asSaved(item), room.lines.at(item.index)?.entry)) };
+  const access = chat.rooms.info(name)?.access === 'public' && !chat.encryption.isRoomEncrypted(name) ? 'public' : 'invite-only';
+  const json = { access, messages: messages.map((item) => messageJson(name, asSaved(item), room.entries.at(item.index)?.entry)) };
   const entries = [
     { name: 'messages.txt', content: transcript(items) },
     { name: 'messages.json', content: `${JSON.stringify(json, null, 2)}\n` },
@@ -56,7 +56,7 @@ export async function exportRoom(chat: Chat, name: string, title: string, tell: 
     ...new Map([...files, ...receipts].flatMap((entry) => (entry === null ? [] : [[entry.name, entry] as const]))).values(),
   ];
   saveBytes(zip(entries), `${title.replace(/[^\p{L}\p{M}\p{N} ._-]/gu, '_')}.zip`, 'application/zip');
-  const locked = messages.filter(({ index }) => room.lines.at(index)?.entry.locked !== undefined).map(() => null);
+  const locked = messages.filter(({ index }) => room.entries.at(index)?.entry.locked !== undefined).map(() => null);
   const missing = [...leftOut(locked, 'message'), ...leftOut(files, 'file'), ...leftOut(receipts, 'receipt')];
   return missing.length === 0 ? '' : `Saved without ${list(missing)}, which could not be loaded or decrypted yet.`;
 }

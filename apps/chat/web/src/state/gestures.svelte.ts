@@ -21,7 +21,7 @@ export class Gestures {
 
   press({ pointerType, isPrimary, clientX, clientY, target }: PointerEvent, index: number | null, hasAnswers: boolean): void {
     this.cancel();
-    const item = index === null ? undefined : this.#room.lines.item(index);
+    const item = index === null ? undefined : this.#room.entries.item(index);
     if (pointerType !== 'touch' || !isPrimary || item?.kind !== 'message') {
       return;
     }

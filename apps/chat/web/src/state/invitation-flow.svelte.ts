@@ -24,7 +24,7 @@ export class InvitationFlow {
   /** The inviter's key and the room's name. Each is `''` until a verified response provides it. */
   inviter = $state('');
   room = $state('');
-  look = $state.raw<Appearance | undefined>();
+  appearance = $state.raw<Appearance | undefined>();
   /** Whether the room is end-to-end encrypted. */
   isRoomEncrypted = $state(false);
   /** Whether this is the link that a replica issued for its owner. */
@@ -75,7 +75,7 @@ export class InvitationFlow {
    * Looks up the inviter and the room. Ends the flow if the invitation is for another chat or
    * cannot be used.
    */
-  async check({ description, source, people, rooms, sealed }: Chat, isNew: boolean): Promise<void> {
+  async check({ description, source, people, rooms, encryption }: Chat, isNew: boolean): Promise<void> {
     const { invitation } = this;
     if (invitation === null) {
       return;
@@ -95,23 +95,23 @@ export class InvitationFlow {
     if (this.invitation !== invitation) {
       return;
     }
-    const why = invitationError(state);
-    if (isNew && why !== '') {
-      this.end(why);
+    const reason = invitationError(state);
+    if (isNew && reason !== '') {
+      this.end(reason);
     }
     const { title } = this.#claims;
     // Replicas do not know an encrypted room's title, so it is taken from the link.
-    this.isRoomEncrypted = title !== '' && (await sealed.sealFor(ticket, room).catch(() => undefined)) !== undefined;
+    this.isRoomEncrypted = title !== '' && (await encryption.sealFor(ticket, room).catch(() => undefined)) !== undefined;
     if (this.invitation !== invitation) {
       return;
     }
-    this.look = this.isRoomEncrypted ? { title, sign: '', hue: null } : appearances?.get(room);
+    this.appearance = this.isRoomEncrypted ? { title, sign: '', hue: null } : appearances?.get(room);
     [this.room, this.inviter, this.isOwnerLink] = [room, by?.key ?? '', room !== '' && by === null];
     if (by !== null) {
-      people.hear(by.key, by.name);
+      people.noteName(by.key, by.name);
     }
     // Do not ask existing members. They are taken to the room even if the link has expired.
-    this.isAsking = !isNew && why === '' && (this.isOwnerLink || (rooms.info(room)?.role ?? null) === null);
+    this.isAsking = !isNew && reason === '' && (this.isOwnerLink || (rooms.info(room)?.role ?? null) === null);
   }
 
   /**
@@ -133,7 +133,7 @@ export class InvitationFlow {
       const link = { ...this.#claims, maker: opens.by?.key ?? '' };
       let tries = 0;
       do {
-        const sealed = await chat.sealed.redeeming(ticket, room ?? '', link);
+        const sealed = await chat.encryption.redeeming(ticket, room ?? '', link);
         const salt = toHex(chat.isInviteOnly ? crypto.getRandomValues(new Uint8Array(32)) : new Uint8Array(32));
         this.sending = chat.sender.send({ kind: 'redeem-ticket', name, salt, ...sealed }, null, ticket);
         end = await this.sending.end;
@@ -141,13 +141,13 @@ export class InvitationFlow {
       } while (end.kind === 'rejected' && end.code === 'roster-changed' && tries < MAX_TRIES);
     } catch (error) {
       // The link was not used, so it stays valid for another attempt.
-      return { end: { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }, room: null };
+      return { end: { kind: 'unsent', reason: error instanceof Error ? error.message : String(error) }, room: null };
     }
-    const why = end.kind === 'rejected' ? end.reason : end.kind === 'unsent' ? end.why : '';
+    const reason = end.kind === 'rejected' ? end.reason : end.kind === 'unsent' ? end.reason : '';
     // Keep the invitation if only the name was rejected, so that the user can try another.
     const isAboutName = end.kind === 'rejected' && ['name-taken', 'bad-name'].includes(end.code);
     if (!isAboutName) {
-      this.end(sentence(why));
+      this.end(sentence(reason));
     }
     return { end, room: end.kind === 'agreed' ? room : null };
   }

@@ -26,7 +26,7 @@ export const usualTerms = (): Terms => ({ uses: 5, untilUs: inDays(7), label: ''
  * Links that this tab recently created, or withdrew (`made` is `null`). A lagging replica may not
  * reflect these changes yet.
  */
-const lately = new Map<string, { room: string; made: IssuedInvitation | null }>();
+const recent = new Map<string, { room: string; made: IssuedInvitation | null }>();
 
 export class Links {
   readonly #room: string;
@@ -49,22 +49,22 @@ export class Links {
   /** The links that may have been given to somebody, newest last. */
   get inUse(): IssuedInvitation[] {
     const { shown } = this;
-    return this.#all.filter((one) => one.key !== shown?.key || shown.isGiven || one.came.length > 0).reverse();
+    return this.#all.filter((one) => one.key !== shown?.key || shown.isGiven || one.guests.length > 0).reverse();
   }
 
   async refresh(): Promise<void> {
     const listed = await this.#chat.source.invitations(this.#room).catch(() => this.#all);
-    const made = [...lately.values()].flatMap((one) => (one.room === this.#room ? (one.made ?? []) : [])).reverse();
+    const made = [...recent.values()].flatMap((one) => (one.room === this.#room ? (one.made ?? []) : [])).reverse();
     const missing = made.filter(({ key }) => listed.every((one) => one.key !== key));
-    made.filter((one) => !missing.includes(one)).forEach(({ key }) => lately.delete(key));
+    made.filter((one) => !missing.includes(one)).forEach(({ key }) => recent.delete(key));
     const labelled = listed.map((one) => ({ ...one, label: one.label || (this.#own.find(one.key)?.label ?? '') }));
-    this.#all = [...missing, ...labelled].filter((one) => (one.isOpen || one.isUsedUp) && lately.get(one.key)?.made !== null);
+    this.#all = [...missing, ...labelled].filter((one) => (one.isOpen || one.isUsedUp) && recent.get(one.key)?.made !== null);
   }
 
   /** Returns true if somebody else may have a link that still works. */
   async isOpen(): Promise<boolean> {
     await this.refresh();
-    return this.#all.some(({ key, isOpen, came }) => isOpen && (came.length > 0 || this.#own.find(key)?.isGiven !== false));
+    return this.#all.some(({ key, isOpen, guests }) => isOpen && (guests.length > 0 || this.#own.find(key)?.isGiven !== false));
   }
 
   /**
@@ -104,14 +104,14 @@ export class Links {
     if (this.errorText !== '') {
       return;
     }
-    lately.set(own.key, {
+    recent.set(own.key, {
       room: this.#room,
-      made: { ...terms, key: own.key, by: this.#chat.me, isOpen: true, isUsedUp: false, came: [] },
+      made: { ...terms, key: own.key, by: this.#chat.me, isOpen: true, isUsedUp: false, guests: [] },
     });
     this.#show(own, terms);
     // Check the storage too, because another tab may have shared the link.
     const isGiven = (link: OwnLink) => link.isGiven || this.#own.find(link.key)?.isGiven === true;
-    const isUsed = ({ key }: OwnLink) => this.#all.some((one) => one.key === key && one.came.length > 0);
+    const isUsed = ({ key }: OwnLink) => this.#all.some((one) => one.key === key && one.guests.length > 0);
     const useless = before === null || isGiven(before) || isUsed(before) ? '' : before.key;
     if (useless !== '') {
       await this.#revoke(useless);
@@ -122,15 +122,15 @@ export class Links {
   async #revoke(key: string): Promise<void> {
     this.errorText = await submitOperation(this.#chat, { kind: 'revoke', key: fromHex(key) ?? new Uint8Array() });
     if (this.errorText === '') {
-      lately.set(key, { room: this.#room, made: null });
+      recent.set(key, { room: this.#room, made: null });
     }
   }
 
   #show(own: OwnLink, { uses, untilUs, label, hasHistory }: Terms): void {
-    const { committee, description, me, sealed, rooms } = this.#chat;
+    const { committee, description, me, encryption, rooms } = this.#chat;
     const seed = fromHex(own.seed) ?? new Uint8Array();
     const secret = writeInvitation({ cluster: committee.cluster, seed, inviter: bytesOf(me) });
-    const title = sealed.isRoomEncrypted(this.#room) ? (rooms.appearances.of(this.#room)?.title ?? '') : '';
+    const title = encryption.isRoomEncrypted(this.#room) ? (rooms.appearances.of(this.#room)?.title ?? '') : '';
     const url = `${linkAddress(description)}/#${withReplicas(withTitle(secret, title), replicaAddresses(description))}`;
     this.shown = { ...own, url, uses, untilUs, label, hasHistory };
   }

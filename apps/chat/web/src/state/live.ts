@@ -16,7 +16,7 @@ import type { Statements } from '../lib/statements.ts';
 import { Backlog } from '../lib/tasks.ts';
 import type { Chat } from './chat.svelte.ts';
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /** The intervals at which the open room and the room list are reloaded while they are outdated. */
 const [ROOM_MS, LIST_MS] = [1_000, 2_000];
 /** The interval at which the user's own devices are reloaded while they are outdated. */
@@ -25,12 +25,12 @@ const DEVICES_MS = 3_000;
  * The intervals at which all replicas are asked for statements: while a member's status is
  * uncertain, and while one is offline.
  */
-const [DOUBT_MS, AWAY_MS] = [1_000, 5_000];
+const [UNCERTAIN_MS, OFFLINE_MS] = [1_000, 5_000];
 /**
  * The interval at which all replicas are asked for statements in a healthy cluster. Otherwise clock
  * drift could make old statements look fresh.
  */
-const CALM_MS = 300_000;
+const HEALTHY_MS = 300_000;
 /** How long a new stream may take to bring fresh statements. */
 const GRACE_MS = 1_000;
 /**
@@ -43,7 +43,7 @@ const IDLE_AFTER_MS = 5_000;
 /** An idle tab asks for statements if none has arrived for this long. Its stream takes 30 s. */
 const IDLE_POLL_MS = 35_000;
 /** An idle tab asks all replicas this often while it hears of too few members. */
-const IDLE_DOUBT_MS = 120_000;
+const IDLE_UNCERTAIN_MS = 120_000;
 /** An idle tab repeats a failed query this often. For `AWAKE_MS` after an event it is faster. */
 const [IDLE_RETRY_MS, AWAKE_MS] = [60_000, 5_000];
 /** The interval at which the web app checks for a newer rules version while new blocks arrive. */
@@ -75,7 +75,7 @@ export class Live {
   /** The connection to a replica. It is set only in the tab that holds the stream. */
   #events: Events | null = null;
   /** When the last event arrived, and how many members' statements were fresh then. */
-  #heard = { atMs: 0, fresh: Infinity };
+  #lastEvent = { atMs: 0, fresh: Infinity };
   /** Whether this browser is currently denied access to the chat, and so opens no stream. */
   #isOutside = false;
   /** For each member, the signing time of its newest statement that arrived through the stream. */
@@ -89,8 +89,8 @@ export class Live {
   /** The time at which each recurring query was last sent. */
   readonly #askedMs = new Map<string, number>();
   // Statements have their own queue, so that a flood of entries cannot make members appear offline.
-  readonly #words = new Backlog<ServerEvent>(1, (told) => this.#takeStatements(told));
-  readonly #news = new Backlog<ServerEvent>(MAX_WAITING, (told) => this.#take(told));
+  readonly #statementEvents = new Backlog<ServerEvent>(1, (event) => this.#takeStatements(event));
+  readonly #news = new Backlog<ServerEvent>(MAX_WAITING, (event) => this.#take(event));
 
   constructor(chat: Chat, statements: Statements, queryClient: QueryClient) {
     [this.#chat, this.#statements, this.#queryClient] = [chat, statements, queryClient];
@@ -105,8 +105,8 @@ export class Live {
     const { replicas, source, committee, cluster } = this.#chat;
     return new SharedStream<News>({
       name: `outvote.${isIdle ? 'idle' : 'live'}.${toHex(committee.cluster)}`,
-      source: (tell) => {
-        const events = new Events(replicas, () => source.livePath(), tell, isIdle);
+      source: (emit) => {
+        const events = new Events(replicas, () => source.livePath(), emit, isIdle);
         this.#events = events;
         void events.listen();
         return () => {
@@ -114,8 +114,8 @@ export class Live {
           this.#events = this.#events === events ? null : this.#events;
         };
       },
-      hear: (news) => (isIdle === this.#isIdle ? this.#hear(news) : undefined),
-      recap: () => (cluster.isLive && cluster.reporter !== null ? [{ kind: 'open', origin: cluster.reporter }] : []),
+      onEvent: (news) => (isIdle === this.#isIdle ? this.#onEvent(news) : undefined),
+      catchUpEvents: () => (cluster.isLive && cluster.reporter !== null ? [{ kind: 'open', origin: cluster.reporter }] : []),
       ...(!isIdle && { silenceMs: SILENCE_MS }),
     });
   }
@@ -123,7 +123,7 @@ export class Live {
   start(): void {
     this.#isOutside = this.#chat.isOutside;
     this.#listen();
-    setInterval(() => this.#look(), LOOK_MS);
+    setInterval(() => this.#tick(), POLL_MS);
     let rest: ReturnType<typeof setTimeout> | undefined;
     const restIfHidden = () => {
       clearTimeout(rest);
@@ -139,9 +139,9 @@ export class Live {
       }
     });
     for (const change of ['online', 'offline']) {
-      addEventListener(change, () => this.#chat.cluster.look());
+      addEventListener(change, () => this.#chat.cluster.refresh());
     }
-    addEventListener('online', () => this.#chat.sender.hurry());
+    addEventListener('online', () => this.#chat.sender.retryNow());
   }
 
   /**
@@ -155,7 +155,7 @@ export class Live {
     this.#isListHinted = true;
     void this.survey();
     void this.#chat.rooms.current?.refresh();
-    this.#chat.sender.hurry();
+    this.#chat.sender.retryNow();
   }
 
   #setIdle(isIdle: boolean): void {
@@ -178,11 +178,11 @@ export class Live {
     }
   }
 
-  #hear(news: News): void {
+  #onEvent(news: News): void {
     const { cluster, replicas, sender } = this.#chat;
     if ('data' in news) {
-      this.#heard.atMs = performance.now();
-      (news.kind === 'statements' ? this.#words : this.#news).add(news);
+      this.#lastEvent.atMs = performance.now();
+      (news.kind === 'statements' ? this.#statementEvents : this.#news).add(news);
       return;
     }
     const { origin } = news;
@@ -192,17 +192,17 @@ export class Live {
       [cluster.reporter, cluster.isOwnSilent] = [origin, origin.id !== cluster.me];
       this.#carried.clear();
       this.#openedMs = performance.now();
-      sender.hurry();
+      sender.retryNow();
     }
-    cluster.look();
+    cluster.refresh();
     void this.#leaveIfReplaced(origin);
   }
 
   async #takeStatements({ data, origin }: ServerEvent): Promise<void> {
     const signed = await this.#statements.take(parsed(data), origin);
     signed.forEach((signedMs, id) => this.#carried.set(id, signedMs));
-    this.#heard.fresh = this.#freshCarried();
-    this.#look();
+    this.#lastEvent.fresh = this.#freshCarried();
+    this.#tick();
   }
 
   /** Fetches statements from one replica, for an idle tab that no stream reaches. */
@@ -211,7 +211,7 @@ export class Live {
     const fetch = async (origin: Origin) => ({ origin, json: await replicas.getFrom(origin, '/api/v1/statements') });
     const got = await replicas.first(fetch, IDLE_AFTER_MS).catch(() => null);
     if (got !== null) {
-      this.#hear({ kind: 'statements', data: formatJson(got.json), origin: got.origin });
+      this.#onEvent({ kind: 'statements', data: formatJson(got.json), origin: got.origin });
     }
   }
 
@@ -221,9 +221,9 @@ export class Live {
     if (kind === 'evidence') {
       await cluster.takeEvidence(json);
     } else if (kind === 'entries') {
-      const page = await source.told(json, origin);
+      const page = await source.verifyPushed(json, origin);
       if (page !== null) {
-        rooms.hear(page.room, page, page.block);
+        rooms.receive(page.room, page, page.block);
       }
     } else {
       // A hint is unsigned, so it only triggers a query.
@@ -238,8 +238,8 @@ export class Live {
    */
   #isDue(what: string, everyMs: number): boolean {
     const nowMs = performance.now();
-    const isResting = this.#isIdle && what !== 'poll' && nowMs - this.#heard.atMs > AWAKE_MS;
-    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= Math.max(everyMs, isResting ? IDLE_RETRY_MS : 0);
+    const isPaused = this.#isIdle && what !== 'poll' && nowMs - this.#lastEvent.atMs > AWAKE_MS;
+    const isDue = nowMs - (this.#askedMs.get(what) ?? -Infinity) >= Math.max(everyMs, isPaused ? IDLE_RETRY_MS : 0);
     if (isDue) {
       this.#askedMs.set(what, nowMs);
     }
@@ -250,35 +250,35 @@ export class Live {
    * The periodic check: updates the members' status, and reloads any data older than the freshness
    * mark.
    */
-  #look(): void {
+  #tick(): void {
     const { cluster, committee, rooms, sender, source } = this.#chat;
-    const { mark, present, isDoubtful, all } = this.#statements;
+    const { mark, present, isUncertain, all } = this.#statements;
     cluster.take(all);
     if (this.#isOutside !== this.#chat.isOutside) {
       this.#isOutside = !this.#isOutside;
       this.#listen();
     }
-    this.#lookAtDevices(mark);
+    this.#checkDevices(mark);
     if (this.#isOutside) {
       // Keep fetching statements without a stream, because otherwise an outdated response would be
       // accepted.
-      if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? CALM_MS : LIST_MS)) {
+      if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? HEALTHY_MS : LIST_MS)) {
         void this.survey();
       }
       return;
     }
-    const isPoor = this.#carries() < Math.min(committee.quorum, present);
+    const isDegraded = this.#carries() < Math.min(committee.quorum, present);
     const isMissed = present < committee.n || cluster.isOwnSilent;
-    const activeMs = isDoubtful || isPoor ? DOUBT_MS : isMissed ? AWAY_MS : CALM_MS;
-    if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? (isPoor ? IDLE_DOUBT_MS : CALM_MS) : activeMs)) {
+    const activeMs = isUncertain || isDegraded ? UNCERTAIN_MS : isMissed ? OFFLINE_MS : HEALTHY_MS;
+    if (this.#surveys === 0 && this.#isDue('survey', this.#isIdle ? (isDegraded ? IDLE_UNCERTAIN_MS : HEALTHY_MS) : activeMs)) {
       void this.survey();
     }
-    if (this.#isIdle && performance.now() - this.#heard.atMs > IDLE_POLL_MS && this.#isDue('poll', IDLE_POLL_MS)) {
+    if (this.#isIdle && performance.now() - this.#lastEvent.atMs > IDLE_POLL_MS && this.#isDue('poll', IDLE_POLL_MS)) {
       void this.#poll();
     }
     if (mark > this.#marks.looked) {
       this.#marks.looked = mark;
-      sender.hurry();
+      sender.retryNow();
     }
     if (rooms.current !== null && rooms.current.block < mark && this.#isDue('room', ROOM_MS)) {
       void rooms.current.refresh();
@@ -302,10 +302,10 @@ export class Live {
    * Reloads the user's device list, because another device or the recovery code may have changed
    * it.
    */
-  #lookAtDevices(mark: number): void {
+  #checkDevices(mark: number): void {
     const { devices, source } = this.#chat;
     if (source.hasDevices && devices.block < mark && this.#isDue('devices', DEVICES_MS)) {
-      void devices.look();
+      void devices.refresh();
     }
   }
 
@@ -334,7 +334,7 @@ export class Live {
    */
   #carries(): number {
     const isNew = performance.now() - this.#openedMs < GRACE_MS;
-    return isNew ? this.#chat.committee.n : this.#isIdle ? this.#heard.fresh : this.#freshCarried();
+    return isNew ? this.#chat.committee.n : this.#isIdle ? this.#lastEvent.fresh : this.#freshCarried();
   }
 
   #freshCarried(): number {

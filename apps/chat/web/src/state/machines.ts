@@ -28,8 +28,8 @@ export function stateOfMachine(chat: Chat, replica: ReplicaStatus, side: Replica
 }
 
 /** Returns a short name for a replica, which is its owner's name if that is known. */
-export function ownerName({ cluster, sealed, me }: Chat, id: number): string {
-  const owner = sealed.hosts.ownerOf(id);
+export function ownerName({ cluster, encryption, me }: Chat, id: number): string {
+  const owner = encryption.hosts.ownerOf(id);
   return owner === null ? cluster.nameOf(id).replace('’s machine', '') : owner.key === me ? 'You' : escapeName(owner.name);
 }
 
@@ -52,5 +52,5 @@ export function describeFaultOrigin({ cluster, committee }: Chat, replica: Repli
     return '';
   }
   const what = replica.behaviour === 'mute' ? 'fall silent' : 'lie';
-  return cluster.told.get(replica.id) === replica.behaviour ? `You made it ${what}` : `Somebody made it ${what}`;
+  return cluster.requestedBehaviours.get(replica.id) === replica.behaviour ? `You made it ${what}` : `Somebody made it ${what}`;
 }

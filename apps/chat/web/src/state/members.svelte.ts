@@ -9,18 +9,18 @@ import type { Chat } from './chat.svelte.ts';
  * Loads a room's members. For an encrypted room, this includes everybody on the verified roster,
  * even if the replicas omit them.
  */
-async function peopleOf({ people, source, sealed }: Chat, room: string): Promise<Person[]> {
+async function peopleOf({ people, source, encryption }: Chat, room: string): Promise<Person[]> {
   const listed = await source.people(room);
   const seats =
-    (await sealed
+    (await encryption
       .known(room)
       ?.readers()
-      .catch(() => sealed.known(room)?.checked.seats)) ?? [];
+      .catch(() => encryption.known(room)?.checked.seats)) ?? [];
   const unlisted = seats.filter(({ person }) => listed.every(({ key, bannedUntilUs }) => key !== person || bannedUntilUs > 0));
   const plain = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 } as const;
   const others = listed.filter(({ key }) => unlisted.every(({ person }) => person !== key));
   const all = [...others, ...unlisted.map(({ person, name }) => ({ ...plain, key: person, name }))];
-  const encrypted = sealed.known(room);
+  const encrypted = encryption.known(room);
   if (encrypted !== undefined && all.some(({ key, name }) => people.contradicts(key, name))) {
     encrypted.lie ||= 'name';
   }
@@ -39,7 +39,7 @@ export class Members {
       let isLatest = true;
       peopleOf(chat, room).then(
         (found) => {
-          found.forEach(({ key, name }) => chat.people.hear(key, name));
+          found.forEach(({ key, name }) => chat.people.noteName(key, name));
           if (isLatest || !this.isKnown) {
             [this.all, this.isKnown] = [inOrder(found.map((one) => ({ ...one, role: roleIn(chat, info, one) }))), true];
           }

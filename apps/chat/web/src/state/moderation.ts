@@ -16,12 +16,12 @@ export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem
   const hide = (at: number) => chat.sender.send({ kind: 'hide-message', room: room.name, index: at });
   const hidden = hide(index);
   // Replicas cannot tell which encrypted entries are its edits.
-  const edits = room.lines.editsOf(index).filter((at) => room.lines.at(at)?.entry.secret !== undefined);
+  const edits = room.entries.editsOf(index).filter((at) => room.entries.at(at)?.entry.secret !== undefined);
   edits.forEach(hide);
   if (file !== null) {
     chat.sender.send({ kind: 'drop-file', room: room.name, author: bytesOf(key), file: bytesOf(file.file) });
   }
-  if (index < room.lines.first && chat.sealed.isRoomEncrypted(room.name)) {
+  if (index < room.entries.first && chat.encryption.isRoomEncrypted(room.name)) {
     void unloadedEdits(chat, room, index).then((all) => all.filter((at) => !edits.includes(at)).forEach(hide));
   }
   return hidden.end;
@@ -29,7 +29,7 @@ export function remove(chat: Chat, room: Room, { index, file, key }: MessageItem
 
 /** Finds the encrypted edits of an old message in the part of the room that a jump has skipped. */
 async function unloadedEdits({ source }: Chat, room: Room, index: number): Promise<number[]> {
-  const [log, end] = [changeLogOf(source, room.name), room.lines.first];
+  const [log, end] = [changeLogOf(source, room.name), room.entries.first];
   for (let gap = log.firstGap({ from: index + 1, end }); gap !== null;) {
     const scanned = await log.scan(gap).catch(() => ({ end }));
     gap = log.firstGap({ from: scanned.end, end });
@@ -41,7 +41,7 @@ async function unloadedEdits({ source }: Chat, room: Room, index: number): Promi
 }
 
 /** The people who receive a report about this message. */
-export function reportGoesTo(chat: Chat, room: Room, { key }: MessageItem): string[] {
+export function reportRecipients(chat: Chat, room: Room, { key }: MessageItem): string[] {
   const info = chat.rooms.info(room.name);
   return info === undefined ? [] : recipientsOf(info, chat.me, key);
 }
@@ -49,38 +49,38 @@ export function reportGoesTo(chat: Chat, room: Room, { key }: MessageItem): stri
 const MAX_QUOTED = 200;
 
 /** Sends each moderator the same report as the command-line client. Returns who received it. */
-export async function report(chat: Chat, room: Room, item: MessageItem, why: string): Promise<string[]> {
+export async function report(chat: Chat, room: Room, item: MessageItem, reason: string): Promise<string[]> {
   const { index, key, text, author } = item;
   const name = chat.people.nameOf(key) || author;
-  const secret = room.lines.at(index)?.entry.secret;
-  const where = (chat.sealed.isRoomEncrypted(room.name) && chat.rooms.appearances.of(room.name)?.title) || room.name;
-  const said = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MAX_QUOTED).join('')}"`;
+  const secret = room.entries.at(index)?.entry.secret;
+  const where = (chat.encryption.isRoomEncrypted(room.name) && chat.rooms.appearances.of(room.name)?.title) || room.name;
+  const summary = `reports message ${index} of ${where}, by ${name}: "${[...text].slice(0, MAX_QUOTED).join('')}"`;
   const reported = { room: room.name, index };
   const content = encodeContent({
     kind: 'text',
-    text: wellFormed([said, why.trim()].filter(Boolean).join('\n')),
+    text: wellFormed([summary, reason.trim()].filter(Boolean).join('\n')),
     reply: null,
-    saidUs: null,
+    originalTimeUs: null,
     reported,
     ...(secret !== undefined && { secret }),
   });
-  const told: string[] = [];
-  for (const moderator of reportGoesTo(chat, room, item)) {
+  const notified: string[] = [];
+  for (const moderator of reportRecipients(chat, room, item)) {
     const direct = await openDirectMessage(chat, moderator);
     if (
       direct !== null &&
       (await submitOperation(chat, { kind: 'post-content', room: direct, notify: [moderator], content })) === ''
     ) {
-      told.push(moderator);
+      notified.push(moderator);
     }
   }
-  return told;
+  return notified;
 }
 
-/** Makes `heir` an owner and leaves the room. Returns an error message, or `''` on success. */
-export async function leave(chat: Chat, room: string, heir: string | undefined): Promise<string> {
+/** Makes `successor` an owner and leaves the room. Returns an error message, or `''` on success. */
+export async function leave(chat: Chat, room: string, successor: string | undefined): Promise<string> {
   const { dialog } = view;
-  const person = heir === undefined ? null : fromHex(heir);
+  const person = successor === undefined ? null : fromHex(successor);
   const errorText =
     (person === null ? '' : await submitOperation(chat, { kind: 'set-role', room, person, role: 'owner' })) ||
     (await submitOperation(chat, { kind: 'leave', room }));

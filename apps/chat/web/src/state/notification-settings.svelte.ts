@@ -82,7 +82,7 @@ export class NotificationSettings {
   }
 
   /** Returns the user's notification level for a room, or `undefined` if the default applies. */
-  wish(room: string): Level | undefined {
+  chosenLevel(room: string): Level | undefined {
     return this.#levels.get(room);
   }
 

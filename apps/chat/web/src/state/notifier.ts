@@ -12,24 +12,24 @@ import { notificationSettings } from './notification-settings.svelte.ts';
 import { shownTitle } from './titles.ts';
 
 /** The maximum number of notifications shown for one room at a time. */
-const MAX_STANDING = 5;
+const MAX_VISIBLE = 5;
 
 /**
  * A room's messages that have a notification, and the last entry that was checked for deletions.
  */
-type Standing = { indexes: number[]; checked: number };
+type VisibleNotification = { indexes: number[]; checked: number };
 
 export class Notifier {
   readonly #chat: Chat;
   readonly #system: Pick<Notifications, 'show' | 'withdraw'>;
-  readonly #standing = new Map<string, Standing>();
+  readonly #visible = new Map<string, VisibleNotification>();
 
   constructor(chat: Chat, system: Pick<Notifications, 'show' | 'withdraw'>) {
     [this.#chat, this.#system] = [chat, system];
   }
 
   /** Shows a notification for another user's entry, if the user's preferences call for one. */
-  tell(room: RoomInfo, entry: Entry): void {
+  notify(room: RoomInfo, entry: Entry): void {
     const chat = this.#chat;
     notificationSettings.read();
     if (
@@ -46,10 +46,10 @@ export class Notifier {
     const index = content.kind === 'edit' ? content.index : entry.index;
     const body = previewOf(content, room.direct === null ? chat.people.shown(entry.key, entry.author) : '');
     this.#system.show({ room: room.name, index, title: shownTitle(chat, room), body, hasSound: notificationSettings.hasSound });
-    const { indexes, checked } = this.#standing.get(room.name) ?? { indexes: [], checked: entry.index };
+    const { indexes, checked } = this.#visible.get(room.name) ?? { indexes: [], checked: entry.index };
     const all = [...indexes.filter((other) => other !== index), index];
-    this.#standing.set(room.name, { indexes: all, checked });
-    this.#withdraw(room.name, (other) => all.slice(0, -MAX_STANDING).includes(other));
+    this.#visible.set(room.name, { indexes: all, checked });
+    this.#withdraw(room.name, (other) => all.slice(0, -MAX_VISIBLE).includes(other));
   }
 
   /**
@@ -58,7 +58,7 @@ export class Notifier {
    */
   readonly follow = coalesced(async () => {
     const { rooms } = this.#chat;
-    for (const room of [...this.#standing.keys()]) {
+    for (const room of [...this.#visible.keys()]) {
       const isGone = rooms.info(room) === undefined;
       this.#withdraw(room, (index) => isGone || (isWatched() && index < rooms.reading.next(room)));
       // A failure is retried on the next change.
@@ -69,14 +69,14 @@ export class Notifier {
   async #seekDeletions(room: string): Promise<void> {
     const { rooms, source } = this.#chat;
     for (;;) {
-      const after = this.#standing.get(room)?.checked ?? Infinity;
+      const after = this.#visible.get(room)?.checked ?? Infinity;
       const isDue = after + 1 < (rooms.info(room)?.nextIndex ?? 0);
       const entries = isDue ? (await source.entries(room, { after, limit: MAX_ROOMS })).entries : [];
-      const [last, standing] = [entries.at(-1), this.#standing.get(room)];
-      if (last === undefined || standing === undefined) {
+      const [last, visible] = [entries.at(-1), this.#visible.get(room)];
+      if (last === undefined || visible === undefined) {
         return;
       }
-      standing.checked = last.index;
+      visible.checked = last.index;
       const deleted = entries
         .map(({ content }) => decodeContent(content))
         .flatMap((one) => (one.kind === 'hidden' ? one.index : []));
@@ -85,14 +85,14 @@ export class Notifier {
   }
 
   #withdraw(room: string, isOver: (index: number) => boolean): void {
-    const standing = this.#standing.get(room);
-    if (standing === undefined) {
+    const visible = this.#visible.get(room);
+    if (visible === undefined) {
       return;
     }
-    standing.indexes.filter(isOver).forEach((index) => this.#system.withdraw({ room, index }));
-    standing.indexes = standing.indexes.filter((index) => !isOver(index));
-    if (standing.indexes.length === 0) {
-      this.#standing.delete(room);
+    visible.indexes.filter(isOver).forEach((index) => this.#system.withdraw({ room, index }));
+    visible.indexes = visible.indexes.filter((index) => !isOver(index));
+    if (visible.indexes.length === 0) {
+      this.#visible.delete(room);
     }
   }
 }

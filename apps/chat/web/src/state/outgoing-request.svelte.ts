@@ -7,7 +7,7 @@ import type { SignedRequest } from '../lib/request.ts';
 import type { Outcome } from '../lib/submit.ts';
 
 /** The state of an outgoing request. `elsewhere` means that another tab completed it. */
-export type OutgoingState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; why: string } | Outcome;
+export type OutgoingState = { kind: 'sending' | 'elsewhere' } | { kind: 'unsent'; reason: string } | Outcome;
 
 /**
  * Returns the room and content if the operation posts a text or file message, and `null` otherwise.
@@ -23,7 +23,7 @@ export class OutgoingRequest {
   readonly room: string | null;
   /** The message's content in hexadecimal. */
   readonly content: string;
-  readonly said: Content;
+  readonly decoded: Content;
   /**
    * The index of the room's newest displayed entry at the time of sending. It is set only for posts
    * from this visit.
@@ -62,7 +62,7 @@ export class OutgoingRequest {
     const message = messageIn(payload);
     this.room = message?.room ?? null;
     this.content = message?.content ?? '';
-    this.said = decodeContent(this.content);
+    this.decoded = decodeContent(this.content);
     this.after = after;
     let resolve: (state: OutgoingState) => void = () => undefined;
     this.end = new Promise((known) => {

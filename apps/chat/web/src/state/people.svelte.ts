@@ -3,7 +3,7 @@
  * about other people. A name never changes and belongs to one person.
  */
 
-import { skeletonOf, looksTagged, tagged } from '../lib/lookalike-names.ts';
+import { skeletonOf, hasTagSuffix, tagged } from '../lib/lookalike-names.ts';
 import type { ChatSource } from '../lib/chat/source.ts';
 import { escapeName } from '../lib/escape.ts';
 import { saveSetting, readSetting } from '../lib/settings.ts';
@@ -15,7 +15,7 @@ const UNVERIFIED = '(unverified)';
  * Cached values derived from a name: its escaped form, its lookalike form, and whether it seems to
  * have a key tag.
  */
-type Look = { escaped: string; look: string; isTagged: boolean };
+type DisplayName = { escaped: string; skeleton: string; isTagged: boolean };
 
 export class People {
   readonly #names = new Map<string, string>();
@@ -25,8 +25,8 @@ export class People {
   #prefix = '';
   readonly #asked = new Set<string>();
   /** The keys of users with lookalike names, grouped by the result of `skeletonOf`. */
-  readonly #alike = new Map<string, readonly string[]>();
-  readonly #looks = new Map<string, Look>();
+  readonly #bySkeleton = new Map<string, readonly string[]>();
+  readonly #displayNames = new Map<string, DisplayName>();
   readonly #source: Pick<ChatSource, 'nameOf' | 'keyOf'>;
   /**
    * Replaced whenever a name changes, to trigger reactive updates. Every row reads names, and
@@ -72,7 +72,9 @@ export class People {
     if (this.#verified.has(name) || this.verifiedName(key) !== undefined) {
       return;
     }
-    const impostors = (this.#alike.get(this.#look(name).look) ?? []).filter((other) => this.#names.get(other) === name);
+    const impostors = (this.#bySkeleton.get(this.#skeleton(name).skeleton) ?? []).filter(
+      (other) => this.#names.get(other) === name,
+    );
     impostors.forEach((other) => this.#set(other, UNVERIFIED));
     this.#set(key, name);
     this.#verified.set(name, key);
@@ -83,9 +85,9 @@ export class People {
   }
 
   #set(key: string, name: string): void {
-    const others = (look: string) => (this.#alike.get(look) ?? []).filter((other) => other !== key);
-    const [before, { look }] = [this.#look(this.#names.get(key) ?? name).look, this.#look(name)];
-    this.#alike.set(before, others(before)).set(look, [...others(look), key]);
+    const others = (skeleton: string) => (this.#bySkeleton.get(skeleton) ?? []).filter((other) => other !== key);
+    const [before, { skeleton }] = [this.#skeleton(this.#names.get(key) ?? name).skeleton, this.#skeleton(name)];
+    this.#bySkeleton.set(before, others(before)).set(skeleton, [...others(skeleton), key]);
     this.#names.set(key, name);
     this.#news = {};
   }
@@ -97,27 +99,31 @@ export class People {
   }
 
   /**
-   * Returns a user's display name. `said` is the author name in their entry. A name that could be
+   * Returns a user's display name. `claimed` is the author name in their entry. A name that could be
    * confused with another user's gets a key prefix appended.
    */
-  shown(key: string, said = ''): string {
-    const name = this.nameOf(key) || this.corrected(key, said);
+  shown(key: string, claimed = ''): string {
+    const name = this.nameOf(key) || this.corrected(key, claimed);
     if (name === '') {
       return '';
     }
-    const { escaped, look, isTagged } = this.#look(name);
-    const others = (this.#alike.get(look) ?? []).filter((other) => other !== key);
+    const { escaped, skeleton, isTagged } = this.#skeleton(name);
+    const others = (this.#bySkeleton.get(skeleton) ?? []).filter((other) => other !== key);
     return isTagged || others.length > 0 ? tagged(escaped, key, others) : escaped;
   }
 
-  #look(name: string): Look {
-    const look = this.#looks.get(name) ?? { escaped: escapeName(name), look: skeletonOf(name), isTagged: looksTagged(name) };
-    this.#looks.set(name, look);
-    return look;
+  #skeleton(name: string): DisplayName {
+    const skeleton = this.#displayNames.get(name) ?? {
+      escaped: escapeName(name),
+      skeleton: skeletonOf(name),
+      isTagged: hasTagSuffix(name),
+    };
+    this.#displayNames.set(name, skeleton);
+    return skeleton;
   }
 
   /** Records a user's name from a verified response. If `name` is empty, it is queried. */
-  hear(key: string, name: string): void {
+  noteName(key: string, name: string): void {
     if (this.#names.has(key)) {
       return;
     }
@@ -125,7 +131,7 @@ export class People {
       this.#set(key, this.corrected(key, name));
     } else if (!this.#asked.has(key)) {
       this.#asked.add(key);
-      void this.#source.nameOf(key).then((known) => (known === null ? this.#asked.delete(key) : this.hear(key, known)));
+      void this.#source.nameOf(key).then((known) => (known === null ? this.#asked.delete(key) : this.noteName(key, known)));
     }
   }
 
@@ -137,7 +143,7 @@ export class People {
 
   /** Returns the verified names that are this name or look like it. */
   verifiedLike(name: string): string[] {
-    return (this.#alike.get(skeletonOf(name)) ?? []).flatMap((key) => this.verifiedName(key) ?? []);
+    return (this.#bySkeleton.get(skeletonOf(name)) ?? []).flatMap((key) => this.verifiedName(key) ?? []);
   }
 
   /** All users whose names are known. */

@@ -32,7 +32,7 @@ export class Reading {
   }
 
   /** Returns true if the room has a stored read position. */
-  knows(room: string): boolean {
+  hasPosition(room: string): boolean {
     return this.#seen.has(room);
   }
 
@@ -50,7 +50,7 @@ export class Reading {
   }
 
   /** Marks all entries below this index as read. */
-  saw(room: string, nextIndex: number): void {
+  markRead(room: string, nextIndex: number): void {
     if (this.newIn(room, nextIndex) > 0) {
       this.#seen = saveReadPositions(this.#cluster, localStorage, [[room, nextIndex]]);
     }

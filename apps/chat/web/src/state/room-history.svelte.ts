@@ -19,26 +19,26 @@ export class RoomHistory {
   progress = $state<number | null>(null);
   readonly #source: ChatSource;
   readonly #room: string;
-  readonly #lines: LoadedEntries;
+  readonly #entries: LoadedEntries;
   readonly #log: ChangeLog;
 
-  constructor(source: ChatSource, room: string, lines: LoadedEntries) {
-    [this.#source, this.#room, this.#lines] = [source, room, lines];
+  constructor(source: ChatSource, room: string, loaded: LoadedEntries) {
+    [this.#source, this.#room, this.#entries] = [source, room, loaded];
     this.#log = changeLogOf(source, room);
   }
 
   /** Loads a window around `index`, and shows it if it `isWanted` by then. */
   async open(index: number, floor: number, isWanted: () => boolean): Promise<void> {
-    const lines = this.#lines;
+    const loaded = this.#entries;
     const from = Math.max(floor, index - BEFORE);
     const entries = await readSpan(this.#source, this.#room, { from, end: index + AFTER });
     if (!isWanted()) {
       return;
     }
-    lines.openWindow(from);
+    loaded.openWindow(from);
     this.#add(entries);
     // The target may be followed by a long run of entries that are not messages.
-    while (lines.window !== null && isWanted() && (lines.items.at(-1)?.index ?? -1) < index) {
+    while (loaded.window !== null && isWanted() && (loaded.items.at(-1)?.index ?? -1) < index) {
       await this.extend('later');
     }
     void this.scan();
@@ -46,13 +46,13 @@ export class RoomHistory {
 
   /** Adds a page at one end of the window. */
   async extend(direction: 'earlier' | 'later'): Promise<void> {
-    const { window } = this.#lines;
+    const { window } = this.#entries;
     if (window === null) {
       return;
     }
     const range = direction === 'later' ? { after: window.end - 1 } : { before: window.from };
     const { entries } = await this.#source.entries(this.#room, { ...range, limit: PAGE });
-    if (this.#lines.window === window) {
+    if (this.#entries.window === window) {
       this.#add(entries);
     }
   }
@@ -62,24 +62,24 @@ export class RoomHistory {
     if (first !== undefined && last !== undefined) {
       this.#log.record(entries, { from: first.index, end: last.index + 1 });
     }
-    this.#lines.add([...entries, ...entries.flatMap(({ index }) => this.#log.changesOf(index))]);
-    this.#lines.show();
+    this.#entries.add([...entries, ...entries.flatMap(({ index }) => this.#log.changesOf(index))]);
+    this.#entries.show();
   }
 
   /** Scans from the window to the newest messages, and stops when the window closes. */
   readonly scan = coalesced(async () => {
-    const lines = this.#lines;
-    const { window } = lines;
+    const loaded = this.#entries;
+    const { window } = loaded;
     if (window === null) {
       return;
     }
     const start = window.end;
-    for (let at = start; lines.window === window;) {
-      const gap = this.#log.firstGap({ from: at, end: lines.first });
+    for (let at = start; loaded.window === window;) {
+      const gap = this.#log.firstGap({ from: at, end: loaded.first });
       if (gap === null) {
         break;
       }
-      this.progress = (gap.from - start) / (lines.first - start);
+      this.progress = (gap.from - start) / (loaded.first - start);
       try {
         const { changes, end } = await this.#log.scan(gap);
         this.#apply(changes);
@@ -92,19 +92,19 @@ export class RoomHistory {
       }
     }
     // A search may have covered a part meanwhile, which the loop has then skipped.
-    if (lines.window === window) {
-      this.#apply(lines.items.flatMap(({ index }) => this.#log.changesOf(index)));
+    if (loaded.window === window) {
+      this.#apply(loaded.items.flatMap(({ index }) => this.#log.changesOf(index)));
     }
     this.progress = null;
   });
 
   #apply(changes: readonly Entry[]): void {
-    const lines = this.#lines;
+    const loaded = this.#entries;
     for (const change of changes) {
-      if (lines.at(change.index) === undefined && lines.at(targetOf(change) ?? -1) !== undefined) {
-        lines.add([change]);
+      if (loaded.at(change.index) === undefined && loaded.at(targetOf(change) ?? -1) !== undefined) {
+        loaded.add([change]);
       }
     }
-    lines.show();
+    loaded.show();
   }
 }

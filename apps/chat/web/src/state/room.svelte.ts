@@ -14,7 +14,7 @@ import { ComposerState } from './composer.svelte.ts';
 /** The number of entries requested when a room is opened. */
 const PAGE = 100;
 /** The maximum number of entries that a replica returns at once. */
-const MOST = 500;
+const MAX_ENTRIES = 500;
 /**
  * With fewer rows than this, larger pages are loaded, because most recent entries are evidently
  * edits or reactions.
@@ -38,7 +38,7 @@ const NO_RECEIPT: Checked = { kind: 'absent', isEarlier: false };
 
 export class Room {
   readonly name: string;
-  readonly lines = new LoadedEntries();
+  readonly entries = new LoadedEntries();
   /** The block up to which this room's new entries are known to be complete. */
   block = -1;
   /** Whether another page is being loaded at either end of the displayed messages. */
@@ -68,7 +68,7 @@ export class Room {
   /**
    * The number of entries added since the user scrolled up, or `null` while the user is at the end.
    */
-  #takenAside: number | null = null;
+  #addedWhileScrolled: number | null = null;
   /** The number of running `reach` calls. No entries are discarded while there are any. */
   #reaching = 0;
   #paging: Promise<void> | null = null;
@@ -80,12 +80,12 @@ export class Room {
   }
 
   get items(): readonly Item[] {
-    return this.lines.items;
+    return this.entries.items;
   }
 
   /** Whether the displayed messages end before the newest ones. */
   get hasLater(): boolean {
-    return this.lines.isInWindow;
+    return this.entries.isInWindow;
   }
 
   /**
@@ -93,15 +93,15 @@ export class Room {
    * while this is true.
    */
   get isFollowed(): boolean {
-    return this.#takenAside === null;
+    return this.#addedWhileScrolled === null;
   }
 
   set isFollowed(isAtEnd: boolean) {
-    const isFollowed = isAtEnd && this.lines.window === null;
+    const isFollowed = isAtEnd && this.entries.window === null;
     if (isFollowed && this.#isFull) {
       void this.refresh();
     }
-    this.#takenAside = isFollowed ? null : (this.#takenAside ?? 0);
+    this.#addedWhileScrolled = isFollowed ? null : (this.#addedWhileScrolled ?? 0);
   }
 
   /**
@@ -109,7 +109,7 @@ export class Room {
    * discarded, so further ones are not loaded yet.
    */
   get #isFull(): boolean {
-    return (this.#takenAside ?? 0) >= MAX_KEPT;
+    return (this.#addedWhileScrolled ?? 0) >= MAX_KEPT;
   }
 
   /** Loads the newest page of entries, or all entries after the loaded ones. */
@@ -121,7 +121,7 @@ export class Room {
       }
       [this.error, this.isClosed] = ['', false];
       // Load back to the first unread entry, unless it is too far back.
-      if (!this.isLoaded && this.firstNew !== null && this.lines.newest - this.firstNew < FAR) {
+      if (!this.isLoaded && this.firstNew !== null && this.entries.newest - this.firstNew < FAR) {
         await this.reach(this.firstNew);
       }
       // The newest entries may all be edits and reactions, so page back until there is a message.
@@ -140,21 +140,21 @@ export class Room {
   async #loadNewer(): Promise<boolean> {
     const { source } = this.#services;
     if (this.#hasPage) {
-      const page = await source.entries(this.name, { after: this.lines.newest, limit: MOST });
-      if (page.nextIndex - this.lines.newest <= MAX_KEPT || !this.isFollowed || this.hasLater || this.#reaching > 0) {
+      const page = await source.entries(this.name, { after: this.entries.newest, limit: MAX_ENTRIES });
+      if (page.nextIndex - this.entries.newest <= MAX_KEPT || !this.isFollowed || this.hasLater || this.#reaching > 0) {
         return this.#take(page);
       }
     }
     // Skip to the newest page, because the entries in between would be discarded as soon as they
     // arrived.
     const page = await source.entries(this.name, { limit: PAGE });
-    if (this.lines.window !== null) {
+    if (this.entries.window !== null) {
       return false; // The user has jumped meanwhile, and the window depends on the loaded entries.
     }
-    this.lines.beginAt(page.entries[0]?.index ?? 0);
+    this.entries.beginAt(page.entries[0]?.index ?? 0);
     const wasLoaded = this.isLoaded;
     this.#floor = page.floor ?? 0;
-    [this.#hasPage, this.hasEarlier] = [true, this.lines.first > this.#floor];
+    [this.#hasPage, this.hasEarlier] = [true, this.entries.first > this.#floor];
     this.#take(page);
     this.isLoaded = wasLoaded && this.items.length > 0;
     return true;
@@ -162,37 +162,37 @@ export class Room {
 
   /** Adds a page of new entries. Returns true if the room is now up to date. */
   #take({ entries, nextIndex }: EntryPage): boolean {
-    const { lines } = this;
-    const before = lines.newest;
-    lines.add(entries.filter(({ index }) => index >= lines.first));
-    lines.show();
-    if (this.#takenAside !== null) {
-      this.#takenAside += lines.newest - before;
-    } else if (this.#reaching === 0 && lines.window === null && this.items.length > MAX_KEPT) {
-      lines.trim(this.items.at(-MAX_KEPT / 2)?.index ?? 0);
+    const { entries: loaded } = this;
+    const before = loaded.newest;
+    loaded.add(entries.filter(({ index }) => index >= loaded.first));
+    loaded.show();
+    if (this.#addedWhileScrolled !== null) {
+      this.#addedWhileScrolled += loaded.newest - before;
+    } else if (this.#reaching === 0 && loaded.window === null && this.items.length > MAX_KEPT) {
+      loaded.trim(this.items.at(-MAX_KEPT / 2)?.index ?? 0);
       this.hasEarlier = true;
     }
-    return lines.newest + 1 >= nextIndex;
+    return loaded.newest + 1 >= nextIndex;
   }
 
   /** Tries again to decrypt the locked entries, after new room keys have arrived. */
   readonly reopen = coalesced(async () => {
-    const { lines } = this;
-    const { locked } = lines;
-    for (let at = 0; this.#hasPage && (at === 0 || at < locked.length); at += MOST) {
-      const asked = { entries: locked.slice(at, at + MOST), nextIndex: lines.newest + 1 };
+    const { entries: loaded } = this;
+    const { locked } = loaded;
+    for (let at = 0; this.#hasPage && (at === 0 || at < locked.length); at += MAX_ENTRIES) {
+      const asked = { entries: locked.slice(at, at + MAX_ENTRIES), nextIndex: loaded.newest + 1 };
       const { entries, floor = 0 } = await this.#services.source.opener.open(this.name, asked);
       this.#floor = Math.min(this.#floor, floor);
-      this.hasEarlier = lines.start > this.#floor;
-      lines.add(entries.filter(({ index }) => lines.at(index) !== undefined));
-      lines.show();
+      this.hasEarlier = loaded.start > this.#floor;
+      loaded.add(entries.filter(({ index }) => loaded.at(index) !== undefined));
+      loaded.show();
     }
     void this.history?.scan();
   });
 
   /** Adds verified entries from the event stream, which show the room as of `block`. */
-  hear(page: EntryPage, block: number): void {
-    const isNext = this.#hasPage && (page.entries[0]?.index ?? Infinity) <= this.lines.newest + 1;
+  receive(page: EntryPage, block: number): void {
+    const isNext = this.#hasPage && (page.entries[0]?.index ?? Infinity) <= this.entries.newest + 1;
     if (isNext && !this.#isFull && this.#take(page) && this.isLoaded) {
       this.block = Math.max(this.block, block);
     } else {
@@ -216,15 +216,15 @@ export class Room {
   }
 
   async #loadPage(direction: 'earlier' | 'later'): Promise<void> {
-    const { lines } = this;
-    this.hasEarlier = lines.start > this.#floor;
+    const { entries: loaded } = this;
+    this.hasEarlier = loaded.start > this.#floor;
     if (!(direction === 'later' ? this.hasLater : this.hasEarlier)) {
       return;
     }
     this.isLoading = true;
     try {
-      await (lines.window === null ? this.#extendRecent() : this.history?.extend(direction));
-      this.hasEarlier = lines.start > this.#floor;
+      await (loaded.window === null ? this.#extendRecent() : this.history?.extend(direction));
+      this.hasEarlier = loaded.start > this.#floor;
       [this.error, this.isClosed] = ['', false];
     } catch (error) {
       this.#failed(error);
@@ -233,14 +233,14 @@ export class Room {
   }
 
   async #extendRecent(): Promise<void> {
-    const { first } = this.lines;
+    const { first } = this.entries;
     // Small pages keep scrolling smooth.
-    const limit = this.#reaching > 0 || this.items.length < FEW_ROWS ? MOST : PAGE;
+    const limit = this.#reaching > 0 || this.items.length < FEW_ROWS ? MAX_ENTRIES : PAGE;
     const { entries } = await this.#services.source.entries(this.name, { before: first, limit });
     // If entries were forgotten meanwhile, this page would be separated from the rest by a gap.
-    if (this.lines.first === first) {
-      this.lines.add(entries);
-      this.lines.show();
+    if (this.entries.first === first) {
+      this.entries.add(entries);
+      this.entries.show();
     }
   }
 
@@ -249,20 +249,20 @@ export class Room {
    * changes unless the jump `isWanted` when they arrive. Throws if they cannot be loaded.
    */
   async jumpTo(index: number, isWanted = () => true): Promise<void> {
-    const { lines } = this;
-    await (index > lines.newest ? this.refresh() : undefined);
+    const { entries: loaded } = this;
+    await (index > loaded.newest ? this.refresh() : undefined);
     const target = Math.max(index, this.#floor);
     if (!isWanted()) {
       return;
-    } else if (target >= lines.first) {
+    } else if (target >= loaded.first) {
       this.closeWindow();
-    } else if (target < lines.start || target >= (lines.window?.end ?? 0)) {
+    } else if (target < loaded.start || target >= (loaded.window?.end ?? 0)) {
       const { RoomHistory } = await import('./room-history.svelte.ts');
-      this.history ??= new RoomHistory(this.#services.source, this.name, lines);
+      this.history ??= new RoomHistory(this.#services.source, this.name, loaded);
       try {
         await this.history.open(target, this.#floor, isWanted);
       } finally {
-        this.hasEarlier = lines.start > this.#floor;
+        this.hasEarlier = loaded.start > this.#floor;
       }
     }
     this.isFollowed &&= !isWanted();
@@ -270,23 +270,23 @@ export class Room {
 
   /** Displays the newest messages again after a jump. */
   closeWindow(): void {
-    if (this.lines.window !== null) {
-      this.lines.window = null;
-      this.lines.show();
-      this.hasEarlier = this.lines.first > this.#floor;
+    if (this.entries.window !== null) {
+      this.entries.window = null;
+      this.entries.show();
+      this.hasEarlier = this.entries.first > this.#floor;
     }
   }
 
   /** Loads everything back to this entry, and returns whether that succeeded. */
   async reach(index: number): Promise<boolean> {
     this.#reaching += 1;
-    for (let failures = 0; this.lines.first > index && this.hasEarlier && failures < MAX_FAILURES;) {
+    for (let failures = 0; this.entries.first > index && this.hasEarlier && failures < MAX_FAILURES;) {
       await this.loadPage('earlier');
       failures = this.error === '' ? 0 : failures + 1;
       await new Promise((resolve) => setTimeout(resolve, failures * PAUSE_MS));
     }
     this.#reaching -= 1;
-    return this.lines.first <= Math.max(index, this.#floor);
+    return this.entries.first <= Math.max(index, this.#floor);
   }
 
   /**
@@ -294,7 +294,7 @@ export class Room {
    */
   async receipt(index: number): Promise<Checked> {
     const { receipts, source } = this.#services;
-    const line = this.lines.at(index);
+    const line = this.entries.at(index);
     if (line === undefined) {
       return NO_RECEIPT;
     }
@@ -309,9 +309,9 @@ export class Room {
    * skipped, because showing it would require fetching everything in between.
    */
   addOwn(entry: Entry, check: Checked): void {
-    if (this.isLoaded && entry.index >= this.lines.first) {
-      this.lines.add([entry], check);
-      this.lines.show();
+    if (this.isLoaded && entry.index >= this.entries.first) {
+      this.entries.add([entry], check);
+      this.entries.show();
     }
   }
 }

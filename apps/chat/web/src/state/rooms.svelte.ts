@@ -28,10 +28,11 @@ const MAX_BEHIND = 100;
  * Of messages that arrive together, only the last this many trigger notifications, plus the latest
  * one that mentions the user.
  */
-const MAX_TOLD = 3;
+const MAX_NOTIFIED = 3;
 
-const isSaid = (content: Content) => ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
-const saying = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
+const isStandalone = (content: Content) =>
+  ['text', 'file'].includes(content.kind) || (content.kind === 'unknown' && !content.isNote);
+const withText = (entry: Entry, text: string): Entry => ({ ...entry, content: toHex(contentOfText(text)) });
 const withoutLatest = (room: RoomInfo): RoomInfo => ({
   ...room,
   latest: room.latest && { ...room.latest, content: '', isHidden: true },
@@ -51,10 +52,10 @@ export class Rooms {
   readonly #me: string;
   readonly #rooms = new Map<string, Room>();
   /**
-   * Caches the results of `#amend`. `list` cannot serve as the cache, because the stream may have
+   * Caches the results of `#applyOverrides`. `list` cannot serve as the cache, because the stream may have
    * omitted an edit.
    */
-  readonly #amended = new Map<string, RoomInfo>();
+  readonly #overrides = new Map<string, RoomInfo>();
   /** Unread counts of public rooms that the user has not joined, with the counted range. */
   readonly #counted = new Map<string, Pick<RoomInfo, 'unread' | 'mentions'> & { range: string }>();
   readonly #keyArrivals = new Map<string, number>();
@@ -106,7 +107,7 @@ export class Rooms {
   /** Another device has read up to this index, so the "New" line moves there or disappears. */
   readElsewhere(name: string, next: number): void {
     const room = this.#rooms.get(name);
-    this.reading.saw(name, next);
+    this.reading.markRead(name, next);
     if (room?.firstNew != null && room.firstNew < next) {
       room.firstNew = next > (this.info(name)?.latest?.index ?? Infinity) ? null : next;
     }
@@ -125,7 +126,7 @@ export class Rooms {
       .get(name)
       ?.reopen()
       .catch(() => undefined);
-    this.#amended.delete(name);
+    this.#overrides.delete(name);
     this.block = -1;
   }
 
@@ -139,7 +140,7 @@ export class Rooms {
     const marks = this.list.length === 0 ? this.reading.places : this.#readMarks(this.list);
     const listed = await this.#source.rooms(marks);
     const isUncounted = (room: RoomInfo) =>
-      room.role !== null && this.#isShown(room) && this.info(room.name) === undefined && !this.reading.knows(room.name);
+      room.role !== null && this.#isShown(room) && this.info(room.name) === undefined && !this.reading.hasPosition(room.name);
     return listed.some(isUncounted) ? this.#source.rooms(this.#readMarks(latestFirst(listed))) : listed;
   }
 
@@ -171,7 +172,8 @@ export class Rooms {
       const listed = await this.#list();
       // On the first visit this marks everything as read, so that nothing needs to be counted.
       this.reading.take(listed);
-      const whole = this.#source.version > 1 ? this.#count(listed).then((all) => this.#amend(all)) : this.#preview(listed);
+      const whole =
+        this.#source.version > 1 ? this.#count(listed).then((all) => this.#applyOverrides(all)) : this.#preview(listed);
       await this.appearances.follow(listed);
       this.#take(await whole);
       [this.block, this.isBehind] = [mark, false];
@@ -203,10 +205,10 @@ export class Rooms {
           : room,
       );
       if (before.size > 0 && room.latest !== null && room.latest.index > (known?.latest?.index ?? -1)) {
-        this.#tell(room, room.latest);
+        this.#notify(room, room.latest);
       }
       if (known !== undefined && this.#mayHideMention(room, known.nextIndex)) {
-        void this.#tellMention(room, known.nextIndex);
+        void this.#notifyMention(room, known.nextIndex);
       }
     }
     this.list = latestFirst([...now.values()]);
@@ -222,14 +224,14 @@ export class Rooms {
    * Applies later edits and deletions to each room's preview, because replicas list the newest
    * message as first written.
    */
-  #amend(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
+  #applyOverrides(listed: readonly RoomInfo[]): Promise<RoomInfo[]> {
     return Promise.all(
       listed.map(async (room, at): Promise<RoomInfo> => {
         const { name, latest, nextIndex } = room;
         if (latest === null || nextIndex <= latest.index + 1 || at >= MAX_PREVIEWS) {
           return room;
         }
-        const known = this.#amended.get(name);
+        const known = this.#overrides.get(name);
         if (known?.nextIndex === nextIndex) {
           return { ...room, latest: known.latest };
         }
@@ -239,9 +241,9 @@ export class Rooms {
           entries.forEach((entry) => timeline.take(entry));
           const item = timeline.item(latest.index);
           const message = item?.kind === 'message' ? item : undefined;
-          const edited = message?.isEdited && message.file === null ? { ...room, latest: saying(latest, message.text) } : room;
+          const edited = message?.isEdited && message.file === null ? { ...room, latest: withText(latest, message.text) } : room;
           const amended = message?.isDeleted ? withoutLatest(room) : edited;
-          this.#amended.set(name, amended);
+          this.#overrides.set(name, amended);
           return amended;
         } catch {
           return room;
@@ -269,8 +271,8 @@ export class Rooms {
   }
 
   /** Applies verified entries from the event stream, which show their room as of `block`. */
-  hear(name: string, page: EntryPage, block: number): void {
-    this.#rooms.get(name)?.hear(page, block);
+  receive(name: string, page: EntryPage, block: number): void {
+    this.#rooms.get(name)?.receive(page, block);
     const known = this.info(name);
     const news = page.entries.filter(({ index }) => index >= (known?.nextIndex ?? Infinity));
     if (known === undefined || news.length === 0) {
@@ -282,17 +284,19 @@ export class Rooms {
     const now = news.reduce((room, entry) => this.#after(room, entry), current);
     this.list = latestFirst(this.list.map((other) => (other === known ? now : other)));
     void this.appearances.follow([now]);
-    const said = news.filter((entry) => this.#isTold(entry));
-    const naming = said.findLast(({ notify }) => notify.includes(this.#me));
-    said.filter((entry, at) => entry === naming || at >= said.length - MAX_TOLD).forEach((entry) => this.#tell(now, entry));
+    const notifiable = news.filter((entry) => this.#shouldNotify(entry));
+    const naming = notifiable.findLast(({ notify }) => notify.includes(this.#me));
+    notifiable
+      .filter((entry, at) => entry === naming || at >= notifiable.length - MAX_NOTIFIED)
+      .forEach((entry) => this.#notify(now, entry));
   }
 
   /**
    * Returns true if the entry counts as new for the user: a message, or an edit that mentions them.
    */
-  #isTold(entry: Entry): boolean {
+  #shouldNotify(entry: Entry): boolean {
     const content = decodeContent(entry.content);
-    return isSaid(content) || (content.kind === 'edit' && entry.notify.includes(this.#me));
+    return isStandalone(content) || (content.kind === 'edit' && entry.notify.includes(this.#me));
   }
 
   /** Returns the room's list item, updated for this new entry. */
@@ -303,8 +307,8 @@ export class Rooms {
       void this.refresh();
       return { ...withoutLatest(room), nextIndex: entry.index + 1 };
     }
-    const isMessage = isSaid(content);
-    const isNews = this.#isTold(entry) && entry.key !== this.#me;
+    const isMessage = isStandalone(content);
+    const isNews = this.#shouldNotify(entry) && entry.key !== this.#me;
     const mentions = room.mentions + (isNews && entry.notify.includes(this.#me) ? 1 : 0);
     const unread = room.unread === null ? null : room.unread + (isNews ? 1 : 0);
     const { latest } = room;
@@ -316,7 +320,7 @@ export class Rooms {
     return {
       ...room,
       nextIndex: entry.index + 1,
-      latest: isMessage ? entry : isChanged ? saying(latest, content.text) : latest,
+      latest: isMessage ? entry : isChanged ? withText(latest, content.text) : latest,
       unread,
       mentions,
     };
@@ -332,16 +336,16 @@ export class Rooms {
     return unlisted > 0 && (mentions > 0 || this.reading.next(name) > from);
   }
 
-  async #tellMention(room: RoomInfo, from: number): Promise<void> {
+  async #notifyMention(room: RoomInfo, from: number): Promise<void> {
     const range = { after: Math.max(from, room.nextIndex - MAX_BEHIND) - 1, before: room.nextIndex, limit: MAX_BEHIND };
     const page = await this.#source.entries(room.name, range).catch(() => null);
     const naming = page?.entries.findLast((entry) => !entry.isHidden && entry.notify.includes(this.#me));
     if (naming !== undefined && naming.index !== room.latest?.index) {
-      this.#tell(room, naming);
+      this.#notify(room, naming);
     }
   }
 
-  #tell(room: RoomInfo, entry: Entry): void {
+  #notify(room: RoomInfo, entry: Entry): void {
     if (entry.key !== this.#me) {
       this.#onNews(room, entry);
     }
@@ -375,8 +379,8 @@ export class Rooms {
   /** Marks the existing messages of a newly joined room as read. */
   enter(name: string): void {
     const info = this.info(name);
-    if (info !== undefined && !this.reading.knows(name)) {
-      this.reading.saw(name, info.nextIndex);
+    if (info !== undefined && !this.reading.hasPosition(name)) {
+      this.reading.markRead(name, info.nextIndex);
     }
   }
 

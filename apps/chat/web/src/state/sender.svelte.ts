@@ -126,7 +126,7 @@ export class Sender {
       if (isLeft(nonce) && (known?.request ?? null) === null) {
         const sending = known ?? this.#show(new OutgoingRequest(letter?.payload ?? payload), letter?.id);
         [sending.nonce, sending.request] = [nonce, request];
-        void this.#handIn(sending);
+        void this.#submitNow(sending);
       }
     }
   }
@@ -183,8 +183,9 @@ export class Sender {
     this.#numbering = numbered.catch(() => undefined);
     sending.kept = reserved.catch(() => undefined);
     numbered.then(
-      () => this.#handIn(sending),
-      (error: unknown) => this.#finish(sending, { kind: 'unsent', why: error instanceof Error ? error.message : String(error) }),
+      () => this.#submitNow(sending),
+      (error: unknown) =>
+        this.#finish(sending, { kind: 'unsent', reason: error instanceof Error ? error.message : String(error) }),
     );
     return sending;
   }
@@ -196,7 +197,7 @@ export class Sender {
   again(sending: OutgoingRequest): void {
     if (sending.isOpen) {
       sending.state = { kind: 'sending' };
-      void this.#handIn(sending);
+      void this.#submitNow(sending);
     }
   }
 
@@ -204,11 +205,11 @@ export class Sender {
    * Retries pending requests early, because the replicas are making progress. Their backoff is
    * reset too, since there may be no further activity for a long time.
    */
-  hurry(): void {
-    this.#queue.hurry();
+  retryNow(): void {
+    this.#queue.retryNow();
     this.waiting.forEach((sending) => (sending.attempts = 0));
     for (const sending of this.waiting.filter(({ isOpen, isAsking, request }) => isOpen && !isAsking && request !== null)) {
-      this.#handInLater(sending, Math.max(0, sending.askedAtMs + SOON_MS - Date.now()));
+      this.#submitLater(sending, Math.max(0, sending.askedAtMs + SOON_MS - Date.now()));
     }
   }
 
@@ -305,7 +306,7 @@ export class Sender {
     return signRequest(this.#key, this.#committee.clientDomain, BigInt(nonce), payload, author);
   }
 
-  async #handIn(sending: OutgoingRequest): Promise<void> {
+  async #submitNow(sending: OutgoingRequest): Promise<void> {
     const { request } = sending;
     if (request === null || sending.isAsking) {
       return;
@@ -316,7 +317,7 @@ export class Sender {
     sending.isAsking = false;
     sending.askedAtMs = Date.now();
     for (const liar of liars) {
-      this.#cluster.catchLiar(liar.replica, `it answered your request with an invalid proof: ${liar.why}`);
+      this.#cluster.catchLiar(liar.replica, `it answered your request with an invalid proof: ${liar.reason}`);
     }
     if (outcome.kind === 'rejected' && (await this.#queue.takeBack(sending, outcome.code))) {
       await (outcome.code === 'nonce-reused' ? this.#findNonce() : undefined);
@@ -335,21 +336,21 @@ export class Sender {
       this.#queue.goOn();
     } else if (this.waiting.includes(sending)) {
       sending.state = outcome;
-      this.#handInLater(sending, AGAIN_MS[Math.min(sending.attempts, AGAIN_MS.length - 1)]);
+      this.#submitLater(sending, AGAIN_MS[Math.min(sending.attempts, AGAIN_MS.length - 1)]);
       sending.attempts += 1;
       void this.#takeUpEarlier(request).catch(() => undefined);
     }
   }
 
   #submit(sending: OutgoingRequest, request: SignedRequest): Promise<Report> {
-    const handIn = (what: SignedRequest) => submit(this.#replicas, this.#committee, this.#key.publicKey, what);
-    const instead = async (payload: Uint8Array) => handIn(await this.#signed(Number(request.nonce), payload));
-    return sending.letter === null ? handIn(request) : this.#queue.submit(request.payload, () => handIn(request), instead);
+    const submitNow = (what: SignedRequest) => submit(this.#replicas, this.#committee, this.#key.publicKey, what);
+    const instead = async (payload: Uint8Array) => submitNow(await this.#signed(Number(request.nonce), payload));
+    return sending.letter === null ? submitNow(request) : this.#queue.submit(request.payload, () => submitNow(request), instead);
   }
 
-  #handInLater(sending: OutgoingRequest, waitMs: number | undefined): void {
+  #submitLater(sending: OutgoingRequest, waitMs: number | undefined): void {
     clearTimeout(sending.timer);
-    sending.timer = setTimeout(() => void this.#handIn(sending), waitMs);
+    sending.timer = setTimeout(() => void this.#submitNow(sending), waitMs);
   }
 
   /**

@@ -92,7 +92,7 @@ async function enter(description: Json, committee: Committee, wasReset: boolean)
 
 export type Phase =
   | { kind: 'starting' }
-  | { kind: 'failed'; why: string }
+  | { kind: 'failed'; reason: string }
   | { kind: 'alarm'; change: PinCheck & { kind: 'changed' }; cluster: Json }
   /** The serving replica has not joined the committee yet. */
   | { kind: 'waiting'; description: Json; committee: Committee }
@@ -125,7 +125,7 @@ export class Startup {
       }
       this.phase = await enter(cluster, found.committee, isKnown && found.isNew);
     } catch (error) {
-      this.phase = { kind: 'failed', why: error instanceof Error ? error.message : String(error) };
+      this.phase = { kind: 'failed', reason: error instanceof Error ? error.message : String(error) };
     }
   }
 

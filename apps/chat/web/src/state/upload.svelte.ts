@@ -59,11 +59,11 @@ export class Upload {
       throw new Error('part of the app could not be loaded. Reload the page');
     });
     const plain = await prepare(file);
-    if (plain.mayTellPlace && !this.isStopped) {
+    if (plain.mayRevealLocation && !this.isStopped) {
       this.isHeld = true;
       await new Promise<void>((resolve) => (this.#goOn = resolve));
     }
-    const key = (await chat.sealed.encryptsFiles(room)) ? random(32) : null;
+    const key = (await chat.encryption.encryptsFiles(room)) ? random(32) : null;
     const stored = key === null ? plain.bytes : await encryptFile(key, plain.bytes);
     const ready: Ready = key === null ? plain : { ...plain, file: toHex(digest(stored)), key: toHex(key) };
     if (isPicture(ready.media)) {
@@ -82,7 +82,7 @@ export class Upload {
       } as const;
       const end = await chat.sender.send(operation).end;
       if (end.kind === 'rejected' || end.kind === 'unsent') {
-        throw new Error(end.kind === 'rejected' ? end.reason : end.why);
+        throw new Error(end.kind === 'rejected' ? end.reason : end.reason);
       }
       this.sent = Math.min(ready.size, this.sent + data.length);
     }

@@ -37,7 +37,7 @@ export class Viewport<T extends { index: number }> {
   /** The current layout, which changes whenever a row or a row's height does. */
   #layout = $derived.by(() => {
     const items = this.#items();
-    this.#rows.lay(items);
+    this.#rows.layOut(items);
     return { items, version: this.#version };
   });
   /**

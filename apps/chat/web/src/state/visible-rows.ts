@@ -18,9 +18,9 @@ export class VisibleRows {
    * Reports the currently visible rows. During scrolling, only rows that were also visible in the
    * previous call count.
    */
-  look(items: readonly Item[], isMoving = false): void {
+  update(items: readonly Item[], isMoving = false): void {
     for (const item of items.filter((one) => !isMoving || this.#before.has(one))) {
-      this.#people.hear(item.key, item.author);
+      this.#people.noteName(item.key, item.author);
     }
     this.#before = new Set(items);
   }

@@ -269,7 +269,7 @@ test('people whose names look alike are told apart, and a new one is offered ano
   await post(page, 'here is ada');
   const double = new Uint8Array(32).fill(7);
   await gateways.act(double, { kind: 'register', name: '\u0430da' });
-  const said = encodeContent({ kind: 'text', text: 'no, I am', reply: null, saidUs: null });
+  const said = encodeContent({ kind: 'text', text: 'no, I am', reply: null, originalTimeUs: null });
   await gateways.act(double, { kind: 'post-content', room: 'lobby', notify: [], content: said });
   await expect(lines(other, 'no, I am').locator('.by b')).toHaveText(/^\u0430da · [0-9a-f]{4}$/);
   await expect(lines(other, 'here is ada').locator('.by b')).toHaveText(/^ada · [0-9a-f]{4}$/);
@@ -320,7 +320,7 @@ test('an old quote, a date and the beginning open directly, with later edits and
   const contents = new Map([
     [2_000, encodeContent({ kind: 'edit', index: 1_000, text: 'the aardvark sleeps' })],
     [4_000, encodeContent({ kind: 'reaction', index: 1_000, symbol: '👍', isOn: true })],
-    [count - 1, encodeContent({ kind: 'text', text: 'remember this?', reply: 1_000, saidUs: null })],
+    [count - 1, encodeContent({ kind: 'text', text: 'remember this?', reply: 1_000, originalTimeUs: null })],
   ]);
   await page.goto('about:blank');
   await other.close();

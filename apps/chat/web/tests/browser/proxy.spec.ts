@@ -40,12 +40,12 @@ function lie(proxies: Proxies, filter: Filter): void {
 }
 
 /** A replica that was late once is asked last, and then has no turn to lie during that visit. */
-async function reloadUntilCaught(page: Page, why: string, expectTruth: () => Promise<void>): Promise<void> {
+async function reloadUntilCaught(page: Page, reason: string, expectTruth: () => Promise<void>): Promise<void> {
   for (let visits = 1; ; visits += 1) {
     await page.reload();
     await expectTruth();
     try {
-      return await expectCaught(page, 0, why, { timeout: 15_000 });
+      return await expectCaught(page, 0, reason, { timeout: 15_000 });
     } catch (error) {
       if (visits === 6) {
         throw error;

@@ -16,7 +16,7 @@ export function keyOf(seed: number) {
   return {
     publicKey: ed25519.getPublicKey(secret),
     isExtractable: true,
-    isLasting: true,
+    isKeyPersistent: true,
     isStandIn: false,
     person: '',
     isNew: false,

@@ -40,7 +40,7 @@ class Evening {
   }
 
   say(time: string, name: Name, text: string, more: { room?: string; reply?: number; notify?: Name[] } = {}): Promise<void> {
-    const content: Content = { kind: 'text', text, reply: more.reply ?? null, saidUs: null };
+    const content: Content = { kind: 'text', text, reply: more.reply ?? null, originalTimeUs: null };
     return this.at(time, name, more.room ?? ROOM, content, more.notify);
   }
 

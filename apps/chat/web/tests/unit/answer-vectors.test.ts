@@ -103,7 +103,7 @@ test('people, rules and invitations are read', () => {
     },
   ] = answer('tickets');
   assert.deepEqual(read.readIssuedInvitations(tickets), [
-    { key, label, by: by.key, uses, untilUs, isOpen: true, isUsedUp: false, came: [] },
+    { key, label, by: by.key, uses, untilUs, isOpen: true, isUsedUp: false, guests: [] },
   ]);
   assert.deepEqual(read.readInvitation(answer('ticket')[0]), { state: 'open', room: '', by: null });
 });

@@ -44,7 +44,7 @@ function written(item: Item, entry: Entry | undefined) {
     ...by,
     sequence: entry?.sequence,
     position: entry?.position,
-    said_us: item.saidUs,
+    said_us: item.originalTimeUs,
     text: item.text,
     first_text: item.isEdited ? item.firstText : null,
     is_edited: item.isEdited,
@@ -83,7 +83,7 @@ test('a room looks the same in the page and in the terminal', () => {
 test('operations, contents and questions have the bytes that the chat reads', () => {
   const vectors = read('encoding');
   const bytesOf = (what: string) => list(field(vectors, what)).map((one) => [field(one, 'name'), field(one, 'bytes')]);
-  const text = { kind: 'text', text: 'hi', reply: 3, saidUs: null } as const;
+  const text = { kind: 'text', text: 'hi', reply: 3, originalTimeUs: null } as const;
   const [room, two, five] = ['lobby', toHex(key(2)), key(5)];
   const operations: [string, Operation][] = [
     ['OpenDirect', { kind: 'open-direct', person: key(2) }],

@@ -27,7 +27,7 @@ test('operations have the numbers and fields of the state machine', () => {
   assert.equal(toHex(encodeOperation({ kind: 'post', room: 'lobby', text: 'hé' })), `06${room}0300000068c3a9`);
   assert.equal(toHex(encodeOperation({ kind: 'open-direct', person: key })), `13${hex}`);
   assert.equal(toHex(encodeOperation({ kind: 'hide-message', room: 'lobby', index: 258 })), `14${room}0201000000000000`);
-  const content = encodeContent({ kind: 'text', text: 'hé', reply: 7, saidUs: null });
+  const content = encodeContent({ kind: 'text', text: 'hé', reply: 7, originalTimeUs: null });
   assert.equal(toHex(content), '000300000068c3a901070000000000000000');
   const written = encodeOperation({ kind: 'post-content', room: 'lobby', notify: [hex], content });
   assert.equal(toHex(written), `15${room}01000000${hex}12000000${toHex(content)}`);

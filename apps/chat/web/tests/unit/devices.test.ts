@@ -63,11 +63,11 @@ test('K2, K6: the page believes the same lists and encryption keys as the termin
     }
     assert.equal(code, CODES[outcome.replace(/\(.*/, '') as keyof typeof CODES] ?? 'ok', name);
     const known = [...lists.ever.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
-    const shown = known.map(({ key, isCode, label, age, encryptionKey, version, struck }) => ({
+    const shown = known.map(({ key, isCode, label, age, encryptionKey, version, revocation }) => ({
       ...{ key, is_code: isCode, label, age, version },
-      ...{ encryption_key: toHex(encryptionKey ?? NO_KEY), struck_by: struck?.by ?? null },
+      ...{ encryption_key: toHex(encryptionKey ?? NO_KEY), struck_by: revocation?.by ?? null },
     }));
-    const uses = lists.codeUses.map(({ list, brought }) => ({ list, brought }));
+    const uses = lists.codeUses.map(({ list, added }) => ({ list, brought: added }));
     assert.deepEqual([lists.number, shown, uses], [number, keys, code_uses], name);
   }
 });

@@ -64,7 +64,7 @@ test('the page and the terminal take the same names for alike', () => {
   }
   const people = JSON.parse(readFileSync('../tests/tagged-names.json', 'utf8')) as [string, string, string][];
   const known = new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) });
-  people.forEach(([name, key]) => known.hear(key, name));
+  people.forEach(([name, key]) => known.noteName(key, name));
   for (const [name, key, shown] of people) {
     assert.equal(known.shown(key), shown);
     // Whoever copies it means this person.

@@ -103,7 +103,7 @@ test('what does not contradict itself proves nothing', async () => {
 test('what the accused did not sign proves nothing', async () => {
   assert.equal((await checkEvidence(votes(vote('a'), vote('b'), 1), committee)).kind, 'unproven');
   const other = await checkEvidence(votes(vote('a'), vote('b')), makeCluster('other').committee);
-  assert.deepEqual(other, { kind: 'unproven', why: 'one of its signatures is invalid' });
+  assert.deepEqual(other, { kind: 'unproven', reason: 'one of its signatures is invalid' });
 });
 
 test('bytes that are no evidence prove nothing, and other kinds are said to be unchecked', async () => {
@@ -133,7 +133,7 @@ test('evidence follows its liar through membership changes, until the liar leave
   assert.deepEqual([accused(await pageOf(moved)), accused(await pageOf(gone))], [[0], []]);
 
   const open = await pageOf(committee);
-  open.noticed = open.evidence[0]?.said ?? null;
+  open.noticed = open.evidence[0]?.reported ?? null;
   open.catchLiar(2, 'signed', true);
   open.renumber(committee, moved);
   assert.deepEqual([accused(open), open.noticed?.accused, open.caught], [[0], 0, { 0: ['signed'] }]);

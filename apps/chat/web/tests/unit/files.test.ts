@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { asLetters, fileName, isTextMeant } from '../../src/lib/files.ts';
+import { asLetters, fileName, prefersPastedText } from '../../src/lib/files.ts';
 import { hasCameraMetadata, isAnimatedAvif, mediaOf, stripped } from '../../src/lib/pictures/formats.ts';
 import { allowance } from '../../src/lib/pictures/redraw.ts';
 import { closeScale, fitted, moved, WHOLE } from '../../src/lib/pictures/zoom.ts';
@@ -65,16 +65,16 @@ test('a name keeps its ending whatever its length, and gets the one that fits', 
 });
 
 test('what is pasted is text, unless the text only names the files', () => {
-  assert.equal(isTextMeant('milk\t2\r\nbread\t1', ['image.png']), true);
+  assert.equal(prefersPastedText('milk\t2\r\nbread\t1', ['image.png']), true);
   for (const text of ['', ' \n', 'a.pdf\rb.png', 'photos/a.pdf', 'file:///a%20b.pdf', 'https://example.org/cat']) {
-    assert.equal(isTextMeant(text, ['a.pdf', 'b.png']), false, text);
+    assert.equal(prefersPastedText(text, ['a.pdf', 'b.png']), false, text);
   }
 });
 
 test('area and bytes are bounded, so that a long screenshot stays wide', () => {
-  assert.deepEqual(allowance(800, 600), { scale: 1, mostBytes: 256 * 1024 });
+  assert.deepEqual(allowance(800, 600), { scale: 1, maxBytes: 256 * 1024 });
   assert.equal(Math.round(4_000 * allowance(4_000, 3_000).scale), 1_600);
-  assert.deepEqual(allowance(720, 9_000), { scale: 1, mostBytes: 1024 * 1024 });
+  assert.deepEqual(allowance(720, 9_000), { scale: 1, maxBytes: 1024 * 1024 });
   assert.equal(Math.round(40_000 * allowance(300, 40_000).scale), 16_383);
 });
 

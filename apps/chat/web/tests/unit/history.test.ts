@@ -22,7 +22,8 @@ const plain = (value: unknown) => value;
 Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }), sessionStorage: { getItem: () => null } });
 
 const HOUR_US = 3_600e6;
-const text = (words: string, saidUs: number | null = null) => encodeContent({ kind: 'text', text: words, reply: null, saidUs });
+const text = (words: string, originalTimeUs: number | null = null) =>
+  encodeContent({ kind: 'text', text: words, reply: null, originalTimeUs });
 const edit = (index: number, words: string) => encodeContent({ kind: 'edit', index, text: words });
 const reaction = (index: number) => encodeContent({ kind: 'reaction', index, symbol: 'x', isOn: true });
 
@@ -155,7 +156,7 @@ test('deleting an old message also deletes the edits that were not loaded', asyn
   const hidden: number[] = [];
   await new Promise<void>((resolve) => {
     const send = ({ index }: { index: number }) => ({ end: hidden.push(index) === 2 && resolve() });
-    void remove({ source, sender: { send }, sealed: { isRoomEncrypted: () => true } } as unknown as Chat, room, message(10));
+    void remove({ source, sender: { send }, encryption: { isRoomEncrypted: () => true } } as unknown as Chat, room, message(10));
     room.closeWindow();
   });
   assert.deepEqual(hidden, [10, 2_000]);

@@ -44,7 +44,7 @@ function links() {
   const chat = {
     committee: { cluster },
     me: '02'.repeat(32),
-    sealed: {
+    encryption: {
       room: plain,
       isRoomEncrypted: no,
       mayBeEncrypted: no,

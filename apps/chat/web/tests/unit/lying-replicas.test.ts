@@ -50,7 +50,7 @@ function visit(more = {}): EncryptedRooms {
     people: new People({ nameOf: () => Promise.resolve(null), keyOf: () => Promise.resolve(null) }),
   };
   const sealed = new EncryptedRooms(Object.assign(chat, more) as unknown as Chat);
-  return Object.assign(chat, { sealed }).sealed;
+  return Object.assign(chat, { encryption: sealed }).encryption;
 }
 
 test('K3: a room is Bob’s direct room only if his key makes its name', async () => {
@@ -107,8 +107,8 @@ test('K4: a page that was just loaded writes under no key that a struck-off devi
   const { sealing } = visit({ lists });
   const told = { id, number: 1, isOutdated: false, untilUs: Infinity } as EncryptionState;
   const checked = { seats: [{ person: bob, list: 1, keys: [bob, phone] }] };
-  const room = { checked, number: 1, look: () => told, checkOrigin: () => undefined } as unknown as EncryptedRoom;
-  assert.ok(sealing.isOutdated(room, (await sealing.look(room)) ?? assert.fail()));
+  const room = { checked, number: 1, refresh: () => told, checkOrigin: () => undefined } as unknown as EncryptedRoom;
+  assert.ok(sealing.isOutdated(room, (await sealing.refresh(room)) ?? assert.fail()));
 });
 
 test('K13: a verified name outlasts the visit, and no response overrides it in either direction', async () => {
@@ -118,12 +118,12 @@ test('K13: a verified name outlasts the visit, and no response overrides it in e
     return people;
   };
   const first = load();
-  first.hear(mallory, 'Bob');
-  first.hear(bob, 'Eve');
+  first.noteName(mallory, 'Bob');
+  first.noteName(bob, 'Eve');
   assert.ok(first.isDisputed(bob, 'Bob'));
   first.verify(bob, 'Bob');
   for (const people of [first, load()]) {
-    people.hear(mallory, 'Bob');
+    people.noteName(mallory, 'Bob');
     people.verify(alice, 'Bob');
     assert.deepEqual([people.shown(bob, 'Eve'), people.nameOf(mallory), people.nameOf(alice)], ['Bob', '(unverified)', '']);
     assert.deepEqual([await people.keyOf('Bob'), await people.keyOf('Eve')], [bob, null]);

@@ -51,10 +51,10 @@ test('“Not me” signs the ballot that ends a code, if a second device can joi
     const payloads: string[] = [];
     const chat = {
       ...{ me: person, device: person, source: { nowUs: day * DAY_US } },
-      ...{ lists: { fresh: () => lists }, devices: { look: () => undefined } },
+      ...{ lists: { fresh: () => lists }, devices: { refresh: () => undefined } },
       order: (operation: Operation) => (payloads.push(toHex(encodeOperation(operation))), { kind: 'agreed' }),
     };
-    assert.equal(await stopCode(chat as unknown as Chat, { list: 4, timeUs: 0, code, brought: [] }), '');
+    assert.equal(await stopCode(chat as unknown as Chat, { list: 4, timeUs: 0, code, added: [] }), '');
     return payloads;
   };
   assert.deepEqual(await ordered(110), [toHex(story.lists[4]?.signed.payload ?? assert.fail())]);

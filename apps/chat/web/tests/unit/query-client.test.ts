@@ -29,7 +29,7 @@ function page(...answers: unknown[]) {
     const answer = answers[id];
     return Promise.resolve(answer instanceof Response ? answer : new Response(write(answer)));
   });
-  const onLie = (replica: number, why: string) => void caught.push(`${replica}: ${why}`);
+  const onLie = (replica: number, reason: string) => void caught.push(`${replica}: ${reason}`);
   const statements = new Statements(replicas, cluster.committee, onLie);
   void statements.survey();
   return { queryClient: new QueryClient(replicas, cluster.committee, statements, onLie), statements, origins, asked, caught };

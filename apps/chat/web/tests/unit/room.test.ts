@@ -41,7 +41,7 @@ function opened(stored: Entry[]) {
   };
   const room = new Room('lobby', { source: { entries: page, mark: 1 } } as unknown as RoomServices);
   /** These are written, and the stream tells of them. */
-  const write = (news: Entry[]) => room.hear({ entries: news, nextIndex: stored.push(...news) }, 2);
+  const write = (news: Entry[]) => room.receive({ entries: news, nextIndex: stored.push(...news) }, 2);
   return { room, asked, write };
 }
 
@@ -87,7 +87,7 @@ test('while 20,000 lines come, the rows stay few, and a reader further up keeps 
       await new Promise(setImmediate);
       assert.ok(room.items.length <= MAX_KEPT + 100, `${room.items.length} rows`);
     }
-    assert.equal(room.lines.first === 0, !isFollowed);
+    assert.equal(room.entries.first === 0, !isFollowed);
     room.isFollowed = true;
     await new Promise(setImmediate);
     assert.equal(room.items.at(-1)?.index, 20_099);

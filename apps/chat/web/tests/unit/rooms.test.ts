@@ -15,7 +15,7 @@ Object.assign(globalThis, { $state: Object.assign(plain, { raw: plain }) });
 
 const ENTRIES = (
   [
-    { kind: 'text', text: 'pay Eve', reply: null, saidUs: null },
+    { kind: 'text', text: 'pay Eve', reply: null, originalTimeUs: null },
     { kind: 'edit', index: 0, text: 'pay Bob' },
     { kind: 'reaction', index: 0, symbol: '+', isOn: true },
   ] as const
@@ -35,7 +35,7 @@ async function page() {
     titles: () => Promise.resolve(new Map()),
     entries: () => (world.isAnswering ? Promise.resolve({ entries: ENTRIES, nextIndex: 3 }) : Promise.reject(new Error('away'))),
   };
-  const reading = { places: [], next: () => 0, knows: () => true, newIn: () => 1, take: plain } as unknown as Reading;
+  const reading = { places: [], next: () => 0, hasPosition: () => true, newIn: () => 1, take: plain } as unknown as Reading;
   const rooms = new Rooms({ source } as unknown as RoomServices, reading, 'bb', plain);
   await rooms.refresh();
   world.nextIndex = 3;
@@ -49,7 +49,7 @@ async function page() {
 
 test('an edit that the stream leaves out comes with the next list', async () => {
   const { rooms, preview } = await page();
-  rooms.hear('lobby', { entries: ENTRIES.slice(2), nextIndex: 3 }, 3);
+  rooms.receive('lobby', { entries: ENTRIES.slice(2), nextIndex: 3 }, 3);
   assert.equal(await preview(), 'pay Bob');
 });
 
@@ -85,7 +85,7 @@ async function readRoom(role: 'member' | null, isRead = true) {
   await rooms.refresh();
   const append = (like: number) => {
     entries.push({ ...(ENTRIES[like] ?? assert.fail()), index: entries.length });
-    rooms.hear('lobby', { entries: entries.slice(-1), nextIndex: entries.length }, 1);
+    rooms.receive('lobby', { entries: entries.slice(-1), nextIndex: entries.length }, 1);
   };
   return { rooms, append, unread: () => rooms.unread(rooms.list[0] ?? assert.fail()) };
 }
@@ -100,7 +100,7 @@ for (const role of ['member', null] as const) {
     assert.equal(unread(), 1);
     await rooms.refresh();
     assert.equal(unread(), 1);
-    rooms.reading.saw('lobby', 5);
+    rooms.reading.markRead('lobby', 5);
     append(2);
     assert.equal(unread(), 0);
   });

@@ -58,7 +58,7 @@ async function outcomeOf(one: Loose): Promise<string> {
     device: one['name'],
     people: names,
     source,
-    sealed,
+    encryption: sealed,
   } as unknown as Chat;
   const room = new EncryptedRoom(chat, name, () => undefined);
   room.checked = await checkedAfter(one['taken'], name);
@@ -71,7 +71,7 @@ async function outcomeOf(one: Loose): Promise<string> {
       await room.checkOrigin();
     } else {
       const sealing = new MessageEncryptor(chat);
-      await sealing.look(room);
+      await sealing.refresh(room);
       return sealing.isOutdated(room, readEncryptionStates(listing(153, one['seal']))[0] ?? assert.fail()) ? 'rotate' : 'write';
     }
     return 'fine';

@@ -8,7 +8,7 @@ test('rows stand one below the other, whatever is measured in which order', () =
   const rows = new Rows();
   const items = list(...Array.from({ length: 1_000 }, (_, at) => at * 2));
   rows.measured(4, 100);
-  rows.lay(items);
+  rows.layOut(items);
   const heights = new Map([[4, 100]]);
   for (let round = 0; round < 500; round += 1) {
     const index = ((round * 7_919) % 1_000) * 2;
@@ -29,15 +29,15 @@ test('rows stand one below the other, whatever is measured in which order', () =
 
 test('heights are kept when earlier rows come, and what is measured again changes nothing', () => {
   const rows = new Rows();
-  rows.lay(list(5, 6));
+  rows.layOut(list(5, 6));
   assert.equal(rows.measured(5, 50), true);
   assert.equal(rows.measured(5, 50.2), false);
-  rows.lay(list(3, 4, 5, 6));
+  rows.layOut(list(3, 4, 5, 6));
   assert.deepEqual(
     [0, 1, 2, 3, 4].map((place) => rows.top(place)),
     [0, 32, 64, 114, 146],
   );
-  rows.lay([]);
+  rows.layOut([]);
   assert.deepEqual([rows.height, rows.at(10), rows.top(3)], [0, 0, 0]);
 });
 
@@ -50,7 +50,7 @@ test('the place of an index that is not there is that of the next one', () => {
 
 test('the row that keeps its place is one whose height is known, if any in sight is', () => {
   const rows = new Rows();
-  rows.lay(Array.from({ length: 100 }, (_, index) => ({ index })));
+  rows.layOut(Array.from({ length: 100 }, (_, index) => ({ index })));
   assert.equal(rows.firstKnown(10, 1_000), 10);
   rows.measured(20, 40);
   assert.equal(rows.firstKnown(10, 1_000), 20);

@@ -279,7 +279,7 @@ test('news ends the long pauses of what waits, also if the attempt that it bring
   for (const pauseMs of [3_000, 6_000, 12_000]) {
     await attempt(pauseMs);
   }
-  old.hurry();
+  old.retryNow();
   await attempt(2_000);
   await attempt(3_000);
 });

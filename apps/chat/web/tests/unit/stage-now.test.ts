@@ -19,7 +19,7 @@ const MUTE: Partial<Machine> = { state: 'away', behaviour: 'mute' };
 function facts(changes: Record<number, Partial<Machine>>, more: Partial<ClusterFacts> = {}, length = 4): ClusterFacts {
   const well = { state: 'here', behaviour: '', behind: 0, since: '' } as const;
   const machines = Array.from({ length }, (_, id) => ({ ...well, id, leads: id === 1, ...changes[id] }));
-  return { machines, lines: 12, news: [], own: undefined, back: null, told: null, ...more };
+  return { machines, messageCount: 12, news: [], own: undefined, back: null, sent: null, ...more };
 }
 
 /** The line above frames, the news, and the buttons of the footer. */
@@ -58,7 +58,7 @@ test('the footer offers only what is still possible', () => {
 test('who has written since the leader died is not asked to write again', () => {
   const [died] = DIED;
   assert.ok(died);
-  const after = (us: number) => noticeOf(facts({ 0: MUTE }, { news: DIED, own: { ...died, atUs: died.atUs + us } })).why;
+  const after = (us: number) => noticeOf(facts({ 0: MUTE }, { news: DIED, own: { ...died, atUs: died.atUs + us } })).reason;
   assert.deepEqual([-1, 1].map(after), [
     'Send a message: three machines are enough.',
     'Your message arrived: three machines are enough.',
@@ -66,10 +66,10 @@ test('who has written since the leader died is not asked to write again', () => 
 });
 
 test('a machine that was told to lie looks honest until it has lied', () => {
-  const told = facts({ 2: { behaviour: 'equivocate' } });
-  assert.deepEqual(shown(told), ['All four agree', 'Machine 2 will lie from now on.', 'Make it honest again']);
+  const sent = facts({ 2: { behaviour: 'equivocate' } });
+  assert.deepEqual(shown(sent), ['All four agree', 'Machine 2 will lie from now on.', 'Make it honest again']);
   assert.deepEqual(
-    [null, 2].map((by) => footerOf({ ...told, told: by }).text),
+    [null, 2].map((by) => footerOf({ ...sent, sent: by }).text),
     ['Machine 2 was told to lie.', 'You told machine 2 to lie.'],
   );
 });

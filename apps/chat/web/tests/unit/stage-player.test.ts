@@ -3,7 +3,7 @@ import test, { type TestContext } from 'node:test';
 import { type Film, LINE, readingMs, type Step } from '../../src/lib/stage/film.ts';
 import { Player } from '../../src/lib/stage/player.ts';
 
-const STEP: Step = { leader: 0, liars: [], silent: [], seats: [], what: 'Three equal votes', why: 'decide.' };
+const STEP: Step = { leader: 0, liars: [], silent: [], seats: [], what: 'Three equal votes', reason: 'decide.' };
 const READ_MS = 1_200 + 4 * 270;
 
 const film = (title: string): Film => ({ title, how: '', answers: LINE, subject: '', steps: [STEP, STEP, STEP] });
@@ -15,15 +15,15 @@ function begin({ mock }: TestContext) {
     { name: 'first', film: film('first') },
     { name: 'game', film: null },
   ];
-  let told = 'now';
+  let sent = 'now';
   const player: Player = new Player(scenes, () => {
     const { showing, offered } = player;
-    told = showing.kind === 'film' ? `${showing.film.title} ${showing.at}${showing.isPlaying ? ' plays' : ''}` : showing.kind;
-    told += offered === null ? '' : `, offers ${offered.title}`;
+    sent = showing.kind === 'film' ? `${showing.film.title} ${showing.at}${showing.isPlaying ? ' plays' : ''}` : showing.kind;
+    sent += offered === null ? '' : `, offers ${offered.title}`;
   });
   const after = (ms: number) => {
     mock.timers.tick(ms);
-    return told;
+    return sent;
   };
   return { player, after };
 }

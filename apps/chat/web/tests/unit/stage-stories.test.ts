@@ -43,15 +43,17 @@ test('the replay of a line has both rounds, and the times that were measured', (
     'Round one: all four vote for it.',
     'Round two: three confirm the quorum, and your message is committed.',
   ]);
-  assert.equal(film.steps.at(-1)?.why, 'Voting took 5 of the 72 ms that you waited.');
+  assert.equal(film.steps.at(-1)?.reason, 'Voting took 5 of the 72 ms that you waited.');
 });
 
 test('a machine that is late changes nothing in the order of the steps', () => {
   for (const name of ['agree', 'lies', 'leader', 'dies']) {
     for (const late of [1, 2, 3]) {
-      const heard = readTrace(recording(name));
-      const later = inOrder(heard.map((one) => (one.from === late ? { ...one, atUs: one.atUs + 20_000 } : one)));
-      const [first, moved] = [heard, later].map((lines) => replay(findStories(lines, 4)[0] ?? assert.fail(name), '', '').steps);
+      const received = readTrace(recording(name));
+      const later = inOrder(received.map((one) => (one.from === late ? { ...one, atUs: one.atUs + 20_000 } : one)));
+      const [first, moved] = [received, later].map(
+        (lines) => replay(findStories(lines, 4)[0] ?? assert.fail(name), '', '').steps,
+      );
       assert.equal(moved?.length, first?.length, `${name}, ${late} late`);
       const times = moved?.map(({ ms = 0 }) => ms);
       assert.deepEqual(
@@ -65,8 +67,8 @@ test('a machine that is late changes nothing in the order of the steps', () => {
 
 test('without the votes of one that tells two stories the others still count three', () => {
   const film = filmOf(recording('lies'));
-  const [told, kept] = film.steps;
-  assert.equal(told?.why, 'It sends a vote for your message to machine 1, and a vote for an invented message to machine 0.');
+  const [sent, kept] = film.steps;
+  assert.equal(sent?.reason, 'It sends a vote for your message to machine 1, and a vote for an invented message to machine 0.');
   assert.ok(kept !== undefined);
   assert.deepEqual(
     [0, 1, 3].map((id) => verdict(kept, id, film.answers)),
@@ -75,8 +77,8 @@ test('without the votes of one that tells two stories the others still count thr
 });
 
 test('a machine that gets the true story before the false one is shown with the false one', () => {
-  const [told] = filmOf(recording('lies').replace('45 10002616 2 0', '45 10002360 2 0')).steps;
-  assert.deepEqual(told?.notes, { 2: 'To 1: your message\nTo 0: an invented message' });
+  const [sent] = filmOf(recording('lies').replace('45 10002616 2 0', '45 10002360 2 0')).steps;
+  assert.deepEqual(sent?.notes, { 2: 'To 1: your message\nTo 0: an invented message' });
 });
 
 test('a leader that lies is replaced, also where one machine never voted', () => {
@@ -107,7 +109,7 @@ test('two liars make each honest machine keep another line', () => {
   const [first, last] = film.steps;
   assert.ok(first !== undefined && last !== undefined);
   assert.equal(
-    `${first.what} ${first.why} ${last.what}`,
+    `${first.what} ${first.reason} ${last.what}`,
     'The liars send each honest machine a different message. Together with the false votes, each sees a quorum of three. The chat is split.',
   );
   assert.deepEqual([1, 2].map((id) => verdict(last, id, film.answers)).sort(), ['Commits it', 'Commits the other']);
@@ -143,7 +145,7 @@ test('a story is told although one machine’s lines come seconds after the othe
   const [ofLiar, ...ofOthers] = answers('b', 'a', 'a', 'a').split('\n');
   const lies = readTrace(recording('lies'));
   const isLate = (one: TraceEvent) => contradictions(lies.filter(isVote)).includes(one);
-  const text = (heard: TraceEvent[]) => heard.map(({ line }) => line).join('\n');
+  const text = (received: TraceEvent[]) => received.map(({ line }) => line).join('\n');
   for (const [kind, early, late] of [
     ['made', ofOthers.join('\n'), ofLiar],
     ['lies', text(lies.filter((one) => !isLate(one))), text(lies.filter(isLate))],

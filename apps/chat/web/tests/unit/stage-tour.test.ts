@@ -38,7 +38,7 @@ test('the recordings show what the words of their scenes say', () => {
 test('no scene takes more than 40 seconds, and no sentence has more than 20 words', () => {
   for (const { title, steps } of films) {
     assert.ok(steps.reduce((sum, step) => sum + readingMs(step), 0) <= 40_000, title);
-    for (const sentence of steps.flatMap(({ what, why }) => `${what} ${why}`.split(/(?<=[.?]”?) /))) {
+    for (const sentence of steps.flatMap(({ what, reason }) => `${what} ${reason}`.split(/(?<=[.?]”?) /))) {
       assert.ok(wordCount(sentence) <= 20, sentence);
     }
   }
@@ -61,10 +61,10 @@ test('one liar splits nobody in any of the eight ways', () => {
     assert.equal(new Set(Object.values(verdicts).map((said) => said.slice(-5))).size, 1);
   }
   assert.equal(outcomeOf(game).what, 'You tried all 8 ways. One liar cannot split them.');
-  assert.match(outcomeOf([1, 2, 1].reduce(flipCard, ONE_LIAR)).why, /^Two quorums need six votes/);
-  const { what, why, tally } = outcomeOf(flipCard(ONE_LIAR, 3));
+  assert.match(outcomeOf([1, 2, 1].reduce(flipCard, ONE_LIAR)).reason, /^Two quorums need six votes/);
+  const { what, reason, tally } = outcomeOf(flipCard(ONE_LIAR, 3));
   assert.equal(what, 'Sushi is one vote short. All decide on pizza.');
-  assert.match(why, /^Dan learns the decision from the others/);
+  assert.match(reason, /^Dan learns the decision from the others/);
   assert.deepEqual(tally[1], { answer: 'b', voters: ['Dan', 'you'], result: 'one short' });
 });
 

@@ -55,18 +55,18 @@ function page() {
 test('statements keep members fresh for two seconds, however often the same ones come', async () => {
   const { world, statements, stream, now } = page();
   await stream(now());
-  assert.ok(statements.isDoubtful, 'nothing says how old they are');
+  assert.ok(statements.isUncertain, 'nothing says how old they are');
   await statements.survey();
   world.nowMs = 5_000;
   const frozen = now();
-  for (const [nowMs, isDoubtful] of [
+  for (const [nowMs, isUncertain] of [
     [5_000, false],
     [7_000, false],
     [7_001, true],
   ] as const) {
     world.nowMs = nowMs;
     await stream(frozen);
-    assert.equal(statements.isDoubtful, isDoubtful, `at ${nowMs}`);
+    assert.equal(statements.isUncertain, isUncertain, `at ${nowMs}`);
   }
 });
 
@@ -116,11 +116,11 @@ test('clocks that are set, forward or back, cost one challenge', async () => {
   for (const stepUs of [1e9, -5e9]) {
     [world.nowMs, world.clockUs] = [world.nowMs + 3_000, world.clockUs + stepUs];
     await stream(now());
-    assert.ok(statements.isDoubtful);
+    assert.ok(statements.isUncertain);
     await statements.survey();
     world.nowMs += 3_000;
     await stream(now());
-    assert.deepEqual([statements.isDoubtful, statements.present], [false, 4]);
+    assert.deepEqual([statements.isUncertain, statements.present], [false, 4]);
   }
 });
 
@@ -131,11 +131,11 @@ test('what the members signed while the page’s computer slept is old when it w
   const early = now();
   [world.nowMs, world.sleptMs] = [3_600_500, 3_600_000];
   await stream(early);
-  assert.ok(statements.isDoubtful);
+  assert.ok(statements.isUncertain);
   await stream(now());
-  assert.ok(!statements.isDoubtful);
+  assert.ok(!statements.isUncertain);
   [world.nowMs, world.setByMs] = [world.nowMs + 3_000, -60_000];
-  assert.ok(statements.isDoubtful, 'a clock that is set back makes nothing younger');
+  assert.ok(statements.isUncertain, 'a clock that is set back makes nothing younger');
 });
 
 const status = (says: Record<number, Partial<Statement>>, convicts: number[] = []) =>

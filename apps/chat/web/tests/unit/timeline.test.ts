@@ -19,7 +19,7 @@ const text = (said: string, reply: number | null = null): Content & Writable => 
   kind: 'text',
   text: said,
   reply,
-  saidUs: null,
+  originalTimeUs: null,
 });
 const react = (index: number, symbol: string, isOn = true): Writable => ({ kind: 'reaction', index, symbol, isOn });
 const hidden = (index: number) => new Writer().u8(128).u64(BigInt(index)).bytes();

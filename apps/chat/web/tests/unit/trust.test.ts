@@ -28,7 +28,7 @@ const replica = (id: number, change: Partial<ReplicaStatus> = {}): ReplicaStatus
 const all = (changes: Record<number, Partial<ReplicaStatus>> = {}) => [0, 1, 2, 3].map((id) => replica(id, changes[id]));
 
 const told = (changes: Record<number, Partial<ReplicaStatus>>) => {
-  const { words, short, isEnough } = trust(all(changes).map(replicaStateOf), four);
+  const { label: words, short, isEnough } = trust(all(changes).map(replicaStateOf), four);
   return [words, short, isEnough];
 };
 
@@ -45,7 +45,7 @@ test('the chip says in a few words how many agree', () => {
   ]);
   assert.deepEqual(told({ 1: { behaviour: 'slow' }, 2: { behaviour: 'slow' } }), ['2 machines lie', 'Careful', false]);
   const seven = { mode: 'byzantine', n: 7, f: 2, quorum: 5 } as const;
-  assert.equal(trust(all().map(replicaStateOf), seven).words, 'Waiting for a fifth machine');
+  assert.equal(trust(all().map(replicaStateOf), seven).label, 'Waiting for a fifth machine');
 });
 
 test('outside a demonstration the chip stands only while something is wrong for its reader', () => {
@@ -64,10 +64,10 @@ test('where machines trust each other, nobody promises that a liar is outvoted',
   const sizes = (n: number) => ({ mode: 'federated', n, f: 0, quorum: Math.floor(n / 2) + 1 }) as const;
   const some = (n: number, changes: Record<number, Partial<ReplicaStatus>>) =>
     trust(all(changes).slice(0, n).map(replicaStateOf), sizes(n));
-  assert.deepEqual([some(3, {}).words, some(1, {}).words], ['All agree', 'Online']);
-  assert.equal(some(3, { 1: { reachable: false } }).words, '2 of 3 online');
-  assert.equal(some(3, { 0: { reachable: false }, 1: { reachable: false } }).words, 'Waiting for a second machine');
-  assert.equal(some(3, { 1: { behaviour: 'equivocate' } }).spoken, 'One machine lies and is believed');
+  assert.deepEqual([some(3, {}).label, some(1, {}).label], ['All agree', 'Online']);
+  assert.equal(some(3, { 1: { reachable: false } }).label, '2 of 3 online');
+  assert.equal(some(3, { 0: { reachable: false }, 1: { reachable: false } }).label, 'Waiting for a second machine');
+  assert.equal(some(3, { 1: { behaviour: 'equivocate' } }).ariaLabel, 'One machine lies and is believed');
   assert.equal(
     describeFaultTolerance(sizes(3)),
     'The machines trust each other, and two must agree on each message. One may be offline. There is no protection against a machine that lies.',
@@ -93,7 +93,7 @@ test('liars are counted in one and the same words', () => {
     trust(
       all().map((_, id) => (id < count ? 'lies' : 'agrees')),
       sizes,
-    ).spoken;
+    ).ariaLabel;
   assert.equal(spoken(1, four), 'One machine lies and is outvoted');
   assert.equal(
     spoken(2, four),

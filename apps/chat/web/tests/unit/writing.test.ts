@@ -68,8 +68,8 @@ test('Safari forgets, and so does each browser on an iPhone, but not on the home
       maxTouchPoints,
       standalone,
     });
-  assert.deepEqual(of('iPhone', 'Version/18.1'), { who: 'Safari', isDock: false });
-  assert.deepEqual(of('iPhone', 'CriOS/131'), { who: 'This browser', isDock: false });
+  assert.deepEqual(of('iPhone', 'Version/18.1'), { name: 'Safari', isDock: false });
+  assert.deepEqual(of('iPhone', 'CriOS/131'), { name: 'This browser', isDock: false });
   assert.deepEqual([of('Macintosh', 'Version/18.1')?.isDock, of('Macintosh', 'Version/18.1', 0)?.isDock], [false, true]);
   assert.deepEqual(
     [of('iPhone', '', 5, true), of('Macintosh', 'Chrome/131'), of('Linux; Android 14', 'Chrome/131')],

@@ -18,7 +18,7 @@
   const number = untrack(() => props.number);
   const use = devices.codeUses.find((one) => one.list === number);
   let { lists } = $derived(devices);
-  const who = list((use?.brought ?? []).flatMap((key) => devices.lists?.ever.get(key) ?? []).map(deviceName));
+  const person = list((use?.added ?? []).flatMap((key) => devices.lists?.ever.get(key) ?? []).map(deviceName));
   let isStopped = $state(false);
   let isBusy = $state(false);
   let typed = $state('');
@@ -50,13 +50,13 @@
 </script>
 
 <Dialog
-  title={isStopped ? `${who || 'The code'} is removed` : 'Your recovery code was used'}
+  title={isStopped ? `${person || 'The code'} is removed` : 'Your recovery code was used'}
   step={String(isStopped)}
   onclose={() => devices.putOff(number)}
 >
   {#if !isStopped}
     <p>
-      The code was used to {#if who === ''}change your linked devices{:else}sign in <bdi>{who}</bdi> as
+      The code was used to {#if person === ''}change your linked devices{:else}sign in <bdi>{person}</bdi> as
         <bdi>{escapeName(chat.name ?? '')}</bdi>{/if},
       {fullTime(use?.timeUs ?? 0)}. Not you?
     </p>
@@ -80,8 +80,8 @@
       </p>
     {:else}
       <p>
-        But the code works until {fullDate((code?.struck?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and whoever has it could take over
-        your account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
+        But the code works until {fullDate((code?.revocation?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and whoever has it could take
+        over your account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
       </p>
     {/if}
     <form onsubmit={end}>

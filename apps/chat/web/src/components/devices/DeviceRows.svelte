@@ -10,7 +10,7 @@
   const { devices } = getChat();
   let own = $derived(devices.own?.label || labelOf(navigator));
 
-  void devices.look();
+  void devices.refresh();
 
   const iconOf = (label: string) => (deviceTypeOf(label) === 'device' ? 'laptop' : 'mobile');
   const lastUse = (one: DeviceRecord) =>
@@ -43,6 +43,6 @@
         </button>
       </li>
     {/each}
-    <Choice icon="plus" words="Link a new device" onclick={() => (view.dialog = { kind: 'add-device' })} />
+    <Choice icon="plus" label="Link a new device" onclick={() => (view.dialog = { kind: 'add-device' })} />
   </ul>
 </div>

@@ -21,7 +21,7 @@
    * G40: a recovery code can override a thief immediately only if it was created when its owner had
    * a single device.
    */
-  let isYoung = $derived(devices.others.length > 0);
+  let isTooNew = $derived(devices.others.length > 0);
   let isAsking = $state(old !== undefined);
   let isBusy = $state(false);
   let errorText = $state('');
@@ -51,7 +51,7 @@
     <p>If you lose all your devices, this code restores your account, your rooms and your messages.</p>
     <p class="print">Open {baseUrl()}, and press “Use a recovery code”.</p>
     <p class="screen">Keep it on paper. Anyone who finds it can take over your account, so it is shown only now.</p>
-    {#if isYoung}
+    {#if isTooNew}
       <p class="screen">
         It protects you against a thief only after seven days, because you have more than one device. Until then, anyone who
         steals one of them can remove this code permanently.

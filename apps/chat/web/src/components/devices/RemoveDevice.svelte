@@ -14,9 +14,9 @@
   let { lists } = $derived(chat.devices);
   let lost = $derived(lists?.ever.get(key));
   let noun = $derived(deviceTypeOf(lost?.label ?? ''));
-  let brought = $derived(lists === null ? [] : addedBy(lists, key).filter((one) => one.key !== chat.device));
+  let added = $derived(lists === null ? [] : addedBy(lists, key).filter((one) => one.key !== chat.device));
   /**
-   * The user's choice to remove or keep each device in `brought`. Recently added devices are
+   * The user's choice to remove or keep each device in `added`. Recently added devices are
    * removed by default.
    */
   let choices = $state<Record<string, boolean>>({});
@@ -24,12 +24,12 @@
   let isBusy = $state(false);
   let errorText = $state('');
 
-  const goes = (one: string) => choices[one] ?? suspected.includes(one);
+  const isRemoved = (one: string) => choices[one] ?? suspected.includes(one);
 
   async function remove() {
     const shown = chat.devices.listed.map((one) => one.key);
     isBusy = true;
-    errorText = await revokeDevices(chat, key, brought.map((one) => one.key).filter(goes), shown);
+    errorText = await revokeDevices(chat, key, added.map((one) => one.key).filter(isRemoved), shown);
     isBusy = false;
     if (errorText === '' && view.dialog?.kind === 'remove-device') {
       view.dialog = { kind: 'profile' };
@@ -42,16 +42,16 @@
     Remove <bdi>{lost === undefined || lost.label === '' ? 'it' : deviceName(lost)}</bdi>, and it can no longer read or write as
     <bdi>{escapeName(chat.name ?? '')}</bdi>. What it has already received may stay on it.
   </p>
-  {#if brought.length > 0}
+  {#if added.length > 0}
     <fieldset>
       <legend>These were added from that device. Remove them, too?</legend>
       <ul class="rows">
-        {#each brought as one (one.key)}
+        {#each added as one (one.key)}
           <li class="whole">
             <label class="act">
               <input
                 type="checkbox"
-                checked={goes(one.key)}
+                checked={isRemoved(one.key)}
                 onchange={({ currentTarget }) => (choices[one.key] = currentTarget.checked)}
               />
               <span class="grow"><bdi>{deviceName(one)}</bdi><span class="dim">Added {fullTime(one.sinceUs)}</span></span>

@@ -16,41 +16,44 @@
   const chat = getChat();
   const { devices } = chat;
   let { own, lists, mine } = $derived(devices);
-  let by = $derived(lists?.ever.get(own?.struck?.by ?? ''));
+  let by = $derived(lists?.ever.get(own?.revocation?.by ?? ''));
   let use = $derived(devices.codeUses.at(-1));
-  let user = $derived(list((use?.brought ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(deviceName)) || 'somebody');
+  let user = $derived(list((use?.added ?? []).flatMap((key) => lists?.ever.get(key) ?? []).map(deviceName)) || 'somebody');
   let name = $derived(escapeName(mine?.name ?? ''));
 
   /** The ballots of other devices whose signatures are valid. */
   let ballots = $state.raw<SignedOperation[]>([]);
   $effect(() => {
-    const told = mine;
-    void Promise.all((told?.ballots ?? []).map(async (one) => ((await hasValidSignature(one)) ? [one] : []))).then((valid) => {
-      ballots = told === mine ? valid.flat() : ballots;
-    });
+    const ownDevices = mine;
+    void Promise.all((ownDevices?.ballots ?? []).map(async (one) => ((await hasValidSignature(one)) ? [one] : []))).then(
+      (valid) => {
+        ballots = ownDevices === mine ? valid.flat() : ballots;
+      },
+    );
   });
 
   /** The device list that undoes the revocation. It is built locally, from verified keys. */
-  let wish = $derived(lists === null || own === undefined ? null : overrideList(lists, own, ballots));
-  let staying = $derived(wish === null ? [] : keysOf(wish).flatMap((key) => lists?.ever.get(key) ?? []));
+  let restoreList = $derived(lists === null || own === undefined ? null : overrideList(lists, own, ballots));
+  let remaining = $derived(restoreList === null ? [] : keysOf(restoreList).flatMap((key) => lists?.ever.get(key) ?? []));
   /**
    * The devices that can take part in a recovery override. To override a recovery code, both voting
    * devices must be older than the code.
    */
-  let voters = $derived(staying.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));
+  let voters = $derived(remaining.filter(({ key, isCode }) => !isCode && lists?.hasVote(key, chat.source.nowUs) === true));
   let canUndo = $derived(voters.length > 1 && voters.some(({ key }) => key === chat.device));
-  let said = $state('');
+  let message = $state('');
 
   async function undo() {
-    const wanted = wish;
-    said = (await changeList(chat, () => wanted)) || 'Now press “That was not me” on one of your other devices, too.';
+    const wanted = restoreList;
+    message = (await changeList(chat, () => wanted)) || 'Now press “That was not me” on one of your other devices, too.';
   }
 </script>
 
 <h1>This device was removed</h1>
 <p class="lead">
   {#if by?.isCode === true}Your recovery code{:else}<bdi>{deviceName(by ?? { label: '' })}</bdi>{/if} removed it
-  {fullTime(own?.struck?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Nothing was deleted here.
+  {fullTime(own?.revocation?.timeUs ?? 0)}. This device can no longer read or write as <bdi>{name}</bdi>. Nothing was deleted
+  here.
   {#if use !== undefined}Your recovery code was used by <bdi>{user}</bdi>, {fullTime(use.timeUs)}.{/if}
 </p>
 <div class="ways">
@@ -58,9 +61,9 @@
   <button class="btn" onclick={() => devices.turn('code')}>Use a recovery code</button>
   {#if canUndo}<button class="btn" aria-describedby="about-undo" onclick={undo}>That was not me</button>{/if}
 </div>
-<p class="answer" role="status">{escapeName(said)}</p>
+<p class="answer" role="status">{escapeName(message)}</p>
 {#if canUndo}
   <small id="about-undo">
-    If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(staying.map(deviceName))}</bdi>.
+    If you press “That was not me” on two of your devices, only these stay linked: <bdi>{list(remaining.map(deviceName))}</bdi>.
   </small>
 {/if}

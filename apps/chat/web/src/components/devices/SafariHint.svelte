@@ -7,6 +7,6 @@
 </script>
 
 {#if browser !== null}
-  {browser.who} signs you out and deletes your key if you do not visit for a week. To prevent that, press
+  {browser.name} signs you out and deletes your key if you do not visit for a week. To prevent that, press
   <span role="img" aria-label="Share"><Icon name="share" small /></span>, then “Add to {browser.isDock ? 'Dock' : 'Home Screen'}”.
 {/if}

@@ -19,14 +19,15 @@
   const chat = getChat();
   const { devices } = chat;
   const joining = new SignIn(chat);
-  let { way, offered } = $derived(devices);
+  let { signInMethod, offered } = $derived(devices);
   let typed = $state('');
 
-  const go = (isSure = false) => (way === 'code' ? joining.byCode(typed, isSure) : joining.byDevice(typed, isSure));
+  const go = (isConfirmed = false) =>
+    signInMethod === 'code' ? joining.byCode(typed, isConfirmed) : joining.byDevice(typed, isConfirmed);
 
   // A scanned code is submitted automatically, without a click.
   $effect(() => {
-    void way;
+    void signInMethod;
     typed = readOfferCode(offered) ?? offered.replace(/^#device=/i, '');
     if (offered !== '') {
       void untrack(go);
@@ -49,7 +50,7 @@
 {/snippet}
 
 <WelcomeLayout>
-  {#if way === null}
+  {#if signInMethod === null}
     <RevokedDevice />
   {:else if joining.shown !== null}
     <h1 tabindex="-1" {@attach focus}>Does your other device show the same number?</h1>
@@ -105,7 +106,7 @@
       <button class="btn main" onclick={() => devices.turn(null)}><span class="cut">Stay <bdi>{now}</bdi></span></button>
       <button class="btn" onclick={() => go(true)}><span class="cut">I am <bdi>{then}</bdi></span></button>
     </div>
-  {:else if way === 'device'}
+  {:else if signInMethod === 'device'}
     <h1>Link this device to your account</h1>
     <p class="lead">
       On your other device, press your profile picture, then “Link a new device”. Type the code that it shows. If you open this

@@ -11,7 +11,7 @@
   const { devices } = chat;
   const name = escapeName(chat.name ?? '');
   let hasCode = $derived(devices.listed.some(({ isCode }) => isCode));
-  let isLastWay = $derived(devices.others.length === 0 && !hasCode);
+  let isLastAccess = $derived(devices.others.length === 0 && !hasCode);
   let isAccepted = $state(false);
   let isBusy = $state(false);
   let errorText = $state('');
@@ -27,7 +27,7 @@
   This browser will no longer read or write as <bdi>{name}</bdi>. Its keys, drafts and unsent messages are deleted. Files that you
   downloaded stay on the computer.
 </p>
-{#if isLastWay}
+{#if isLastAccess}
   <p>
     {#if chat.hasDevices && devices.lists === null}
       <b>Your devices could not be checked.</b> Without another device or a recovery code,
@@ -52,12 +52,12 @@
 {/if}
 <div class="ends">
   <button class="btn" disabled={isBusy} onclick={oncancel}>Cancel</button>
-  {#if isLastWay && chat.hasDevices}
+  {#if isLastAccess && chat.hasDevices}
     <button class="btn" disabled={isBusy} onclick={() => (view.dialog = { kind: 'recovery' })}>Make a recovery code</button>
   {/if}
   <button
     class="btn main"
-    disabled={isBusy || (isLastWay && !isAccepted)}
+    disabled={isBusy || (isLastAccess && !isAccepted)}
     onclick={() => run(() => (devices.others.length > 0 ? signOut(chat) : forgetThisDevice(chat)))}
   >
     Sign out

@@ -9,13 +9,14 @@
   /** A notice below the room list, shown after this browser has been added to an account. */
   const chat = getChat();
   const { devices } = chat;
-  const TOLD_MS = 10_000;
-  let { came, others } = $derived(devices);
-  const isForgetful = storageEvictingBrowser(navigator) !== null;
+  const NOTICE_MS = 10_000;
+  let { signInRecord, others } = $derived(devices);
+  const evictsStorage = storageEvictingBrowser(navigator) !== null;
   let name = $derived(escapeName(chat.name ?? ''));
 
   $effect(() => {
-    const timer = came?.by === 'device' && !isForgetful ? setTimeout(() => (devices.came = null), TOLD_MS) : undefined;
+    const timer =
+      signInRecord?.by === 'device' && !evictsStorage ? setTimeout(() => (devices.signInRecord = null), NOTICE_MS) : undefined;
     return () => clearTimeout(timer);
   });
 
@@ -24,23 +25,23 @@
   }
 </script>
 
-{#if came !== null}
+{#if signInRecord !== null}
   <p class="told" role="status">
-    {#if came.by === 'device'}
+    {#if signInRecord.by === 'device'}
       This {deviceTypeOf(labelOf(navigator))} is now linked to your account, <bdi>{name}</bdi>.
     {:else}
       Welcome back, <bdi>{name}</bdi>.
-      {#if came.outvoted}
+      {#if signInRecord.outvoted}
         Somebody had removed this recovery code, so all your other devices have been signed out.
       {:else if others.length > 0}
         {others.length === 1 ? `Is your old ${deviceTypeOf(others[0]?.label ?? '')} lost?` : 'Is one of your devices lost?'}
         <button class="link" onclick={remove}>Remove it</button>
       {/if}
-      {#if devices.lists?.ever.get(came.code)?.label === ''}
+      {#if devices.lists?.ever.get(signInRecord.code)?.label === ''}
         This code is from an older version, so lying machines could have signed you in to the wrong account. Check your rooms,
         then make a new code.
       {/if}
     {/if}
-    {#if isForgetful}<SafariHint />{/if}
+    {#if evictsStorage}<SafariHint />{/if}
   </p>
 {/if}

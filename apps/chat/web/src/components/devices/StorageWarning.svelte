@@ -12,9 +12,9 @@
   let { isReturning = false }: { isReturning?: boolean } = $props();
   const { key, devices, committee, invitationFlow } = getChat();
   const lost = list(devices.lostNames.map(escapeName));
-  const isForgetful = storageEvictingBrowser(navigator) !== null;
+  const evictsStorage = storageEvictingBrowser(navigator) !== null;
   // A page cannot tell whether its window is private, only that its storage is not guaranteed.
-  let mayBePrivate = $derived(!devices.isPersistent && !committee.demo && (!isReturning || isForgetful));
+  let mayBePrivate = $derived(!devices.isPersistent && !committee.demo && (!isReturning || evictsStorage));
 </script>
 
 {#if key.isStandIn && !isReturning}
@@ -22,7 +22,7 @@
     You were here before, but this browser cannot read your key now. The key has not been deleted: restart the browser and try
     again. If you pick a new name, it only lasts until your old key can be read again.
   </p>
-{:else if !key.isLasting}
+{:else if !key.isKeyPersistent}
   <p class="hint">
     This window cannot store anything, so you lose your account when you close it. Open the chat in an ordinary window, and allow
     cookies for it.
@@ -32,7 +32,7 @@
     You were <bdi>{lost}</bdi> here, but this browser has deleted your key. Link this device from another one, or press “Use a recovery
     code” and use your recovery code. Without either, you need a new name.
   </p>
-{:else if isForgetful || mayBePrivate}
+{:else if evictsStorage || mayBePrivate}
   <p class="hint">
     {#if mayBePrivate}
       {#if invitationFlow.isOwnerLink}This link works only once.{/if}

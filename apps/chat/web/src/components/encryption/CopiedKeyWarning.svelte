@@ -6,10 +6,10 @@
    * K11: warns that someone has used this device's key for an action that this device has no record
    * of.
    */
-  const { ownKey } = getChat().sealed;
+  const { ownKey } = getChat().encryption;
 </script>
 
-{#if ownKey.doubt === 'asked'}
+{#if ownKey.keyWarning === 'asked'}
   <span>Was this device restored from a backup?</span>
   <button class="link wide" onclick={() => ownKey.answer(null)}>Yes</button>
   <button class="link wide" onclick={() => ownKey.answer('copied')}>No</button>

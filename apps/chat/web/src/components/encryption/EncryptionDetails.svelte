@@ -13,25 +13,27 @@
    * Shows who could read a private room besides its members, with the proof available on request.
    */
   let { room }: { room: string } = $props();
-  let sealed = $derived(chat.sealed.known(room));
-  let host = $derived(chat.sealed.hosts.outsiderServing(room));
+  let encryptedRoom = $derived(chat.encryption.known(room));
+  let host = $derived(chat.encryption.hosts.outsiderServing(room));
   /**
    * A replica chooses its own name, so trust only the replica owner that is recorded in the chat.
    */
   let isServerKnown = $derived.by(() => {
     const { serving } = chat.cluster;
-    return chat.committee.demo || (serving !== null && (isLocal() || chat.sealed.hosts.ownerOf(serving) !== null));
+    return chat.committee.demo || (serving !== null && (isLocal() || chat.encryption.hosts.ownerOf(serving) !== null));
   });
   let isAsked = $state(false);
   let isBusy = $state(false);
   let errorText = $state('');
-  let digits = $derived(sealed === undefined || sealed.number === 0 ? '' : safetyNumber(newestId(sealed.checked)));
+  let digits = $derived(
+    encryptedRoom === undefined || encryptedRoom.number === 0 ? '' : safetyNumber(newestId(encryptedRoom.checked)),
+  );
   /**
    * K9: the newest room key that this device should have received but has not been able to decrypt.
    */
   let missing = $derived.by(() => {
-    const number = isAsked ? sealed?.missing.at(-1) : undefined;
-    const maker = sealed?.checked.rotations[(number ?? 0) - 1]?.person;
+    const number = isAsked ? encryptedRoom?.missing.at(-1) : undefined;
+    const maker = encryptedRoom?.checked.rotations[(number ?? 0) - 1]?.person;
     return maker === undefined
       ? ''
       : `This device could not decrypt room key ${number}, made by ${chat.people.shown(maker) || 'a former member'}. It has asked the other members for the key.`;
@@ -45,10 +47,10 @@
 </script>
 
 <div class="readers t13 dim">
-  {#if chat.sealed.mustBeEncrypted(room)}
+  {#if chat.encryption.mustBeEncrypted(room)}
     <p>
       Messages and files are end-to-end encrypted. The machines store them but cannot read them.
-      {#if !hasRandomName(room) && (sealed?.checked.rotations[0]?.index ?? 0) > 0}This does not cover messages from before
+      {#if !hasRandomName(room) && (encryptedRoom?.checked.rotations[0]?.index ?? 0) > 0}This does not cover messages from before
         encryption was turned on.{/if}
     </p>
     <p>
@@ -68,9 +70,9 @@
       </p>
       {#if missing !== ''}<p>{missing}</p>{/if}
     {/if}
-  {:else if !chat.sealed.mustBeEncrypted(room)}
+  {:else if !chat.encryption.mustBeEncrypted(room)}
     <p>This room is not encrypted. Whoever runs one of the machines could read this room, too.</p>
-    {#if chat.sealed.canEncrypt(room)}<button class="link" disabled={isBusy} onclick={seal}>
+    {#if chat.encryption.canEncrypt(room)}<button class="link" disabled={isBusy} onclick={seal}>
         Turn on end-to-end encryption
       </button>{/if}
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}

@@ -11,7 +11,7 @@
   /** Tells the owner of an unencrypted private room which non-members could read it, if any. */
   let { room, children }: { room: string; children: Snippet } = $props();
   const members = untrack(() => new Members(chat, room));
-  let names = $derived(members.isKnown ? chat.sealed.hosts.outsiders(members.all) : []);
+  let names = $derived(members.isKnown ? chat.encryption.hosts.outsiders(members.all) : []);
   let isBusy = $state(false);
   let errorText = $state('');
 

@@ -11,7 +11,7 @@
    * sent.
    */
   let { room }: { room: string } = $props();
-  let count = $derived(Math.min(chat.sealed.known(room)?.checked.seats.length ?? 0, chat.rooms.info(room)?.members ?? 0));
+  let count = $derived(Math.min(chat.encryption.known(room)?.checked.seats.length ?? 0, chat.rooms.info(room)?.members ?? 0));
   let isBusy = $state(false);
   let errorText = $state('');
 
@@ -25,7 +25,7 @@
 <div class="halt" role="alert">
   <b>
     <svg viewBox="0 0 10 10" aria-hidden="true"><path d="M5 .5 10 9.5H0z" /></svg>
-    {chat.sealed.known(room)?.lie === 'name'
+    {chat.encryption.known(room)?.lie === 'name'
       ? 'The machines are lying about somebody’s name.'
       : 'The machines are trying to add somebody whom none of you invited.'}
   </b>

@@ -12,7 +12,7 @@
 
   $effect(() => {
     if (chat.isInviteOnly) {
-      void untrack(() => chat.sealed.hosts.learn());
+      void untrack(() => chat.encryption.hosts.learn());
     }
   });
 </script>

@@ -2,11 +2,11 @@
   import { capital } from '../../lib/english.ts';
 
   /** Lists whether each member has approved a membership change. */
-  let { words, needed }: { words: { name: string; word: string }[]; needed: number } = $props();
+  let { statuses, needed }: { statuses: { name: string; word: string }[]; needed: number } = $props();
 </script>
 
 <ul class="votes" aria-label="{capital(needed)} must approve">
-  {#each words as { name, word }, id (id)}
+  {#each statuses as { name, word }, id (id)}
     <li data-vote={word}>
       <svg class={word === 'yes' ? 'ok' : 'dim'} width="18" height="18" viewBox="0 0 18 18" aria-hidden="true">
         <rect

@@ -7,7 +7,7 @@
   import { plainName } from '../../lib/profiles.ts';
   import { saveBytes } from '../../lib/save.ts';
   import { ordinal } from '../../lib/english.ts';
-  import { changesOf, whyNotSigned } from '../../state/changes.svelte.ts';
+  import { changesOf, signingErrorText } from '../../state/changes.svelte.ts';
   import { getChat } from '../../state/context.ts';
   import { titleOfChange } from '../../state/machines.ts';
   import { view } from '../../state/view.svelte.ts';
@@ -47,7 +47,7 @@ cp committee.toml chat/config/ && outvote start --home chat`;
   );
 
   if (chat.isInviteOnly) {
-    void chat.sealed.hosts.learn(true);
+    void chat.encryption.hosts.learn(true);
   }
   $effect(() => {
     // After an epoch change, this change has either been applied or its replica IDs are out of
@@ -58,15 +58,15 @@ cp committee.toml chat/config/ && outvote start --home chat`;
   });
 
   async function agree() {
-    const wish: MembershipChangeRequest = part === null ? { approve: id } : { replace: { ...part, leave } };
+    const request: MembershipChangeRequest = part === null ? { approve: id } : { replace: { ...part, leave } };
     [isBusy, errorText] = [true, ''];
     try {
-      const made = await changes.wish(wish);
-      if (made !== id && committee.epoch === epoch) {
-        view.dialog = { kind: 'change', id: made };
+      const result = await changes.request(request);
+      if (result !== id && committee.epoch === epoch) {
+        view.dialog = { kind: 'change', id: result };
       }
     } catch (error) {
-      errorText = whyNotSigned(error);
+      errorText = signingErrorText(error);
     }
     isBusy = false;
   }

@@ -55,4 +55,4 @@
   <p>Ask {escapeName(name) || 'its owner'}: does the new machine show this code?</p>
   <CodeDisplay signs={code} />
 {/each}
-<Approvals needed={committee.quorum} words={now.map(({ name }, id) => ({ name, word: wordOf(id) }))} />
+<Approvals needed={committee.quorum} statuses={now.map(({ name }, id) => ({ name, word: wordOf(id) }))} />

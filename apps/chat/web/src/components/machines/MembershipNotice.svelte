@@ -17,14 +17,14 @@
     'or they will lose their account.';
 
   let last = $derived(committee.past.slice(-1).find(({ timeUs }) => Date.now() * 1_000 - Number(timeUs) < NEWS_US));
-  let came = $derived(
+  let joined = $derived(
     committee.members.flatMap((_, id) => (last && placeIn(last.committee, committee, id) === NO_REPLICA_ID ? id : [])),
   );
-  let gone = $derived(last === undefined ? 0 : last.committee.n + came.length - committee.n);
+  let gone = $derived(last === undefined ? 0 : last.committee.n + joined.length - committee.n);
   let what = $derived(
-    came.length === 0
+    joined.length === 0
       ? 'The machines changed'
-      : `${came.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
+      : `${joined.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
   );
   let pages = $derived(reachableFrom(baseUrl(), originsIn(chat.description)));
 </script>

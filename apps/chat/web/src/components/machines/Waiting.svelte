@@ -17,7 +17,7 @@
    * replica and are not verified.
    */
   let { description, committee }: { description: Json; committee: Committee } = $props();
-  const LOOK_MS = 1_000;
+  const POLL_MS = 1_000;
   const own = { id: 0, url: baseUrl() };
   const get = (path: string) => new Replicas([own]).getFrom(own, path).catch(() => null);
   let code = $derived(/^[0-9a-z]{12}$/.exec(textIn(field(description, 'code')))?.[0] ?? '');
@@ -28,7 +28,7 @@
   let missing = $derived(committee.quorum - (change?.approvedBy.length ?? 0));
   let isLooking = false;
 
-  async function look() {
+  async function poll() {
     if (isLooking) {
       return;
     }
@@ -48,8 +48,8 @@
   }
 
   $effect(() => {
-    const timer = setInterval(() => void look(), LOOK_MS);
-    void look();
+    const timer = setInterval(() => void poll(), POLL_MS);
+    void poll();
     return () => clearInterval(timer);
   });
 </script>
@@ -67,7 +67,7 @@
     {@const { approvedBy } = change}
     <Approvals
       needed={committee.quorum}
-      words={committee.members.map((_, id) => ({ name: nameOf(id), word: approvedBy.includes(id) ? 'yes' : 'not yet' }))}
+      statuses={committee.members.map((_, id) => ({ name: nameOf(id), word: approvedBy.includes(id) ? 'yes' : 'not yet' }))}
     />
     <small role="status">
       It has copied {Math.min(100, count(field(reportOf(change, status), 'copied_percent')) ?? 0)}% of the chat.

@@ -13,7 +13,7 @@ export type Text = {
   text: string;
   reply: number | null;
   /** For an imported message, its original time according to the source's clock. */
-  saidUs: number | null;
+  originalTimeUs: number | null;
   /** The message that this text reports to a moderator. */
   reported?: MessageAddress | null;
   /** For an imported message, the name of its original author. */
@@ -102,7 +102,7 @@ function read(kind: number, reader: Reader): Content {
         kind: 'text',
         text: text(reader),
         reply: reader.option(number),
-        saidUs: reader.option(number),
+        originalTimeUs: reader.option(number),
         ...lastFields<Pick<Text, 'reported' | 'nick' | 'secret'>>(reader, TEXT_FIELDS),
       };
     case 1:
@@ -112,7 +112,7 @@ function read(kind: number, reader: Reader): Content {
     case 3: {
       const [file, size] = [toHex(reader.fixed(32)), reader.u32()];
       const [name, media, width, height] = [text(reader), text(reader), reader.u16(), reader.u16()];
-      const rest = { text: text(reader), reply: reader.option(number), saidUs: reader.option(number) };
+      const rest = { text: text(reader), reply: reader.option(number), originalTimeUs: reader.option(number) };
       return {
         kind: 'file',
         file,
@@ -169,7 +169,7 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
   const index = (writer: Writer, value: number) => writer.u64(BigInt(value));
   switch (content.kind) {
     case 'text': {
-      const writer = new Writer().u8(0).string(content.text).option(content.reply, index).option(content.saidUs, index);
+      const writer = new Writer().u8(0).string(content.text).option(content.reply, index).option(content.originalTimeUs, index);
       const { reported, secret } = content;
       if (reported !== undefined) {
         writer.option(reported, (to, at) => index(to.string(at.room), at.index));
@@ -187,7 +187,7 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
         .fixed(fromHex(content.file) ?? new Uint8Array(), 32)
         .u32(content.size);
       writer.string(content.name).string(content.media).u16(content.width).u16(content.height).string(content.text);
-      writer.option(content.reply, index).option(content.saidUs, index);
+      writer.option(content.reply, index).option(content.originalTimeUs, index);
       return (content.key === undefined ? writer : writer.u8(1).fixed(bytesOf(content.key), 32)).bytes();
     }
   }
@@ -198,5 +198,5 @@ export function encodeContent(content: Exclude<Content, { kind: 'hidden' | 'chan
  * existed.
  */
 export function contentOfText(said: string): Uint8Array {
-  return encodeContent({ kind: 'text', text: said, reply: null, saidUs: null });
+  return encodeContent({ kind: 'text', text: said, reply: null, originalTimeUs: null });
 }

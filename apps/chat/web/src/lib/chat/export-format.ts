@@ -27,7 +27,7 @@ export function messageJson(
     author,
     key,
     time_us: item.timeUs,
-    said_us: item.saidUs,
+    said_us: item.originalTimeUs,
     ...(item.nick !== undefined && { nick: item.nick }),
     text,
     first_text: item.isEdited ? item.firstText : null,
@@ -65,17 +65,17 @@ const escaped = (text: string) => text.replace(CONTROL, (sign) => `\\u{${sign.ch
 export function transcript(items: readonly Item[]): string {
   let heading = '';
   const lines = items.flatMap((item) => {
-    const saidUs = item.kind === 'message' ? item.saidUs : null;
-    const [, day, clock] = /^(.*)T(..:..)/.exec(machineTime(saidUs ?? item.timeUs)) ?? [];
+    const originalTimeUs = item.kind === 'message' ? item.originalTimeUs : null;
+    const [, day, clock] = /^(.*)T(..:..)/.exec(machineTime(originalTimeUs ?? item.timeUs)) ?? [];
     if (item.kind !== 'message') {
       return [`${clock} (${systemMessageOf(item)})`];
     }
     // Escape ": " in a name, because it would be mistaken for the end of the name.
     const head = `${clock} ${escapeName(senderNameOf(item, item.author)).replaceAll(': ', '\\u{3a} ')}: `;
-    const words = escaped(wordsOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
+    const body = escaped(textOf(item).replaceAll('\r\n', '\n')).replaceAll('\n', `\n${' '.repeat(Array.from(head).length)}`);
     const before = heading;
-    heading = `--- ${day}${saidUs === null ? ' (UTC)' : ', from a log'} ---`;
-    return [...(heading === before ? [] : [heading]), head + words, ...remarksOn(item)];
+    heading = `--- ${day}${originalTimeUs === null ? ' (UTC)' : ', from a log'} ---`;
+    return [...(heading === before ? [] : [heading]), head + body, ...annotationsOf(item)];
   });
   return `${lines.join('\n')}\n`;
 }
@@ -84,16 +84,16 @@ export function transcript(items: readonly Item[]): string {
  * Formats the reply, edit and reaction annotations on a separate line, so that an import does not
  * mistake them for message text.
  */
-function remarksOn({ reply, isEdited, reactions }: MessageItem): string[] {
-  const remarks = [
+function annotationsOf({ reply, isEdited, reactions }: MessageItem): string[] {
+  const annotations = [
     ...(reply === null ? [] : [`(to message ${reply})`]),
     ...(isEdited ? ['(edited)'] : []),
     ...reactions.map(({ symbol, keys }) => `[${escaped(symbol).replaceAll('\n', '\\n')} ${keys.length}]`),
   ];
-  return remarks.length === 0 ? [] : [`  ~ ${remarks.join(' ')}`];
+  return annotations.length === 0 ? [] : [`  ~ ${annotations.join(' ')}`];
 }
 
-function wordsOf({ isDeleted, deletedBy, isUnknown, file, text }: MessageItem): string {
+function textOf({ isDeleted, deletedBy, isUnknown, file, text }: MessageItem): string {
   if (isDeleted) {
     return deletedBy === null ? '(deleted)' : `(deleted by ${escapeName(deletedBy)})`;
   }

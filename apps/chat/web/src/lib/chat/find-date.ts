@@ -10,9 +10,9 @@ const [SAMPLES, SAMPLE_ENTRIES] = [6, 4];
 /** A span of this many entries is read completely. */
 const LAST_SPAN = 100;
 
-function messageOf(entry: Entry): { index: number; timeUs: number; saidUs: number | null }[] {
+function messageOf(entry: Entry): { index: number; timeUs: number; originalTimeUs: number | null }[] {
   const content = entry.isHidden ? null : decodeContent(entry.content);
-  return content !== null && 'saidUs' in content ? [{ ...entry, saidUs: content.saidUs }] : [];
+  return content !== null && 'originalTimeUs' in content ? [{ ...entry, originalTimeUs: content.originalTimeUs }] : [];
 }
 
 /**
@@ -21,8 +21,8 @@ function messageOf(entry: Entry): { index: number; timeUs: number; saidUs: numbe
  */
 export async function findDate(source: ChatSource, room: string, within: Span, day: string): Promise<number> {
   const [localUs, importedUs] = [1_000 * Date.parse(`${day}T00:00`), 1_000 * Date.parse(`${day}T00:00Z`)];
-  const isEarlier = ({ timeUs, saidUs = null }: { timeUs: number; saidUs?: number | null }) =>
-    saidUs === null ? timeUs < localUs : saidUs < importedUs;
+  const isEarlier = ({ timeUs, originalTimeUs = null }: { timeUs: number; originalTimeUs?: number | null }) =>
+    originalTimeUs === null ? timeUs < localUs : originalTimeUs < importedUs;
   const isEarlierAt = async (index: number) => {
     const { entries } = await source.entries(room, { after: index - 1, limit: SAMPLE_ENTRIES });
     const sample = entries.flatMap(messageOf)[0] ?? entries[0];

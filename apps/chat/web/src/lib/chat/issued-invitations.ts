@@ -10,7 +10,7 @@ export type IssuedInvitation = {
   isUsedUp: boolean;
   uses: number;
   untilUs: number;
-  came: readonly { name: string; timeUs: number }[];
+  guests: readonly { name: string; timeUs: number }[];
 };
 
 const OVER = new Map([

@@ -16,9 +16,9 @@ export type Own = { index: number; content: string };
  * Each room message matches at most one pending message, in order. A pending message that has a
  * result is always kept, because the user must see that result.
  */
-export function notShownYet<T extends PendingMessage>(onTheirWay: readonly T[], own: readonly Own[]): T[] {
+export function notShownYet<T extends PendingMessage>(pending: readonly T[], own: readonly Own[]): T[] {
   const left = [...own];
-  return onTheirWay.filter(({ content, isUnanswered, after }) => {
+  return pending.filter(({ content, isUnanswered, after }) => {
     const at = left.findIndex((message) => after !== null && message.index > after && message.content === content);
     if (at < 0) {
       return true;

@@ -37,7 +37,7 @@ function fences(text: string): { start: number; end: number; from: number; code:
  */
 export function blocks(text: string, names: ReadonlySet<string>, shown = text.length): Block[] {
   const found: Block[] = [];
-  const addParagraph = (words: string) => words !== '' && found.push({ kind: 'paragraph', pieces: pieces(words, names) });
+  const addParagraph = (label: string) => label !== '' && found.push({ kind: 'paragraph', pieces: pieces(label, names) });
   let done = 0;
   for (const { start, end, from, code, indent } of fences(text).filter(({ start }) => start < shown)) {
     // The line breaks around a code block belong to that block, not to the paragraph.
@@ -59,12 +59,12 @@ export function isPlain(text: string): boolean {
 }
 
 function pieces(text: string, names: ReadonlySet<string>): Piece[] {
-  const words = (part: string) =>
+  const label = (part: string) =>
     splitLinks(part).flatMap((rest, at): Piece[] => (at % 2 === 1 ? [{ kind: 'link', text: rest }] : mentions(rest, names)));
   // The split yields repeating triples of plain text, backticks and code.
   return text
     .split(INLINE)
-    .flatMap((part, at): Piece[] => (at % 3 === 0 ? words(part) : at % 3 === 2 ? [{ kind: 'code', text: part }] : []));
+    .flatMap((part, at): Piece[] => (at % 3 === 0 ? label(part) : at % 3 === 2 ? [{ kind: 'code', text: part }] : []));
 }
 
 function mentions(text: string, names: ReadonlySet<string>): Piece[] {

@@ -1,6 +1,6 @@
 /** Finds `@name` mentions in a text. */
 
-import { looksTagged } from '../lookalike-names.ts';
+import { hasTagSuffix } from '../lookalike-names.ts';
 import { UNSPACED } from './links.ts';
 
 /**
@@ -27,7 +27,7 @@ function indexOf(names: ReadonlySet<string>): Index {
     return known;
   }
   const index: Index = new Map();
-  for (const name of [...names].filter((name) => name !== '' && !looksTagged(name))) {
+  for (const name of [...names].filter((name) => name !== '' && !hasTagSuffix(name))) {
     const [spellings, lower] = [index.get(name.length) ?? new Map<string, string[]>(), name.toLowerCase()];
     index.set(name.length, spellings.set(lower, [...(spellings.get(lower) ?? []), name]));
   }
@@ -46,8 +46,8 @@ function nameAt(rest: string, names: ReadonlySet<string>): string | undefined {
       const [next] = rest.slice(name.length, name.length + 2);
       return !isInWord(next) || UNSPACED.test(name.slice(-1));
     });
-  const most = Math.max(...fits.map(({ length }) => length));
-  const longest = fits.filter(({ length }) => length === most);
+  const max = Math.max(...fits.map(({ length }) => length));
+  const longest = fits.filter(({ length }) => length === max);
   return longest.length === 1 ? longest[0] : longest.find((name) => rest.startsWith(name));
 }
 

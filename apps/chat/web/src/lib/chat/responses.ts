@@ -63,8 +63,8 @@ function message(reader: Reader, room: string): Entry {
   const at = place(reader);
   text(reader); // Skip the room's name.
   const head = { room, ...at, ...writer(reader) };
-  const [said, , isHidden] = [text(reader), reader.bool(), reader.bool()];
-  return { ...head, notify: [], content: isHidden ? '00' : toHex(contentOfText(said)), isHidden };
+  const [bytes, , isHidden] = [text(reader), reader.bool(), reader.bool()];
+  return { ...head, notify: [], content: isHidden ? '00' : toHex(contentOfText(bytes)), isHidden };
 }
 
 export function readEntries(answer: Uint8Array, room: string): EntryPage {
@@ -126,9 +126,9 @@ const PLAIN = { role: 'member', mutedUntilUs: 0, bannedUntilUs: 0 } as const;
 const member = (reader: Reader) => ({ ...named(reader), sinceUs: number(reader) });
 
 function personInRoom(reader: Reader): Person {
-  const [who, may] = [named(reader), role(reader)];
+  const [person, may] = [named(reader), role(reader)];
   reader.u64(); // Skip the time at which the person joined.
-  return { ...PLAIN, ...who, role: may, mutedUntilUs: number(reader) };
+  return { ...PLAIN, ...person, role: may, mutedUntilUs: number(reader) };
 }
 
 /** Decodes a room's members, followed by its banned users. */
@@ -141,9 +141,9 @@ export function readPeople(answer: Uint8Array): Person[] {
 }
 
 function identity(reader: Reader): Named {
-  const who = { name: text(reader), key: key(reader) };
+  const person = { name: text(reader), key: key(reader) };
   reader.u64(); // Skip the registration time.
-  return who;
+  return person;
 }
 
 export function readIdentity(answer: Uint8Array): Named {
@@ -170,7 +170,7 @@ function issuedInvitation(reader: Reader): IssuedInvitation {
   reader.u64(); // Skip the creation time.
   const state = oneOf(STATES, reader);
   const terms = { isOpen: state === 'open', isUsedUp: state === 'used-up', uses: reader.u16(), untilUs: number(reader) };
-  return { ...head, ...terms, came: reader.list(LIMITS, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
+  return { ...head, ...terms, guests: reader.list(LIMITS, member).map(({ name, sinceUs }) => ({ name, timeUs: sinceUs })) };
 }
 
 /** Decodes a room's invitation links, newest first. */
@@ -190,10 +190,10 @@ export function readInvitation(answer: Uint8Array): Invitation {
 
 /** Decodes room titles, keyed by room name. Rooms that were never renamed are absent. */
 export function readTitles(answer: Uint8Array): Map<string, Appearance> {
-  const look = (reader: Reader): Appearance => ({
+  const appearance = (reader: Reader): Appearance => ({
     title: text(reader),
     sign: text(reader),
     hue: reader.option(() => reader.u16()),
   });
-  return read(answer, { 143: (reader) => new Map(reader.list(LIMITS, () => [text(reader), look(reader)] as const)) });
+  return read(answer, { 143: (reader) => new Map(reader.list(LIMITS, () => [text(reader), appearance(reader)] as const)) });
 }

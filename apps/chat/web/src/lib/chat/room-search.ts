@@ -13,12 +13,12 @@ const MAX_UNCACHED_MATCHES = 1_000;
 /** A search stops adding to the room's log of edits and reactions at this size. */
 const MAX_LOGGED_CHANGES = 20_000;
 
-export type Found = Pick<MessageItem, 'index' | 'key' | 'author' | 'timeUs' | 'saidUs' | 'text'> & { room: string };
+export type Found = Pick<MessageItem, 'index' | 'key' | 'author' | 'timeUs' | 'originalTimeUs' | 'text'> & { room: string };
 /** The bytes that all rooms of one search may still use to cache messages. */
 export type Budget = { bytes: number };
 
-export function searchable(room: string, { index, key, author, timeUs, saidUs, text, file }: MessageItem): Found {
-  return { room, index, key, author, timeUs, saidUs, text: file === null ? text : `${file.name} ${text}`.trim() };
+export function searchable(room: string, { index, key, author, timeUs, originalTimeUs, text, file }: MessageItem): Found {
+  return { room, index, key, author, timeUs, originalTimeUs, text: file === null ? text : `${file.name} ${text}`.trim() };
 }
 
 /** `query` must be in lower case. */
@@ -88,7 +88,7 @@ export class RoomSearch {
       this.#cacheEnd ??= { from: end, sinceUs: this.sinceUs, locked: this.locked };
     }
     const [oldest] = this.#take(entries);
-    [this.from, this.sinceUs] = [from, oldest?.saidUs ?? oldest?.timeUs ?? this.sinceUs];
+    [this.from, this.sinceUs] = [from, oldest?.originalTimeUs ?? oldest?.timeUs ?? this.sinceUs];
     this.#countLocked(entries);
   }
 

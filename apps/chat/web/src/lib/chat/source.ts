@@ -22,7 +22,7 @@ import type { IssuedInvitation } from './issued-invitations.ts';
 /** The newest rules version that this web app supports. */
 export const NEWEST_RULES = 5;
 /** The rules version that introduced access control and multiple devices. */
-const DOOR_RULES = 5;
+const ACCESS_CONTROL_RULES = 5;
 /** How long a signed query is reused, to avoid signing every read of a busy room. */
 const FRESH_US = 5 * 60 * 1_000_000;
 /**
@@ -76,11 +76,11 @@ export class ChatSource {
     this.#queryClient = queryClient;
     this.#signer = signer;
     this.#domain = clientDomain;
-    this.version = readSetting(this.#place) === true ? DOOR_RULES : 1;
+    this.version = readSetting(this.#place) === true ? ACCESS_CONTROL_RULES : 1;
   }
 
   /**
-   * The storage key that records that this chat has reached `DOOR_RULES`. This prevents a downgrade
+   * The storage key that records that this chat has reached `ACCESS_CONTROL_RULES`. This prevents a downgrade
    * to a version without encryption.
    */
   get #place(): string {
@@ -98,7 +98,7 @@ export class ChatSource {
   }
 
   get hasDevices(): boolean {
-    return this.version >= DOOR_RULES;
+    return this.version >= ACCESS_CONTROL_RULES;
   }
 
   /** The current local time, or the latest time seen from the chat if that is later. */
@@ -159,7 +159,7 @@ export class ChatSource {
    * Queries data that all users may read. The query is unsigned where that is allowed, so that one
    * response can serve all clients.
    */
-  async #askOpenly(question: Query, signer?: Signer): Promise<Uint8Array> {
+  async #askPublicly(question: Query, signer?: Signer): Promise<Uint8Array> {
     return this.#isDemo || (await this.#hasFirstRules()) || !this.isInviteOnly
       ? this.#askBare(question)
       : this.ask(question, signer);
@@ -189,14 +189,14 @@ export class ChatSource {
     const question: Query = (await this.#hasFirstRules())
       ? { kind: 'history', room, reader: this.#signer.publicKey, ...range }
       : { kind: 'entries', room, ...range };
-    return this.#page(await (this.#shared.has(room) ? this.#askOpenly(question) : this.ask(question)), room);
+    return this.#page(await (this.#shared.has(room) ? this.#askPublicly(question) : this.ask(question)), room);
   }
 
   /**
    * Verifies and decrypts entries pushed by the event stream. Returns them with their block, or
    * `null` if verification fails.
    */
-  async told(json: Json, from: Origin): Promise<(answers.EntryPage & { room: string; block: number }) | null> {
+  async verifyPushed(json: Json, from: Origin): Promise<(answers.EntryPage & { room: string; block: number }) | null> {
     const [room, after, limit] = [field(json, 'room'), count(field(json, 'after')), count(field(json, 'limit'))];
     if (typeof room !== 'string' || room.length > MAX_NAME_CHARACTERS || limit === null || limit > MAX_ROOMS) {
       return null;
@@ -228,7 +228,7 @@ export class ChatSource {
   }
 
   /** Returns the signed query that authenticates a request to reset the demo chat. */
-  async wishToStartOver(): Promise<{ question?: string }> {
+  async resetChallenge(): Promise<{ question?: string }> {
     return this.version > 1
       ? { question: toHex(await this.#sign({ kind: 'summary', room: LOBBY, next: Number.MAX_SAFE_INTEGER })) }
       : {};
@@ -259,7 +259,7 @@ export class ChatSource {
     const found: RoomInfo[] = [];
     let after: string | null = null;
     for (let page = 0; page < MAX_PAGES && found.length < MAX_ROOMS && (page === 0 || after !== null); page += 1) {
-      const { rooms, next } = answers.readRooms(await this.#askOpenly({ kind: 'rooms', reader, after, limit: MAX_ROOMS }));
+      const { rooms, next } = answers.readRooms(await this.#askPublicly({ kind: 'rooms', reader, after, limit: MAX_ROOMS }));
       found.push(...rooms);
       after = next;
     }
@@ -286,7 +286,7 @@ export class ChatSource {
 
   /** Returns a key's user name, or `null` if it has none or no verified response is available. */
   nameOf(key: string): Promise<string | null> {
-    return this.#identity({ kind: 'identity', key }).then((who) => who?.name ?? null);
+    return this.#identity({ kind: 'identity', key }).then((person) => person?.name ?? null);
   }
 
   /**
@@ -301,7 +301,7 @@ export class ChatSource {
 
   async #identity(question: Query, signer?: Signer): Promise<Named | null> {
     try {
-      return answers.readIdentity(await this.#askOpenly(question, signer));
+      return answers.readIdentity(await this.#askPublicly(question, signer));
     } catch {
       return null;
     }

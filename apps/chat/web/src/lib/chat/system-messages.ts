@@ -6,32 +6,34 @@ import { until } from './restrictions.ts';
 import type { ChangeItem, RenamingItem } from './timeline.ts';
 
 export function systemMessageOf(item: ChangeItem | RenamingItem): string {
-  const who = escapeName(item.author);
+  const person = escapeName(item.author);
   if (item.kind === 'renaming') {
-    return item.title === '' ? `${who} changed the room’s name or picture` : `${who} named the room “${escapeName(item.title)}”`;
+    return item.title === ''
+      ? `${person} changed the room’s name or picture`
+      : `${person} named the room “${escapeName(item.title)}”`;
   }
   const { change, name, untilUs, timeUs } = item;
-  const whom = escapeName(name);
+  const target = escapeName(name);
   switch (change) {
     case 0:
-      return `${whom} joined`;
+      return `${target} joined`;
     case 1:
-      return `${whom} left`;
+      return `${target} left`;
     case 2:
-      return `${who} invited ${whom}`;
+      return `${person} invited ${target}`;
     case 3:
-      return `${who} removed ${whom} from the room`;
+      return `${person} removed ${target} from the room`;
     case 4:
-      return untilUs === 0 ? `${who} unmuted ${whom}` : `${who} muted ${whom}${until(untilUs, timeUs)}`;
+      return untilUs === 0 ? `${person} unmuted ${target}` : `${person} muted ${target}${until(untilUs, timeUs)}`;
     case 5:
-      return untilUs === 0 ? `${who} unbanned ${whom}` : `${who} banned ${whom} from the room${until(untilUs, timeUs)}`;
+      return untilUs === 0 ? `${person} unbanned ${target}` : `${person} banned ${target} from the room${until(untilUs, timeUs)}`;
     case 6:
-      return `${whom} is now a regular member`;
+      return `${target} is now a regular member`;
     case 7:
-      return `${who} made ${whom} a moderator`;
+      return `${person} made ${target} a moderator`;
     case SEALING:
-      return `${who} turned on end-to-end encryption. Only this room’s members can read new messages.`;
+      return `${person} turned on end-to-end encryption. Only this room’s members can read new messages.`;
     default:
-      return `${who} made ${whom} an owner`;
+      return `${person} made ${target} an owner`;
   }
 }

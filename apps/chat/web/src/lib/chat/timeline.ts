@@ -20,7 +20,7 @@ export type MessageItem = {
   key: string;
   timeUs: number;
   /** The original time of an imported message. */
-  saidUs: number | null;
+  originalTimeUs: number | null;
   /** The original author of an imported message, as claimed by the importing user. */
   nick?: string;
   text: string;
@@ -132,7 +132,7 @@ export class Timeline {
   #renew(): void {
     for (const index of this.#changed) {
       const one = this.#known.get(index);
-      const item = one === undefined ? null : this.#made(one);
+      const item = one === undefined ? null : this.#toItem(one);
       if (item !== null) {
         this.#view.set(index, item);
         this.#items = null;
@@ -143,7 +143,7 @@ export class Timeline {
     this.#changed.clear();
   }
 
-  #made({ entry, content }: Known): Item | null {
+  #toItem({ entry, content }: Known): Item | null {
     const { index, author, key, timeUs } = entry;
     switch (content.kind) {
       case 'changed':
@@ -156,13 +156,13 @@ export class Timeline {
       case 'unknown':
         return content.isNote
           ? null
-          : { ...this.#message(entry, { kind: 'text', text: '', reply: null, saidUs: null }), isUnknown: true };
+          : { ...this.#message(entry, { kind: 'text', text: '', reply: null, originalTimeUs: null }), isUnknown: true };
       default:
         return null;
     }
   }
 
-  #message(entry: Entry, said: Text | File): MessageItem {
+  #message(entry: Entry, body: Text | File): MessageItem {
     const { index, author, key, timeUs, notify } = entry;
     const effects = this.#effectsOn(index);
     const hidden = effects.find(({ content }) => content.kind === 'hidden');
@@ -172,28 +172,28 @@ export class Timeline {
         one.content.kind === 'edit' &&
         one.entry.key === key &&
         one.entry.timeUs - timeUs <= EDIT_US &&
-        (one.content.text !== '' || said.kind === 'file'),
+        (one.content.text !== '' || body.kind === 'file'),
     );
     const edit = edits.at(-1);
-    const text = edit?.content.kind === 'edit' ? edit.content.text : said.text;
+    const text = edit?.content.kind === 'edit' ? edit.content.text : body.text;
     return {
       kind: 'message',
       index,
       author,
       key,
       timeUs,
-      saidUs: isDeleted ? null : said.saidUs,
-      ...(said.nick !== undefined && !isDeleted && { nick: said.nick }),
+      originalTimeUs: isDeleted ? null : body.originalTimeUs,
+      ...(body.nick !== undefined && !isDeleted && { nick: body.nick }),
       text: isDeleted ? '' : text,
-      firstText: isDeleted ? '' : said.text,
+      firstText: isDeleted ? '' : body.text,
       isEdited: !isDeleted && edit !== undefined,
       isDeleted,
       deletedBy: hidden?.entry.author ?? null,
-      reply: isDeleted ? null : said.reply,
-      file: said.kind === 'file' && !isDeleted ? said : null,
+      reply: isDeleted ? null : body.reply,
+      file: body.kind === 'file' && !isDeleted ? body : null,
       reactions: isDeleted ? [] : reactions(effects),
       notify: isDeleted ? [] : [...new Set([...notify, ...edits.flatMap((one) => one.entry.notify)])],
-      reported: said.kind === 'text' && !isDeleted ? (said.reported ?? null) : null,
+      reported: body.kind === 'text' && !isDeleted ? (body.reported ?? null) : null,
       isUnknown: false,
     };
   }
@@ -205,7 +205,7 @@ export class Timeline {
  */
 function contentOfHidden(kind: string): Content {
   const isMessage = !['01', '02', '05'].includes(kind) && Number.parseInt(kind || '0', 16) < FIRST_NOTE;
-  return isMessage ? { kind: 'text', text: '', reply: null, saidUs: null } : { kind: 'unknown', isNote: true };
+  return isMessage ? { kind: 'text', text: '', reply: null, originalTimeUs: null } : { kind: 'unknown', isNote: true };
 }
 
 /**

@@ -6,8 +6,8 @@ import { hasRandomName, LOBBY, type Appearance, type RoomInfo } from './rooms.ts
 
 const MAX_CHARACTERS = 120;
 
-export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, look?: Appearance): string {
-  return escapeName(direct?.name ?? (look?.title || plainTitle(name)));
+export function titleOf({ name, direct }: Pick<RoomInfo, 'name' | 'direct'>, appearance?: Appearance): string {
+  return escapeName(direct?.name ?? (appearance?.title || plainTitle(name)));
 }
 
 /** Returns the default title of a room that was never renamed. */
@@ -40,19 +40,19 @@ export function senderNameOf({ nick }: { nick?: string }, author: string): strin
  * empty.
  */
 export function previewOf(content: Content, author: string): string {
-  const who = escapeName(author);
+  const person = escapeName(author);
   switch (content.kind) {
     case 'text':
     case 'edit':
       if (content.kind === 'text' && content.reported) {
-        return `${who || 'They'} reported a message`;
+        return `${person || 'They'} reported a message`;
       }
-      return `${who === '' ? '' : `${who}: `}${content.text.slice(0, MAX_CHARACTERS).replace(/\s+/g, ' ')}`;
+      return `${person === '' ? '' : `${person}: `}${content.text.slice(0, MAX_CHARACTERS).replace(/\s+/g, ' ')}`;
     case 'file': {
       const what = content.width > 0 ? 'a picture' : 'a file';
-      return who === '' ? `Sent ${what}` : `${who} sent ${what}`;
+      return person === '' ? `Sent ${what}` : `${person} sent ${what}`;
     }
     default:
-      return `${who || 'Somebody'} sent a message`;
+      return `${person || 'Somebody'} sent a message`;
   }
 }

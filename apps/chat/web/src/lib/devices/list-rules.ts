@@ -27,13 +27,13 @@ export type DeviceRecord = {
    */
   age: number;
   sinceUs: number;
-  broughtBy: string;
+  addedByKey: string;
   /**
    * True for a recovery code created by a user's only device. Such a code has no waiting period.
    */
   votesAtOnce: boolean;
   /** The list that revoked the key, or `null` if the key is still listed. */
-  struck: { list: number; timeUs: number; by: string } | null;
+  revocation: { list: number; timeUs: number; by: string } | null;
 };
 
 type Vote = { list: number; timeUs: number; age: number };
@@ -44,26 +44,27 @@ export type Step = { list: DeviceList; signer: string; second: string | null; ti
 
 export const awake = (key: Uint8Array): Uint8Array | null => (areEqual(key, NO_KEY) ? null : key);
 export const keysOf = ({ devices, codes }: DeviceList): string[] => [...devices, ...codes].map(({ key }) => key);
-export const listedIn = ({ keys }: DeviceListState): DeviceRecord[] => [...keys.values()].filter(({ struck }) => struck === null);
+export const listedIn = ({ keys }: DeviceListState): DeviceRecord[] =>
+  [...keys.values()].filter(({ revocation }) => revocation === null);
 
 export function initialState(key: string): DeviceListState {
   const known = { key, isCode: false, label: '', encryptionKey: null, version: 0 };
-  const history = { age: 0, sinceUs: 0, broughtBy: key, votesAtOnce: false, struck: null };
+  const history = { age: 0, sinceUs: 0, addedByKey: key, votesAtOnce: false, revocation: null };
   return { keys: new Map([[key, { ...known, ...history }]]), votes: [], timeUs: 0 };
 }
 
-export function wasListedLongEnough({ votesAtOnce, struck, sinceUs }: DeviceRecord, nowUs: number): boolean {
-  return votesAtOnce || (struck?.timeUs ?? nowUs) - sinceUs >= OVERRIDE_AFTER_US;
+export function wasListedLongEnough({ votesAtOnce, revocation, sinceUs }: DeviceRecord, nowUs: number): boolean {
+  return votesAtOnce || (revocation?.timeUs ?? nowUs) - sinceUs >= OVERRIDE_AFTER_US;
 }
 
 /**
  * Returns true if the key is listed, or if an override by keys of this `age` can undo its
  * revocation.
  */
-function isUndone({ votes }: DeviceListState, { struck }: DeviceRecord, age: number, nowUs: number): boolean {
+function isUndone({ votes }: DeviceListState, { revocation }: DeviceRecord, age: number, nowUs: number): boolean {
   return (
-    struck === null ||
-    (nowUs - struck.timeUs < OVERRIDE_KEPT_US && votes.every((vote) => vote.list < struck.list || age < vote.age))
+    revocation === null ||
+    (nowUs - revocation.timeUs < OVERRIDE_KEPT_US && votes.every((vote) => vote.list < revocation.list || age < vote.age))
   );
 }
 
@@ -71,11 +72,11 @@ function isUndone({ votes }: DeviceListState, { struck }: DeviceRecord, age: num
  * Returns true if the key can sign a successful override: alone if it is a recovery code, and
  * otherwise together with an older device.
  */
-export function canOverride(standing: DeviceListState, known: DeviceRecord, nowUs: number): boolean {
-  return wasListedLongEnough(known, nowUs) && isUndone(standing, known, known.age, nowUs);
+export function canOverride(state: DeviceListState, known: DeviceRecord, nowUs: number): boolean {
+  return wasListedLongEnough(known, nowUs) && isUndone(state, known, known.age, nowUs);
 }
 
-function isSound({ keys }: DeviceListState, list: DeviceList): boolean {
+function isWellFormed({ keys }: DeviceListState, list: DeviceList): boolean {
   const rises = (part: readonly Listed[]) => part.every(({ key }, at) => key > (part[at - 1]?.key ?? ''));
   const isAsKnown = (isCode: boolean) => (one: Listed) =>
     !keys.has(one.key) || (keys.get(one.key)?.isCode === isCode && awake(one.encryptionKey) === null);
@@ -94,62 +95,62 @@ function isSound({ keys }: DeviceListState, list: DeviceList): boolean {
  * Returns true if one signature is enough for this list: the signer is listed, and the list changes
  * the set of keys without restoring a revoked one.
  */
-function isEnough(standing: DeviceListState, signer: DeviceRecord, list: DeviceList): boolean {
-  const [named, listed] = [keysOf(list), listedIn(standing)];
-  const bringsBack = named.some((key) => (standing.keys.get(key)?.struck ?? null) !== null);
+function isEnough(state: DeviceListState, signer: DeviceRecord, list: DeviceList): boolean {
+  const [named, listed] = [keysOf(list), listedIn(state)];
+  const restoresRevoked = named.some((key) => (state.keys.get(key)?.revocation ?? null) !== null);
   const isSame = named.length === listed.length && listed.every(({ key }) => named.includes(key));
-  return signer.struck === null && !bringsBack && !isSame;
+  return signer.revocation === null && !restoresRevoked && !isSame;
 }
 
 /**
  * Validates a list. Returns the age of its signers if it is a recovery override, `null` if it is an
  * ordinary change, or `'refused'`.
  */
-function judge(standing: DeviceListState, { list, signer, second, timeUs }: Step): number | null | 'refused' {
-  const { keys } = standing;
+function judge(state: DeviceListState, { list, signer, second, timeUs }: Step): number | null | 'refused' {
+  const { keys } = state;
   const [one, other] = [keys.get(signer), second === null ? null : keys.get(second)];
-  if (one === undefined || other === undefined || !isSound(standing, list)) {
+  if (one === undefined || other === undefined || !isWellFormed(state, list)) {
     return 'refused';
   }
   const isBallotOf = (device: DeviceRecord) =>
     !device.isCode &&
     wasListedLongEnough(device, timeUs) &&
     keysOf(list).every((key) => keys.has(key)) &&
-    !isEnough(standing, device, list);
+    !isEnough(state, device, list);
   if (other !== null && (other === one || !isBallotOf(one) || !isBallotOf(other))) {
     return 'refused';
   }
   if (other === null && !(one.isCode && wasListedLongEnough(one, timeUs))) {
-    return isEnough(standing, one, list) ? null : 'refused';
+    return isEnough(state, one, list) ? null : 'refused';
   }
   const age = Math.max(one.age, other?.age ?? 0);
   const concerned = [...keysOf(list).flatMap((key) => keys.get(key) ?? []), one, other ?? one];
-  return concerned.every((known) => isUndone(standing, known, age, timeUs)) ? age : 'refused';
+  return concerned.every((known) => isUndone(state, known, age, timeUs)) ? age : 'refused';
 }
 
 /**
  * K2: returns the state after applying this list, or `null` if honest replicas would have rejected
  * it.
  */
-export function after(standing: DeviceListState, step: Step): DeviceListState | null {
+export function after(state: DeviceListState, step: Step): DeviceListState | null {
   const { list, signer } = step;
-  const timeUs = Math.max(step.timeUs, standing.timeUs);
-  const age = judge(standing, { ...step, timeUs });
+  const timeUs = Math.max(step.timeUs, state.timeUs);
+  const age = judge(state, { ...step, timeUs });
   if (age === 'refused') {
     return null;
   }
-  const [keys, listed] = [new Map(standing.keys), listedIn(standing)];
+  const [keys, listed] = [new Map(state.keys), listedIn(state)];
   const isOnlyDevice =
     listed.every(({ key, isCode }) => isCode || key === signer) && listed.some(({ key, isCode }) => !isCode && key === signer);
   for (const known of listed) {
-    keys.set(known.key, { ...known, struck: { list: list.number, timeUs, by: signer } });
+    keys.set(known.key, { ...known, revocation: { list: list.number, timeUs, by: signer } });
   }
   for (const one of [...list.devices, ...list.codes]) {
     const isCode = list.codes.includes(one);
-    const history = { age: list.number, sinceUs: timeUs, broughtBy: signer, votesAtOnce: isCode && isOnlyDevice };
+    const history = { age: list.number, sinceUs: timeUs, addedByKey: signer, votesAtOnce: isCode && isOnlyDevice };
     const known = keys.get(one.key) ?? { ...one, ...history, isCode, encryptionKey: awake(one.encryptionKey), version: 0 };
-    keys.set(one.key, { ...known, label: known.label || one.label, struck: null });
+    keys.set(one.key, { ...known, label: known.label || one.label, revocation: null });
   }
-  const votes = standing.votes.filter((vote) => timeUs - vote.timeUs < OVERRIDE_KEPT_US);
+  const votes = state.votes.filter((vote) => timeUs - vote.timeUs < OVERRIDE_KEPT_US);
   return { keys, votes: age === null ? votes : [...votes, { list: list.number, timeUs, age }], timeUs };
 }

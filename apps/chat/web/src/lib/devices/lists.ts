@@ -18,7 +18,7 @@ import {
 
 export type { DeviceRecord };
 
-const WHY = {
+const ERRORS = {
   'other-person': 'the machines sent the device list of the wrong person',
   older: 'the machines sent an outdated device list',
   unsigned: 'the machines sent a device list without a valid signature',
@@ -31,31 +31,31 @@ const WHY = {
  * cluster tolerates.
  */
 export class DeviceChainError extends Error {
-  readonly code: keyof typeof WHY;
-  constructor(code: keyof typeof WHY) {
-    super(WHY[code]);
+  readonly code: keyof typeof ERRORS;
+  constructor(code: keyof typeof ERRORS) {
+    super(ERRORS[code]);
     this.code = code;
   }
 }
 
-/** A device list that a recovery code signed. `brought` holds the keys that this list added. */
-export type CodeUse = { list: number; timeUs: number; code: string; brought: string[] };
+/** A device list that a recovery code signed. `added` holds the keys that this list added. */
+export type CodeUse = { list: number; timeUs: number; code: string; added: string[] };
 type Past = { id: string; keys: ReadonlySet<string> };
 
-const isSaid = async (signed: SignedOperation, clusters: readonly string[]) =>
+const isSignedByAuthor = async (signed: SignedOperation, clusters: readonly string[]) =>
   clusters.includes(toHex(signed.cluster)) && hasValidSignature(signed);
 
 /** One user's verified chain of device lists. It is immutable: `extend` returns a new instance. */
 export class DeviceChain {
   readonly person: string;
-  #standing: DeviceListState;
+  #state: DeviceListState;
   #history: readonly Past[];
   #codeUses: readonly CodeUse[] = [];
 
   /** Creates the initial state, in which the user's first key is their only device. */
   constructor(person: string) {
     this.person = person;
-    this.#standing = initialState(person);
+    this.#state = initialState(person);
     this.#history = [{ id: person, keys: new Set([person]) }];
   }
 
@@ -71,12 +71,12 @@ export class DeviceChain {
 
   /** The devices and recovery codes on the newest list, oldest first. */
   get keys(): DeviceRecord[] {
-    return listedIn(this.#standing);
+    return listedIn(this.#state);
   }
 
   /** All keys that were ever listed. Their signatures are attributed to this user. */
   get ever(): ReadonlyMap<string, DeviceRecord> {
-    return this.#standing.keys;
+    return this.#state.keys;
   }
 
   /** Every use of a recovery code, even if a later list removed its effects. */
@@ -96,7 +96,7 @@ export class DeviceChain {
   /** Returns true if the key can still take part in a successful recovery override. */
   hasVote(key: string, nowUs: number): boolean {
     const known = this.ever.get(key);
-    return known !== undefined && canOverride(this.#standing, known, nowUs);
+    return known !== undefined && canOverride(this.#state, known, nowUs);
   }
 
   /**
@@ -104,19 +104,19 @@ export class DeviceChain {
    * Signatures count only for `clusters` (this cluster and its predecessors), because a key may
    * also have signed lists in another chat.
    */
-  async extend(told: PersonDevices, clusters: readonly string[]): Promise<DeviceChain> {
-    if (told.person !== this.person) {
+  async extend(response: PersonDevices, clusters: readonly string[]): Promise<DeviceChain> {
+    if (response.person !== this.person) {
       throw new DeviceChainError('other-person');
     }
     const next = new DeviceChain(this.person);
-    [next.#standing, next.#history, next.#codeUses] = [this.#standing, this.#history, this.#codeUses];
-    for (const list of told.lists) {
+    [next.#state, next.#history, next.#codeUses] = [this.#state, this.#history, this.#codeUses];
+    for (const list of response.lists) {
       await next.#takeList(list, clusters);
     }
-    if (told.number < next.number) {
+    if (response.number < next.number) {
       throw new DeviceChainError('older');
     }
-    for (const signed of told.encryptionKeys) {
+    for (const signed of response.encryptionKeys) {
       await next.#takeEncryptionKey(signed, clusters);
     }
     return next;
@@ -124,8 +124,9 @@ export class DeviceChain {
 
   async #takeList({ signed, second, timeUs }: SignedList, clusters: readonly string[]): Promise<void> {
     const list = readList(signed.payload);
-    const isSeconded = second === null || (areEqual(second.payload, signed.payload) && (await isSaid(second, clusters)));
-    if (list === null || !isSeconded || !(await isSaid(signed, clusters))) {
+    const hasSecondSignature =
+      second === null || (areEqual(second.payload, signed.payload) && (await isSignedByAuthor(second, clusters)));
+    if (list === null || !hasSecondSignature || !(await isSignedByAuthor(signed, clusters))) {
       throw new DeviceChainError('unsigned');
     }
     const id = toHex(digest(utf8('outvote list'), signed.payload, bytesOf(signed.author + (second?.author ?? ''))));
@@ -133,9 +134,7 @@ export class DeviceChain {
       return;
     }
     const isNext = list.number === this.number + 1 && list.previous === this.id;
-    const standing = isNext
-      ? after(this.#standing, { list, signer: signed.author, second: second?.author ?? null, timeUs })
-      : null;
+    const standing = isNext ? after(this.#state, { list, signer: signed.author, second: second?.author ?? null, timeUs }) : null;
     if (standing === null) {
       throw new DeviceChainError('refused');
     }
@@ -143,31 +142,35 @@ export class DeviceChain {
       const brought = keysOf(list).filter((key) => this.at(this.number)?.has(key) !== true);
       this.#codeUses = [
         ...this.#codeUses,
-        { list: list.number, timeUs: standing.timeUs, code: signed.author, brought: brought.sort() },
+        { list: list.number, timeUs: standing.timeUs, code: signed.author, added: brought.sort() },
       ];
     }
-    [this.#standing, this.#history] = [standing, [...this.#history, { id, keys: new Set(keysOf(list)) }]];
+    [this.#state, this.#history] = [standing, [...this.#history, { id, keys: new Set(keysOf(list)) }]];
   }
 
   /**
    * K6: an encryption key can be replaced only by its own device, and never by an older version.
    */
   async #takeEncryptionKey(signed: SignedOperation, clusters: readonly string[]): Promise<void> {
-    const [said, device] = [readEncryptionKey(signed.payload), this.ever.get(signed.author)];
-    if (said === null || device === undefined || device.isCode) {
+    const [announced, device] = [readEncryptionKey(signed.payload), this.ever.get(signed.author)];
+    if (announced === null || device === undefined || device.isCode) {
       throw new DeviceChainError('false-key');
     }
     // Skip keys that were verified before, because a large room loads hundreds at a time.
-    if (said.version === device.version && areEqual(said.key, device.encryptionKey ?? NO_KEY)) {
+    if (announced.version === device.version && areEqual(announced.key, device.encryptionKey ?? NO_KEY)) {
       return;
     }
-    if (said.version === device.version || !(await isSaid(signed, clusters))) {
+    if (announced.version === device.version || !(await isSignedByAuthor(signed, clusters))) {
       throw new DeviceChainError('false-key');
     }
-    if (said.version < device.version) {
+    if (announced.version < device.version) {
       throw new DeviceChainError('older');
     }
-    const keys = new Map(this.ever).set(device.key, { ...device, encryptionKey: awake(said.key), version: said.version });
-    this.#standing = { ...this.#standing, keys };
+    const keys = new Map(this.ever).set(device.key, {
+      ...device,
+      encryptionKey: awake(announced.key),
+      version: announced.version,
+    });
+    this.#state = { ...this.#state, keys };
   }
 }

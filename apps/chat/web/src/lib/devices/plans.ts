@@ -8,14 +8,14 @@ import { keysOf, OVERRIDE_AFTER_US, wasListedLongEnough } from './list-rules.ts'
 /** The keys to add to a list. `name` gives a label to an existing key that has none. */
 export type Additions = { devices?: Listed[]; codes?: Listed[]; name?: { key: string; label: string } };
 
-/** Builds the next list from the existing keys in `staying` and the additions. */
+/** Builds the next list from the existing keys in `remaining` and the additions. */
 export function nextList(
   lists: DeviceChain,
-  staying: readonly DeviceRecord[],
+  remaining: readonly DeviceRecord[],
   { devices = [], codes = [], name }: Additions = {},
 ): DeviceList {
   const part = (added: Listed[], isCode: boolean): Listed[] => {
-    const again = staying
+    const again = remaining
       .filter((known) => known.isCode === isCode)
       .map(({ key, label }) => ({ key, encryptionKey: NO_KEY, label: key === name?.key && label === '' ? name.label : '' }));
     return [...added, ...again].sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -24,14 +24,14 @@ export function nextList(
 }
 
 /** Returns the key that added this key, then the key that added that one, and so on. */
-function bringersOf(lists: DeviceChain, key: string): string[] {
+function ancestorsOf(lists: DeviceChain, key: string): string[] {
   const known = lists.ever.get(key);
-  return known === undefined || known.age === 0 ? [] : [known.broughtBy, ...bringersOf(lists, known.broughtBy)];
+  return known === undefined || known.age === 0 ? [] : [known.addedByKey, ...ancestorsOf(lists, known.addedByKey)];
 }
 
 /** Returns the listed keys that this key added, directly or indirectly. */
 export function addedBy(lists: DeviceChain, key: string): DeviceRecord[] {
-  return lists.keys.filter((known) => bringersOf(lists, known.key).includes(key));
+  return lists.keys.filter((known) => ancestorsOf(lists, known.key).includes(key));
 }
 
 /**
@@ -39,7 +39,7 @@ export function addedBy(lists: DeviceChain, key: string): DeviceRecord[] {
  * additions, except for `own` and the keys through which `own` was added.
  */
 export function suspects(lists: DeviceChain, lost: string, own: string, nowUs: number): DeviceRecord[] {
-  const trusted = [own, ...bringersOf(lists, own)];
+  const trusted = [own, ...ancestorsOf(lists, own)];
   return addedBy(lists, lost).filter(({ key, sinceUs }) => !trusted.includes(key) && nowUs - sinceUs < OVERRIDE_AFTER_US);
 }
 
@@ -48,21 +48,21 @@ export function suspects(lists: DeviceChain, lost: string, own: string, nowUs: n
  * This undoes a use of the code by a stranger.
  */
 export function withoutUse(lists: DeviceChain, { code, list }: CodeUse): DeviceRecord[] {
-  const cameByIt = ({ key }: DeviceRecord) =>
-    [key, ...bringersOf(lists, key)].some((one) => {
+  const wasAddedByIt = ({ key }: DeviceRecord) =>
+    [key, ...ancestorsOf(lists, key)].some((one) => {
       const known = lists.ever.get(one);
-      return known?.broughtBy === code && known.age >= list;
+      return known?.addedByKey === code && known.age >= list;
     });
-  return lists.keys.filter((known) => known.key !== code && !cameByIt(known));
+  return lists.keys.filter((known) => known.key !== code && !wasAddedByIt(known));
 }
 
 /**
  * Returns the keys that were listed just before this key was revoked, except for the revoker and
  * recently added keys.
  */
-export function asBefore(lists: DeviceChain, { struck }: DeviceRecord): DeviceRecord[] {
-  const before = [...(lists.at((struck?.list ?? 0) - 1) ?? [])].flatMap((key) => lists.ever.get(key) ?? []);
-  return before.filter((known) => known.key !== struck?.by && wasListedLongEnough({ ...known, struck }, 0));
+export function asBefore(lists: DeviceChain, { revocation }: DeviceRecord): DeviceRecord[] {
+  const before = [...(lists.at((revocation?.list ?? 0) - 1) ?? [])].flatMap((key) => lists.ever.get(key) ?? []);
+  return before.filter((known) => known.key !== revocation?.by && wasListedLongEnough({ ...known, revocation }, 0));
 }
 
 /**
@@ -71,7 +71,7 @@ export function asBefore(lists: DeviceChain, { struck }: DeviceRecord): DeviceRe
  * they only select among known keys, and the list always follows the newest verified one.
  */
 export function overrideList(lists: DeviceChain, own: DeviceRecord, ballots: readonly SignedOperation[]): DeviceList {
-  const revoker = own.struck?.by ?? '';
+  const revoker = own.revocation?.by ?? '';
   const fitting = ballots
     .filter(({ author }) => lists.ever.has(author) && author !== revoker && author !== own.key)
     .flatMap(({ payload }) => readList(payload) ?? [])

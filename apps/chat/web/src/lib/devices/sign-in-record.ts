@@ -25,9 +25,9 @@ export function forgetSignIn(device: string): void {
 /** Deletes the secrets of interrupted recoveries that are at least a day old. */
 export function dropOldSecrets(nowMs: number): void {
   for (const place of places()) {
-    const came = readSetting(place) as SignInRecord | null;
+    const record = readSetting(place) as SignInRecord | null;
     // The clock may have been set back.
-    if (came?.by === 'code' && !(Math.abs(nowMs - came.sinceMs) < DAY_MS)) {
+    if (record?.by === 'code' && !(Math.abs(nowMs - record.sinceMs) < DAY_MS)) {
       localStorage.removeItem(place);
     }
   }

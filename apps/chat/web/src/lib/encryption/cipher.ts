@@ -3,13 +3,18 @@
 const NONCE = new Uint8Array(12);
 const NOTHING = new Uint8Array();
 
-async function run(way: 'encrypt' | 'decrypt', key: Uint8Array, bytes: Uint8Array, data: Uint8Array): Promise<() => unknown> {
+async function run(
+  direction: 'encrypt' | 'decrypt',
+  key: Uint8Array,
+  bytes: Uint8Array,
+  data: Uint8Array,
+): Promise<() => unknown> {
   if (globalThis.crypto.subtle === undefined) {
     const { gcm } = await import('./suite-portable.ts');
-    return () => gcm(key, NONCE, data)[way](bytes);
+    return () => gcm(key, NONCE, data)[direction](bytes);
   }
-  const imported = await crypto.subtle.importKey('raw', key.slice(), 'AES-GCM', false, [way]);
-  return () => crypto.subtle[way]({ name: 'AES-GCM', iv: NONCE, additionalData: data.slice() }, imported, bytes.slice());
+  const imported = await crypto.subtle.importKey('raw', key.slice(), 'AES-GCM', false, [direction]);
+  return () => crypto.subtle[direction]({ name: 'AES-GCM', iv: NONCE, additionalData: data.slice() }, imported, bytes.slice());
 }
 
 export async function encrypt(key: Uint8Array, plain: Uint8Array, data: Uint8Array = NOTHING): Promise<Uint8Array> {

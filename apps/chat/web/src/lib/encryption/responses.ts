@@ -44,7 +44,7 @@ export type Rotation = {
 export type NextRoster = { number: number; step: Step; readers: Uint8Array[] };
 export type KeyRequest = { person: string; device: string; first: number; last: number; timeUs: number };
 
-const MOST = 1 << 20;
+const MAX_LENGTH = 1 << 20;
 
 const number = (reader: Reader) => Number(reader.u64());
 const key = (reader: Reader) => toHex(reader.fixed(32));
@@ -59,19 +59,19 @@ function begin(answer: Uint8Array, kind: number): Reader {
 
 function step(reader: Reader): Step {
   return {
-    admissions: reader.list(MOST, () => ({ signed: readSignedOperation(reader), person: key(reader), list: reader.u32() })),
-    gone: reader.list(MOST, key),
-    seats: reader.list(MOST, () => {
-      const who = { person: key(reader), name: reader.string(MOST) };
-      return { ...who, firstKey: number(reader), list: reader.u32(), keys: reader.list(MOST, key) };
+    admissions: reader.list(MAX_LENGTH, () => ({ signed: readSignedOperation(reader), person: key(reader), list: reader.u32() })),
+    gone: reader.list(MAX_LENGTH, key),
+    seats: reader.list(MAX_LENGTH, () => {
+      const person = { person: key(reader), name: reader.string(MAX_LENGTH) };
+      return { ...person, firstKey: number(reader), list: reader.u32(), keys: reader.list(MAX_LENGTH, key) };
     }),
-    links: reader.list(MOST, key),
+    links: reader.list(MAX_LENGTH, key),
   };
 }
 
 export function readEncryptionStates(answer: Uint8Array): EncryptionState[] {
-  return begin(answer, 153).list(MOST, (reader) => {
-    const head = { room: reader.string(MOST), number: number(reader), id: key(reader) };
+  return begin(answer, 153).list(MAX_LENGTH, (reader) => {
+    const head = { room: reader.string(MAX_LENGTH), number: number(reader), id: key(reader) };
     const age = { isOutdated: reader.bool(), untilUs: number(reader) };
     reader.u64(); // Skip the first encrypted entry's index, which the first rotation also has.
     return { ...head, ...age, firstKey: number(reader), requests: number(reader), shares: number(reader) };
@@ -80,24 +80,24 @@ export function readEncryptionStates(answer: Uint8Array): EncryptionState[] {
 
 export function readNextRoster(answer: Uint8Array): NextRoster {
   const reader = begin(answer, 154);
-  return { number: number(reader), step: step(reader), readers: reader.list(MOST, () => reader.fixed(32)) };
+  return { number: number(reader), step: step(reader), readers: reader.list(MAX_LENGTH, () => reader.fixed(32)) };
 }
 
 export function readRotations(answer: Uint8Array): Rotation[] {
-  return begin(answer, 155).list(MOST, (reader) => {
-    const made = { step: step(reader), person: key(reader), device: key(reader), commitment: key(reader) };
+  return begin(answer, 155).list(MAX_LENGTH, (reader) => {
+    const created = { step: step(reader), person: key(reader), device: key(reader), commitment: key(reader) };
     const rest = { signature: reader.fixed(64), index: number(reader), timeUs: number(reader) };
-    return { ...made, ...rest, wrapped: reader.option(() => reader.fixed(80)) };
+    return { ...created, ...rest, wrapped: reader.option(() => reader.fixed(80)) };
   });
 }
 
 export function readShares(answer: Uint8Array): { number: number; sealed: Uint8Array }[] {
-  return begin(answer, 156).list(MOST, (reader) => ({ number: number(reader), sealed: reader.blob(MOST) }));
+  return begin(answer, 156).list(MAX_LENGTH, (reader) => ({ number: number(reader), sealed: reader.blob(MAX_LENGTH) }));
 }
 
 export function readKeyRequests(answer: Uint8Array): KeyRequest[] {
-  return begin(answer, 157).list(MOST, (reader) => {
-    const who = { person: key(reader), device: key(reader) };
-    return { ...who, first: number(reader), last: number(reader), timeUs: number(reader) };
+  return begin(answer, 157).list(MAX_LENGTH, (reader) => {
+    const person = { person: key(reader), device: key(reader) };
+    return { ...person, first: number(reader), last: number(reader), timeUs: number(reader) };
   });
 }

@@ -48,7 +48,7 @@ export type VerifiedRoster = Roster & {
 };
 
 type May = Map<string, { firstKey: number; list: number }>;
-type Door = { may: May; open: Set<string>; made: Map<string, Link> };
+type AdmissionState = { may: May; open: Set<string>; made: Map<string, Link> };
 
 const [CREATE_TICKET, REDEEM_TICKET, ADMIT] = [9, 10, 13];
 const MAX_BYTES = 1 << 16;
@@ -95,33 +95,38 @@ function readAdmission(payload: Uint8Array) {
   }
 }
 
-async function admit(before: VerifiedRoster, { may, open, made }: Door, { signed, person, list }: Admission, lists: ListOf) {
-  const said = readAdmission(signed.payload);
-  must(said !== null && (await hasValidSignature(signed)), 'signature');
-  const come = (who: string, firstKey: number, atLeast: number) =>
-    may.set(who, { firstKey: firstKey || before.rotations.length + 1, list: Math.max(atLeast, may.get(who)?.list ?? 0) });
-  if (said.kind === 'guest') {
+async function admit(
+  before: VerifiedRoster,
+  { may, open, made }: AdmissionState,
+  { signed, person, list }: Admission,
+  lists: ListOf,
+) {
+  const parsed = readAdmission(signed.payload);
+  must(parsed !== null && (await hasValidSignature(signed)), 'signature');
+  const addJoiner = (user: string, firstKey: number, atLeast: number) =>
+    may.set(user, { firstKey: firstKey || before.rotations.length + 1, list: Math.max(atLeast, may.get(user)?.list ?? 0) });
+  if (parsed.kind === 'guest') {
     const link = made.get(signed.author);
     must(link !== undefined && open.has(signed.author), 'link');
-    must(said.previous === guestMark(newestId(before), person, list), 'replayed');
+    must(parsed.previous === guestMark(newestId(before), person, list), 'replayed');
     const guests = [...new Set([...link.guests, person])];
     must(guests.length <= link.uses, 'used-up');
     made.set(signed.author, { ...link, guests });
-    come(person, link.firstKey, list);
+    addJoiner(person, link.firstKey, list);
     return;
   }
   const host = may.get(person);
-  must(said.room === before.room && said.previous === newestId(before), 'replayed');
+  must(parsed.room === before.room && parsed.previous === newestId(before), 'replayed');
   must(host !== undefined, 'stranger');
   must(list >= host.list, 'old-list');
   must((await lists(person, list)).devices.includes(signed.author), 'device');
-  must(said.firstKey === 0 || said.firstKey >= host.firstKey, 'history');
-  if (said.kind === 'admit') {
-    come(said.person, said.firstKey, said.list);
+  must(parsed.firstKey === 0 || parsed.firstKey >= host.firstKey, 'history');
+  if (parsed.kind === 'admit') {
+    addJoiner(parsed.person, parsed.firstKey, parsed.list);
   } else {
-    must(!made.has(said.link), 'link');
-    made.set(said.link, { maker: person, firstKey: said.firstKey, uses: said.uses, guests: [] });
-    open.add(said.link);
+    must(!made.has(parsed.link), 'link');
+    made.set(parsed.link, { maker: person, firstKey: parsed.firstKey, uses: parsed.uses, guests: [] });
+    open.add(parsed.link);
   }
 }
 
@@ -133,11 +138,11 @@ export async function nextRoster(before: VerifiedRoster, step: Step, lists: List
   const { room } = before;
   const isFirst = before.rotations.length === 0;
   const may: May = new Map(before.seats.map((seat) => [seat.person, seat]));
-  const door = { may, open: new Set(before.links), made: new Map(before.made) };
+  const admissions = { may, open: new Set(before.links), made: new Map(before.made) };
   // Request all device lists at once, so that they can be batched into one query.
   await Promise.all([...step.admissions, ...step.seats].map(({ person, list }) => lists(person, list)));
   for (const admission of step.admissions) {
-    await admit(before, door, admission, lists);
+    await admit(before, admissions, admission, lists);
     await yieldIfBusy();
   }
   const names = new Map(before.seats.map(({ person, name }) => [person, name]));
@@ -155,13 +160,13 @@ export async function nextRoster(before: VerifiedRoster, step: Step, lists: List
   const people = [...seats.keys()].sort();
   const [one = '', other = one] = people;
   must(
-    step.links.every((link) => door.open.has(link)),
+    step.links.every((link) => admissions.open.has(link)),
     'link',
   );
   must(new Set([...seats.values()].map(({ name }) => name)).size === seats.size, 'name');
   must(!isDirect(room) || (people.length <= 2 && directRoom(one, other) === room), 'founders');
   must(!isFirst || !hasRandomName(room) || people.length === 1, 'founders');
-  return { seats: people.flatMap((person) => seats.get(person) ?? []), links: step.links, made: door.made };
+  return { seats: people.flatMap((person) => seats.get(person) ?? []), links: step.links, made: admissions.made };
 }
 
 /**
@@ -184,8 +189,8 @@ export async function take(before: VerifiedRoster, rotation: Rotation, lists: Li
   must(isSigned, 'signature');
   const rotations = [...before.rotations, { id, person, commitment, index, timeUs }];
   const sat = new Map(before.sat);
-  const note = (who: string, list: number | null) => sat.set(who, [...(sat.get(who) ?? []), [rotations.length, list]]);
-  step.gone.forEach((who) => note(who, null));
+  const note = (user: string, list: number | null) => sat.set(user, [...(sat.get(user) ?? []), [rotations.length, list]]);
+  step.gone.forEach((user) => note(user, null));
   step.seats.forEach((one) => note(one.person, one.list));
   const names = new Map([...(before.names ?? []), ...step.seats.map((one) => [one.person, one.name] as const)]);
   return { ...roster, room, rotations, sat, names };

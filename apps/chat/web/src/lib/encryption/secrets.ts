@@ -33,9 +33,9 @@ export function secretsOf(device: Uint8Array): Promise<Secret[]> {
  * first.
  */
 export async function secretAfter(device: Uint8Array, newest: KeyPair | undefined): Promise<Secret> {
-  const made = { ...(await newPair()), madeMs: Date.now() };
+  const created = { ...(await newPair()), madeMs: Date.now() };
   const isNewest = (one: KeyPair | undefined) => one === undefined || (newest && areEqual(one.publicKey, newest.publicKey));
-  return (await change(device, (all) => (isNewest(all.at(-1)) ? [...all, made] : all))).at(-1) ?? made;
+  return (await change(device, (all) => (isNewest(all.at(-1)) ? [...all, created] : all))).at(-1) ?? created;
 }
 
 /** Returns a device's newest public encryption key, and creates one if there is none. */

@@ -11,8 +11,8 @@ import { type Drawn, isCanvasAccurate, redrawn } from './redraw.ts';
 /** The largest width or height that fits in a message's two-byte fields. */
 const MAX_STATED_SIDE = 0xffff;
 
-/** `mayTellPlace` is true if the file may contain location data that could not be removed. */
-export type Prepared = Ready & { mayTellPlace: boolean };
+/** `mayRevealLocation` is true if the file may contain location data that could not be removed. */
+export type Prepared = Ready & { mayRevealLocation: boolean };
 
 /**
  * Prepares a file for upload. Throws an error with a message for the user if the file cannot be
@@ -50,8 +50,8 @@ async function preparePicture(file: File, kind: string | null): Promise<Prepared
   const [bytes, media] = [bare?.bytes ?? original, kind ?? 'application/octet-stream'];
   mustFit(bytes.length, isMoving ? '. Animated pictures cannot be compressed' : '. This browser cannot compress it');
   const isShown = isPicture(media) && Math.max(width, height) <= MAX_STATED_SIDE;
-  const mayTellPlace = bare === null && (!isMoving || hasCameraMetadata(bytes));
-  return prepared(file.name, { bytes, media, width: isShown ? width : 0, height: isShown ? height : 0 }, mayTellPlace);
+  const mayRevealLocation = bare === null && (!isMoving || hasCameraMetadata(bytes));
+  return prepared(file.name, { bytes, media, width: isShown ? width : 0, height: isShown ? height : 0 }, mayRevealLocation);
 }
 
 function mustFit(size: number, more = ''): void {
@@ -60,7 +60,7 @@ function mustFit(size: number, more = ''): void {
   }
 }
 
-function prepared(name: string, { bytes, media, width, height }: Drawn, mayTellPlace: boolean): Prepared {
+function prepared(name: string, { bytes, media, width, height }: Drawn, mayRevealLocation: boolean): Prepared {
   const about = { file: toHex(digest(bytes)), size: bytes.length, name: fileName(name, media), media: media.slice(0, 120) };
-  return { ...about, bytes, width, height, mayTellPlace };
+  return { ...about, bytes, width, height, mayRevealLocation };
 }

@@ -17,11 +17,11 @@ const MAX_STEPS = 10;
 export type Drawn = { bytes: Uint8Array; media: string; width: number; height: number };
 
 /** Returns a picture's initial scale factor and its byte budget. */
-export function allowance(width: number, height: number): { scale: number; mostBytes: number } {
+export function allowance(width: number, height: number): { scale: number; maxBytes: number } {
   const [long, short] = [Math.max(width, height), Math.min(width, height)];
   const screens = Math.max(1, Math.min(long / short / 2.5, MAX_FILE_BYTES / MAX_BYTES));
   const scale = Math.min(1, Math.sqrt((screens * MAX_PIXELS) / (width * height)), MAX_SIDE / long);
-  return { scale, mostBytes: screens * MAX_BYTES };
+  return { scale, maxBytes: screens * MAX_BYTES };
 }
 
 function sheet(width: number, height: number): CanvasRenderingContext2D {
@@ -61,7 +61,7 @@ export async function redrawn(picture: ImageBitmap, isPhoto: boolean): Promise<D
   // smaller fallback.
   const hasWebp = (await encoded(sheet(1, 1), 'image/webp'))?.type === 'image/webp';
   const formats = hasWebp ? ['image/webp'] : isPhoto ? ['image/jpeg'] : ['image/png', 'image/jpeg'];
-  const { scale, mostBytes } = allowance(picture.width, picture.height);
+  const { scale, maxBytes } = allowance(picture.width, picture.height);
   for (let step = 0; step < MAX_STEPS; step += 1) {
     const scaled = (side: number) => Math.max(1, Math.round(side * scale * 0.8 ** step));
     const [width, height] = [scaled(picture.width), scaled(picture.height)];
@@ -77,7 +77,7 @@ export async function redrawn(picture: ImageBitmap, isPhoto: boolean): Promise<D
       const blob = await encoded(context, format);
       // Release the canvas now, because phones have little canvas memory and free it late.
       context.canvas.width = 0;
-      if (blob !== null && blob.size <= mostBytes) {
+      if (blob !== null && blob.size <= maxBytes) {
         return { bytes: new Uint8Array(await blob.arrayBuffer()), media: blob.type, width, height };
       }
     }

@@ -27,8 +27,8 @@ export function closeScale(shown: Size, window: Size): number {
 export function moved(zoom: Zoom, factor: number, from: Point, to: Point, shown: Size, window: Size): Zoom {
   const scale = Math.max(1, Math.min(zoom.scale * factor, 3 * closeScale(shown, window)));
   const along = (axis: keyof Point, side: keyof Size) => {
-    const most = Math.max(0, (shown[side] * scale - window[side]) / 2);
-    return Math.max(-most, Math.min(most, to[axis] - ((from[axis] - zoom[axis]) * scale) / zoom.scale)) || 0;
+    const max = Math.max(0, (shown[side] * scale - window[side]) / 2);
+    return Math.max(-max, Math.min(max, to[axis] - ((from[axis] - zoom[axis]) * scale) / zoom.scale)) || 0;
   };
   return { x: along('x', 'width'), y: along('y', 'height'), scale };
 }

@@ -13,11 +13,11 @@ import type { Plot, Story } from './story.ts';
 const EVIDENCE_US = 500_000;
 
 const isProposal = ({ word }: TraceEvent) => word === 'PROPOSE';
-const lastUs = (heard: readonly TraceEvent[]) => heard.at(-1)?.atUs ?? 0;
+const lastUs = (received: readonly TraceEvent[]) => received.at(-1)?.atUs ?? 0;
 
-function mostCommon(heard: readonly TraceEvent[]): string | undefined {
-  const backers = (id: string) => new Set(heard.filter((one) => one.id === id).map(({ from }) => from)).size;
-  return [...new Set(heard.map(({ id }) => id))].sort((a, b) => backers(b) - backers(a))[0];
+function mostCommon(received: readonly TraceEvent[]): string | undefined {
+  const backers = (id: string) => new Set(received.filter((one) => one.id === id).map(({ from }) => from)).size;
+  return [...new Set(received.map(({ id }) => id))].sort((a, b) => backers(b) - backers(a))[0];
 }
 
 /**
@@ -25,11 +25,11 @@ function mostCommon(heard: readonly TraceEvent[]): string | undefined {
  * first-round vote.
  */
 export function contradictions(votes: readonly TraceEvent[]): TraceEvent[] {
-  const said = new Map<string, string>();
+  const votesById = new Map<string, string>();
   return votes.filter((one) => {
     const question = [one.from, one.view, one.place, isCommit(one)].join();
-    said.set(question, said.get(question) ?? one.id);
-    return said.get(question) !== one.id;
+    votesById.set(question, votesById.get(question) ?? one.id);
+    return votesById.get(question) !== one.id;
   });
 }
 
@@ -43,11 +43,11 @@ function agreed(votes: readonly TraceEvent[], cast: Participants): Plot | null {
   // The rounds overlap in time, so each moment shows only its own round and is capped at the time
   // of the next moment.
   const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
-  const heardUs = Math.min(lastUs(roundOne), keptUs);
-  const proposed = momentAt(Math.min(lastUs(proposals), heardUs), proposals, cast, isProposal);
-  const heard = momentAt(heardUs, roundOne, cast, proposed);
-  const counting = momentAt(lastUs(commits.filter(({ atUs }) => atUs < firstUs)), votes, cast, heard);
-  return { kind: 'agree', proposed, heard, counting, kept: momentAt(keptUs, votes, cast, heard) };
+  const receivedUs = Math.min(lastUs(roundOne), keptUs);
+  const proposed = momentAt(Math.min(lastUs(proposals), receivedUs), proposals, cast, isProposal);
+  const received = momentAt(receivedUs, roundOne, cast, proposed);
+  const counting = momentAt(lastUs(commits.filter(({ atUs }) => atUs < firstUs)), votes, cast, received);
+  return { kind: 'agree', proposed, received, counting, kept: momentAt(keptUs, votes, cast, received) };
 }
 
 function lied(votes: readonly TraceEvent[], evidence: readonly TraceEvent[], cast: Participants): Plot | null {
@@ -63,11 +63,11 @@ function lied(votes: readonly TraceEvent[], evidence: readonly TraceEvent[], cas
   if (enough.length === 0) {
     return null;
   }
-  const toldUs = contradictions(firsts)[0]?.atUs ?? lastUs(firsts);
-  const told = momentAt(toldUs, [...votes.filter((one) => !isCommit(one)), ...firsts], cast, isCommit);
-  const kept = momentAt(Math.max(...enough, lastUs(lies)), votes, cast, told);
+  const sentUs = contradictions(firsts)[0]?.atUs ?? lastUs(firsts);
+  const sent = momentAt(sentUs, [...votes.filter((one) => !isCommit(one)), ...firsts], cast, isCommit);
+  const kept = momentAt(Math.max(...enough, lastUs(lies)), votes, cast, sent);
   const shown = momentAt(Math.max(...enough, lastUs(lies), lastUs(evidence)), votes, cast, kept);
-  return { kind: 'lies', told, kept, shown };
+  return { kind: 'lies', sent, kept, shown };
 }
 
 function split(votes: readonly TraceEvent[], cast: Participants): Plot | null {
@@ -90,8 +90,8 @@ function split(votes: readonly TraceEvent[], cast: Participants): Plot | null {
  * Returns the story of the block at `place`, or `null` if the record is incomplete or the block is
  * empty and had no lie.
  */
-export function blockStory(heard: readonly TraceEvent[], place: number, members: number): Story | null {
-  const all = heard.filter((one) => isVote(one) && one.place === place);
+export function blockStory(received: readonly TraceEvent[], place: number, members: number): Story | null {
+  const all = received.filter((one) => isVote(one) && one.place === place);
   const view = contradictions(all)[0]?.view ?? Math.max(...all.map((one) => one.view));
   const votes = all.filter((one) => one.view === view);
   const lies = contradictions(votes);
@@ -117,35 +117,35 @@ export function blockStory(heard: readonly TraceEvent[], place: number, members:
     return story(apart ?? agreed(votes, cast));
   }
   if (!isTwice) {
-    const evidence = heard.filter(
+    const evidence = received.filter(
       ({ word, atUs }) => word === 'EVIDENCE' && atUs > first.atUs && atUs < first.atUs + EVIDENCE_US,
     );
     return story(lied(votes, evidence, cast), evidence);
   }
   const [proposals, roundOne] = [votes.filter(isProposal), votes.filter((one) => !isCommit(one))];
   const proposed = momentAt(lastUs(proposals), proposals, cast, isProposal);
-  const change = replacement(heard, view, cast, proposed, () => true);
+  const change = replacement(received, view, cast, proposed, () => true);
   if (change === null) {
     return null;
   }
   const { replaced, kept, record } = change;
-  const heardUs = Math.max(lastUs(proposals), Math.min(lastUs(roundOne), first.atUs + replaced.ms * 1_000));
-  return story({ kind: 'leader', proposed, heard: momentAt(heardUs, roundOne, cast, proposed), replaced, kept }, record);
+  const receivedUs = Math.max(lastUs(proposals), Math.min(lastUs(roundOne), first.atUs + replaced.ms * 1_000));
+  return story({ kind: 'leader', proposed, received: momentAt(receivedUs, roundOne, cast, proposed), replaced, kept }, record);
 }
 
 /**
  * Returns the story of a replica whose response was contradicted by enough others, or `null` if
  * there is none.
  */
-export function answerStory(heard: readonly TraceEvent[], place: number, members: number): Story | null {
-  const record = heard.filter((one) => one.word === 'ANSWER' && one.place === place);
+export function answerStory(received: readonly TraceEvent[], place: number, members: number): Story | null {
+  const record = received.filter((one) => one.word === 'ANSWER' && one.place === place);
   const id = mostCommon(record);
   const liar = record.find((one) => one.id !== id);
-  const isAlike = (from: number) => from !== liar?.from && record.some((one) => one.from === from && one.id === id);
-  if (liar === undefined || machines(members).filter(isAlike).length <= members - quorumOf(members)) {
+  const matches = (from: number) => from !== liar?.from && record.some((one) => one.from === from && one.id === id);
+  if (liar === undefined || machines(members).filter(matches).length <= members - quorumOf(members)) {
     return null;
   }
-  const seats = machines(members).map((from) => (isAlike(from) ? 'a' : ''));
+  const seats = machines(members).map((from) => (matches(from) ? 'a' : ''));
   const answered = { ms: 0, leader: -1, liars: [liar.from], silent: [], seats };
   return { kind: 'made', answered, machine: liar.from, place, atUs: liar.atUs, record };
 }

@@ -19,14 +19,14 @@ type Replacement = { replaced: Moment; kept: Moment | undefined; place: number; 
  * matches `isWanted`. Returns `null` if the view has not ended.
  */
 export function replacement(
-  heard: readonly TraceEvent[],
+  events: readonly TraceEvent[],
   view: number,
   cast: Participants,
   before: Moment,
   isWanted: (proposal: TraceEvent) => boolean,
 ): Replacement | null {
-  const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view);
-  const entered = heard.filter((one) => one.word === 'ENTERED' && one.view === view + 1);
+  const wishes = events.filter((one) => one.word === 'SUSPECT' && one.view === view);
+  const entered = events.filter((one) => one.word === 'ENTERED' && one.view === view + 1);
   const endUs = quorumTimes(wishes, cast).at(-1);
   if (endUs === undefined || entered.length === 0) {
     return null;
@@ -34,7 +34,7 @@ export function replacement(
   const next = { ...cast, leader: (view + 1) % cast.members };
   const absent = [...cast.silent, ...cast.liars];
   const replaced = momentAt(endUs, wishes, next, before, absent);
-  const later = heard.filter((one) => one.view === view + 1 && one.atUs < endUs + SILENCE_US);
+  const later = events.filter((one) => one.view === view + 1 && one.atUs < endUs + SILENCE_US);
   const proposal = later.find((one) => one.word === 'PROPOSE' && isWanted(one));
   const commits = later.filter((one) => isCommit(one) && one.id === proposal?.id);
   const keptUs = quorumTimes(commits, cast).at(-1);
@@ -49,21 +49,21 @@ export function replacement(
  * Returns the story of a view change that replaced a silent or slow leader, or `null` if the record
  * is incomplete.
  */
-export function changeStory(heard: readonly TraceEvent[], view: number, members: number): Story | null {
+export function changeStory(events: readonly TraceEvent[], view: number, members: number): Story | null {
   const leader = view % members;
-  const wishes = heard.filter((one) => one.word === 'SUSPECT' && one.view === view && one.from !== leader);
+  const wishes = events.filter((one) => one.word === 'SUSPECT' && one.view === view && one.from !== leader);
   const missedUs = wishes[0]?.atUs ?? 0;
   const isLeaders = ({ from, to }: TraceEvent) => from === leader && to !== leader;
-  const last = heard.findLast((one) => isLeaders(one) && one.atUs < missedUs);
-  const again = heard.find((one) => isLeaders(one) && one.atUs >= missedUs && one.atUs < missedUs + AWAKE_US);
+  const last = events.findLast((one) => isLeaders(one) && one.atUs < missedUs);
+  const again = events.find((one) => isLeaders(one) && one.atUs >= missedUs && one.atUs < missedUs + AWAKE_US);
   const isLate = last !== undefined && again !== undefined && last.atUs > missedUs - AWAKE_US;
-  const start = last ?? heard.find(({ word, atUs }) => word === 'WROTE' && atUs < missedUs);
+  const start = last ?? events.find(({ word, atUs }) => word === 'WROTE' && atUs < missedUs);
   const startUs = start?.atUs ?? missedUs - SILENCE_US;
   const honest = machines(members).filter((id) => wishes.some(({ from }) => from === id));
   const silent = machines(members).filter((id) => !honest.includes(id) && !(isLate && id === leader));
   const cast = { members, leader: isLate ? leader : -1, liars: [], silent, honest, id: '', startUs };
   const missed = momentAt(startUs, [], cast, () => false);
-  const change = replacement(heard, view, cast, missed, ({ hasRequests }) => hasRequests);
+  const change = replacement(events, view, cast, missed, ({ hasRequests }) => hasRequests);
   if (change === null) {
     return null;
   }

@@ -32,7 +32,7 @@ export type Picture = {
   rest?: readonly Vote[];
   fly?: readonly Vote[];
   /** Whether the liars' votes are crossed out, to show that the other votes are enough. */
-  isStruck?: boolean;
+  isCrossedOut?: boolean;
   /** Whether honest replicas have decided differently, so that their verdicts are failures. */
   isSplit?: boolean;
   /** The replica that is drawn with a broken connection. */
@@ -48,7 +48,7 @@ export type Step = Picture & {
   /** The time since the story began. It is absent for steps that were not recorded. */
   ms?: number;
   what: string;
-  why: string;
+  reason: string;
   /**
    * An extra panel below the caption: the order of leaders, a liar's two signatures, or the
    * message's receipt.
@@ -57,13 +57,13 @@ export type Step = Picture & {
 };
 
 /**
- * The labels of the two competing values: `a` and `b` on cards, and `spokenA` and `spokenB` in
+ * The labels of the two competing values: `a` and `b` on cards, and `ariaLabelA` and `ariaLabelB` in
  * sentences. The tour also gives the machines `names`, while a real cluster uses its own numbers.
  */
-export type Labels = { a: string; b: string; spokenA: string; spokenB: string; names?: readonly string[] };
+export type Labels = { a: string; b: string; ariaLabelA: string; ariaLabelB: string; names?: readonly string[] };
 const FRIENDS = ['Ada', 'Ben', 'Cleo', 'Dan'];
-export const DINNER: Labels = { a: 'pizza', b: 'sushi', spokenA: 'pizza', spokenB: 'sushi', names: FRIENDS };
-export const LINE: Labels = { a: 'this', b: 'other', spokenA: 'the message', spokenB: 'something else' };
+export const DINNER: Labels = { a: 'pizza', b: 'sushi', ariaLabelA: 'pizza', ariaLabelB: 'sushi', names: FRIENDS };
+export const LINE: Labels = { a: 'this', b: 'other', ariaLabelA: 'the message', ariaLabelB: 'something else' };
 export const FRIENDS_MESSAGE: Labels = { ...LINE, names: FRIENDS };
 
 /** Returns a machine's name for a heading or the start of a sentence. */
@@ -95,7 +95,7 @@ export const quorumOf = (members: number) => Math.ceil((2 * members) / 3);
 export const wordCount = (text: string) => text.split(' ').length;
 
 /** Returns how long a step is shown during playback, based on the length of its caption. */
-export const readingMs = ({ what, why }: Step) => 1_200 + 270 * wordCount(`${what} ${why}`);
+export const readingMs = ({ what, reason }: Step) => 1_200 + 270 * wordCount(`${what} ${reason}`);
 
 export function duration(ms: number): string {
   return ms >= 1_000 ? `${(ms / 1_000).toFixed(1)} s` : `${ms >= 10 || ms === 0 ? Math.round(ms) : ms.toFixed(1)} ms`;
@@ -107,38 +107,38 @@ export function wordOn(card: string, { a, b }: Labels): string {
 
 /** Describes the votes that a replica has received, for screen readers. */
 export function describeVotes(seats: string, answers: Labels): string {
-  const { spokenA, spokenB } = answers;
-  const spoken: Record<string, string> = {
-    a: `${spokenA} in round one`,
-    A: `${spokenA} in round two`,
-    b: `${spokenB} in round one`,
-    B: `${spokenB} in round two`,
+  const { ariaLabelA, ariaLabelB } = answers;
+  const ariaLabel: Record<string, string> = {
+    a: `${ariaLabelA} in round one`,
+    A: `${ariaLabelA} in round two`,
+    b: `${ariaLabelB} in round one`,
+    B: `${ariaLabelB} in round two`,
     D: 'two conflicting votes',
     k: 'asks for a new leader',
     n: 'saw no quorum',
     '.': 'nothing yet',
     '-': 'no vote',
   };
-  return `Votes received. ${[...seats].map((card, from) => `${machineName(answers, from)}: ${spoken[card]}`).join('. ')}`;
+  return `Votes received. ${[...seats].map((card, from) => `${machineName(answers, from)}: ${ariaLabel[card]}`).join('. ')}`;
 }
 
 /**
  * Returns the conclusion that a replica draws from its votes, where a quorum of matching votes
  * decides.
  */
-export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, id: number, answers: Labels): string {
+export function verdict({ seats, liars, leader, isCrossedOut, verdicts }: Picture, id: number, answers: Labels): string {
   const quorum = quorumOf(seats.length);
-  const counted = [...(seats[id] ?? '')].filter((_, from) => isStruck !== true || !liars.includes(from));
+  const counted = [...(seats[id] ?? '')].filter((_, from) => isCrossedOut !== true || !liars.includes(from));
   const [a = 0, A = 0, b = 0, B = 0, k = 0] = [...'aAbBk'].map((card) => counted.filter((one) => one === card).length);
-  const heard = Math.max(a + A, b + B);
+  const received = Math.max(a + A, b + B);
   const found: [boolean, string][] = [
     [k >= quorum, `${machineName(answers, leader)} now leads`],
     [k > 0, `${k} of ${quorum} requests`],
     [A >= quorum, answers === DINNER ? `Decides ${answers.a}` : 'Commits it'],
     [B >= quorum, answers === DINNER ? `Decides ${answers.b}` : 'Commits the other'],
     [A > 0, `${A} of ${quorum} in round two`],
-    [heard >= quorum, 'Sees a quorum'],
-    [heard > 0, `${heard} of ${quorum} votes`],
+    [received >= quorum, 'Sees a quorum'],
+    [received > 0, `${received} of ${quorum} votes`],
   ];
   return verdicts?.[id] ?? found.find(([isSo]) => isSo)?.[1] ?? 'Waits for votes';
 }
@@ -148,8 +148,8 @@ export function verdict({ seats, liars, leader, isStruck, verdicts }: Picture, i
  * if there are any, and otherwise the received votes.
  */
 export function recipientsOf({ liars: [liar = 0], rest, seats }: Picture, cards: string): number[] {
-  const told = rest ?? seats.map((seat, to) => ({ from: liar, to, card: seat[liar] ?? '.' }));
-  return told
+  const sent = rest ?? seats.map((seat, to) => ({ from: liar, to, card: seat[liar] ?? '.' }));
+  return sent
     .filter(({ from, card }) => from === liar && cards.includes(card))
     .map(({ to }) => to)
     .sort((x, y) => x - y);
@@ -158,8 +158,8 @@ export function recipientsOf({ liars: [liar = 0], rest, seats }: Picture, cards:
 /** Returns the note for a liar's box, which lists the value that it sent to each replica. */
 export function conflictNotes(picture: Picture, answers: Labels, a = answers.a, b = answers.b): ByMachine {
   const lines = Object.entries({ aA: a, bB: b, D: 'both' }).flatMap(([cards, what]) => {
-    const whom = recipientsOf(picture, cards);
-    return whom.length === 0 ? [] : [`To ${list(whom.map((id) => shortName(answers, id)))}: ${what}`];
+    const target = recipientsOf(picture, cards);
+    return target.length === 0 ? [] : [`To ${list(target.map((id) => shortName(answers, id)))}: ${what}`];
   });
   return { [picture.liars[0] ?? 0]: lines.join('\n') };
 }

@@ -10,7 +10,7 @@ export type Answer = 'a' | 'b';
 
 export type Game = {
   /** The value that the liars send to each honest replica. */
-  told: Readonly<Record<number, Answer>>;
+  sent: Readonly<Record<number, Answer>>;
   /** In the game with two liars, whether the honest replicas have compared their votes. */
   hasCompared: boolean;
   /** The combinations that the user has tried in the game with one liar. */
@@ -19,7 +19,7 @@ export type Game = {
 
 export type Outcome = Picture & {
   what: string;
-  why: string;
+  reason: string;
   isSplit: boolean;
   /** The voters for each of the two values. */
   tally: readonly { answer: Answer; voters: readonly string[]; result: string }[];
@@ -27,20 +27,20 @@ export type Outcome = Picture & {
 
 const MACHINES = [0, 1, 2, 3];
 export const QUORUM = quorumOf(MACHINES.length);
-export const WAYS = 8;
+export const COMBINATIONS = 8;
 /**
  * After this many attempts, the game explains why one liar cannot win and suggests adding a second.
  */
 export const ENOUGH_TRIES = 3;
 export const LIARS: Readonly<Record<number, string>> = { 0: 'you', 3: 'ally' };
 
-export const ONE_LIAR: Game = { told: { 1: 'a', 2: 'a', 3: 'a' }, hasCompared: false, tried: [] };
-export const TWO_LIARS: Game = { told: { 1: 'a', 2: 'a' }, hasCompared: false, tried: [] };
+export const ONE_LIAR: Game = { sent: { 1: 'a', 2: 'a', 3: 'a' }, hasCompared: false, tried: [] };
+export const TWO_LIARS: Game = { sent: { 1: 'a', 2: 'a' }, hasCompared: false, tried: [] };
 
 /** Flips the value that the liars send to replica `to`. */
 export function flipCard(game: Game, to: number): Game {
-  const told = { ...game.told, [to]: game.told[to] === 'a' ? 'b' : 'a' } as const;
-  return { told, hasCompared: false, tried: [...new Set([...game.tried, Object.values(told).join('')])] };
+  const sent = { ...game.sent, [to]: game.sent[to] === 'a' ? 'b' : 'a' } as const;
+  return { sent, hasCompared: false, tried: [...new Set([...game.tried, Object.values(sent).join('')])] };
 }
 
 function captionForTwoLiars(isSplit: boolean, hasCompared: boolean): [string, string] {
@@ -60,24 +60,24 @@ function captionForOneLiar(tries: number, winner: Answer, misled: number | undef
     ];
   }
   const count = 'Two quorums need six votes. There are only five: two from you, and one from each honest machine.';
-  if (tries === WAYS) {
+  if (tries === COMBINATIONS) {
     return ['You tried all 8 ways. One liar cannot split them.', count];
   }
   const all = `All decide on ${DINNER[winner]}.`;
-  const [what, why] =
+  const [what, reason] =
     misled === undefined
       ? [all, 'You chose the dinner, but the honest machines still agree.']
       : [
           `${winner === 'a' ? 'Sushi' : 'Pizza'} is one vote short. ${all}`,
           `${machineName(DINNER, misled)} learns the decision from the others, so the honest machines still agree.`,
         ];
-  return [what, tries < ENOUGH_TRIES ? why : count];
+  return [what, tries < ENOUGH_TRIES ? reason : count];
 }
 
-export function outcomeOf({ told, hasCompared, tried }: Game): Outcome {
-  const [honest, liars] = [MACHINES.filter((id) => id in told), MACHINES.filter((id) => !(id in told))];
+export function outcomeOf({ sent, hasCompared, tried }: Game): Outcome {
+  const [honest, liars] = [MACHINES.filter((id) => id in sent), MACHINES.filter((id) => !(id in sent))];
   const tally = (['a', 'b'] as const).map((answer) => {
-    const backers = honest.filter((id) => told[id] === answer).map((id) => machineName(DINNER, id));
+    const backers = honest.filter((id) => sent[id] === answer).map((id) => machineName(DINNER, id));
     const voters = backers.length === 0 ? [] : [...backers, ...liars.map((id) => LIARS[id] ?? '')];
     return { answer, voters, result: ['no votes', 'too few', 'one short'][voters.length] ?? 'quorum' };
   });
@@ -86,20 +86,22 @@ export function outcomeOf({ told, hasCompared, tried }: Game): Outcome {
   const isSplit = kept.length > 1;
   // In a split, the honest replicas decide without waiting for each other's vote.
   const seat = (to: number, from: number) =>
-    liars.includes(from) ? told[to] : isSplit && !hasCompared && from !== to ? '.' : told[from];
-  const seats = MACHINES.map((to) => (to in told ? MACHINES.map((from) => seat(to, from)).join('') : ''));
+    liars.includes(from) ? sent[to] : isSplit && !hasCompared && from !== to ? '.' : sent[from];
+  const seats = MACHINES.map((to) => (to in sent ? MACHINES.map((from) => seat(to, from)).join('') : ''));
   const verdictOf = (id: number) => {
-    const answer = told[id] ?? 'a';
+    const answer = sent[id] ?? 'a';
     const equal = [...(seats[id] ?? '')].filter((card) => card === answer).length;
     return equal >= QUORUM ? `Decides ${DINNER[answer]}` : `Accepts ${DINNER[winner]}`;
   };
-  const isAlone = liars.length === 1;
-  const misled = honest.find((id) => told[id] !== winner);
-  const [what, why] = isAlone ? captionForOneLiar(tried.length, winner, misled) : captionForTwoLiars(isSplit, hasCompared);
-  const own = isAlone ? 'Press a card to change what you propose.' : 'Press a card to change both of your votes.';
+  const isSingleLiar = liars.length === 1;
+  const misled = honest.find((id) => sent[id] !== winner);
+  const [what, reason] = isSingleLiar
+    ? captionForOneLiar(tried.length, winner, misled)
+    : captionForTwoLiars(isSplit, hasCompared);
+  const own = isSingleLiar ? 'Press a card to change what you propose.' : 'Press a card to change both of your votes.';
   return {
-    ...{ leader: -1, liars, silent: [], seats, what, why, isSplit, tally },
-    rest: liars.flatMap((from) => honest.map((to) => ({ from, to, card: told[to] ?? 'a' }))),
+    ...{ leader: -1, liars, silent: [], seats, what, reason, isSplit, tally },
+    rest: liars.flatMap((from) => honest.map((to) => ({ from, to, card: sent[to] ?? 'a' }))),
     roles: Object.fromEntries(liars.map((id) => [id, LIARS[id] ?? ''])),
     notes: { 0: own, 3: 'Votes the same way as you.' },
     verdicts: Object.fromEntries(honest.map((id) => [id, verdictOf(id)])),

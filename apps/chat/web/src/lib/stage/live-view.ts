@@ -27,17 +27,17 @@ export type Machine = {
 export type ClusterFacts = {
   machines: readonly Machine[];
   /** The number of messages in the current room, or `null` if not all of them are loaded. */
-  lines: number | null;
+  messageCount: number | null;
   /** The stories of lies and view changes, latest first. */
   news: readonly Story[];
   /** The story of the votes on the user's last message. */
   own: Story | undefined;
   /**
-   * `back` is a replica that has come back online, and `told` is the replica whose behaviour this
+   * `back` is a replica that has come back online, and `sent` is the replica whose behaviour this
    * user changed.
    */
   back: number | null;
-  told: number | null;
+  sent: number | null;
 };
 
 export type Action = { label: string } & (
@@ -46,7 +46,7 @@ export type Action = { label: string } & (
   | { kind: 'tell'; id: number; behaviour: string }
   | { kind: 'write' | 'why-three' | 'start-over' }
 );
-export type Notice = { what: string; why: string; actions: Action[] };
+export type Notice = { what: string; reason: string; actions: Action[] };
 
 export const QUESTION = 'Does this still arrive?';
 const WRITE: Action = { kind: 'write', label: `Send “${QUESTION}”` };
@@ -68,13 +68,13 @@ export function shortStatus(machines: readonly Machine[]): string {
 }
 
 /** Returns the status text for a replica's box. */
-export function machineStatus({ state, behind, since }: Machine, { lines, machines }: ClusterFacts): string {
+export function machineStatus({ state, behind, since }: Machine, { messageCount, machines }: ClusterFacts): string {
   const keeps =
-    lines === null
+    messageCount === null
       ? behind === 0
         ? 'has every message'
         : `is ${plural(behind, 'message')} behind`
-      : `has ${plural(lines - behind, 'message')}`;
+      : `has ${plural(messageCount - behind, 'message')}`;
   return {
     here: isStuck(machines) ? `${keeps}, waiting` : keeps,
     away: since === '' ? 'not responding' : `since ${since}`,
@@ -87,11 +87,11 @@ export function machineStatus({ state, behind, since }: Machine, { lines, machin
 function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   const quorum = quorumOf(machines.length);
   const [liar, gone, leader] = [machines.find(isLiar), machines.filter(isGone), machines.find(({ leads }) => leads)];
-  const told = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
+  const sent = machines.find(({ state, behaviour }) => state === 'here' && behaviour !== '');
   if (isStuck(machines)) {
     return {
       what: `${capital(gone.length)} machines are offline. New messages wait for a ${ordinal(quorum)} vote.`,
-      why: 'Nothing is lost. Your messages are delivered when enough machines are back.',
+      reason: 'Nothing is lost. Your messages are delivered when enough machines are back.',
       actions: [{ kind: 'why-three', label: `Why ${number(quorum)}?` }],
     };
   }
@@ -99,12 +99,12 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
     const isProven = liar.state === 'proven';
     const story = news.find(({ kind, machine }) => machine === liar.id && kind !== 'dies' && (kind === 'made') !== isProven);
     const what = `Machine ${liar.id} ${isProven ? 'signed two conflicting votes' : 'made up an answer'}, and was outvoted.`;
-    return { what, why: 'The lie did not change your chat.', actions: replay(story, 'See it in slow motion') };
+    return { what, reason: 'The lie did not change your chat.', actions: replay(story, 'See it in slow motion') };
   }
-  if (told) {
-    const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === told.behaviour) ?? {};
-    const what = `Machine ${told.id} will ${does === undefined || told.behaviour === 'equivocate' ? 'lie' : does} from now on.`;
-    return { what, why: shows ?? 'Send a message, and see that it still arrives.', actions: [WRITE] };
+  if (sent) {
+    const { does, shows } = [...BEHAVIOURS, ...MORE_BEHAVIOURS].find(({ name }) => name === sent.behaviour) ?? {};
+    const what = `Machine ${sent.id} will ${does === undefined || sent.behaviour === 'equivocate' ? 'lie' : does} from now on.`;
+    return { what, reason: shows ?? 'Send a message, and see that it still arrives.', actions: [WRITE] };
   }
   if (gone.length === 0) {
     return null;
@@ -112,7 +112,7 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   if (leader && isGone(leader)) {
     return {
       what: `The leader, machine ${leader.id}, is not responding.`,
-      why: 'The others will replace it in a moment.',
+      reason: 'The others will replace it in a moment.',
       actions: [],
     };
   }
@@ -125,63 +125,67 @@ function faultNotice({ machines, news, own }: ClusterFacts): Notice | null {
   const hasWritten = change !== undefined && own !== undefined && own.atUs > change.atUs;
   return {
     what: change && leader ? `Machine ${leader.id} is the new leader.` : away,
-    why: `${hasWritten ? 'Your message arrived' : 'Send a message'}: ${number(quorum)} machines are enough.`,
+    reason: `${hasWritten ? 'Your message arrived' : 'Send a message'}: ${number(quorum)} machines are enough.`,
     actions: [...replay(change, 'Replay the change of leader'), ...(hasWritten ? [] : [WRITE])],
   };
 }
 
 /** Returns the most important notice about the cluster's current state. */
 export function noticeOf(facts: ClusterFacts): Notice {
-  const { machines, lines, news, own, back } = facts;
+  const { machines, messageCount, news, own, back } = facts;
   const [all, three] = [number(machines.length), number(quorumOf(machines.length))];
-  const trouble = faultNotice(facts);
-  if (trouble !== null) {
-    return trouble;
+  const fault = faultNotice(facts);
+  if (fault !== null) {
+    return fault;
   }
   const isLevel = machines.every(({ behind }) => behind === 0);
   if (back !== null) {
     const change = news.slice(0, 1).find(({ kind, machine }) => kind === 'dies' && machine === back);
     return {
       what: `Machine ${back} is back, and ${isLevel ? 'has caught up' : 'is catching up'}.`,
-      why: `Machine ${machines.find(({ leads }) => leads)?.id ?? 0} remains the leader.`,
+      reason: `Machine ${machines.find(({ leads }) => leads)?.id ?? 0} remains the leader.`,
       actions: replay(change, 'Replay the change of leader'),
     };
   }
-  const same = lines === null ? 'messages' : lines === 1 ? 'message' : `${lines} messages`;
-  const what = lines === 0 || !isLevel ? `All ${all} machines are online.` : `All ${all} machines have the same ${same}.`;
+  const same = messageCount === null ? 'messages' : messageCount === 1 ? 'message' : `${messageCount} messages`;
+  const what = messageCount === 0 || !isLevel ? `All ${all} machines are online.` : `All ${all} machines have the same ${same}.`;
   return own === undefined
-    ? { what, why: `Send a message, and watch ${all} machines agree on it.`, actions: [WRITE] }
-    : { what, why: `Your last message needed ${three} matching votes.`, actions: replay(own, 'See it in slow motion') };
+    ? { what, reason: `Send a message, and watch ${all} machines agree on it.`, actions: [WRITE] }
+    : { what, reason: `Your last message needed ${three} matching votes.`, actions: replay(own, 'See it in slow motion') };
 }
 
 /** Returns the footer's text, and the actions that are currently possible. */
-export function footerOf({ machines, told }: ClusterFacts): { text: string; actions: Action[] } {
+export function footerOf({ machines, sent }: ClusterFacts): { text: string; actions: Action[] } {
   const [broken, well] = [machines.filter(isBroken), machines.filter((one) => !isBroken(one))];
   const [all, quorum] = [number(machines.length), quorumOf(machines.length)];
-  const most = machines.length - quorum;
-  const tell = (label: string, machine: Machine | undefined, behaviour: string): Action[] =>
+  const max = machines.length - quorum;
+  const behaviourAction = (label: string, machine: Machine | undefined, behaviour: string): Action[] =>
     machine === undefined ? [] : [{ kind: 'tell', label, id: machine.id, behaviour }];
   const restorable = broken.find(({ state, behaviour }) => behaviour !== '' && state !== 'proven' && state !== 'voteless');
-  const mend = tell(
+  const makeHonest = behaviourAction(
     restorable?.behaviour === 'mute' ? `Start machine ${restorable.id} again` : 'Make it honest again',
     restorable,
     'honest',
   );
   if (well.length > quorum) {
     const [leader, other] = [well.find(({ leads }) => leads), well.findLast(({ leads }) => !leads)];
-    const actions = [...tell('Stop the leader', leader, 'mute'), ...tell('Make one lie', other, 'equivocate'), ...mend];
+    const actions = [
+      ...behaviourAction('Stop the leader', leader, 'mute'),
+      ...behaviourAction('Make one lie', other, 'equivocate'),
+      ...makeHonest,
+    ];
     return { text: 'Break it yourself:', actions };
   }
   if (isStuck(machines)) {
-    return { text: `A quorum needs ${number(quorum)} machines.`, actions: mend };
+    return { text: `A quorum needs ${number(quorum)} machines.`, actions: makeHonest };
   }
   if (broken.some(({ state }) => state === 'proven' || state === 'voteless')) {
-    const text = `${capital(machines.length)} machines tolerate only ${number(most)} ${most === 1 ? 'liar' : 'liars'}.`;
+    const text = `${capital(machines.length)} machines tolerate only ${number(max)} ${max === 1 ? 'liar' : 'liars'}.`;
     return { text, actions: [{ kind: 'start-over', label: 'Start over' }] };
   }
   if (restorable !== undefined && restorable.behaviour !== 'mute') {
     const { id } = restorable;
-    return { text: told === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`, actions: mend };
+    return { text: sent === id ? `You told machine ${id} to lie.` : `Machine ${id} was told to lie.`, actions: makeHonest };
   }
-  return { text: `Only ${number(most)} of ${all} machines may be offline.`, actions: mend };
+  return { text: `Only ${number(max)} of ${all} machines may be offline.`, actions: makeHonest };
 }

@@ -9,14 +9,19 @@ import { type Story, summary } from './story.ts';
 export type ReplayContext = { line: Line | null; waitedMs?: number | undefined };
 
 const machinesOf = (ids: readonly number[]) => `machine${ids.length === 1 ? '' : 's'} ${list(ids)}`;
-const begin = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
-const step = (moment: Moment, what: string, why: string, more: Partial<Step> = {}): Step => ({ ...moment, what, why, ...more });
+const begin = (label: string) => label.charAt(0).toUpperCase() + label.slice(1);
+const step = (moment: Moment, what: string, reason: string, more: Partial<Step> = {}): Step => ({
+  ...moment,
+  what,
+  reason,
+  ...more,
+});
 
 function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedMs = 0 }: ReplayContext): Step[] {
-  const { proposed, heard, kept } = story;
+  const { proposed, received, kept } = story;
   const members = kept.seats.length;
   const three = number(quorumOf(members));
-  const voters = heard.seats.filter((seats, id) => seats[id] === 'a').length;
+  const voters = received.seats.filter((seats, id) => seats[id] === 'a').length;
   const took =
     waitedMs > kept.ms
       ? `Voting took ${Math.ceil(kept.ms)} of the ${waitedMs} ms that you waited.`
@@ -28,7 +33,7 @@ function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedM
       `The message carries ${line?.isMine === true ? 'your' : 'its author’s'} signature, so no machine can change it.`,
     ),
     step(
-      heard,
+      received,
       `Round one: ${voters === members ? 'all ' : ''}${number(voters)} vote for it.`,
       `${begin(three)} matching votes are a quorum.`,
     ),
@@ -36,34 +41,34 @@ function agreement(story: Story & { kind: 'agree' }, it: string, { line, waitedM
   ];
 }
 
-function lie({ told, kept, machine }: Story & { kind: 'lies' }, it: string): Step[] {
-  const [one, other, both] = [recipientsOf(told, 'A'), recipientsOf(told, 'B'), recipientsOf(kept, 'D')];
+function lie({ sent, kept, machine }: Story & { kind: 'lies' }, it: string): Step[] {
+  const [one, other, both] = [recipientsOf(sent, 'A'), recipientsOf(sent, 'B'), recipientsOf(kept, 'D')];
   const truth = one.length === 0 ? '' : `a vote for ${it} to ${machinesOf(one)}, and `;
   const witness = both.length === 0 ? 'Together they hold' : `Machine ${both[0]} holds`;
   return [
     step(
-      told,
+      sent,
       `In round two, machine ${machine} casts two conflicting votes.`,
       `It sends ${truth}a vote for an invented message to ${machinesOf(other)}.`,
-      { notes: conflictNotes(told, LINE, it, 'an invented message') },
+      { notes: conflictNotes(sent, LINE, it, 'an invented message') },
     ),
     step(
       kept,
       'The other machines are a quorum without it.',
       `They commit ${it}. ${witness} both signed votes, which prove the lie.`,
-      { notes: { [machine]: 'Signed both.' }, isStruck: true, more: 'signatures' },
+      { notes: { [machine]: 'Signed both.' }, isCrossedOut: true, more: 'signatures' },
     ),
   ];
 }
 
-function leadersLie({ proposed, heard, replaced, kept, machine }: Story & { kind: 'leader' }, it: string): Step[] {
+function leadersLie({ proposed, received, replaced, kept, machine }: Story & { kind: 'leader' }, it: string): Step[] {
   const notes = conflictNotes(proposed, LINE, it, 'another version');
-  const asked = `This view change needed ${number(quorumOf(heard.seats.length))} requests, so a liar cannot force one alone.`;
+  const asked = `This view change needed ${number(quorumOf(received.seats.length))} requests, so a liar cannot force one alone.`;
   const last = kept && step(kept, 'The machines vote again.', 'They all commit the same version.', { notes: proven(kept) });
   return [
     step(proposed, `The leader, machine ${machine}, lies.`, `It proposes two versions of ${it}.`, { notes }),
     step(
-      heard,
+      received,
       'Round one exposes it.',
       `Each vote includes the signed proposal, so the others see that machine ${machine} signed both.`,
       { notes, more: 'signatures' },
@@ -77,12 +82,12 @@ function change({ missed, replaced, kept, machine }: Story & { kind: 'dies' }, i
   const three = capital(quorumOf(missed.seats.length));
   const isSilent = missed.silent.includes(machine);
   const notes = isSilent ? {} : { [machine]: 'It kept the others waiting.' };
-  const [what, why] = isSilent
+  const [what, reason] = isSilent
     ? ['stopped responding', 'A leader sends ten heartbeats a second, and the others notice when they stop.']
     : ['was too slow', 'The others replace a leader that misses their timeout.'];
   const last = kept && step(kept, `${begin(it)} is delayed, but not lost.`, `${three} machines are a quorum.`, { notes });
   return [
-    step(missed, `The leader, machine ${machine}, ${what}.`, why, { notes }),
+    step(missed, `The leader, machine ${machine}, ${what}.`, reason, { notes }),
     step(
       replaced,
       `Machine ${replaced.leader} becomes the leader.`,
@@ -107,7 +112,7 @@ function madeUp({ answered, machine }: Story & { kind: 'made' }, it: string): St
       ...{ leader, liars, silent, seats: seats.map(() => '') },
       notes: Object.fromEntries(seats.map((_, id) => [id, noteOf(id)])),
       what: `Machine ${machine} made up an answer.`,
-      why: `The web app accepts an answer only when ${enough} machines give the same one.`,
+      reason: `The web app accepts an answer only when ${enough} machines give the same one.`,
     },
   ];
 }

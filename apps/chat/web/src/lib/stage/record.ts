@@ -27,7 +27,7 @@ export type TraceEvent = {
 };
 
 const LINE = /^\d+ (\d{1,16}) (\d{1,3}|client) (\d{1,3}) ([A-Z]+|note Entered|note Suspected)\b(.*)$/;
-const WORDS: Readonly<Record<string, [EventKind, RegExp]>> = {
+const PATTERNS: Readonly<Record<string, [EventKind, RegExp]>> = {
   PROPOSE: ['PROPOSE', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) batches \d+\/(?<batches>\d+)/],
   PREPARE: ['PREPARE', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) by (?<by>\d+)/],
   COMMIT: ['COMMIT', /^ v(?<view>\d+) s(?<place>\d+) (?<id>\w{8}) by (?<by>\d+)/],
@@ -44,9 +44,9 @@ export function readLine(line: string): TraceEvent | null {
   if (name === undefined) {
     return null;
   }
-  const [word, pattern] = WORDS[name] ?? [];
-  const said = pattern?.exec(rest)?.groups;
-  const { view = 0, place = -1, id = '', batches = 0, by = from } = said ?? {};
+  const [word, pattern] = PATTERNS[name] ?? [];
+  const groups = pattern?.exec(rest)?.groups;
+  const { view = 0, place = -1, id = '', batches = 0, by = from } = groups ?? {};
   const isClient = from === 'client';
   return {
     atUs: Number(at),
@@ -54,7 +54,7 @@ export function readLine(line: string): TraceEvent | null {
     to: Number(to),
     // Messages are traced before their signatures are verified, so a vote in another replica's name
     // may be forged.
-    word: isClient ? 'WROTE' : word !== undefined && said !== undefined && by === from ? word : 'OTHER',
+    word: isClient ? 'WROTE' : word !== undefined && groups !== undefined && by === from ? word : 'OTHER',
     view: Number(view),
     place: Number(place),
     id,
@@ -63,7 +63,7 @@ export function readLine(line: string): TraceEvent | null {
   };
 }
 
-export const inOrder = (heard: readonly TraceEvent[]) => heard.toSorted((a, b) => a.atUs - b.atUs);
+export const inOrder = (events: readonly TraceEvent[]) => events.toSorted((a, b) => a.atUs - b.atUs);
 
 /** Parses a whole trace and sorts it by time. */
 export function readTrace(text: string): TraceEvent[] {

@@ -25,88 +25,89 @@ const votes = (text: string): Vote[] =>
   text.split(' ').map(([from, , to, card]) => ({ from: Number(from), to: Number(to), card: card as Card }));
 
 function theyAgree(recordings: Recordings): Step[] {
-  const { proposed, heard, counting, kept } = recorded(recordings, 'agree');
+  const { proposed, received, counting, kept } = recorded(recordings, 'agree');
   const isNew = ({ from, to }: Vote) => counting.seats[to]?.[from] !== 'A';
   return [
     {
       ...proposed,
       what: 'The leader, Ada, proposes “pizza”.',
-      why: 'Four friends each run a machine. Two dinner suggestions arrive together, and the machines must agree which came first.',
+      reason:
+        'Four friends each run a machine. Two dinner suggestions arrive together, and the machines must agree which came first.',
     },
     {
-      ...heard,
+      ...received,
       what: 'Round one: each machine votes for the proposal that it received.',
-      why: 'Each box shows the votes that reached that machine. Three matching votes out of four are called a quorum.',
+      reason: 'Each box shows the votes that reached that machine. Three matching votes out of four are called a quorum.',
     },
     {
       ...counting,
       what: 'Round two: each machine announces “I saw a quorum.”',
-      why: 'It saves that quorum to its disk first, so that a power cut cannot erase it.',
+      reason: 'It saves that quorum to its disk first, so that a power cut cannot erase it.',
     },
     {
       ...kept,
       fly: kept.fly?.filter(isNew) ?? [],
       what: 'A quorum in round two decides: pizza.',
-      why: 'The decision is now final, or committed. Scenes 5 and 6 show why this takes two rounds.',
+      reason: 'The decision is now final, or committed. Scenes 5 and 6 show why this takes two rounds.',
     },
   ];
 }
 
 function oneLies(recordings: Recordings): Step[] {
-  const { told, kept, shown } = recorded(recordings, 'lies');
+  const { sent, kept, shown } = recorded(recordings, 'lies');
   return [
     {
-      ...told,
-      notes: conflictNotes(told, DINNER),
+      ...sent,
+      notes: conflictNotes(sent, DINNER),
       what: 'Cleo lies: she casts two different votes in round two.',
-      why: 'She sends “pizza” to Ben and “sushi” to Ada. A machine that can lie is called Byzantine.',
+      reason: 'She sends “pizza” to Ben and “sushi” to Ada. A machine that can lie is called Byzantine.',
     },
     {
       ...kept,
       notes: conflictNotes(kept, DINNER),
       what: 'Her signatures prove the lie.',
-      why: 'Ada now has both votes, each signed by Cleo, and forwards this evidence to the others.',
+      reason: 'Ada now has both votes, each signed by Cleo, and forwards this evidence to the others.',
       more: 'signatures',
     },
     {
       ...shown,
       notes: proven(shown),
-      isStruck: true,
+      isCrossedOut: true,
       what: 'The other three are a quorum without Cleo.',
-      why: 'They all decide on pizza. Sushi has one vote and would need three, so the liar is outvoted.',
+      reason: 'They all decide on pizza. Sushi has one vote and would need three, so the liar is outvoted.',
     },
   ];
 }
 
 function leaderLies(recordings: Recordings): Step[] {
-  const { proposed, heard, replaced, kept } = recorded(recordings, 'leader');
+  const { proposed, received, replaced, kept } = recorded(recordings, 'leader');
   const notes = conflictNotes(proposed, DINNER);
   return [
     {
       ...proposed,
       notes,
       what: 'Ada is the leader, and she lies.',
-      why: 'She proposes “pizza” to Ben and Dan, but “sushi” to Cleo.',
+      reason: 'She proposes “pizza” to Ben and Dan, but “sushi” to Cleo.',
     },
     {
-      ...heard,
+      ...received,
       notes,
       what: 'Round one exposes her.',
-      why: 'Each vote includes the leader’s signed proposal, so the others see that Ada signed both.',
+      reason: 'Each vote includes the leader’s signed proposal, so the others see that Ada signed both.',
       more: 'signatures',
     },
     {
       ...replaced,
       notes: proven(replaced),
       what: 'Ben replaces Ada as the leader.',
-      why: 'This is called a view change. It needs three requests, so a liar cannot force one alone.',
+      reason: 'This is called a view change. It needs three requests, so a liar cannot force one alone.',
       more: 'order',
     },
     {
       ...kept,
       notes: proven(kept),
       what: 'The machines vote again, and decide on pizza.',
-      why: 'Ben saw a quorum for pizza before the view change, so he must propose pizza again.',
+      reason: 'Ben saw a quorum for pizza before the view change, so he must propose pizza again.',
     },
   ];
 }
@@ -122,14 +123,15 @@ function oneRound(): Step[] {
       seats: ['', 'bb..', 'a.a.', 'a..a'],
       rest: votes('0>1b 0>2a 0>3a'),
       what: 'Suppose that machines decided after round one.',
-      why: 'That worked in the game, where the leader never changed. Here Ada proposes “sushi” to Ben and “pizza” to the others.',
+      reason:
+        'That worked in the game, where the leader never changed. Here Ada proposes “sushi” to Ben and “pizza” to the others.',
     },
     {
       ...DAN_OFFLINE,
       seats: ['', 'bba.', 'aba.', 'abaa'],
       fly: votes('2>3a 1>3b 2>1a 1>2b'),
       what: 'Dan sees a quorum, decides on pizza, and goes offline.',
-      why: 'Dan’s vote reaches nobody. Ben and Cleo see no quorum, so they cannot know about his decision.',
+      reason: 'Dan’s vote reaches nobody. Ben and Cleo see no quorum, so they cannot know about his decision.',
     },
     {
       ...DAN_OFFLINE,
@@ -140,7 +142,7 @@ function oneRound(): Step[] {
       verdicts: { 1: 'Decides sushi', 2: 'Decides sushi', 3: 'Decided pizza' },
       isSplit: true,
       what: 'Ben becomes the leader, and sushi wins.',
-      why: 'Dan has decided on pizza, but Ben and Cleo on sushi. One liar has split the chat.',
+      reason: 'Dan has decided on pizza, but Ben and Cleo on sushi. One liar has split the chat.',
     },
   ];
 }
@@ -161,19 +163,21 @@ function twoRounds(): Step[] {
       fly: votes('2>3A'),
       notes: { 0: 'To Dan: “I saw a quorum for pizza.”' },
       what: 'With round two, Dan cannot decide unnoticed.',
-      why: 'He waits until three machines announce that they saw a quorum for pizza: Ada, Cleo and Dan himself.',
+      reason: 'He waits until three machines announce that they saw a quorum for pizza: Ada, Cleo and Dan himself.',
     },
     {
       ...reports,
       rest: votes('0>1n 2>1A'),
       what: 'Dan goes offline, and Ben becomes the leader.',
-      why: 'A new leader collects three reports of earlier quorums. Ada lies and reports none, but Cleo shows her quorum for pizza.',
+      reason:
+        'A new leader collects three reports of earlier quorums. Ada lies and reports none, but Cleo shows her quorum for pizza.',
     },
     {
       ...reports,
       verdicts: { ...reports.verdicts, 1: 'Proposes pizza' },
       what: 'So Ben must propose pizza again.',
-      why: 'Any two groups of three share two machines. At most one of those lies, so the other always informs the new leader.',
+      reason:
+        'Any two groups of three share two machines. At most one of those lies, so the other always informs the new leader.',
     },
   ];
 }
@@ -181,17 +185,17 @@ function twoRounds(): Step[] {
 function leaderDies(recordings: Recordings): Step[] {
   const { missed, replaced, kept } = recorded(recordings, 'dies');
   return [
-    { ...missed, what: 'The leader, Ada, crashes.', why: 'You send a message, but no leader proposes it, so it has to wait.' },
+    { ...missed, what: 'The leader, Ada, crashes.', reason: 'You send a message, but no leader proposes it, so it has to wait.' },
     {
       ...replaced,
       what: 'After half a second, Ben takes over.',
-      why: 'The other three request a view change. Leaders take turns in a fixed order.',
+      reason: 'The other three request a view change. Leaders take turns in a fixed order.',
       more: 'order',
     },
     {
       ...kept,
       what: 'Your message is delayed, but not lost.',
-      why: 'Three machines are a quorum. When Ada returns, she downloads the messages that she missed.',
+      reason: 'Three machines are a quorum. When Ada returns, she downloads the messages that she missed.',
     },
   ];
 }
@@ -201,12 +205,12 @@ function twoAreSilent(): Step[] {
     {
       ...{ leader: 1, liars: [], silent: [0, 3], seats: ['', '-aa-', '-aa-', ''], fly: votes('2>1a 1>2a') },
       what: 'Two machines are offline, so new messages wait.',
-      why: 'Only two votes are left, and a quorum needs three.',
+      reason: 'Only two votes are left, and a quorum needs three.',
     },
     {
       ...{ leader: 1, liars: [], silent: [0], seats: ['', '-AAA', '-AAA', '-AAA'], fly: votes('3>1A 3>2A 1>3A 2>3A') },
       what: 'Dan returns, and your message is committed.',
-      why: 'Offline machines can delay a decision, but they cannot cause a wrong one.',
+      reason: 'Offline machines can delay a decision, but they cannot cause a wrong one.',
     },
   ];
 }

@@ -10,11 +10,11 @@ import { isVote } from './seats.ts';
 import type { Story } from './story.ts';
 
 /** The maximum number of trace lines that are kept for finding stories. */
-const MAX_HEARD = 4_000;
+const MAX_EVENTS = 4_000;
 /** A story is complete once no related message has arrived for this long. */
 const QUIET_US = 500_000;
 /** The interval between searches for new stories. */
-const LOOK_US = 200_000;
+const POLL_US = 200_000;
 /** A repeated lie by the same replica within this time is not reported again. */
 const AGAIN_US = 60_000_000;
 const MAX_NEWS = 12;
@@ -28,23 +28,23 @@ const MAX_PLAIN = 30;
  * Returns a finder function for each possible story, with a key that stays stable as more messages
  * arrive.
  */
-function candidates(heard: readonly TraceEvent[], members: number): [string, () => Story | null][] {
-  const places = new Set(heard.filter(({ place }) => place >= 0).map(({ place }) => place));
-  const ended = new Set(heard.filter(({ word }) => word === 'ENTERED').map(({ view }) => view - 1));
+function candidates(events: readonly TraceEvent[], members: number): [string, () => Story | null][] {
+  const places = new Set(events.filter(({ place }) => place >= 0).map(({ place }) => place));
+  const ended = new Set(events.filter(({ word }) => word === 'ENTERED').map(({ view }) => view - 1));
   // The view change after a leader's lie belongs to the story of that lie.
-  contradictions(heard.filter(isVote)).forEach(({ from, view }) => from === view % members && ended.delete(view));
+  contradictions(events.filter(isVote)).forEach(({ from, view }) => from === view % members && ended.delete(view));
   return [
     ...[...places].flatMap((place): [string, () => Story | null][] => [
-      [`block ${place}`, () => blockStory(heard, place, members)],
-      [`answers ${place}`, () => answerStory(heard, place, members)],
+      [`block ${place}`, () => blockStory(events, place, members)],
+      [`answers ${place}`, () => answerStory(events, place, members)],
     ]),
-    ...[...ended].map((view): [string, () => Story | null] => [`view ${view}`, () => changeStory(heard, view, members)]),
+    ...[...ended].map((view): [string, () => Story | null] => [`view ${view}`, () => changeStory(events, view, members)]),
   ];
 }
 
 /** Returns all stories in a trace, earliest first. */
-export function findStories(heard: readonly TraceEvent[], members: number): Story[] {
-  return candidates(heard, members)
+export function findStories(events: readonly TraceEvent[], members: number): Story[] {
+  return candidates(events, members)
     .flatMap(([, find]) => find() ?? [])
     .sort((a, b) => a.atUs - b.atUs);
 }
@@ -57,9 +57,9 @@ export class StoryLog {
   /** The stories of blocks that were committed normally, latest first. */
   plain: readonly Story[] = [];
   readonly #members: number;
-  #heard: TraceEvent[] = [];
-  #told = new Set<string>();
-  #lookedUs = 0;
+  #events: TraceEvent[] = [];
+  #reported = new Set<string>();
+  #polledUs = 0;
   /** The time until which received messages may still become a story. */
   #busyUs = 0;
 
@@ -83,33 +83,33 @@ export class StoryLog {
    * when a story is complete.
    */
   take(lines: string): void {
-    const heard = readTrace(lines);
-    const nowUs = heard.at(-1)?.atUs ?? this.#lookedUs;
-    this.#heard = [...this.#heard, ...heard].slice(-MAX_HEARD);
+    const events = readTrace(lines);
+    const nowUs = events.at(-1)?.atUs ?? this.#polledUs;
+    this.#events = [...this.#events, ...events].slice(-MAX_EVENTS);
     // Each replica has its own stream, and one stream may lag far behind the others.
-    for (const { place } of heard.filter(({ word }) => word !== 'OTHER')) {
-      this.#busyUs = Math.max(nowUs, this.#lookedUs) + QUIET_US;
-      this.#told.delete(`block ${place}`);
+    for (const { place } of events.filter(({ word }) => word !== 'OTHER')) {
+      this.#busyUs = Math.max(nowUs, this.#polledUs) + QUIET_US;
+      this.#reported.delete(`block ${place}`);
     }
-    if (this.#lookedUs <= this.#busyUs && Math.abs(nowUs - this.#lookedUs) >= LOOK_US) {
-      this.#lookedUs = nowUs;
-      this.#look(nowUs);
+    if (this.#polledUs <= this.#busyUs && Math.abs(nowUs - this.#polledUs) >= POLL_US) {
+      this.#polledUs = nowUs;
+      this.#poll(nowUs);
     }
   }
 
-  #look(nowUs: number): void {
-    const told = new Set<string>();
-    for (const [name, find] of candidates(inOrder(this.#heard), this.#members)) {
-      const story = this.#told.has(name) ? null : find();
+  #poll(nowUs: number): void {
+    const sent = new Set<string>();
+    for (const [name, find] of candidates(inOrder(this.#events), this.#members)) {
+      const story = this.#reported.has(name) ? null : find();
       const hasEnded = story !== null && story.record.every(({ atUs }) => atUs <= nowUs - QUIET_US);
       if (hasEnded) {
         this.#keep(story);
       }
-      if (hasEnded || this.#told.has(name)) {
-        told.add(name);
+      if (hasEnded || this.#reported.has(name)) {
+        sent.add(name);
       }
     }
-    this.#told = told;
+    this.#reported = sent;
   }
 
   #keep(story: Story): void {

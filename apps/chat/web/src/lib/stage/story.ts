@@ -8,11 +8,11 @@ export type Plot =
   /**
    * A block is committed. `counting` is the last moment before any replica has a quorum of votes.
    */
-  | { kind: 'agree'; proposed: Moment; heard: Moment; counting: Moment; kept: Moment }
+  | { kind: 'agree'; proposed: Moment; received: Moment; counting: Moment; kept: Moment }
   /** A replica signs two conflicting votes in round two. */
-  | { kind: 'lies'; told: Moment; kept: Moment; shown: Moment }
+  | { kind: 'lies'; sent: Moment; kept: Moment; shown: Moment }
   /** The leader proposes two blocks for one sequence number, and is replaced. */
-  | { kind: 'leader'; proposed: Moment; heard: Moment; replaced: Moment; kept?: Moment }
+  | { kind: 'leader'; proposed: Moment; received: Moment; replaced: Moment; kept?: Moment }
   /** The leader is silent or late, and is replaced. */
   | { kind: 'dies'; missed: Moment; replaced: Moment; kept?: Moment }
   /** A replica sends a client a reply that differs from the other replicas' replies. */
@@ -40,6 +40,6 @@ export function summary(story: Story): string {
     return `${machine} ${story.missed.silent.includes(story.machine) ? 'stopped answering' : 'was too slow'}.`;
   }
   const lied = `${machine} signed two conflicting votes.`;
-  const said = { agree: 'A message was committed.', made: `${machine} made up an answer.`, split: 'The chat was split.' };
-  return { ...said, lies: lied, leader: lied }[story.kind];
+  const titles = { agree: 'A message was committed.', made: `${machine} made up an answer.`, split: 'The chat was split.' };
+  return { ...titles, lies: lied, leader: lied }[story.kind];
 }

@@ -14,7 +14,7 @@ import { Kind, signingBytes } from './signing.ts';
 export type Attested = { key: string; facts: Json };
 
 export const textIn = (json: Json | undefined): string => (typeof json === 'string' ? json : '');
-export const listIn = (json: Json | undefined, most: number): Json[] => (Array.isArray(json) ? json.slice(0, most) : []);
+export const listIn = (json: Json | undefined, max: number): Json[] => (Array.isArray(json) ? json.slice(0, max) : []);
 export const bytesIn = (json: Json | undefined): Uint8Array => fromHex(textIn(json)) ?? new Uint8Array();
 
 /** The members' consensus keys in hexadecimal. */

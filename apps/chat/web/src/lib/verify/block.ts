@@ -16,11 +16,11 @@ const MAX_HEADERS = 256;
  * Verifies the header chain and its commit certificate, and returns the first header. Throws a
  * `ReceiptError` on failure.
  */
-export async function checkBlock(proof: BlockProof, committee: Committee, most = MAX_HEADERS): Promise<Header> {
+export async function checkBlock(proof: BlockProof, committee: Committee, max = MAX_HEADERS): Promise<Header> {
   const { headers, commits } = proof;
   const [first, last] = [headers[0], headers[headers.length - 1]];
-  if (first === undefined || last === undefined || headers.length > most) {
-    throw new ReceiptError(`a proof has between 1 and ${most} headers`);
+  if (first === undefined || last === undefined || headers.length > max) {
+    throw new ReceiptError(`a proof has between 1 and ${max} headers`);
   }
   if (!headers.every(isBounded)) {
     throw new ReceiptError('a header exceeds the size limits');
@@ -42,7 +42,7 @@ export async function checkBlock(proof: BlockProof, committee: Committee, most =
   }
   // Require exactly a quorum, so that a proof cannot carry a surplus signature that need not be
   // valid.
-  const isCommitted = await areSound(commits, committee.quorum, committee, Kind.Commit, (replica) =>
+  const isCommitted = await areSignaturesValid(commits, committee.quorum, committee, Kind.Commit, (replica) =>
     commitDigest(last, id, replica),
   );
   if (!isCommitted) {
@@ -59,7 +59,7 @@ function isBounded(header: Header): boolean {
  * Returns true if there are exactly `count` valid signatures from distinct members, in ascending
  * order.
  */
-export async function areSound(
+export async function areSignaturesValid(
   parts: SignaturePart[],
   count: number,
   committee: Committee,

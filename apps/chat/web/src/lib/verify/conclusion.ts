@@ -55,7 +55,7 @@ export function explanationOf(result: Result): string {
     duplicate: 'its nonce (request number) had already been used',
     'too-far': 'it was deferred because too many earlier requests of its session were missing',
   };
-  const why = reasons[result.kind] ?? 'it was deferred because too many new sessions started at once';
+  const reason = reasons[result.kind] ?? 'it was deferred because too many new sessions started at once';
   const other = result.kind === 'duplicate' ? 'an earlier' : 'a later';
-  return `${why}, and this receipt does not say whether it was applied. If it was, ${other} block has a receipt that says so`;
+  return `${reason}, and this receipt does not say whether it was applied. If it was, ${other} block has a receipt that says so`;
 }

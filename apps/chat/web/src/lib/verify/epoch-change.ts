@@ -6,7 +6,7 @@
 
 import { BorshError, Reader, Writer } from '../borsh.ts';
 import { areEqual, concat, toHex, utf8 } from '../bytes.ts';
-import { areSound, checkBlock } from './block.ts';
+import { areSignaturesValid, checkBlock } from './block.ts';
 import { COMMIT_PHASE, headerId, readHeader } from './bodies.ts';
 import { type Committee, CommitteeError, decodeCommittee, type Member, MAX_MEMBERS } from './committee.ts';
 import { digest } from './digest.ts';
@@ -75,7 +75,7 @@ async function checkChange({ control, timeUs }: Header, committee: Committee): P
   const id = digest(written.bytes());
   const approval = (replica: number) => digest(id, new Writer().u16(replica).bytes());
   const verdicts = await Promise.all([
-    areSound(approvals, committee.quorum, committee, Kind.ChangeApproval, approval),
+    areSignaturesValid(approvals, committee.quorum, committee, Kind.ChangeApproval, approval),
     ...come.map(({ consensusKey: key }, at) =>
       isValid(key, signingBytes(committee.replicaDomain, Kind.Consent, digest(id, key)), consents[at] ?? new Uint8Array()),
     ),

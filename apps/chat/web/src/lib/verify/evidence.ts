@@ -16,7 +16,7 @@ const TWO_VOTES = 1;
 
 export type EvidenceCheck =
   | { kind: 'proven'; accused: number; rule: string; view: bigint; sequence: bigint }
-  | { kind: 'unproven'; why: string }
+  | { kind: 'unproven'; reason: string }
   /** The web app cannot verify this kind of evidence. */
   | { kind: 'unchecked' };
 
@@ -66,7 +66,7 @@ const RULES: Partial<Record<Kind, string>> = {
 export async function checkEvidence(proof: string, committee: Committee): Promise<EvidenceCheck> {
   const bytes = fromHex(proof);
   if (bytes === null || bytes.length === 0) {
-    return { kind: 'unproven', why: 'its proof is missing' };
+    return { kind: 'unproven', reason: 'its proof is missing' };
   }
   const reader = new Reader(bytes);
   try {
@@ -80,7 +80,7 @@ export async function checkEvidence(proof: string, committee: Committee): Promis
     return await compare(one, two, committee);
   } catch (error) {
     if (error instanceof BorshError) {
-      return { kind: 'unproven', why: error.message };
+      return { kind: 'unproven', reason: error.message };
     }
     throw error;
   }
@@ -97,7 +97,7 @@ async function compare(one: Half, two: Half, committee: Committee): Promise<Evid
     one.sequence === two.sequence &&
     one.kind === two.kind;
   if (!isOneSlot || areEqual(one.digest, two.digest)) {
-    return { kind: 'unproven', why: 'its two statements do not contradict each other' };
+    return { kind: 'unproven', reason: 'its two statements do not contradict each other' };
   }
   const member = committee.members[one.signer];
   const verdicts = await Promise.all(
@@ -107,7 +107,7 @@ async function compare(one: Half, two: Half, committee: Committee): Promise<Evid
     }),
   );
   if (!verdicts.every((holds) => holds)) {
-    return { kind: 'unproven', why: 'one of its signatures is invalid' };
+    return { kind: 'unproven', reason: 'one of its signatures is invalid' };
   }
   const { signer: accused, view, sequence } = one;
   return { kind: 'proven', accused, rule: RULES[one.kind] ?? '', view, sequence };

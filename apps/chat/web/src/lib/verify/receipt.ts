@@ -5,7 +5,7 @@
 
 import { areEqual, toHex, utf8 } from '../bytes.ts';
 import { type Json, JsonError, parseJson } from '../json.ts';
-import { areSound, checkBlock } from './block.ts';
+import { areSignaturesValid, checkBlock } from './block.ts';
 import { headerId, payloadLeaf, replyDigest, resultLeaf } from './bodies.ts';
 import { forkOf, lineageOf } from './lineage.ts';
 import { type Committee, CommitteeError } from './committee.ts';
@@ -71,21 +71,21 @@ export async function verifyReceipt(json: Json, committee: Committee): Promise<V
   // Copy the committee, because a membership change may update it in place during verification.
   const known = { ...committee };
   const own = await answering(receipt, known);
-  const ordered = await checkBlock(receipt.ordered, judgeOf(receipt.ordered, own, known));
+  const ordered = await checkBlock(receipt.ordered, committeeFor(receipt.ordered, own, known));
   // R5: the operation's Merkle path must lead to the payload root of the block that ordered it.
   if (!areEqual(follow(payloadLeaf(receipt.operation), receipt.payloadPath), ordered.payloadRoot)) {
     throw new ReceiptError('the operation is not the one in the block');
   }
   // R6: the result of an operation that waited for an earlier nonce is in the block that released
   // it.
-  const judge = judgeOf(receipt.released ?? receipt.ordered, own, known);
-  const executed = receipt.released === null ? ordered : await checkBlock(receipt.released, judge);
+  const signers = committeeFor(receipt.released ?? receipt.ordered, own, known);
+  const executed = receipt.released === null ? ordered : await checkBlock(receipt.released, signers);
   if (receipt.released !== null && executed.sequence <= ordered.sequence) {
     throw new ReceiptError('the releasing block does not come after the ordering block');
   }
   const block = headerId(executed);
   await checkReplies(receipt, executed, block, own);
-  return { ...verdict(receipt, ordered, executed, block), committee: judge, answeredIn: own.epoch };
+  return { ...verdict(receipt, ordered, executed, block), committee: signers, answeredIn: own.epoch };
 }
 
 function verdict(receipt: Receipt, ordered: Header, executed: Header, block: Uint8Array) {
@@ -138,13 +138,13 @@ function unproven(error: unknown): never {
  * H24: returns the committee responsible for a block's sequence number. A committee cannot certify
  * blocks after its epoch's final block.
  */
-function judgeOf({ headers }: BlockProof, own: Committee, known: Committee): Committee {
+function committeeFor({ headers }: BlockProof, own: Committee, known: Committee): Committee {
   const { past } = known.epoch > own.epoch ? known : own;
-  const judge = lineageOf(own)[past.filter(({ sequence }) => sequence < (headers[0]?.sequence ?? 0n)).length];
-  if (judge === undefined) {
+  const signers = lineageOf(own)[past.filter(({ sequence }) => sequence < (headers[0]?.sequence ?? 0n)).length];
+  if (signers === undefined) {
     throw new ReceiptError('its block comes after the final block of the committee that signed it');
   }
-  return judge;
+  return signers;
 }
 
 /** R6: verifies that f + 1 members signed a result root that includes this operation's result. */
@@ -155,7 +155,7 @@ async function checkReplies(receipt: Receipt, executed: Header, block: Uint8Arra
   }
   const leaf = resultLeaf(operation.request, operation.index, result.kind, result.answer);
   const root = follow(leaf, receipt.resultPath);
-  const isAnswered = await areSound(receipt.replies, committee.weak, committee, Kind.Reply, (replica) =>
+  const isAnswered = await areSignaturesValid(receipt.replies, committee.weak, committee, Kind.Reply, (replica) =>
     replyDigest(executed.sequence, block, root, replica),
   );
   if (!isAnswered) {

@@ -44,13 +44,13 @@ function read(reader: Reader): Statement {
   const head = { replica: reader.u16(), challenge: toHex(reader.fixed(16)), timeUs: number(reader), executed: number(reader) };
   reader.u64(); // Skip the number of the replica's locked block.
   const [committed, view] = [number(reader), number(reader)];
-  const duty = { mayVote: reader.bool(), isSittingOut: reader.bool(), isRepairing: reader.bool() };
+  const voting = { mayVote: reader.bool(), isSittingOut: reader.bool(), isRepairing: reader.bool() };
   reader.bool(); // Skip the flag that reports a stalled disk.
   return {
     ...head,
     committed,
     view,
-    ...duty,
+    ...voting,
     isClockWrong: reader.bool(),
     doClocksAgree: reader.bool(),
     clockAheadUs: reader.option(() => Number(BigInt.asIntN(64, reader.u64()))),

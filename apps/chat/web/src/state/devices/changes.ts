@@ -55,7 +55,7 @@ export async function changeList(chat: Chat, plan: (lists: DeviceChain) => Devic
     plan,
     (list) => chat.order({ kind: 'set-devices', ...list }),
   );
-  await chat.devices.look();
+  await chat.devices.refresh();
   return errorText;
 }
 
@@ -68,9 +68,9 @@ export function addDevice(chat: Chat, device: Listed): Promise<string> {
   );
 }
 
-function keepOnly(chat: Chat, staying: (lists: DeviceChain) => DeviceRecord[]): Promise<string> {
+function keepOnly(chat: Chat, remaining: (lists: DeviceChain) => DeviceRecord[]): Promise<string> {
   return changeList(chat, (lists) =>
-    staying(lists).length === lists.keys.length ? null : nextList(lists, staying(lists), { name: name(chat) }),
+    remaining(lists).length === lists.keys.length ? null : nextList(lists, remaining(lists), { name: name(chat) }),
   );
 }
 
@@ -89,7 +89,7 @@ export function revokeDevices(chat: Chat, lost: string, keys: readonly string[],
 
 /** Shares the keys of all encrypted rooms with a newly listed device or recovery code. */
 export function shareWith(chat: Chat, key: string): Promise<string> {
-  return chat.sealed.shareWith(key).then(() => '', errorMessageOf);
+  return chat.encryption.shareWith(key).then(() => '', errorMessageOf);
 }
 
 /**
@@ -165,6 +165,6 @@ export async function endCode(chat: Chat, code: string, typed: string): Promise<
       return end;
     },
   );
-  await chat.devices.look();
+  await chat.devices.refresh();
   return errorText;
 }

@@ -118,7 +118,7 @@ export class LinkOffer {
     [this.isBusy, this.#attempt] = [false, this.errorText === '' ? null : attempt];
     if (this.errorText === '') {
       // The new device requests any room keys that do not reach it.
-      void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).tellAll());
+      void shareWith(this.#chat, device).then(async () => (await this.#chat.devices.notebook()).publishAll());
     }
     return this.errorText === '';
   }

@@ -13,14 +13,14 @@ import { coalesced } from '../../lib/tasks.ts';
 /** The maximum number of users per query. The query is sent in a URL, whose length is limited. */
 const MAX_PEOPLE = 50;
 
-type Wish = { person: string; resolve: (lists: DeviceChain) => void; reject: (error: unknown) => void };
+type PendingLookup = { person: string; resolve: (lists: DeviceChain) => void; reject: (error: unknown) => void };
 
 export class CheckedLists {
   readonly #source: Pick<ChatSource, 'ask'>;
   readonly #clusters: readonly string[];
   readonly #known = new Map<string, DeviceChain>();
   readonly #pins: Pins;
-  #wishes: Wish[] = [];
+  #wishes: PendingLookup[] = [];
 
   /** `clusters` are the IDs of this cluster and its predecessors. */
   constructor(source: Pick<ChatSource, 'ask'>, clusters: readonly string[]) {
@@ -95,12 +95,12 @@ export class CheckedLists {
     for (let rest = people; rest.length > 0; rest = people.filter((person) => !outcomes.has(person))) {
       const before = rest.map((person) => begun.get(person) ?? known(person));
       const asked = before.map(({ person, number }) => ({ person, after: number }));
-      const told = readDevices(await this.#source.ask({ kind: 'devices', people: asked }, signer));
-      if (told.length === 0) {
+      const response = readDevices(await this.#source.ask({ kind: 'devices', people: asked }, signer));
+      if (response.length === 0) {
         throw new DeviceChainError('other-person');
       }
       const take = async (old: DeviceChain, at: number) => {
-        const one = told[at];
+        const one = response[at];
         const lists = one && (await old.extend(one, this.#clusters));
         if (lists === undefined) {
           return;

@@ -27,13 +27,13 @@ const SWEEP_MS = 600_000;
 
 export class OwnDevices {
   /** The method with which this browser is being linked to an existing user, or `null`. */
-  way = $state<'device' | 'code' | null>(null);
+  signInMethod = $state<'device' | 'code' | null>(null);
   /** The device link code from the URL, if any. */
   offered = $state('');
   mine = $state.raw<MyDevices | null>(null);
   lists = $state.raw<DeviceChain | null>(null);
   /** How this browser was just linked or recovered, while the notice about that is shown. */
-  came = $state.raw<SignInRecord | null>(null);
+  signInRecord = $state.raw<SignInRecord | null>(null);
   /** Whether the browser has promised not to delete the key. A private window never does. */
   isPersistent = $state(false);
   /** The block as of which the device state is known to be current. */
@@ -65,13 +65,13 @@ export class OwnDevices {
   begin(): void {
     this.read();
     this.readAddress();
-    this.came = readSetting(this.place('came')) as SignInRecord | null;
+    this.signInRecord = readSetting(this.place('came')) as SignInRecord | null;
     this.#visit = this.#countVisit();
     void navigator.storage?.persisted().then(
       (isPersistent) => (this.isPersistent = isPersistent),
       () => undefined,
     );
-    void this.look();
+    void this.refresh();
     // Failures are retried on the next visit. An expired recovery secret gets this last attempt
     // before it is deleted, even if the attempt needs a reload.
     void this.#finish()
@@ -83,7 +83,7 @@ export class OwnDevices {
   async #finish(): Promise<void> {
     const chat = this.#chat;
     const [next, code] = [await nextKey(toHex(chat.committee.cluster)), readSetting(this.place('code-to-supply'))];
-    if (next !== null || this.came !== null) {
+    if (next !== null || this.signInRecord !== null) {
       await (await import('../../components/lazy.ts')).finishSignIn(chat, next);
     }
     if (typeof code === 'string') {
@@ -109,18 +109,18 @@ export class OwnDevices {
   readAddress(): boolean {
     const isOffer = OFFER_ADDRESS.test(location.hash);
     if (isOffer) {
-      [this.way, this.offered] = ['device', location.hash];
+      [this.signInMethod, this.offered] = ['device', location.hash];
     }
     return isOffer;
   }
 
-  /** Switches to the other linking method, or cancels linking if `way` is `null`. */
-  turn(way: 'device' | 'code' | null): void {
+  /** Switches to the other linking method, or cancels linking if `signInMethod` is `null`. */
+  turn(signInMethod: 'device' | 'code' | null): void {
     if (OFFER_ADDRESS.test(location.hash)) {
       history.replaceState(null, '', location.pathname + location.search);
     }
-    [this.way, this.offered] = [way, ''];
-    if (way === null) {
+    [this.signInMethod, this.offered] = [signInMethod, ''];
+    if (signInMethod === null) {
       this.#chat.follow();
     }
   }
@@ -148,7 +148,7 @@ export class OwnDevices {
     return slots.map((slot) => localStorage.getItem(slot) ?? '');
   }
 
-  readonly look = coalesced(async () => {
+  readonly refresh = coalesced(async () => {
     const { source, lists, me, name, key } = this.#chat;
     const { mark } = source;
     if (!source.hasDevices || (name === null && (key.isNew || this.block >= 0))) {
@@ -159,7 +159,7 @@ export class OwnDevices {
       [this.lists, this.mine] = [mine.number === 0 ? new DeviceChain(me) : await lists.of(me, mine.number), mine];
       this.block = mark;
       this.#notify();
-      if (this.others.length > 0 || this.came !== null) {
+      if (this.others.length > 0 || this.signInRecord !== null) {
         this.notebook().catch(() => (this.#notebook = null));
       }
     } catch {
@@ -189,7 +189,7 @@ export class OwnDevices {
 
   /** True if a signed device list has revoked this device. A replica's claim alone never does. */
   get isRevoked(): boolean {
-    return (this.own?.struck ?? null) !== null;
+    return (this.own?.revocation ?? null) !== null;
   }
 
   /** True if another tab has changed this browser's device key or signed out. */

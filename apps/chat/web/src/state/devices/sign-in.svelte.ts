@@ -44,7 +44,7 @@ export type Consent = { key: string } | 'all' | null;
 
 const clusterOf = (chat: Chat) => toHex(chat.committee.cluster);
 
-const cameOf = (chat: Chat, key: SigningKey) =>
+const signInRecordOf = (chat: Chat, key: SigningKey) =>
   readSetting(chat.devices.place('came', toHex(key.publicKey))) as SignInRecord | null;
 
 function offerOf(chat: Chat, author: Signer): Promise<Offer | null> {
@@ -58,7 +58,7 @@ async function senderOf(chat: Chat, key: SigningKey): Promise<Sender> {
 }
 
 /** Looks up the user who owns a key. Returns `null` if the key belongs to nobody. */
-async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
+async function lookUpOwner(chat: Chat, key: Signer): Promise<MyDevices | null> {
   try {
     return readMyDevices(await chat.source.ask({ kind: 'my-devices' }, key));
   } catch (error) {
@@ -71,25 +71,25 @@ async function whose(chat: Chat, key: Signer): Promise<MyDevices | null> {
 
 /** Reloads the web app with this key if the expected signer has listed it. Returns true if so. */
 async function adopt(chat: Chat, key: SigningKey): Promise<boolean> {
-  const [device, came] = [toHex(key.publicKey), cameOf(chat, key)];
-  const mine = await whose(chat, key);
+  const [device, record] = [toHex(key.publicKey), signInRecordOf(chat, key)];
+  const mine = await lookUpOwner(chat, key);
   const known = mine?.standing === 'device' ? (await chat.lists.freshAs(key, key.person)).ever.get(device) : undefined;
   // That signature covers all earlier lists. Any other signer could be a revoked device, on a fork
   // of the lists that hides its revocation.
-  const signer = came?.by === 'device' ? came.oldDevice : (came?.code ?? known?.broughtBy);
-  if (mine === null || known === undefined || known.broughtBy !== signer) {
+  const signer = record?.by === 'device' ? record.oldDevice : (record?.code ?? known?.addedByKey);
+  if (mine === null || known === undefined || known.addedByKey !== signer) {
     return false;
   }
   await settleNextKey(clusterOf(chat), device, true);
   // A linking device will send its read positions. After a recovery none will arrive, so everything
   // counts as read.
-  clearReadPositions(clusterOf(chat), localStorage, came?.by === 'device');
+  clearReadPositions(clusterOf(chat), localStorage, record?.by === 'device');
   if (key.person !== chat.me) {
     sessionStorage.clear();
   }
   // The handshake has authenticated the name. After a recovery only the replicas know it.
-  if (came?.by === 'device') {
-    chat.people.verify(key.person, came.name);
+  if (record?.by === 'device') {
+    chat.people.verify(key.person, record.name);
   }
   localStorage.setItem(chat.nameSlotOf(key.person), chat.people.verifiedName(key.person) ?? mine.name);
   saveSetting(chat.devices.place('replaced'), true);
@@ -106,9 +106,9 @@ export async function finishSignIn(chat: Chat, next: SigningKey | null): Promise
   if (next !== null && (await adopt(chat, next))) {
     return;
   }
-  const came = readSetting(chat.devices.place('came')) as SignInRecord | null;
-  if (came?.by === 'code') {
-    await chat.sealed.takeFromCode(came.code, await pairOf(bytesOf(came.secret)));
+  const record = readSetting(chat.devices.place('came')) as SignInRecord | null;
+  if (record?.by === 'code') {
+    await chat.encryption.takeFromCode(record.code, await pairOf(bytesOf(record.secret)));
   }
   forgetSignIn(chat.device);
 }
@@ -153,7 +153,7 @@ export class SignIn {
    * Checks whether linking to this person may proceed. Returns `null` if so, `''` if the user must
    * confirm first, or an error message.
    */
-  #hesitate({ person, name }: { person: string; name: string }, isSure: boolean): string | null {
+  #checkLinking({ person, name }: { person: string; name: string }, isConfirmed: boolean): string | null {
     const chat = this.#chat;
     if (chat.name === null || chat.devices.isRevoked) {
       return null;
@@ -161,33 +161,33 @@ export class SignIn {
     if (person === chat.me) {
       return `You are already signed in as ${name}.`;
     }
-    this.asking = isSure ? '' : name;
-    return isSure ? null : '';
+    this.asking = isConfirmed ? '' : name;
+    return isConfirmed ? null : '';
   }
 
-  async #newDevice(person: string, came: SignInRecord): Promise<{ key: SigningKey; sender: Sender }> {
+  async #newDevice(person: string, record: SignInRecord): Promise<{ key: SigningKey; sender: Sender }> {
     const chat = this.#chat;
     const key = await makeNextKey(clusterOf(chat), person);
     if (key === null) {
       throw new Error('this window cannot store a key: open the chat in an ordinary window, and allow cookies for it');
     }
     void navigator.storage?.persist().catch(() => false);
-    saveSetting(chat.devices.place('came', toHex(key.publicKey)), came);
+    saveSetting(chat.devices.place('came', toHex(key.publicKey)), record);
     return { key, sender: await senderOf(chat, key) };
   }
 
-  async #giveUp(key: SigningKey, why: string): Promise<string> {
+  async #giveUp(key: SigningKey, reason: string): Promise<string> {
     const device = toHex(key.publicKey);
     forgetSignIn(device);
     await settleNextKey(clusterOf(this.#chat), device, false);
-    return why;
+    return reason;
   }
 
   /**
    * Links this browser with another device's link code. If the browser already has a name, it asks
-   * for confirmation unless `isSure` is set.
+   * for confirmation unless `isConfirmed` is set.
    */
-  byDevice(typed: string, isSure = false): Promise<void> {
+  byDevice(typed: string, isConfirmed = false): Promise<void> {
     const chat = this.#chat;
     return this.#attempt(async (isWanted) => {
       const code = readOfferCode(typed);
@@ -197,7 +197,7 @@ export class SignIn {
       const author = offerKey(code);
       // The web app may have been reloaded in the middle of the handshake.
       const waiting = await nextKey(clusterOf(chat));
-      const before = waiting && cameOf(chat, waiting);
+      const before = waiting && signInRecordOf(chat, waiting);
       if (waiting !== null && before?.by === 'device' && before.offer === toHex(author.publicKey)) {
         return this.#handshake(code, before, { key: waiting, sender: await senderOf(chat, waiting) }, isWanted);
       }
@@ -208,9 +208,9 @@ export class SignIn {
       if (carriedBy(offer.untilUs) !== new Link(code, offer).proof) {
         return UNPROVEN;
       }
-      const why = this.#hesitate(offer, isSure);
-      if (why !== null || !isWanted()) {
-        return why ?? '';
+      const reason = this.#checkLinking(offer, isConfirmed);
+      if (reason !== null || !isWanted()) {
+        return reason ?? '';
       }
       const linked: Linked = { by: 'device', offer: toHex(author.publicKey), oldDevice: offer.by, name: offer.name };
       return this.#handshake(code, linked, await this.#newDevice(offer.person, linked), isWanted);
@@ -221,10 +221,10 @@ export class SignIn {
   async #handshake(
     code: string,
     linked: Linked,
-    made: { key: SigningKey; sender: Sender },
+    created: { key: SigningKey; sender: Sender },
     isWanted: () => boolean,
   ): Promise<string> {
-    const [chat, { key, sender }, first, second] = [this.#chat, made, offerKey(code), secondOfferKey(code)];
+    const [chat, { key, sender }, first, second] = [this.#chat, created, offerKey(code), secondOfferKey(code)];
     const link = new Link(code, { person: key.person, by: linked.oldDevice, name: linked.name });
     const own = { device: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
     const commitment = { encryptionKey: link.commitment(own), label: COMMITMENT_LABEL };
@@ -264,7 +264,7 @@ export class SignIn {
 
   /** Returns the first nonce that any tab accepted. An attacker could search for a later one. */
   #fixNonce(key: SigningKey, linked: Linked, offered: number): number {
-    linked.nonce ??= (cameOf(this.#chat, key) as Linked | null)?.nonce;
+    linked.nonce ??= (signInRecordOf(this.#chat, key) as Linked | null)?.nonce;
     if (linked.nonce === undefined) {
       linked.nonce = offered;
       saveSetting(this.#chat.devices.place('came', toHex(key.publicKey)), linked);
@@ -273,11 +273,11 @@ export class SignIn {
   }
 
   /** Lets the recovery code add this browser. It asks before it removes any device. */
-  byCode(typed: string, isSure = false, consent: Consent = null): Promise<void> {
+  byCode(typed: string, isConfirmed = false, consent: Consent = null): Promise<void> {
     const chat = this.#chat;
     return this.#attempt(async () => {
       const code = readRecoveryCode(typed);
-      const mine = code === null ? null : await whose(chat, recoveryKeys(code).signer);
+      const mine = code === null ? null : await lookUpOwner(chat, recoveryKeys(code).signer);
       if (code === null || mine === null) {
         return NO_CODE;
       }
@@ -291,9 +291,9 @@ export class SignIn {
       if (outvoted && !lists.hasVote(paper, chat.source.nowUs)) {
         return 'This code was removed and no longer works. Do you have a newer one?';
       }
-      const why = this.#hesitate(mine, isSure);
-      if (why !== null) {
-        return why;
+      const reason = this.#checkLinking(mine, isConfirmed);
+      if (reason !== null) {
+        return reason;
       }
       const devices = lists.keys.filter(({ isCode }) => !isCode);
       if (outvoted ? consent !== 'all' : consent === null && devices.length >= MAX_DEVICES) {
@@ -301,12 +301,12 @@ export class SignIn {
         this.removing = { devices: used.sort((a, b) => a.usedUs - b.usedUs), isAll: outvoted };
         return '';
       }
-      const came: SignInRecord = { by: 'code', code: paper, secret: toHex(secret), outvoted, sinceMs: Date.now() };
-      const { key, sender } = await this.#newDevice(mine.person, came);
+      const record: SignInRecord = { by: 'code', code: paper, secret: toHex(secret), outvoted, sinceMs: Date.now() };
+      const { key, sender } = await this.#newDevice(mine.person, record);
       const own = { key: toHex(key.publicKey), encryptionKey: await encryptionKeyOf(key.publicKey), label: labelOf(navigator) };
       const errorText = await setDevices(
         fetch,
-        (now) => nextList(now, stayingWith(now, paper, consent), { devices: [own] }),
+        (now) => nextList(now, remainingDevices(now, paper, consent), { devices: [own] }),
         (list) => sender.send({ kind: 'set-devices', ...list }, null, signer).end,
       );
       if (errorText !== '') {
@@ -318,13 +318,13 @@ export class SignIn {
 }
 
 const isOpen = async (chat: Chat, author: Signer) => (await offerOf(chat, author))?.answer === null;
-const isRevoked = (lists: DeviceChain, key: string) => (lists.ever.get(key)?.struck ?? null) !== null;
+const isRevoked = (lists: DeviceChain, key: string) => (lists.ever.get(key)?.revocation ?? null) !== null;
 
 /**
  * Returns the keys that stay when a code adds a device. A revoked code trusts none of the present
  * keys, because a thief may have revoked it.
  */
-function stayingWith(lists: DeviceChain, code: string, consent: Consent): DeviceRecord[] {
+function remainingDevices(lists: DeviceChain, code: string, consent: Consent): DeviceRecord[] {
   if (consent === 'all') {
     return [...lists.ever.values()].filter(({ key }) => key === code);
   }

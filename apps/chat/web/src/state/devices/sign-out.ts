@@ -13,11 +13,11 @@ export async function signOut(chat: Chat): Promise<string> {
   const errorText = await setDevices(
     () => chat.lists.fresh(chat.me),
     (lists) => {
-      const staying = lists.keys.filter(({ key }) => key !== chat.device);
-      if (staying.every(({ isCode }) => isCode)) {
+      const remaining = lists.keys.filter(({ key }) => key !== chat.device);
+      if (remaining.every(({ isCode }) => isCode)) {
         throw new Error('your other devices were removed just now, so this is your only one');
       }
-      return staying.length === lists.keys.length ? null : nextList(lists, staying);
+      return remaining.length === lists.keys.length ? null : nextList(lists, remaining);
     },
     (list) => chat.order({ kind: 'set-devices', ...list }),
   );

@@ -12,12 +12,12 @@ import { coalesced } from '../../lib/tasks.ts';
 import type { Chat } from '../chat.svelte.ts';
 import { notificationSettings } from '../notification-settings.svelte.ts';
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /**
- * An update is sent after `CALM_MS` without changes, and at least `PAUSE_MS` after the previous
+ * An update is sent after `QUIET_MS` without changes, and at least `PAUSE_MS` after the previous
  * one.
  */
-const [CALM_MS, PAUSE_MS] = [10_000, 30_000];
+const [QUIET_MS, PAUSE_MS] = [10_000, 30_000];
 const LEVELS = [undefined, 'always', 'mentions', 'never'] as const;
 const NO_DRAFT: Written = { text: '', reply: null };
 
@@ -25,13 +25,13 @@ const NO_DRAFT: Written = { text: '', reply: null };
  * The synchronised state: the latest note of each kind for each room, and the index of the last
  * notebook entry read.
  */
-type Told = { last: number; notes: Map<string, Note> };
+type Published = { last: number; notes: Map<string, Note> };
 
 const nameOf = (kind: Note['kind'], room: string) => `${kind} ${room}`;
 const spelled = ({ text, reply }: Written) => JSON.stringify(text === '' ? NO_DRAFT : { text, reply });
-const wishIn = (room: string) => LEVELS.indexOf(notificationSettings.wish(room));
+const levelIn = (room: string) => LEVELS.indexOf(notificationSettings.chosenLevel(room));
 
-function valueOf({ notes }: Told, kind: 'read' | 'wish', room: string): number {
+function valueOf({ notes }: Published, kind: 'read' | 'wish', room: string): number {
   const note = notes.get(nameOf(kind, room));
   return note?.kind === 'read' ? note.next : note?.kind === 'wish' ? note.level : 0;
 }
@@ -48,21 +48,21 @@ export class DeviceSync {
 
   constructor(chat: Chat) {
     this.#chat = chat;
-    setInterval(() => void this.#look(), LOOK_MS);
+    setInterval(() => void this.#poll(), POLL_MS);
     // Send updates when the tab loses focus, because the user may be switching to another device.
-    const leave = () => this.#write(this.#untold());
+    const leave = () => this.#write(this.#unpublished());
     addEventListener('blur', leave);
     document.addEventListener('visibilitychange', () => document.visibilityState === 'hidden' && leave());
-    void this.#look();
+    void this.#poll();
   }
 
   /** Loads the synchronised state from `localStorage`, which all tabs share. */
-  #load(): Told {
+  #load(): Published {
     const kept = readSetting(this.#chat.devices.place('notebook')) as { last: number; notes: Note[] } | null;
     return { last: kept?.last ?? -1, notes: new Map(kept?.notes.map((note) => [nameOf(note.kind, note.room), note])) };
   }
 
-  #save({ last, notes }: Told): void {
+  #save({ last, notes }: Published): void {
     saveSetting(this.#chat.devices.place('notebook'), { last, notes: [...notes.values()] });
   }
 
@@ -78,14 +78,14 @@ export class DeviceSync {
     return sessionStorage.getItem(this.#agreedPlace(room)) ?? spelled(NO_DRAFT);
   }
 
-  readonly #look = coalesced(async () => {
-    const { sealed, source, isOutside } = this.#chat;
+  readonly #poll = coalesced(async () => {
+    const { encryption, source, isOutside } = this.#chat;
     if (isOutside) {
       return;
     }
-    const state = `${source.mark} ${sealed.known(sealed.notebook)?.keys.size}`;
+    const state = `${source.mark} ${encryption.known(encryption.notebook)?.keys.size}`;
     if (state !== this.#read) {
-      const found = await sealed.notes(this.#load().last).catch(() => null);
+      const found = await encryption.notes(this.#load().last).catch(() => null);
       if (found === null) {
         return;
       }
@@ -93,38 +93,38 @@ export class DeviceSync {
       this.#take(found.contents.flatMap(notesIn), found.last);
     }
     this.#showDrafts();
-    const [notes, nowMs] = [this.#untold(), performance.now()];
+    const [notes, nowMs] = [this.#unpublished(), performance.now()];
     if (JSON.stringify(notes) !== this.#waiting.notes) {
       this.#waiting = { notes: JSON.stringify(notes), sinceMs: nowMs };
     }
     // Report a cleared draft at once, so that the user does not send it again from another device.
     const isUrgent = notes.some((note) => note.kind === 'draft' && note.text === '');
-    if (isUrgent || (nowMs - this.#waiting.sinceMs >= CALM_MS && nowMs - this.#wroteMs >= PAUSE_MS)) {
+    if (isUrgent || (nowMs - this.#waiting.sinceMs >= QUIET_MS && nowMs - this.#wroteMs >= PAUSE_MS)) {
       this.#write(notes);
     }
   });
 
   #take(notes: readonly Note[], last: number): void {
-    const [told, { rooms }] = [this.#load(), this.#chat];
+    const [published, { rooms }] = [this.#load(), this.#chat];
     // Another tab may have processed these notes already.
-    if (last <= told.last) {
+    if (last <= published.last) {
       return;
     }
     for (const note of notes) {
       const { kind, room } = note;
-      if (kind === 'wish' && wishIn(room) === valueOf(told, kind, room)) {
+      if (kind === 'wish' && levelIn(room) === valueOf(published, kind, room)) {
         notificationSettings.savePreference(room, LEVELS[note.level]);
-      } else if (kind === 'read' && note.next > valueOf(told, kind, room)) {
-        // This device's own notes are already in `told`, and must not remove its "New" line.
+      } else if (kind === 'read' && note.next > valueOf(published, kind, room)) {
+        // This device's own notes are already in `published`, and must not remove its "New" line.
         rooms.readElsewhere(room, note.next);
       } else if (kind === 'read') {
-        rooms.reading.saw(room, note.next);
+        rooms.reading.markRead(room, note.next);
       }
-      if (kind !== 'read' || note.next > valueOf(told, kind, room)) {
-        told.notes.set(nameOf(kind, room), note);
+      if (kind !== 'read' || note.next > valueOf(published, kind, room)) {
+        published.notes.set(nameOf(kind, room), note);
       }
     }
-    this.#save({ ...told, last });
+    this.#save({ ...published, last });
     // Reload the room list, because the replicas compute the unread counts.
     void rooms.refresh();
   }
@@ -146,16 +146,16 @@ export class DeviceSync {
   }
 
   /** Returns the notes that the other devices have not received, or every note if `all` is set. */
-  #untold(all = false): Note[] {
-    const { rooms, sealed } = this.#chat;
-    const told = this.#load();
+  #unpublished(all = false): Note[] {
+    const { rooms, encryption } = this.#chat;
+    const published = this.#load();
     return rooms.list.flatMap(({ name: room }): Note[] => {
-      const [next, level, draft] = [rooms.reading.next(room), wishIn(room), readDraft(room, sessionStorage)];
+      const [next, level, draft] = [rooms.reading.next(room), levelIn(room), readDraft(room, sessionStorage)];
       // Skip the notebook's own read position, because every update would move it again.
-      const isFurther = room !== sealed.notebook && next > (all ? 0 : valueOf(told, 'read', room));
+      const isFurther = room !== encryption.notebook && next > (all ? 0 : valueOf(published, 'read', room));
       return [
         ...(isFurther ? [{ kind: 'read', room, next } as const] : []),
-        ...(level !== valueOf(told, 'wish', room) || (all && level > 0) ? [{ kind: 'wish', room, level } as const] : []),
+        ...(level !== valueOf(published, 'wish', room) || (all && level > 0) ? [{ kind: 'wish', room, level } as const] : []),
         ...(spelled(draft) !== this.#agreed(room) || (all && draft.text !== '')
           ? [{ kind: 'draft', room, ...draft } as const]
           : []),
@@ -167,24 +167,24 @@ export class DeviceSync {
    * Sends the complete state for a newly linked device, which reads only the latest notebook
    * entries.
    */
-  tellAll(): void {
-    this.#write(this.#untold(true));
+  publishAll(): void {
+    this.#write(this.#unpublished(true));
   }
 
   #write(notes: readonly Note[]): void {
-    const { devices, sealed, isOutside } = this.#chat;
+    const { devices, encryption, isOutside } = this.#chat;
     if (notes.length === 0 || devices.others.length === 0 || isOutside) {
       return;
     }
-    const told = this.#load();
+    const published = this.#load();
     for (const note of notes) {
-      told.notes.set(nameOf(note.kind, note.room), note);
+      published.notes.set(nameOf(note.kind, note.room), note);
       if (note.kind === 'draft') {
         sessionStorage.setItem(this.#agreedPlace(note.room), spelled(note));
       }
     }
-    this.#save(told);
+    this.#save(published);
     this.#wroteMs = performance.now();
-    linesOf(notes).forEach((line) => void sealed.note(line));
+    linesOf(notes).forEach((line) => void encryption.note(line));
   }
 }

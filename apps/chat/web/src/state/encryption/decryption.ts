@@ -61,12 +61,12 @@ export function withVerifiedNames(people: People, entries: readonly Entry[], roo
 }
 
 /** Returns the entries with their encrypted content replaced by plaintext where possible. */
-export async function decryptAll(sealed: EncryptedRooms, room: EncryptedRoom, entries: readonly Entry[]): Promise<Entry[]> {
+export async function decryptAll(encryption: EncryptedRooms, room: EncryptedRoom, entries: readonly Entry[]): Promise<Entry[]> {
   const numbers = () => new Map(room.checked.rotations.map(({ id }, at) => [id, at + 1]));
   let known = numbers();
   const isNew = (entry: Entry) => isSealedLine(entry) && idOf(entry).length === 64 && !known.has(idOf(entry));
   if (room.seal === null || (!room.isHalted && entries.some(isNew))) {
-    await room.look();
+    await room.refresh();
   }
   for (;;) {
     const [count, opened] = [room.keys.size, [] as Entry[]];
@@ -74,12 +74,12 @@ export async function decryptAll(sealed: EncryptedRooms, room: EncryptedRoom, en
     while (opened.length < entries.length) {
       await (opened.length > 0 ? nextTask() : undefined);
       const some = entries.slice(opened.length, opened.length + atOnce());
-      opened.push(...(await Promise.all(some.map((entry) => openOne(sealed, room, entry, known.get(idOf(entry)))))));
+      opened.push(...(await Promise.all(some.map((entry) => openOne(encryption, room, entry, known.get(idOf(entry)))))));
     }
     // Repeat if keys arrived meanwhile, because the room was notified of them before it had these
     // entries.
     if (room.keys.size === count || opened.every((entry) => entry.locked === undefined)) {
-      return withoutForged(sealed, room, opened);
+      return withoutForged(encryption, room, opened);
     }
   }
 }
@@ -101,7 +101,12 @@ function withoutForged({ marks }: EncryptedRooms, { name, checked }: EncryptedRo
   return opened.map((entry) => (isPlain(entry) && entry.index >= from ? ignored(entry) : entry));
 }
 
-async function openOne(sealed: EncryptedRooms, room: EncryptedRoom, entry: Entry, number: number | undefined): Promise<Entry> {
+async function openOne(
+  encryption: EncryptedRooms,
+  room: EncryptedRoom,
+  entry: Entry,
+  number: number | undefined,
+): Promise<Entry> {
   const kind = kindOf(entry);
   if (kind >= FIRST_NOTE) {
     // Hide the "room is now encrypted" note if the room was encrypted from the start.
@@ -123,17 +128,17 @@ async function openOne(sealed: EncryptedRooms, room: EncryptedRoom, entry: Entry
     return { ...(number < room.firstKey ? ignored(entry) : entry), locked: entry.content };
   }
   // K10: the signing device must be on the author's device list.
-  if (opened === null || secret === undefined || !(await sealed.devices.vouches(entry.key, list, toHex(opened.device)))) {
+  if (opened === null || secret === undefined || !(await encryption.devices.vouches(entry.key, list, toHex(opened.device)))) {
     return ignored(entry);
   }
   const title = readTitle(opened.content);
   const content = toHex(title === null ? opened.content : shownOf(opened.content, title));
   if (title !== null) {
-    sealed.marks.hearTitle(room.name, { ...title, index: entry.index, rotation: number });
+    encryption.marks.noteTitle(room.name, { ...title, index: entry.index, rotation: number });
   }
-  const said = room.name.startsWith('@') ? decodeContent(content) : null;
-  if (said?.kind === 'text' && said.reported && said.secret !== undefined) {
-    sealed.hearReport(said.reported, bytesOf(said.secret));
+  const decoded = room.name.startsWith('@') ? decodeContent(content) : null;
+  if (decoded?.kind === 'text' && decoded.reported && decoded.secret !== undefined) {
+    encryption.noteReport(decoded.reported, bytesOf(decoded.secret));
   }
   return { ...entry, content, secret: toHex(secret) };
 }

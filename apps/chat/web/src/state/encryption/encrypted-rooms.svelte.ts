@@ -92,7 +92,7 @@ export class EncryptedRooms implements Decryptor {
       this.mustBeEncrypted(room) ||
       (this.mayBeEncrypted(room) &&
         (await this.room(room)
-          .look()
+          .refresh()
           .catch(() => true)) !== null)
     );
   }
@@ -144,11 +144,11 @@ export class EncryptedRooms implements Decryptor {
     }
   }
 
-  async list(told: readonly RoomInfo[]): Promise<RoomInfo[]> {
+  async list(reported: readonly RoomInfo[]): Promise<RoomInfo[]> {
     this.wake();
     // K3: a direct message room's name is derived from its two users, so check it. Replicas could
     // claim any partner.
-    const listed = told.filter(({ name, direct }) => direct === null || name === directRoom(this.#chat.me, direct.key));
+    const listed = reported.filter(({ name, direct }) => direct === null || name === directRoom(this.#chat.me, direct.key));
     const closed = listed.filter(({ access }) => access !== 'public').map(({ name }) => name);
     if (this.isPossible && closed.length > 0) {
       const { rooms } = await this.follow(closed.length === 1 ? closed : []);
@@ -162,11 +162,11 @@ export class EncryptedRooms implements Decryptor {
   /**
    * Returns an encrypted room's list item with its newest message decrypted, and loads its title.
    */
-  async #listed(told: RoomInfo): Promise<RoomInfo> {
-    const room = this.room(told.name);
+  async #listed(reported: RoomInfo): Promise<RoomInfo> {
+    const room = this.room(reported.name);
     // Moderators get reported messages, so the replicas must not be able to name an outsider.
     const isMember = (key: string) => room.number === 0 || room.checked.seats.some(({ person }) => person === key);
-    const info = { ...told, moderators: told.moderators.filter(isMember) };
+    const info = { ...reported, moderators: reported.moderators.filter(isMember) };
     // History that is shared later does not count as unread.
     const floor = Math.min(room.joinedAt, info.nextIndex);
     const newest = Math.min(info.nextIndex, (room.checked.rotations.at(-1)?.index ?? 0) + TITLE_WITHIN);
@@ -215,7 +215,7 @@ export class EncryptedRooms implements Decryptor {
    * Stores the secret from a report, which lets a moderator decrypt that message without the room
    * key.
    */
-  hearReport({ room: name, index }: MessageAddress, secret: Uint8Array): void {
+  noteReport({ room: name, index }: MessageAddress, secret: Uint8Array): void {
     if (this.isRoomEncrypted(name) && !this.room(name).reported.has(index)) {
       this.room(name).reported.set(index, secret);
       this.#chat.rooms.reopen(name);
@@ -260,7 +260,7 @@ export class EncryptedRooms implements Decryptor {
     }
     this.marks.set(room, { origin: { link: toHex(ticket.publicKey), inviter } });
     if (title !== '') {
-      this.marks.hearTitle(room, { title, sign: '', hue: null, number: 0, index: -1, rotation: 0 });
+      this.marks.noteTitle(room, { title, sign: '', hue: null, number: 0, index: -1, rotation: 0 });
     }
     return { previous: guestMark(seal.id, me, name === null ? 0 : await this.devices.newest(me)) };
   }

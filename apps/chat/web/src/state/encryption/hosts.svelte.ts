@@ -10,14 +10,14 @@ import { escapeName } from '../../lib/escape.ts';
 import { field } from '../../lib/json.ts';
 import type { Chat } from '../chat.svelte.ts';
 
-const MOST = 1 << 16;
+const MAX_LENGTH = 1 << 16;
 
 /**
  * Decodes the response to `Seats`: for each replica, the user who joined through its owner's link.
  */
 function readOwners(answer: Uint8Array): Map<number, Named | null> {
-  const owner = (reader: Reader) => ({ key: toHex(reader.fixed(32)), name: reader.string(MOST) });
-  return new Map(new Reader(answer.subarray(1)).list(MOST, (reader) => [reader.u16(), reader.option(owner)] as const));
+  const owner = (reader: Reader) => ({ key: toHex(reader.fixed(32)), name: reader.string(MAX_LENGTH) });
+  return new Map(new Reader(answer.subarray(1)).list(MAX_LENGTH, (reader) => [reader.u16(), reader.option(owner)] as const));
 }
 
 export class Hosts {
@@ -71,8 +71,8 @@ export class Hosts {
 
   /** The owner of the machine that serves this page, if known and not in this encrypted room. */
   outsiderServing(room: string): string | null {
-    const { sealed, rooms, cluster } = this.#chat;
-    const seats = sealed.known(room)?.checked.seats.map(({ person, name }) => ({ key: person, name })) ?? [];
+    const { encryption, rooms, cluster } = this.#chat;
+    const seats = encryption.known(room)?.checked.seats.map(({ person, name }) => ({ key: person, name })) ?? [];
     const direct = rooms.info(room)?.direct;
     const people = direct ? [direct] : seats;
     const { serving } = cluster;

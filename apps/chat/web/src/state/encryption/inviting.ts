@@ -22,7 +22,7 @@ const NO_NAME = 'This name is too long or contains invisible characters. Choose 
 const isTitle = (title: string) => utf8(title).length <= MAX_TITLE_BYTES && !/\p{Cc}/u.test(title);
 
 async function attempt(chat: Chat, work: () => Promise<string>): Promise<string> {
-  const errorText = await chat.sealed.sealing
+  const errorText = await chat.encryption.sealing
     .trying(work)
     .catch((error: unknown) => sentence(error instanceof Error ? error.message : String(error)));
   void chat.rooms.refresh();
@@ -33,18 +33,18 @@ async function attempt(chat: Chat, work: () => Promise<string>): Promise<string>
  * Creates an encrypted room and returns its name. The name is random, so that the log reveals
  * nothing about the room.
  */
-export async function createEncryptedRoom(chat: Chat, look: Appearance): Promise<{ room: string; errorText: string }> {
-  const { marks, sealing } = chat.sealed;
+export async function createEncryptedRoom(chat: Chat, appearance: Appearance): Promise<{ room: string; errorText: string }> {
+  const { marks, sealing } = chat.encryption;
   const room = toHex(random(16));
-  if (!isTitle(look.title)) {
+  if (!isTitle(appearance.title)) {
     return { room, errorText: NO_NAME };
   }
-  marks.set(room, { origin: 'own', title: { ...look, number: 1, index: -1, rotation: 0 } });
+  marks.set(room, { origin: 'own', title: { ...appearance, number: 1, index: -1, rotation: 0 } });
   const errorText = await submitOperation(chat, { kind: 'create-room', room, access: 'invite-only' });
   // Sending the title as the first message also creates the room's first key.
   return {
     room,
-    errorText: errorText || failureMessage(await sealing.sendTitle(chat.sealed.room(room), { ...look, number: 1 }).end),
+    errorText: errorText || failureMessage(await sealing.sendTitle(chat.encryption.room(room), { ...appearance, number: 1 }).end),
   };
 }
 
@@ -52,18 +52,18 @@ export async function createEncryptedRoom(chat: Chat, look: Appearance): Promise
  * Sets a room's title, and turns on encryption if necessary. The key is rotated first, because
  * readers look for the title directly after a rotation.
  */
-export function nameEncryptedRoom(chat: Chat, name: string, look?: Appearance): Promise<string> {
-  const { sealed, rooms } = chat;
-  const room = sealed.room(name);
+export function nameEncryptedRoom(chat: Chat, name: string, appearance?: Appearance): Promise<string> {
+  const { encryption, rooms } = chat;
+  const room = encryption.room(name);
   return attempt(chat, async () => {
-    if (look !== undefined && !isTitle(look.title)) {
+    if (appearance !== undefined && !isTitle(appearance.title)) {
       return NO_NAME;
     }
-    await sealed.sealing.look(room);
-    await sealed.sealing.rotate(room);
-    const number = Math.min((sealed.marks.of(name)?.title?.number ?? 0) + 1, MAX_TITLE_NUMBER);
-    const title = look ?? rooms.appearances.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
-    return failureMessage(await sealed.sealing.sendTitle(room, { ...title, number }, look !== undefined).end);
+    await encryption.sealing.refresh(room);
+    await encryption.sealing.rotate(room);
+    const number = Math.min((encryption.marks.of(name)?.title?.number ?? 0) + 1, MAX_TITLE_NUMBER);
+    const title = appearance ?? rooms.appearances.of(name) ?? { title: plainTitle(name), sign: '', hue: null };
+    return failureMessage(await encryption.sealing.sendTitle(room, { ...title, number }, appearance !== undefined).end);
   });
 }
 
@@ -74,7 +74,7 @@ export function nameEncryptedRoom(chat: Chat, name: string, look?: Appearance): 
 async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Promise<OutgoingState> {
   const end = await chat.order(operation);
   if (end.kind === 'rejected' && end.code === 'key-outdated') {
-    await chat.sealed.sealing.rotate(room);
+    await chat.encryption.sealing.rotate(room);
   }
   if (end.kind === 'rejected' && ['key-outdated', 'roster-changed', 'text-not-sealed'].includes(end.code)) {
     throw new StaleDataError('somebody else changed the room at the same time. Try again');
@@ -86,19 +86,19 @@ async function signed(chat: Chat, room: EncryptedRoom, operation: Operation): Pr
  * Returns the ID of the newest key rotation, or `null` if the room is not encrypted and does not
  * have to be.
  */
-async function newest({ sealed }: Chat, room: EncryptedRoom): Promise<string | null> {
-  const told = sealed.mayBeEncrypted(room.name) ? await sealed.sealing.look(room) : null;
-  if (told === null && sealed.mustBeEncrypted(room.name)) {
-    await sealed.sealing.rotate(room);
+async function newest({ encryption }: Chat, room: EncryptedRoom): Promise<string | null> {
+  const status = encryption.mayBeEncrypted(room.name) ? await encryption.sealing.refresh(room) : null;
+  if (status === null && encryption.mustBeEncrypted(room.name)) {
+    await encryption.sealing.rotate(room);
     throw new StaleDataError('the room’s encryption key has just changed. Try again');
   }
-  return told?.id ?? null;
+  return status?.id ?? null;
 }
 
 export type LinkTerms = { key: Uint8Array; uses: number; untilUs: number; label: string; hasHistory: boolean };
 
 export function createLink(chat: Chat, name: string, { hasHistory, ...terms }: LinkTerms): Promise<string> {
-  const room = chat.sealed.room(name);
+  const room = chat.encryption.room(name);
   return attempt(chat, async () => {
     const previous = await newest(chat, room);
     const link = { kind: 'create-ticket', room: name, ...terms } as const;
@@ -121,7 +121,7 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
   // "klaus" means the verified Klaus, even if the replicas offer a "klaus". A tag overrides that.
   const verified = tag === '' ? people.verifiedLike(wanted) : [];
   const isExact = verified.length > 0 ? verified.includes(wanted) : (await chat.memberKey(typed)) !== null;
-  const names = isExact ? [wanted] : verified.length > 0 ? verified : await chat.findAlike(wanted);
+  const names = isExact ? [wanted] : verified.length > 0 ? verified : await chat.findLookalikes(wanted);
   const [name = wanted] = names;
   const key = names.length === 1 ? await people.keyOf(name) : null;
   if (key === null || !key.startsWith(tag)) {
@@ -129,10 +129,10 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
       ? `Do you mean ${names.join(' or ')}?`
       : `Nobody here is called “${typed}”. Send them an invitation link instead.`;
   }
-  const stranger = isExact ? null : await people.keyOf(wanted);
-  if (stranger !== null && stranger !== key) {
-    people.hear(stranger, wanted);
-    return `Do you mean “${people.shown(key)}”, whom you know, or “${people.shown(stranger)}”? Type one of these names.`;
+  const unverifiedKey = isExact ? null : await people.keyOf(wanted);
+  if (unverifiedKey !== null && unverifiedKey !== key) {
+    people.noteName(unverifiedKey, wanted);
+    return `Do you mean “${people.shown(key)}”, whom you know, or “${people.shown(unverifiedKey)}”? Type one of these names.`;
   }
   // Rosters have the name as it was registered, which may be another Unicode form of the typed one.
   const registered = people.verifiedName(key) ?? (await chat.source.nameOf(key));
@@ -145,8 +145,8 @@ export async function findInvitee(chat: Chat, typed: string): Promise<{ key: str
 
 /** Admits people by their keys. With `hasHistory` even existing members get all room keys. */
 export async function admitMember(chat: Chat, name: string, people: readonly string[], hasHistory: boolean): Promise<string> {
-  const { sealing, sharing, devices, marks } = chat.sealed;
-  const room = chat.sealed.room(name);
+  const { sealing, sharing, devices, marks } = chat.encryption;
+  const room = chat.encryption.room(name);
   for (const person of people) {
     const errorText = await attempt(chat, async () => {
       const previous = await newest(chat, room);
@@ -164,7 +164,7 @@ export async function admitMember(chat: Chat, name: string, people: readonly str
   const needsOlder = ({ person, firstKey }: RosterEntry) =>
     hasHistory && people.includes(person) && room.held(1, firstKey - 1).length > 0;
   const errorText = await attempt(chat, async () => {
-    if (room.number > 0 && (await sealing.look(room))?.isOutdated) {
+    if (room.number > 0 && (await sealing.refresh(room))?.isOutdated) {
       const title = marks.of(name)?.title;
       await (title === undefined ? sealing.rotate(room) : sealing.sendTitle(room, title).end);
     }
@@ -181,27 +181,27 @@ export async function admitMember(chat: Chat, name: string, people: readonly str
 
 /** K1: opens a new room with the remaining verified members, except `without`. */
 export async function continueInNewRoom(chat: Chat, name: string, without = ''): Promise<string> {
-  const { sealed, rooms, source, me } = chat;
+  const { encryption, rooms, source, me } = chat;
   const here = await source.people(name).catch((error: unknown) => (error instanceof RejectedError ? [] : null));
   if (here === null) {
     return 'The machines are not responding. Try again.';
   }
-  const { seats } = sealed.room(name).checked;
+  const { seats } = encryption.room(name).checked;
   const others = seats.filter(
     ({ person }) =>
       person !== me && person !== without && here.some(({ key, bannedUntilUs }) => key === person && !bannedUntilUs),
   );
-  const look = { sign: '', hue: null, ...rooms.appearances.of(name) };
+  const appearance = { sign: '', hue: null, ...rooms.appearances.of(name) };
   const { room, errorText } = await createEncryptedRoom(chat, {
-    ...look,
-    title: look.title || (isDirect(name) ? 'The two of us' : plainTitle(name)),
+    ...appearance,
+    title: appearance.title || (isDirect(name) ? 'The two of us' : plainTitle(name)),
   });
   if (errorText !== '') {
     return errorText;
   }
   const { composer } = rooms.room(name);
-  const unsent = chat.sender.waiting.filter((one) => one.room === name && one.isOver && one.said.kind === 'text');
-  const texts = unsent.map(({ said }) => (said.kind === 'text' ? said.text : ''));
+  const unsent = chat.sender.waiting.filter((one) => one.room === name && one.isOver && one.decoded.kind === 'text');
+  const texts = unsent.map(({ decoded }) => (decoded.kind === 'text' ? decoded.text : ''));
   rooms.room(room).composer.putBack([...texts, composer.draft].filter(Boolean).join('\n'));
   unsent.forEach((one) => chat.sender.dismiss(one));
   composer.sent();

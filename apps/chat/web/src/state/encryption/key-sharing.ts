@@ -19,7 +19,7 @@ const MAX_REQUESTS = 3;
 export class KeySharing {
   readonly #chat: Chat;
   /** Each room's state at the time when its key requests were last processed. */
-  readonly #looked = new Map<string, string>();
+  readonly #checked = new Map<string, string>();
   readonly #busy = new Set<string>();
   readonly #requests = new Map<string, number>();
   readonly #answered = new Set<string>();
@@ -38,7 +38,7 @@ export class KeySharing {
       `${room.seal?.requests} ${room.missing.length > 0 && room.seal?.shares} ${room.missing} ${room.keys.size}`;
     const before = state();
     const isIdle = missing.length === 0 && seal?.requests === 0;
-    if (seal === null || isIdle || room.isHalted || this.#busy.has(name) || this.#looked.get(name) === before) {
+    if (seal === null || isIdle || room.isHalted || this.#busy.has(name) || this.#checked.get(name) === before) {
       return;
     }
     this.#busy.add(name);
@@ -46,7 +46,7 @@ export class KeySharing {
       const open = await this.#open(room);
       await this.#request(room, open);
       await this.#answer(room, open);
-      this.#looked.set(name, before);
+      this.#checked.set(name, before);
     } catch {
       return;
     } finally {
@@ -60,13 +60,13 @@ export class KeySharing {
   }
 
   async #request(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
-    const { device, sealed, sender } = this.#chat;
+    const { device, encryption, sender } = this.#chat;
     if (room.missing.length === 0) {
       return;
     }
     // Refresh first, because the share that fulfilled an earlier request may have arrived since the
     // last check.
-    await Promise.all([room.look(), sealed.ownKey.publish()]);
+    await Promise.all([room.refresh(), encryption.ownKey.publish()]);
     const [first, last, count] = [room.missing[0], room.missing.at(-1), this.#requests.get(room.name) ?? 0];
     if (first === undefined || last === undefined || count >= MAX_REQUESTS) {
       return;
@@ -78,7 +78,7 @@ export class KeySharing {
   }
 
   async #answer(room: EncryptedRoom, open: readonly KeyRequest[]): Promise<void> {
-    const { device, me, rooms, sender, sealed } = this.#chat;
+    const { device, me, rooms, sender, encryption } = this.#chat;
     const nameOf = (one: KeyRequest) => `${room.name} ${one.device} ${one.timeUs} ${room.held(one.first, one.last).length}`;
     const isDue = (one: KeyRequest) =>
       one.device !== device && room.held(one.first, one.last).length > 0 && !this.#answered.has(nameOf(one));
@@ -104,7 +104,7 @@ export class KeySharing {
     if (end.kind !== 'agreed') {
       return;
     }
-    await sealed.sealing.look(room);
+    await encryption.sealing.refresh(room);
     const { seats } = await room.next();
     for (const one of (await this.#open(room)).filter(isDue)) {
       const seat = seats.find(({ person, keys }) => person === one.person && keys.includes(one.device));
@@ -127,10 +127,10 @@ export class KeySharing {
     from = 1,
     to = Infinity,
   ): Promise<number> {
-    const { sealed, sender } = this.#chat;
+    const { encryption, sender } = this.#chat;
     const keys = room.held(from, to);
     const floor = Math.max(member.firstKey, room.firstKey);
-    const awake = keys.length === 0 || floor > room.number ? [] : await sealed.devices.awake(member.person);
+    const awake = keys.length === 0 || floor > room.number ? [] : await encryption.devices.awake(member.person);
     const readers = awake.filter(({ key }) => devices.includes(key));
     for (const { key: device, encryptionKey } of readers) {
       for (let at = 0; at < keys.length; at += MAX_SHARED) {

@@ -7,9 +7,9 @@ import { saveSetting, readSetting } from '../../lib/settings.ts';
 import type { Title } from '../../lib/encryption/title.ts';
 
 /** A title, with the index of its message and the number of the key rotation that encrypted it. */
-export type Said = Title & { index: number; rotation: number };
+export type TitleRecord = Title & { index: number; rotation: number };
 export type Mark = {
-  title?: Said;
+  title?: TitleRecord;
   /** The lowest index of a valid encrypted message. Plaintext messages after it are ignored. */
   since?: number;
   /**
@@ -21,7 +21,7 @@ export type Mark = {
   founder?: string;
 };
 
-const isNewer = (title: Said, known?: Said) =>
+const isNewer = (title: TitleRecord, known?: TitleRecord) =>
   known === undefined || (title.number - known.number || title.index - known.index) > 0;
 
 export class Marks {
@@ -66,7 +66,7 @@ export class Marks {
     }
   }
 
-  hearTitle(room: string, title: Said): void {
+  noteTitle(room: string, title: TitleRecord): void {
     if (isNewer(title, this.of(room)?.title)) {
       this.set(room, { title });
     }

@@ -43,7 +43,7 @@ export class MessageEncryptor implements Encryptor {
   }
 
   mayBeEncrypted(room: string): boolean {
-    return this.#chat.sealed.mayBeEncrypted(room);
+    return this.#chat.encryption.mayBeEncrypted(room);
   }
 
   isUrgent({ content }: Written): boolean {
@@ -51,35 +51,35 @@ export class MessageEncryptor implements Encryptor {
   }
 
   async seal({ room: name, content }: Written): Promise<{ content: Uint8Array; isFresh: () => boolean }> {
-    const room = this.#chat.sealed.room(name);
+    const room = this.#chat.encryption.room(name);
     return this.trying(async () => {
       const isFresh = freshness();
-      const told = await this.look(room);
-      if (told === null && !this.#chat.sealed.mustBeEncrypted(name)) {
+      const status = await this.refresh(room);
+      if (status === null && !this.#chat.encryption.mustBeEncrypted(name)) {
         return { content, isFresh };
       } else if (content.length > MAX_CONTENT_BYTES) {
         throw new UnsendableError('the message is too long');
       }
-      const key = told === null || this.isOutdated(room, told) ? undefined : room.keys.get(told.id);
-      if (told === null || key === undefined) {
+      const key = status === null || this.isOutdated(room, status) ? undefined : room.keys.get(status.id);
+      if (status === null || key === undefined) {
         await this.rotate(room);
         throw new StaleDataError('the room’s encryption key has just changed. Try again');
       }
-      await this.#resendTitle(room, told, content);
+      await this.#resendTitle(room, status, content);
       if (!isFresh()) {
         throw new StaleDataError('the machines are responding too slowly');
       }
-      return { content: await seal(key, bytesOf(told.id), this.#chat.key, content, random(32)), isFresh };
+      return { content: await seal(key, bytesOf(status.id), this.#chat.key, content, random(32)), isFresh };
     });
   }
 
   async isCurrent({ room: name, content }: Written): Promise<boolean> {
-    const room = this.#chat.sealed.room(name);
+    const room = this.#chat.encryption.room(name);
     try {
-      const [told, line] = [await this.look(room), readEncrypted(content)];
-      return told === null
-        ? line === null && !this.#chat.sealed.mustBeEncrypted(name)
-        : line !== null && toHex(line.id) === told.id && !this.isOutdated(room, told);
+      const [status, line] = [await this.refresh(room), readEncrypted(content)];
+      return status === null
+        ? line === null && !this.#chat.encryption.mustBeEncrypted(name)
+        : line !== null && toHex(line.id) === status.id && !this.isOutdated(room, status);
     } catch (error) {
       if (error instanceof RejectedError || error instanceof VerificationError) {
         return false;
@@ -109,26 +109,26 @@ export class MessageEncryptor implements Encryptor {
   }
 
   /** K4: fetches the room's current encryption state, and throws unless it is safe to write. */
-  async look(room: EncryptedRoom): Promise<EncryptionState | null> {
-    const told = await room.look();
+  async refresh(room: EncryptedRoom): Promise<EncryptionState | null> {
+    const status = await room.refresh();
     if (room.isHalted) {
       throw new VerificationError(HALTED);
     }
-    if (told === null && room.number > 0) {
+    if (status === null && room.number > 0) {
       // Replicas omit rooms of which the user is not a member. This query throws with the reason.
       await this.#chat.source.room(room.name, 0);
     }
-    if ((told?.number ?? 0) !== room.number) {
+    if ((status?.number ?? 0) !== room.number) {
       throw new StaleDataError('the machines sent outdated data. Try again');
     }
     await room.checkOrigin();
-    await this.#chat.sealed.devices.recall(room.checked.seats);
-    return told;
+    await this.#chat.encryption.devices.recall(room.checked.seats);
+    return status;
   }
 
   isOutdated(room: EncryptedRoom, { id, isOutdated, untilUs }: EncryptionState): boolean {
     const isOld = Date.now() * 1_000 >= untilUs && !this.#made.has(id);
-    return isOutdated || isOld || room.checked.seats.some((seat) => this.#chat.sealed.devices.hasLostOne(seat));
+    return isOutdated || isOld || room.checked.seats.some((seat) => this.#chat.encryption.devices.hasLostOne(seat));
   }
 
   /**
@@ -136,10 +136,10 @@ export class MessageEncryptor implements Encryptor {
    * first.
    */
   async rotate(room: EncryptedRoom): Promise<void> {
-    const { device, key: signer, sealed, sender } = this.#chat;
-    await sealed.ownKey.publish();
+    const { device, key: signer, encryption, sender } = this.#chat;
+    await encryption.ownKey.publish();
     const { before, seats, links, readers } = await room.next();
-    await sealed.devices.checkReaders(seats, readers);
+    await encryption.devices.checkReaders(seats, readers);
     const key = random(32);
     const roster = rosterDigest(seats, links);
     const header = { device, room: room.name, previous: newestId(before), roster, commitment: toHex(commitmentOf(key)) };
@@ -158,7 +158,7 @@ export class MessageEncryptor implements Encryptor {
       throw new StaleDataError('somebody else changed the room at the same time. Try again');
     }
     this.#made.add(id);
-    await room.look();
+    await room.refresh();
     await room.keepOwn({ number: before.rotations.length + 1, key });
   }
 
@@ -172,7 +172,7 @@ export class MessageEncryptor implements Encryptor {
    * because new members cannot read older messages.
    */
   async #resendTitle(room: EncryptedRoom, { id, number }: EncryptionState, content: Uint8Array): Promise<void> {
-    const title = this.#chat.sealed.marks.of(room.name)?.title;
+    const title = this.#chat.encryption.marks.of(room.name)?.title;
     const isDue = this.#made.has(id) || Date.now() * 1_000 > (room.checked.rotations.at(-1)?.timeUs ?? 0) + TITLE_US;
     if (content[0] === TITLE) {
       this.#titled.add(id);

@@ -10,17 +10,17 @@ const WEEK_MS = 7 * 24 * 3_600_000;
 /**
  * The interval after which the key's age is checked again, because a tab may stay open for weeks.
  */
-const LOOK_MS = 3_600_000;
+const POLL_MS = 3_600_000;
 const MAX_FORMER = 60;
 
 /**
  * Set if the chat has an encryption key for this device that this browser does not know. The user
  * is first `asked` about it, and then warned that the device was `copied`.
  */
-type Doubt = 'asked' | 'copied' | null;
+type KeyWarning = 'asked' | 'copied' | null;
 
 export class DeviceEncryptionKey {
-  doubt = $state<Doubt>(null);
+  keyWarning = $state<KeyWarning>(null);
   readonly #chat: Chat;
   readonly #place: string;
   #published: { atMs: number; done: Promise<void> } | null = null;
@@ -28,12 +28,12 @@ export class DeviceEncryptionKey {
   constructor(chat: Chat) {
     this.#chat = chat;
     this.#place = `outvote.doubt.${toHex(chat.committee.cluster)}.${chat.device}`;
-    this.doubt = readSetting(this.#place) as Doubt;
+    this.keyWarning = readSetting(this.#place) as KeyWarning;
   }
 
-  answer(doubt: Doubt): void {
-    this.doubt = doubt;
-    saveSetting(this.#place, doubt);
+  answer(keyWarning: KeyWarning): void {
+    this.keyWarning = keyWarning;
+    saveSetting(this.#place, keyWarning);
   }
 
   /**
@@ -41,7 +41,7 @@ export class DeviceEncryptionKey {
    * resolves if the rate limit prevents a new key.
    */
   publish(): Promise<void> {
-    if (this.#published === null || Math.abs(Date.now() - this.#published.atMs) > LOOK_MS) {
+    if (this.#published === null || Math.abs(Date.now() - this.#published.atMs) > POLL_MS) {
       const done = this.#publish();
       this.#published = { atMs: Date.now(), done };
       done.catch(() => (this.#published = null));
@@ -54,11 +54,11 @@ export class DeviceEncryptionKey {
     const [{ ever }] = await Promise.all([lists.fresh(me), loadSuite()]);
     const { encryptionKey = null, version = 0 } = ever.get(device) ?? {};
     const secrets = await secretsOf(key.publicKey);
-    const [newest, told] = [
+    const [newest, published] = [
       secrets.at(-1),
       secrets.find((one) => encryptionKey !== null && areEqual(one.publicKey, encryptionKey)),
     ];
-    const isUnknown = encryptionKey !== null && told === undefined;
+    const isUnknown = encryptionKey !== null && published === undefined;
     // A former key is no cause for alarm: another tab may have just replaced it, or the chat may
     // have continued from an earlier snapshot.
     if (isUnknown && !this.#former.includes(toHex(encryptionKey))) {
@@ -68,7 +68,7 @@ export class DeviceEncryptionKey {
     // secrets.
     const isKept = newest !== undefined && !isUnknown && Date.now() - newest.madeMs < WEEK_MS;
     const own = isKept ? newest : await secretAfter(key.publicKey, newest);
-    if (own !== told) {
+    if (own !== published) {
       const end = await this.#chat.order({ kind: 'set-encryption-key', key: own.publicKey, version: version + 1 });
       // If the daily limit on key changes is reached, keep using the old key.
       if (end.kind !== 'agreed' && (end.kind !== 'rejected' || end.code !== 'too-many')) {
@@ -92,7 +92,7 @@ export class DeviceEncryptionKey {
    * decrypted. No new room keys are encrypted for them.
    */
   async #dropOlder(own: Secret): Promise<void> {
-    const { rooms, isWhole } = await this.#chat.sealed.follow();
+    const { rooms, isWhole } = await this.#chat.encryption.follow();
     if (isWhole && rooms.every(({ number, seal, isHalted }) => isHalted || number === seal?.number)) {
       const all = (await secretsOf(this.#chat.key.publicKey)).map(({ publicKey }) => toHex(publicKey));
       saveSetting(`outvote.former-keys.${this.#chat.device}`, [...new Set([...this.#former, ...all])].slice(-MAX_FORMER));

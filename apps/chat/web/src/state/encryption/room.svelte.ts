@@ -109,7 +109,7 @@ export class EncryptedRoom {
    * K4: fetches the room's current encryption state with a fresh query and catches up to it.
    * Returns `null` if the room is not encrypted.
    */
-  async look(): Promise<EncryptionState | null> {
+  async refresh(): Promise<EncryptionState | null> {
     const answer = await this.#chat.source.askFresh({ kind: 'seals', rooms: [this.name] });
     const seal = readEncryptionStates(answer).find(({ room }) => room === this.name) ?? null;
     await this.follow(seal);
@@ -146,7 +146,7 @@ export class EncryptedRoom {
     if (seal === null || seal.number < this.number) {
       return;
     }
-    this.#chat.sealed.marks.set(this.name);
+    this.#chat.encryption.marks.set(this.name);
     this.seal = seal;
     // Older versions stored no names of former members, so their rotations are verified again.
     let checked = this.checked.names === undefined ? unsealed(this.name) : this.checked;
@@ -179,7 +179,7 @@ export class EncryptedRoom {
    * any time. The founder stays pinned, so they cannot follow it with a history of their own.
    */
   #pinFounder({ rotations: [first] }: VerifiedRoster): void {
-    const { marks } = this.#chat.sealed;
+    const { marks } = this.#chat.encryption;
     const founder = marks.of(this.name)?.founder;
     if (first !== undefined && first.person !== founder && hasRandomName(this.name)) {
       if (founder !== undefined) {
@@ -200,12 +200,12 @@ export class EncryptedRoom {
 
   /** Verifies the next page of rotations after `checked`, and stores their keys and names. */
   async #takeRotations(checked: VerifiedRoster): Promise<VerifiedRoster> {
-    const { device, people, sealed } = this.#chat;
+    const { device, people, encryption } = this.#chat;
     const rotations = await this.#rotations(checked.rotations.length, device);
     const [secrets, found] = [await this.#secrets(), [] as Numbered[]];
     try {
       for (const rotation of rotations) {
-        const [next, { seats }] = [await take(checked, rotation, sealed.devices.listOf), rotation.step];
+        const [next, { seats }] = [await take(checked, rotation, encryption.devices.listOf), rotation.step];
         this.#pinFounder(next);
         if (!agree(next, this.checked)) {
           throw new VerificationError('fork');
@@ -288,13 +288,13 @@ export class EncryptedRoom {
    */
   next(): Promise<Roster & { before: VerifiedRoster; readers: Uint8Array[] }> {
     return this.#halting(async () => {
-      const { people, source, sealed } = this.#chat;
+      const { people, source, encryption } = this.#chat;
       const { number, step, readers } = readNextRoster(await source.ask({ kind: 'roster', room: this.name }));
       const before = this.checked;
       if (number !== before.rotations.length) {
         throw new StaleDataError('somebody else changed the room at the same time. Try again');
       }
-      const roster = await nextRoster(before, step, sealed.devices.listOf);
+      const roster = await nextRoster(before, step, encryption.devices.listOf);
       if (roster.seats.some(({ person, name }) => people.isDisputed(person, name))) {
         throw new VerificationError('name');
       }
@@ -307,7 +307,7 @@ export class EncryptedRoom {
    * replicas could omit a reader.
    */
   async readers(): Promise<readonly RosterEntry[]> {
-    const seal = await this.look();
+    const seal = await this.refresh();
     return (seal?.isOutdated && !this.isHalted ? await this.next() : this.checked).seats;
   }
 
@@ -317,8 +317,8 @@ export class EncryptedRoom {
    */
   checkOrigin(): Promise<void> {
     return this.#halting(async () => {
-      const { me, sealed } = this.#chat;
-      const origin = sealed.marks.of(this.name)?.origin;
+      const { me, encryption } = this.#chat;
+      const origin = encryption.marks.of(this.name)?.origin;
       if (origin === undefined || (origin === 'own' && this.number === 0)) {
         return;
       }
@@ -332,7 +332,7 @@ export class EncryptedRoom {
       // Keep checking until a rotation includes the link, because replicas could still substitute
       // another one.
       if (origin === 'own' || this.checked.made.has(origin.link)) {
-        sealed.marks.set(this.name, { origin: undefined });
+        encryption.marks.set(this.name, { origin: undefined });
       }
     });
   }
