@@ -42,7 +42,7 @@
     info === undefined
       ? ''
       : info.direct !== null
-        ? 'Only the two of you, and whoever runs the machines, can read this'
+        ? 'Only the two of you, and the machines’ operators, can read this'
         : info.access === 'public'
           ? 'Public room'
           : `${plural(info.members, 'person', 'people')}, private room`,

@@ -28,7 +28,7 @@
     <LinkBox url={roomUrl} isMain={isPublic}>
       <p>
         {isPublic
-          ? 'Whoever opens this link can pick a name, and read and write here.'
+          ? 'Anyone with this link can pick a name, and read and write here.'
           : 'This link opens the room for people whom you have invited by name.'}
       </p>
     </LinkBox>

@@ -110,12 +110,12 @@
   <LinkBox url={links.shown?.url ?? ''} ongive={() => links.give()}>
     {#if isRoomEncrypted}
       <p>
-        Whoever opens this link can write in this room, and read {terms.hasHistory
+        Anyone with this link can write in this room, and read {terms.hasHistory
           ? 'all messages that you can read'
           : 'new messages'}.
       </p>
     {:else}
-      <p>Whoever opens this link can read and write in this room and in all public rooms.</p>
+      <p>Anyone with this link can read and write in this room and in all public rooms.</p>
     {/if}
     <p class="t13 dim terms">
       For up to {plural(terms.uses, 'person', 'people')}, until {deadline(terms.untilUs)}.

@@ -50,7 +50,7 @@
           <b>Only people I invite</b><small>
             {chat.version >= ENCRYPTION_RULES
               ? 'A private, end-to-end encrypted room. Nobody else can read or find it.'
-              : 'Only invited people see it in their list of rooms. It is not encrypted, so whoever runs a machine can read it.'}
+              : 'Only invited people see it in their list of rooms. It is not encrypted, so anyone who runs a machine can read it.'}
           </small>
         </span>
       </label>

@@ -65,7 +65,7 @@
       </div>
       <p class="t13 dim" role="status">
         {notified === null
-          ? `Whoever gets the report sees your name. ${name} is not notified.`
+          ? `The recipients of the report see your name. ${name} is not notified.`
           : 'That did not work. Try again in a moment.'}
       </p>
       <div class="ends">

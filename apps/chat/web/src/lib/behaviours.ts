@@ -27,7 +27,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
     does: 'ignore one person',
     about: 'As leader, ignores the next person who writes',
     shows:
-      'While this machine leads, it ignores everything from whoever writes next. The others notice the delay, and choose a new leader.',
+      'While this machine leads, it ignores everything from the next person who writes. The others notice the delay, and choose a new leader.',
   },
 ];
 

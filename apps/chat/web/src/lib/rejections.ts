@@ -26,7 +26,7 @@ const TRANSLATIONS: readonly (readonly [string, string, string])[] = [
   ['too-many', 'one day', 'you have reached today’s limit. Try again tomorrow'],
   ['too-many', 'seal', 'this room has too many members or devices for encryption. Create another room'],
   ['invitation-needed', '', 'this chat is by invitation. Ask a member for a link'],
-  ['revoked', 'run out', 'this invitation has expired: ask whoever sent it for a new one'],
+  ['revoked', 'run out', 'this invitation has expired: ask the sender for a new one'],
   ['revoked', 'device was removed', 'this device was removed. Link it again, or use your recovery code'],
   ['not-allowed', 'seven days', 'this needs a recovery code or two devices that were added at least seven days ago'],
   ['not-allowed', '90 days', 'this device or recovery code was removed permanently'],

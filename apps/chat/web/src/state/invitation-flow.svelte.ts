@@ -57,7 +57,7 @@ export class InvitationFlow {
       claimsOf(text),
     ];
     if (this.invitation === null) {
-      this.end('This invitation link is incomplete: ask whoever sent it for the whole link.');
+      this.end('This invitation link is incomplete: ask the sender for the whole link.');
     }
     return this.invitation !== null;
   }
@@ -82,7 +82,7 @@ export class InvitationFlow {
     }
     const isForHere = await keeps(description, invitation.cluster);
     if (!isForHere && this.invitation === invitation) {
-      this.end('This invitation is for a different chat: ask whoever sent it for a new one.');
+      this.end('This invitation is for a different chat: ask the sender for a new one.');
     }
     if (this.invitation !== invitation) {
       return;

@@ -88,15 +88,13 @@ test('a link lets in as many as it is for, new people and known ones, and tells 
 
   const late = await person(0, 'Sam');
   await follow(late, link);
-  await expect(late.getByRole('dialog')).toContainText('This invitation is used up: ask whoever sent it for a new one.');
+  await expect(late.getByRole('dialog')).toContainText('This invitation is used up: ask the sender for a new one.');
   // The one before was given to nobody, and ended when another took its place.
   const stranger = await (await browser.newContext()).newPage();
   await openPage(stranger, first);
-  await expect(stranger.locator('.invited')).toHaveText('This invitation was withdrawn: ask whoever sent it for a new one.');
+  await expect(stranger.locator('.invited')).toHaveText('This invitation was withdrawn: ask the sender for a new one.');
   await openPage(stranger, link.slice(0, link.lastIndexOf('-') - 9));
-  await expect(stranger.locator('.invited')).toHaveText(
-    'This invitation link is incomplete: ask whoever sent it for the whole link.',
-  );
+  await expect(stranger.locator('.invited')).toHaveText('This invitation link is incomplete: ask the sender for the whole link.');
 
   await host.getByRole('button', { name: 'Invite', exact: true }).click();
   const used = dialog.getByRole('listitem');

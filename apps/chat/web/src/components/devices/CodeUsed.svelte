@@ -66,7 +66,7 @@
       <button class="btn main" disabled={isBusy} onclick={stop}>Not me, remove it</button>
     </div>
   {:else if !works}
-    <p>The code no longer works. Whoever used it may keep the messages that they have already read.</p>
+    <p>The code no longer works. The person who used it may keep the messages that they have already read.</p>
     <div class="ends">
       <button class="btn main" onclick={() => (devices.putOff(number), (view.dialog = { kind: 'recovery' }))}>
         Make a new code
@@ -80,7 +80,7 @@
       </p>
     {:else}
       <p>
-        But the code works until {fullDate((code?.revocation?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and whoever has it could take
+        But the code works until {fullDate((code?.revocation?.timeUs ?? 0) + OVERRIDE_KEPT_US)}, and anyone who has it could take
         over your account. If that happens, ask the owners of your rooms to remove the account and to invite you under a new name.
       </p>
     {/if}

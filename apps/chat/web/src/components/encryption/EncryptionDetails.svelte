@@ -71,7 +71,7 @@
       {#if missing !== ''}<p>{missing}</p>{/if}
     {/if}
   {:else if !chat.encryption.mustBeEncrypted(room)}
-    <p>This room is not encrypted. Whoever runs one of the machines could read this room, too.</p>
+    <p>This room is not encrypted. Anyone who runs one of the machines could read this room, too.</p>
     {#if chat.encryption.canEncrypt(room)}<button class="link" disabled={isBusy} onclick={seal}>
         Turn on end-to-end encryption
       </button>{/if}

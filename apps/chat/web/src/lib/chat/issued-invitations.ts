@@ -26,5 +26,5 @@ const OVER = new Map([
  */
 export function invitationError(state: string): string {
   const what = OVER.get(state);
-  return what === undefined ? '' : `This invitation ${what}: ask whoever sent it for a new one.`;
+  return what === undefined ? '' : `This invitation ${what}: ask the sender for a new one.`;
 }

@@ -256,7 +256,7 @@ export class EncryptedRooms implements Decryptor {
       }
       return { previous: NO_ID };
     } else if (inviter !== maker) {
-      throw new Error('this invitation was changed on its way: ask whoever sent it for a new one');
+      throw new Error('this invitation was changed on its way: ask the sender for a new one');
     }
     this.marks.set(room, { origin: { link: toHex(ticket.publicKey), inviter } });
     if (title !== '') {
