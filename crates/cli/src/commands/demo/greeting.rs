@@ -40,7 +40,7 @@ pub(super) fn greet(
              {}\
              \x20 outvote chat register ada       registers a name; then `outvote chat tui` opens the chat\n\
              (In a clone of the repository, run `cargo run --release --` instead of `outvote`.)\n\n\
-             Press Ctrl-C to stop all replicas. The data stays in {}.",
+             Ctrl-C stops all replicas. The data stays in {}.",
             describe_replicas(replicas.len(), quorum),
             directory_hint(folder),
             traitor_hint(file.committee.mode, quorum),
