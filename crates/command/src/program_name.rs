@@ -10,8 +10,18 @@ use std::sync::OnceLock;
 /// The name with which all messages are written.
 const OUTVOTE: &str = "outvote";
 /// The commands that `outvote-operator` gives to other programs.
-const OPERATOR_COMMANDS: [&str; 9] =
-    ["committee", "config", "doctor", "evidence", "init", "snapshot", "start", "status", "testnet"];
+const OPERATOR_COMMANDS: &[&str] = &[
+    "committee",
+    "config",
+    "doctor",
+    "evidence",
+    "init",
+    "service",
+    "snapshot",
+    "start",
+    "status",
+    "testnet",
+];
 
 static NAME: OnceLock<&'static str> = OnceLock::new();
 

@@ -1,5 +1,5 @@
 //! The operator commands of Outvote for your own application: `init`, `committee`, `start`,
-//! `status`, `doctor`, `config`, `evidence`, `snapshot` and `testnet`.
+//! `service`, `status`, `doctor`, `config`, `evidence`, `snapshot` and `testnet`.
 //!
 //! With these commands, your program runs as a replica and manages its own cluster. Pass your
 //! program's name and a function that creates your [`Application`](outvote::Application) to
@@ -70,6 +70,8 @@ pub mod memory;
 pub mod mode_option;
 #[doc(hidden)]
 pub mod proof_file;
+#[doc(hidden)]
+pub mod service;
 #[doc(hidden)]
 pub mod snapshot_source;
 

@@ -41,6 +41,7 @@ mod released;
 mod released_blocks;
 mod released_members;
 mod released_private;
+mod service;
 mod snapshots;
 mod strangers;
 mod supervision;

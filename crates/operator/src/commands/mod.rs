@@ -5,6 +5,7 @@ mod config;
 mod doctor;
 mod evidence;
 mod init;
+mod service;
 mod snapshot;
 mod start;
 mod status;
@@ -38,6 +39,9 @@ pub enum Commands<E: Args> {
         #[command(flatten)]
         start: start::Start,
     },
+    /// Installs or removes the service that starts a replica at boot.
+    #[command(subcommand, after_help = "Example: outvote service install --home ./ada")]
+    Service(service::Service),
     /// Checks, shows or explains a replica's configuration.
     #[command(subcommand, after_help = "Example: outvote config explain batch.count_max")]
     Config(config::Config),
@@ -72,6 +76,7 @@ impl<E: Args> Commands<E> {
             Self::Init(init) => init.run(&**hooks, output),
             Self::Committee(committee) => committee.run(&**hooks, output),
             Self::Start { start, .. } => start.run(&**hooks, output),
+            Self::Service(service) => service.run(output),
             Self::Config(config) => config.run(output),
             Self::Evidence(evidence) => evidence.run(output),
             Self::Snapshot(snapshot) => snapshot.run(hooks, output),

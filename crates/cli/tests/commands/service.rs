@@ -1,0 +1,165 @@
+//! `outvote service`. Each test has its own `HOME`, and its `PATH` contains only scripts that record
+//! their arguments, so no test can reach this machine's service manager.
+
+use crate::common::skipped::cannot_be_done_here;
+use crate::common::{Ended, Stage, ended, set_mode};
+use outvote_operator::service::{Scope, Service};
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::process::Command;
+
+/// A directory name with every character that is special in a unit file or a property list.
+const AWKWARD: &str = r#"my "net" 100%h $HOME \ <&>"#;
+const UNIT: &str = ".config/systemd/user/outvote.service";
+
+/// Creates a test network in `net`, and recording scripts with the given names.
+fn machine(net: &str, programs: &[&str]) -> Stage {
+    let stage = Stage::new();
+    stage.testnet_at(net, 4000);
+    fs::create_dir(stage.path("bin")).unwrap();
+    // A child process writes the script. A file that this process has written cannot be executed
+    // while a concurrently forked child still holds it open.
+    let script = r#"printf '#!/bin/sh\necho "${0##*/} $*" >> "$HOME/calls"\n' > record"#;
+    assert!(
+        Command::new("sh").args(["-c", script]).current_dir(stage.path("bin")).status().unwrap().success()
+    );
+    set_mode(&stage.path("bin/record"), 0o755);
+    for program in programs {
+        symlink("record", stage.path("bin").join(program)).unwrap();
+    }
+    stage
+}
+
+fn service(stage: &Stage, arguments: &[&str]) -> Ended {
+    let mut command = stage.command(&[&["service"], arguments].concat());
+    command.env_clear().env("HOME", stage.folder.path()).env("PATH", stage.path("bin"));
+    ended(command.output().unwrap())
+}
+
+/// Returns the calls recorded since the last time, without the checks that systemd is running.
+fn take_calls(stage: &Stage) -> Vec<String> {
+    let calls = fs::read_to_string(stage.path("calls")).unwrap();
+    fs::remove_file(stage.path("calls")).unwrap();
+    calls.lines().filter(|call| !call.contains(" show ")).map(String::from).collect()
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_user_service_is_installed_updated_and_removed() {
+    let stage = machine("net", &["systemctl", "loginctl"]);
+    let printed = service(&stage, &["install", "--print", "--home", "net/replica-0"]);
+    assert!(!stage.path(".config").exists() && !stage.path("calls").exists());
+    for _ in 0..2 {
+        let done = service(&stage, &["install", "--home", "net/replica-0"]);
+        assert!(
+            done.code == 0 && done.out.contains("journalctl") && !done.out.contains("Warning"),
+            "{done:?}"
+        );
+        assert_eq!(fs::read_to_string(stage.path(UNIT)).unwrap(), printed.out);
+        let user = rustix::process::geteuid().as_raw();
+        assert_eq!(
+            take_calls(&stage),
+            [
+                "systemctl --user daemon-reload",
+                "systemctl --user enable outvote.service",
+                "systemctl --user restart outvote.service",
+                &format!("loginctl --no-ask-password enable-linger {user}"),
+            ]
+        );
+    }
+
+    let other = service(&stage, &["install", "--home", "net/replica-1"]);
+    assert!(other.code == 2 && other.err.contains("first run `outvote service remove`"), "{other:?}");
+
+    assert_eq!(service(&stage, &["remove"]).code, 0);
+    assert_eq!(
+        take_calls(&stage),
+        ["systemctl --user disable --now outvote.service", "systemctl --user daemon-reload"]
+    );
+    assert!(!stage.path(UNIT).exists() && stage.path("net/replica-0/keys/consensus.key").exists());
+    assert_eq!(service(&stage, &["remove", "--output", "json"]).out, "{\"removed\":null}\n");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_failure_to_enable_lingering_is_reported_with_its_fix() {
+    let done = service(&machine("net", &["systemctl"]), &["install", "--home", "net/replica-0"]);
+    assert!(done.code == 0 && done.out.contains("sudo loginctl enable-linger"), "{done:?}");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn without_systemd_nothing_is_written_and_the_error_says_what_to_run() {
+    let stage = machine("net", &[]);
+    let done = service(&stage, &["install", "--home", "net/replica-0"]);
+    assert!(done.code == 1 && done.err.contains("systemd is not running"), "{done:?}");
+    assert!(done.err.contains("outvote start --home") && !stage.path(".config").exists(), "{done:?}");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn unusable_directories_and_hand_written_units_are_refused() {
+    let stage = machine("net", &["systemctl", "loginctl"]);
+    fs::rename(stage.path("net/replica-1"), stage.path("two\nlines")).unwrap();
+    fs::remove_file(stage.path("net/replica-2/config/committee.toml")).unwrap();
+    for (home, complaint) in [
+        ("missing", "is not a replica directory"),
+        ("net", "is not a replica directory"),
+        ("two\nlines", "control characters"),
+        ("net/replica-2", "committee.toml"),
+    ] {
+        let done = service(&stage, &["install", "--home", home]);
+        assert!(done.code == 2 && done.err.contains(complaint), "{done:?}");
+    }
+    assert!(!stage.path(".config").exists());
+
+    fs::create_dir_all(stage.path(UNIT).parent().unwrap()).unwrap();
+    fs::write(stage.path(UNIT), "[Service]\n").unwrap();
+    for arguments in [&["install", "--home", "net/replica-0"][..], &["remove"]] {
+        let done = service(&stage, arguments);
+        assert!(done.code == 2 && done.err.contains("left unchanged"), "{done:?}");
+    }
+    assert_eq!(fs::read_to_string(stage.path(UNIT)).unwrap(), "[Service]\n");
+    assert_eq!(take_calls(&stage), [""; 0]);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn systemd_accepts_both_units_with_special_characters_in_the_path() {
+    let stage = machine(AWKWARD, &[]);
+    let home = format!("{AWKWARD}/replica-0");
+    let user = service(&stage, &["install", "--print", "--home", &home]).out;
+    let system = service(&stage, &["install", "--print", "--system", "--home", &home]).out;
+    assert!(user.contains(r#"/my \"net\" 100%%h $$HOME \\ <&>/replica-0""#), "{user}");
+    assert!(system.contains(r#"/my \"net\" 100%%h $HOME \\ <&>/replica-0/data""#), "{system}");
+    assert!(system.contains("\nAmbientCapabilities=CAP_NET_BIND_SERVICE\n") && !user.contains("User="));
+    for (scope, unit) in [("--user", user), ("--system", system)] {
+        fs::write(stage.path("outvote.service"), unit).unwrap();
+        let mut verify = Command::new("systemd-analyze");
+        verify.args([scope, "verify"]).arg(stage.path("outvote.service")).env_clear();
+        verify.env("HOME", stage.folder.path()).env("XDG_RUNTIME_DIR", stage.folder.path());
+        let Ok(output) = verify.output() else {
+            let test = "systemd_accepts_both_units_with_special_characters_in_the_path";
+            return cannot_be_done_here(test, "the program systemd-analyze");
+        };
+        // Systemd only warns about a setting that it ignores.
+        let done = ended(output);
+        assert!(done.code == 0 && !done.err.contains("outvote.service"), "{done:?}");
+    }
+}
+
+#[test]
+fn the_launchd_job_is_restarted_after_every_exit_code_except_2() {
+    let stage = machine(AWKWARD, &[]);
+    let service = Service::for_home(&stage.path(AWKWARD).join("replica-0"), Scope::User).unwrap();
+    let plist = service.launchd_definition().unwrap();
+    assert!(plist.contains(r#"/my "net" 100%h $HOME \ &lt;&amp;&gt;/replica-0</string>"#), "{plist}");
+    let script = plist.lines().find(|line| line.contains("trap ")).unwrap().trim();
+    let script = script.replace("<string>", "").replace("</string>", "").replace("&amp;", "&");
+    for (replica, is_restarted) in
+        [("exit 0", true), ("exit 1", true), ("kill -9 $$", true), ("exit 2", false)]
+    {
+        let job = Command::new("/bin/sh").args(["-c", &script, "/bin/sh", "-c", replica]).output().unwrap();
+        assert_eq!(!job.status.success(), is_restarted, "{replica}");
+    }
+}
