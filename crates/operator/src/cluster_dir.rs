@@ -4,6 +4,7 @@
 use crate::snapshot_source::SnapshotSource;
 use outvote::{CommitteeFile, Home, HomeKeys, Member, NodeConfig, NodeError};
 use outvote_client::MemberEntry;
+use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
 use outvote_command::files::{self, CONFIG_BYTES_MAX};
 use outvote_command::home_folder::{committee_text, lineage_at};
@@ -72,11 +73,28 @@ impl ClusterSettings {
 #[derive(Clone, Debug)]
 pub struct ClusterDir {
     root: PathBuf,
+    /// The host of each new replica. If this is empty, all replicas share the loopback interface.
+    hosts: Vec<String>,
 }
 
 impl ClusterDir {
     pub fn new(root: impl Into<PathBuf>) -> Self {
-        Self { root: root.into() }
+        Self { root: root.into(), hosts: Vec::new() }
+    }
+
+    /// Makes new replicas listen on all interfaces, and reach each other at these hosts.
+    pub(crate) fn with_hosts(self, hosts: Vec<String>) -> Self {
+        Self { hosts, ..self }
+    }
+
+    /// Returns a new replica's listen addresses, and the address at which others connect to it.
+    fn new_addresses(&self, first_port: u16, id: usize) -> Result<(ListenAddresses, String), Failure> {
+        let Some(host) = self.hosts.get(id) else {
+            return addresses(first_port, id).map(|local| (local, local.peer.to_string()));
+        };
+        let ListenAddresses { peer, http } = addresses(first_port, 0)?;
+        let public = PublicAddress::parse(&format!("{host}:{}", peer.port())).map_err(Failure::usage)?;
+        Ok((ListenAddresses { peer: public.listen(), http }, public.as_str().into()))
     }
 
     pub fn committee_path(&self) -> PathBuf {
@@ -136,7 +154,7 @@ impl ClusterDir {
             )));
         }
         // Check the last replica's ports, which are the highest, before creating anything.
-        addresses(cluster_settings.first_port, count - 1)?;
+        self.new_addresses(cluster_settings.first_port, count - 1)?;
         let refused =
             |what| Failure::usage(format!("{} {what}. Choose another directory", self.root.display()));
         if self.committee_path().is_file() {
@@ -161,9 +179,9 @@ impl ClusterDir {
         let ClusterSettings { mode, replicas, first_port, demo, parameters, rules } = cluster_settings;
         let (mut members, mut http_addresses) = (Vec::new(), Vec::new());
         for id in 0..replicas {
-            let ListenAddresses { peer, http } = addresses(first_port, id)?;
+            let (ListenAddresses { peer, http }, address) = self.new_addresses(first_port, id)?;
             let (_, keys) = Home::init(self.home(id), peer, http)?;
-            members.push(entry(&keys, peer));
+            members.push(entry(&keys, address));
             http_addresses.push(http.to_string());
         }
         let (file, handovers) = match from {
@@ -375,9 +393,9 @@ fn addresses(first_port: u16, id: usize) -> Result<ListenAddresses, Failure> {
     Ok(ListenAddresses { peer, http })
 }
 
-fn entry(keys: &HomeKeys, address: SocketAddr) -> MemberEntry {
+fn entry(keys: &HomeKeys, address: String) -> MemberEntry {
     let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-    MemberEntry { member, address: address.to_string() }
+    MemberEntry { member, address }
 }
 
 /// Generates the random salt that makes this cluster's ID unique, marked with the application's

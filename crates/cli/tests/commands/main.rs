@@ -45,5 +45,6 @@ mod service;
 mod snapshots;
 mod strangers;
 mod supervision;
+mod testnet_hosts;
 mod traitor;
 mod usage;

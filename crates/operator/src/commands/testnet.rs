@@ -6,10 +6,12 @@ use crate::mode_option::ModeOption;
 use crate::parameters::Agreed;
 use crate::snapshot_source::SnapshotSource;
 use clap::Args;
+use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
 use outvote_command::output::Output;
 use outvote_crypto::shell::shell_word;
 use serde_json::json;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// Creates the replica directories of a test network on this machine, without starting them.
@@ -21,6 +23,10 @@ pub struct Testnet {
     /// The number of replicas. Defaults to 4, or 3 with `--mode federated`.
     #[arg(short = 'n', long)]
     replicas: Option<usize>,
+    /// Creates one replica for each of these host names or IP addresses, such as containers. Every
+    /// replica then uses the first replica's ports. Move each directory to its host.
+    #[arg(long, value_name = "HOST,...", value_delimiter = ',', value_parser = host, conflicts_with = "replicas")]
+    hosts: Vec<String>,
     /// The fault tolerance mode of the cluster.
     #[arg(long, value_enum, default_value_t = ModeOption::Byzantine)]
     mode: ModeOption,
@@ -43,11 +49,18 @@ pub struct Testnet {
 
 impl Testnet {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let folder = ClusterDir::new(&self.folder);
+        let mut seen = BTreeSet::new();
+        if let Some(host) = self.hosts.iter().find(|host| !seen.insert(host.to_lowercase())) {
+            return Err(Failure::usage(format!(
+                "--hosts names {host} twice. Each replica needs its own host"
+            )));
+        }
+        let replicas = if self.hosts.is_empty() { self.replicas } else { Some(self.hosts.len()) };
+        let folder = ClusterDir::new(&self.folder).with_hosts(self.hosts.clone());
         let from = self.from.as_deref().map(SnapshotSource::open).transpose()?;
         let cluster_settings = ClusterSettings {
             mode: self.mode.into(),
-            replicas: self.replicas.unwrap_or(self.mode.default_replicas()),
+            replicas: replicas.unwrap_or(self.mode.default_replicas()),
             first_port: self.starting_port,
             demo: self.demo,
             parameters: self.agreed.parameters(),
@@ -61,11 +74,25 @@ impl Testnet {
         let committee = folder.committee_path();
         let result = json!({"cluster": cluster, "homes": names, "committee": committee.to_string_lossy()});
         output.print(&result, |_| {
-            let start = |home: &PathBuf| format!("  outvote start --home {}", shell_word(home));
-            let starts: Vec<String> = homes.iter().map(start).collect();
+            let start = |(id, home): (usize, &PathBuf)| {
+                let host = self.hosts.get(id).map(|host| format!("    # on {host}")).unwrap_or_default();
+                format!("  outvote start --home {}{host}", shell_word(home))
+            };
+            let starts: Vec<String> = homes.iter().enumerate().map(start).collect();
             format!("cluster {cluster}\nstart each replica:\n{}", starts.join("\n"))
         })?;
         made.keep();
         Ok(())
+    }
+}
+
+/// Validates one entry of `--hosts`.
+fn host(text: &str) -> Result<String, &'static str> {
+    match PublicAddress::parse(&format!("{text}:1")) {
+        Ok(_) => Ok(text.into()),
+        Err(_) => {
+            Err("expected a host name or an IP address without a port, such as replica-0, 192.0.2.7 or \
+                       [2001:db8::7]. To choose the ports, use --starting-port")
+        }
     }
 }
