@@ -15,6 +15,10 @@ use outvote_text::escape_name;
 use serde::Serialize;
 use serde_json::json;
 
+/// macOS blocks connections within the local network, without any prompt in a background service.
+const LOCAL_NETWORK_PERMISSION: &str = "if the other replicas are on your local network, allow this program or \
+    your terminal in System Settings > Privacy & Security > Local Network";
+
 /// Checks keys, configuration, disk, peers and clocks, and suggests a fix for each problem.
 ///
 /// The command only reports problems and does not change anything.
@@ -61,6 +65,11 @@ impl Finding {
     fn is_about_committee(&self) -> bool {
         !self.ok && self.subject.ends_with(": committee")
     }
+
+    /// Returns true if this finding reports a failure that a blocked connection could cause.
+    fn may_be_network_failure(&self) -> bool {
+        !self.ok && (self.subject.starts_with("replica ") || ["members", "quorum"].contains(&&*self.subject))
+    }
 }
 
 impl Doctor {
@@ -86,6 +95,10 @@ impl Doctor {
             Err(failure) => {
                 findings.push(Finding::fail("committee", failure.to_string(), "fix the error above"))
             }
+        }
+        if cfg!(target_os = "macos") && findings.iter().any(Finding::may_be_network_failure) {
+            let found = "macOS may be blocking connections";
+            findings.push(Finding::note("local network", found, LOCAL_NETWORK_PERMISSION));
         }
         let failed_checks = findings.iter().filter(|finding| !finding.ok).count();
         output.print(&json!({"ok": failed_checks == 0, "findings": findings}), |_| {
