@@ -72,6 +72,8 @@ enum Command {
     /// Reads and writes the key-value store of a cluster started with `--app kv`.
     #[command(subcommand, after_help = "Example: outvote kv put colour green && outvote kv get colour")]
     Kv(commands::kv::Kv),
+    Completions(commands::completions::Completions),
+    Manual(commands::manual::Manual),
 
     // The testing and benchmark commands. Clap supports only one list of commands, so these are
     // hidden and `command_parser` lists them separately.
@@ -104,7 +106,7 @@ fn command_parser() -> clap::Command {
     let laboratory: String = hidden_commands
         .map(|one| {
             let about = one.get_about().map(ToString::to_string).unwrap_or_default();
-            format!("  {:<9}  {}\n", one.get_name(), about.trim_end_matches('.'))
+            format!("  {:<11}  {}\n", one.get_name(), about.trim_end_matches('.'))
         })
         .collect();
     let header = command.get_styles().get_header();
@@ -159,6 +161,8 @@ fn main() -> ExitCode {
         Command::Chat(chat) => chat.run(output),
         Command::Join(join) => join.run(output),
         Command::Kv(kv) => kv.run(output),
+        Command::Completions(completions) => completions.run(Arguments::command(), output),
+        Command::Manual(manual) => manual.run(Arguments::command(), output),
         Command::Receipt(receipt) => receipt.run(output),
         #[cfg(feature = "demo")]
         Command::Traitor(traitor) => traitor.run(output),

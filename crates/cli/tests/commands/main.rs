@@ -14,6 +14,7 @@ mod bad_files;
 mod chat;
 mod clocks;
 mod colours;
+mod completions;
 mod demo;
 mod disk_faults;
 mod door;
