@@ -9,7 +9,7 @@ use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
 use crate::history;
 use crate::nightly;
-use crate::packages;
+use crate::crates;
 use crate::peers::peers;
 use crate::proof;
 use crate::report::Report;
@@ -30,7 +30,7 @@ cargo xtask check --only STEP  run one step
 cargo xtask check --list       list the steps
 cargo xtask api --list [DIR]   print the public API of this checkout, or of the rustdoc JSON files in DIR
 cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
-cargo xtask packages [DIR]     build every package, and test the project in DIR (default: examples/tutorial)
+cargo xtask crates [DIR]       build every published crate, and test the project in DIR (default: examples/tutorial)
                                outside the checkout, against the packages and against a git URL
 cargo xtask bugs               enable each injected bug in turn, and show which test detects it
 cargo xtask bugs --quick       try only the bugs that CI tries
@@ -66,9 +66,9 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
             api::print(&Tree::own(), directory.first().copied(), &mut io::stdout().lock()).map(|()| true)
         }
         ["api", "--check", directory] => timed("api", || api::check(&Tree::own(), directory.as_ref())),
-        ["packages", project @ ..] if project.len() < 2 => {
+        ["crates", project @ ..] if project.len() < 2 => {
             let project = project.first().unwrap_or(&"examples/tutorial");
-            packages::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
+            crates::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
         }
         ["bugs"] => plant(Selection::All, &mut io::stdout().lock()),
         ["bugs", "--quick"] => plant(Selection::Quick, &mut io::stdout().lock()),

@@ -21,7 +21,7 @@ mod layers;
 mod libtest;
 mod metadata;
 mod nightly;
-pub mod packages;
+pub mod crates;
 mod peers;
 mod process;
 mod programs;

@@ -17,7 +17,7 @@ pub mod tests;
 pub mod tidy;
 
 use crate::api;
-use crate::packages;
+use crate::crates;
 use crate::proof;
 use crate::quick;
 use crate::report::Report;
@@ -62,12 +62,7 @@ pub(crate) const ALL: &[Step] = &[
     reading("glossary", "each identifier in docs/reference/glossary.md exists", glossary::run),
     reading("tidy", "size limits, leftover notes, links, names, dates and decision records", tidy::run),
     working("licences", "licences, bans, sources and advisories of dependencies", licences::run, &[]),
-    working(
-        "packages",
-        "every published crate can be packaged, and is complete",
-        packages::check,
-        &["licences"],
-    ),
+    working("crates", "every published crate can be packaged, and is complete", crates::check, &["licences"]),
     working(
         "proof",
         "Z3 proves safety for every cluster size, and refutes each injected bug",

@@ -11,7 +11,7 @@ mod gate;
 mod glossary;
 mod layers;
 mod libtest;
-mod packages;
+mod crates;
 mod programs;
 mod purity;
 mod results;

@@ -1,4 +1,4 @@
-//! `cargo xtask packages`: uses the crates from outside the checkout, as a new user would.
+//! `cargo xtask crates`: uses the crates from outside the checkout, as a new user would.
 //!
 //! It tests a copy of a project against the unpacked packages and against a git URL, and builds
 //! every package. All builds share one target directory, so third-party crates are compiled once.

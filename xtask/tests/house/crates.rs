@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use std::fs;
-use xtask::packages::{missing_files, unpublished_dependencies};
+use xtask::crates::{missing_files, unpublished_dependencies};
 
 #[test]
 fn a_package_needs_its_licences_its_readme_and_every_included_file() {

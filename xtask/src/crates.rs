@@ -1,6 +1,6 @@
 //! Packages the published crates, and checks that each package is complete.
 //!
-//! CI only inspects the packages. `cargo xtask packages` also builds them, which takes minutes.
+//! CI only inspects the packages. `cargo xtask crates` also builds them, which takes minutes.
 
 mod contents;
 mod verify;
