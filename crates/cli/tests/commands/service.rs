@@ -1,5 +1,5 @@
-//! `outvote service`. Each test has its own `HOME`, and its `PATH` contains only scripts that record
-//! their arguments, so no test can reach this machine's service manager.
+//! `outvote service`. Each test has its own `HOME`, and its `PATH` contains only scripts that
+//! record their arguments, so no test can reach this machine's service manager.
 
 use crate::common::skipped::cannot_be_done_here;
 use crate::common::{Ended, Stage, ended, set_mode};
