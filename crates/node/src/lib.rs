@@ -28,9 +28,13 @@ mod sync;
 pub mod probes;
 
 #[doc(hidden)]
+pub use http::{PublicSite, TlsListener};
+#[doc(hidden)]
 pub use serving::recorder;
 #[doc(hidden)]
-pub use start::{atomic_file, new_folder, public_url, text_file};
+pub use start::{
+    HTTPS_KEYS, HttpsConfig, HttpsHost, atomic_file, config_section, new_folder, public_url, text_file,
+};
 
 pub use http::{ApiError, AppRoutes, Route, no_such_route, schema};
 #[cfg(feature = "demo")]

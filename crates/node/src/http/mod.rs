@@ -10,6 +10,7 @@ mod host;
 mod metrics;
 mod open_connections;
 mod openapi;
+mod public_site;
 mod report_schema;
 mod request_target;
 mod response_budget;
@@ -17,14 +18,18 @@ mod routes;
 mod runtime;
 pub mod schema;
 mod serve;
+mod tls;
 
 pub(crate) use connection_permits::Caller;
 pub use error::ApiError;
 pub(crate) use host::named as host_in_setting;
 pub use openapi::Route;
+pub(crate) use public_site::serve_all;
+pub use public_site::{PublicSite, TlsListener};
 pub use routes::AppRoutes;
 pub(crate) use runtime::HttpRuntime;
-pub(crate) use serve::{serve, serve_stream};
+pub(crate) use serve::serve_stream;
+pub use tls::HandshakeRates;
 
 use crate::process::{NodeError, Report};
 use crate::serving::NodeHandle;

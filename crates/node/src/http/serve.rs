@@ -6,6 +6,7 @@
 use super::connection_permits::{Caller, ConnectionPermits};
 use super::open_connections::RequestActivity;
 use super::request_target;
+use super::tls::{Tls, handshake};
 use axum::Router;
 use axum::extract::ConnectInfo;
 use hyper::Request;
@@ -22,6 +23,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
 
 /// The timeout for the headers of a connection's first request.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
@@ -44,18 +46,26 @@ const UNSENT_BYTES: usize = 128 << 10;
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Serves connections until this task is aborted, which also closes all of them.
-pub(crate) async fn serve(listener: TcpListener, router: Router) {
+pub(crate) async fn serve(listener: TcpListener, router: Router, mut tls: Option<Tls>) {
     let listener = ListenerGuard::from(listener);
-    warn_of_plain_http(&listener);
+    if tls.is_none() {
+        warn_of_plain_http(&listener);
+    }
     let (mut places, failures) = (ConnectionPermits::default(), FailureLog::default());
     let mut connections = JoinSet::new();
     loop {
         match listener.accept().await {
             Ok((stream, from)) => {
+                if let Some(tls) = &mut tls
+                    && !tls.admit(from.ip()).await
+                {
+                    continue;
+                }
+                let acceptor = tls.as_ref().map(|tls| tls.acceptor.clone());
                 let (place, caller) = places.take(from.ip()).await;
                 let (router, known) = (router.clone(), caller.clone());
                 let task = connections.spawn(async move {
-                    connection(stream, router, known).await;
+                    connection(stream, acceptor, router, known).await;
                     drop(place);
                 });
                 places.add(task, &caller);
@@ -82,13 +92,13 @@ fn warn_of_plain_http(listener: &TcpListener) {
         tracing::info!(
             %address,
             "the web app is served to other machines over plain HTTP, so anyone on the network path can \
-             modify it and steal users' keys. Put an HTTPS proxy in front of it, as docs/deploy.md \
-             shows"
+             modify it and steal users' keys. Keep network.http on loopback and start with \
+             --https, as docs/https.md shows"
         );
     }
 }
 
-async fn connection(stream: TcpStream, router: Router, caller: Caller) {
+async fn connection(stream: TcpStream, tls: Option<TlsAcceptor>, router: Router, caller: Caller) {
     // Ignore errors, because these socket options are only optimisations.
     let _ = stream.set_nodelay(true);
     let _ = socket2::SockRef::from(&stream).set_send_buffer_size(UNSENT_BYTES);
@@ -97,7 +107,17 @@ async fn connection(stream: TcpStream, router: Router, caller: Caller) {
     // Limit the lifetime of connections in health check slots, because the accept loop waits for
     // these slots.
     let longest = if caller.is_health_only { HEAD_TIMEOUT } else { Duration::MAX };
-    let _ = tokio::time::timeout(longest, serve_stream(stream, router, caller)).await;
+    let served = async {
+        let Some(acceptor) = tls else { return serve_stream(stream, router, caller).await };
+        // Boxed, so that plain connections do not pay for the size of the TLS state.
+        Box::pin(async {
+            if let Some(stream) = handshake(&acceptor, stream).await {
+                serve_stream(stream, router, caller).await;
+            }
+        })
+        .await;
+    };
+    let _ = tokio::time::timeout(longest, served).await;
 }
 
 /// Serves one connection until it closes.

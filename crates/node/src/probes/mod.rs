@@ -3,6 +3,7 @@
 
 mod http_side;
 
+pub use crate::http::HandshakeRates;
 pub use http_side::HttpSide;
 
 use crate::execution::{

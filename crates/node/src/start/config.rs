@@ -3,6 +3,7 @@
 
 use super::config_keys::{self, explain};
 use super::environment;
+use super::https_config::HttpsConfig;
 use super::text_file::read_of_home;
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
@@ -159,7 +160,7 @@ impl NodeConfig {
 
     /// Reads and validates a configuration file. A non-empty environment variable
     /// `OUTVOTE_SECTION__KEY`, such as `OUTVOTE_TIMEOUTS__VIEW_MS=800`, overrides the corresponding
-    /// key.
+    /// key. If the file has an `[https]` section, its URL becomes the first of `network.http_hosts`.
     ///
     /// # Errors
     /// Fails if the file cannot be read, is not valid TOML, or has an unknown key or an
@@ -177,9 +178,7 @@ impl NodeConfig {
         path: &Path,
         variables: impl IntoIterator<Item = (String, String)>,
     ) -> Result<Self, NodeError> {
-        let text = read_of_home(path, |source| NodeError::Read { path: path.into(), source })?;
-        let config = Self::parse(&text, path)?;
-        environment::overridden(config, &text, variables)
+        Ok(ConfigFile::load(path, variables)?.into_node_config())
     }
 
     /// Parses and validates a configuration. `path` is used only in error messages.
@@ -187,13 +186,7 @@ impl NodeConfig {
     /// # Errors
     /// See [`Self::load`].
     pub fn parse(text: &str, path: &Path) -> Result<Self, NodeError> {
-        let config: Self = toml::from_str(text).map_err(|error| {
-            let line =
-                error.span().map_or(1, |span| text[..span.start.min(text.len())].matches('\n').count() + 1);
-            NodeError::Config { path: path.into(), line, message: explain(error.message()) }
-        })?;
-        config.check().map_err(|message| NodeError::Config { path: path.into(), line: 0, message })?;
-        Ok(config)
+        Ok(ConfigFile::parse(text, path)?.into_node_config())
     }
 
     /// Checks that every value is within its range. The error names the first invalid key and its
@@ -236,5 +229,56 @@ impl NodeConfig {
             }
         }
         Ok(())
+    }
+}
+
+/// All sections of the file. `NodeConfig` is a released type that cannot gain fields, so newer
+/// sections exist only here.
+#[derive(Clone, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct ConfigFile {
+    network: Network,
+    batch: BatchConfig,
+    timeouts: Timeouts,
+    limits: Limits,
+    log: LogConfig,
+    pub(super) https: Option<HttpsConfig>,
+    /// The NAT traversal settings, which the operator commands read and validate.
+    #[serde(rename = "overlay")]
+    _overlay: Table,
+}
+
+impl ConfigFile {
+    pub(super) fn load(
+        path: &Path,
+        variables: impl IntoIterator<Item = (String, String)>,
+    ) -> Result<Self, NodeError> {
+        let text = read_of_home(path, |source| NodeError::Read { path: path.into(), source })?;
+        environment::overridden(Self::parse(&text, path)?, &text, variables)
+    }
+
+    pub(super) fn parse(text: &str, path: &Path) -> Result<Self, NodeError> {
+        let config: Self = toml::from_str(text).map_err(|error| {
+            let line =
+                error.span().map_or(1, |span| text[..span.start.min(text.len())].matches('\n').count() + 1);
+            NodeError::Config { path: path.into(), line, message: explain(error.message()) }
+        })?;
+        config.check().map_err(|message| NodeError::Config { path: path.into(), line: 0, message })?;
+        Ok(config)
+    }
+
+    pub(super) fn check(&self) -> Result<(), String> {
+        self.clone().into_node_config().check()?;
+        self.https.as_ref().map_or(Ok(()), HttpsConfig::check)
+    }
+
+    fn into_node_config(self) -> NodeConfig {
+        let Self { mut network, batch, timeouts, limits, log, https, .. } = self;
+        // The guard accepts these hosts, and invitation links lead to the first one.
+        if let Some(url) = https.map(|https| https.host.url()) {
+            network.http_hosts.retain(|host| *host != url);
+            network.http_hosts.insert(0, url);
+        }
+        NodeConfig { network, batch, timeouts, limits, log }
     }
 }

@@ -76,6 +76,25 @@ const KEYS: &[(&str, &str, &str)] = &[
     ("log", "format", "The log format: text or json."),
 ];
 
+/// The keys of the `[https]` section, which the generated file does not contain, and their
+/// descriptions.
+pub const HTTPS_KEYS: &[(&str, &str)] = &[
+    (
+        "host",
+        "The DNS name or IP address, with an optional port, at which users open the web app over HTTPS.",
+    ),
+    ("listen", "The address of the HTTPS listener. Defaults to the port of `host` on all interfaces."),
+    ("cert", "A PEM file with the certificate chain. It is read again when it changes."),
+    ("key", "A PEM file with the certificate's private key."),
+    ("behind_proxy", "True if a reverse proxy handles TLS and forwards requests to network.http."),
+    (
+        "accept_acme_terms",
+        "True if you accept the terms of service of the authority that issues the certificate.",
+    ),
+    ("acme_directory", "The directory URL of the ACME certificate authority. Defaults to Let's Encrypt."),
+    ("acme_root", "A PEM file with the root certificates of acme_directory. Defaults to the system's roots."),
+];
+
 /// Renders `values`, which has one table per section, as a `config.toml` with comments.
 pub(super) fn commented(values: &Table) -> String {
     let mut text = String::from(
@@ -110,6 +129,7 @@ pub(super) fn explain(message: &str) -> String {
             .replace("expected a sequence", "expected a list, such as [\"chat.example.org\"]");
     };
     let names = KEYS.iter().flat_map(|(section, key, _)| [*section, *key]);
+    let names = names.chain(HTTPS_KEYS.iter().map(|(key, _)| *key)).chain(["https"]);
     let best = names.map(|name| (strsim::levenshtein(unknown, name), name)).min();
     match best {
         Some((distance, name)) if distance <= TYPOS_MAX => {

@@ -1,7 +1,7 @@
 //! Reads settings from environment variables. `OUTVOTE_SECTION__KEY` overrides that key in the
 //! configuration file. An empty variable counts as unset.
 
-use super::config::NodeConfig;
+use super::config::{ConfigFile, NodeConfig};
 use super::config_keys::explain;
 use crate::process::NodeError;
 use std::collections::BTreeMap;
@@ -10,6 +10,8 @@ use toml::{Table, Value};
 /// The prefix of the variables' names. `SEPARATOR` separates the section from the key.
 const PREFIX: &str = "OUTVOTE_";
 const SEPARATOR: &str = "__";
+const HTTPS_PREFIX: &str = "OUTVOTE_HTTPS__";
+const HTTPS_HOST: &str = "OUTVOTE_HTTPS__HOST";
 
 fn is_setting(name: &str) -> bool {
     name.strip_prefix(PREFIX).is_some_and(|rest| rest.contains(SEPARATOR))
@@ -32,11 +34,11 @@ pub(crate) fn settings() -> Result<Vec<(String, String)>, NodeError> {
 
 /// Returns `config`, which was parsed from `text`, with the settings in `variables` overriding its
 /// values.
-pub(crate) fn overridden(
-    mut config: NodeConfig,
+pub(super) fn overridden(
+    mut config: ConfigFile,
     text: &str,
     variables: impl IntoIterator<Item = (String, String)>,
-) -> Result<NodeConfig, NodeError> {
+) -> Result<ConfigFile, NodeError> {
     // Trim the values, because an environment file written on Windows leaves a carriage return
     // after each.
     let trimmed = variables.into_iter().map(|(name, value)| (name, value.trim().to_string()));
@@ -44,7 +46,12 @@ pub(crate) fn overridden(
     let mut table: Table = toml::from_str(text).unwrap_or_default();
     let defaults = NodeConfig::default().values();
     // Sort the variables, so that the same error is reported first on every run.
-    for (name, value) in wanted.collect::<BTreeMap<_, _>>() {
+    let mut wanted: Vec<(String, String)> = wanted.collect::<BTreeMap<_, _>>().into_iter().collect();
+    // The `[https]` section is invalid without its host.
+    wanted.sort_by_key(|(name, _)| name != HTTPS_HOST);
+    let last_https =
+        wanted.iter().map(|(name, _)| name).rfind(|name| name.starts_with(HTTPS_PREFIX)).cloned();
+    for (name, value) in wanted {
         let rest = name.strip_prefix(PREFIX).unwrap_or_default().to_lowercase();
         let Some((section, key)) = rest.split_once(SEPARATOR) else { continue };
         let entry = table.entry(section).or_insert_with(|| Value::Table(Table::new()));
@@ -55,7 +62,10 @@ pub(crate) fn overridden(
         // Validate after each variable, so that the error names the invalid one.
         config =
             table.clone().try_into().map_err(|error: toml::de::Error| refused(explain(error.message())))?;
-        config.check().map_err(refused)?;
+        // The HTTPS keys depend on each other, so they are checked after the last of them.
+        if !name.starts_with(HTTPS_PREFIX) || last_https.as_ref() == Some(&name) {
+            config.check().map_err(refused)?;
+        }
     }
     Ok(config)
 }

@@ -33,6 +33,8 @@ use tokio::sync::{mpsc, oneshot};
 pub(super) struct NodeResources {
     pub(super) home: Home,
     pub(super) config: NodeConfig,
+    /// The `HOST:PORT` to announce for the web app, if the HTTPS settings determine it.
+    pub(super) web_address: Option<String>,
     pub(super) state: Arc<ServingState>,
     pub(super) scheme: Arc<dyn Scheme>,
     pub(super) link: LinkKey,

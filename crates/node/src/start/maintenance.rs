@@ -4,6 +4,7 @@
 use super::epoch_runtime::NodeResources;
 use super::epochs::{Role, blocking};
 use super::membership_files::{OfflineSince, SavedMembership, save_current_committee};
+use super::web_announcement::WebAnnouncement;
 use super::{evidence_files, former_key};
 use crate::ordering::CoreEvent;
 use crate::process::{Clock, Identity, NodeError};
@@ -37,6 +38,7 @@ pub(super) struct MembershipMaintenance {
     renewals: usize,
     /// H25: the address that `outvote init` wrote to this replica directory.
     own_place: Option<SavedAddress>,
+    web_announcement: WebAnnouncement,
     away: OfflineSince,
     /// The version and the absences that were last written to the `SavedMembership` file.
     /// `noted_at` is the time of that write.
@@ -49,13 +51,18 @@ impl MembershipMaintenance {
         let (filed, version) =
             (resources.state.identity().committee.clone(), *resources.state.changes.versions().borrow());
         let noted = (version, away.clone());
+        let mut own_place = resources.home.own_place();
+        if let (Some(saved), Some(http)) = (&mut own_place, &resources.web_address) {
+            saved.place.http.clone_from(http);
+        }
         Self {
             role: Role::Behind,
             given: None,
             is_cleared: false,
             filed,
             renewals: 0,
-            own_place: resources.home.own_place(),
+            own_place,
+            web_announcement: WebAnnouncement::new(resources.web_address.clone()),
             away,
             noted,
             noted_at: None,
@@ -90,6 +97,7 @@ impl MembershipMaintenance {
                 resources.state.status.read(|report| report.replicas.get(me).is_some_and(|own| own.observer));
             membership.known().own.may_vote &= !is_observer;
             self.give_change(resources);
+            self.web_announcement.try_announce(resources);
             self.record_offline_members(resources);
             let deletes_blocks = resources.config.limits.retain_blocks > 0;
             resources.state.retention.set(membership.known().blocks_needed_from().filter(|_| deletes_blocks));

@@ -3,6 +3,7 @@
 
 mod config;
 mod config_keys;
+pub mod config_section;
 mod copy_source;
 mod copy_verifier;
 mod copying;
@@ -15,6 +16,7 @@ mod evidence_files;
 mod former_key;
 mod home;
 mod home_application;
+mod https_config;
 mod liar_limit;
 mod logs;
 mod maintenance;
@@ -28,11 +30,14 @@ mod seeding;
 mod single_replica;
 mod stopped;
 pub mod text_file;
+mod web_announcement;
 
 pub use config::{BatchConfig, Limits, LogConfig, LogFormat, Network, NodeConfig, Timeouts};
+pub use config_keys::HTTPS_KEYS;
 pub use demo_reset::{DEMO_RESET_FILE, DemoReset};
 pub(crate) use epoch_runtime::{Ports, queues};
 pub use home::{Home, HomeKeys, load_committee};
+pub use https_config::{HttpsConfig, HttpsHost};
 pub use liar_limit::{LiarRefusal, demo_directory, liar_refusal, lock_liar_changes};
 pub use node::{Listeners, Node};
 pub use operator::Operator;

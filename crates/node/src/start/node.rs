@@ -8,7 +8,7 @@ use super::home::{Home, HomeKeys};
 use super::membership_files::LoadedMembership;
 use super::running::{RunningNode, Shutdown, ShutdownOnDrop};
 use crate::execution::{ExecutionJob, ExecutionThread, LookupCallback, NoReplica, ScheduledQueries};
-use crate::http::{self, AppRoutes};
+use crate::http::{self, AppRoutes, PublicSite};
 use crate::process::{Clock, DiskWatch, Identity, NOT_A_MEMBER, NodeError, Workers};
 use crate::serving::{Attester, ExecutedSender, MembershipService, NodeHandle, ServingState, run_gossip};
 use outvote_crypto::{Ed25519, KeyFile, KeyRole, Scheme};
@@ -36,6 +36,8 @@ pub struct Node {
     application: Box<dyn Application>,
     routes: MakeRoutes,
     listeners: Option<Listeners>,
+    site: Option<PublicSite>,
+    web_address: Option<String>,
 }
 
 /// Sockets that are already listening. Use these if your program, such as a test harness, must know
@@ -79,7 +81,7 @@ impl Node {
     #[must_use]
     pub fn with_boxed(home: Home, config: NodeConfig, application: Box<dyn Application>) -> Self {
         let routes: MakeRoutes = Box::new(|_| AppRoutes::default());
-        Self { home, config, application, routes, listeners: None }
+        Self { home, config, application, routes, listeners: None, site: None, web_address: None }
     }
 
     /// Adds the application's own routes to the HTTP server.
@@ -94,6 +96,32 @@ impl Node {
     pub fn listeners(mut self, listeners: Listeners) -> Self {
         self.listeners = Some(listeners);
         self
+    }
+
+    /// Also serves the HTTP routes under a public HTTPS address. `outvote_https` calls this.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn public_site(mut self, site: PublicSite) -> Self {
+        let hosts = &mut self.config.network.http_hosts;
+        if !hosts.iter().any(|host| http::host_in_setting(host).as_ref() == Some(&site.host)) {
+            hosts.push(site.host.clone());
+        }
+        self.site = Some(site);
+        self
+    }
+
+    /// H25: announces this `HOST:PORT` as the address of the web app. An empty text withdraws it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn web_address(mut self, address: String) -> Self {
+        self.web_address = Some(address);
+        self
+    }
+
+    /// Returns the replica directory.
+    #[must_use]
+    pub const fn home(&self) -> &Home {
+        &self.home
     }
 
     /// Returns the replica's configuration.
@@ -126,7 +154,7 @@ impl Node {
     }
 
     async fn begin(self) -> Result<RunningNode, NodeError> {
-        let Self { home, config, application, routes, listeners } = self;
+        let Self { home, config, application, routes, listeners, site, web_address } = self;
         check(&config)?;
         let roster = LoadedMembership::load(&home)?;
         let keys = keys_of(&home, &roster)?;
@@ -159,6 +187,7 @@ impl Node {
             let resources = NodeResources {
                 home,
                 config,
+                web_address,
                 state,
                 scheme,
                 link,
@@ -192,7 +221,7 @@ impl Node {
         shutdown.add_task(run_gossip(state, own));
         let node = RunningNode::new(handle, guard, (failures, released));
         let router = http::router(node.handle(), routes(node.handle()), &hosts, http::ANSWER_TIMEOUT);
-        shutdown.add_http(http_runtime, http::serve(http_socket, router));
+        shutdown.add_http(http_runtime, http::serve_all(http_socket, router, site));
         Ok(node)
     }
 }

@@ -22,6 +22,7 @@ mod crowds;
 mod gateway_pieces;
 mod guard;
 mod http;
+mod https;
 mod leading;
 mod members_frames;
 mod new_folders;

@@ -1,0 +1,96 @@
+//! The HTTPS settings, and the rate limit of handshakes.
+
+use outvote_node::probes::HandshakeRates;
+use outvote_node::{HttpsConfig, HttpsHost, NodeConfig, public_url};
+use std::fs;
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
+use tempfile::NamedTempFile;
+
+fn file(text: &str) -> NamedTempFile {
+    let file = NamedTempFile::new().unwrap();
+    fs::write(&file, text).unwrap();
+    file
+}
+
+#[test]
+fn a_host_is_normalised_or_refused() {
+    for (text, address, url) in [
+        ("Chat.Example.org.", "chat.example.org:443", "https://chat.example.org"),
+        ("https://chat.example.org:8443/", "chat.example.org:8443", "https://chat.example.org:8443"),
+        ("192.0.2.1:443", "192.0.2.1:443", "https://192.0.2.1"),
+        ("2001:db8:0::1", "[2001:db8::1]:443", "https://[2001:db8::1]"),
+        ("[2001:db8::1]:8443", "[2001:db8::1]:8443", "https://[2001:db8::1]:8443"),
+    ] {
+        let host: HttpsHost = text.parse().unwrap();
+        assert_eq!((host.address().as_str(), host.url().as_str()), (address, url));
+    }
+    for text in [
+        "",
+        "http://a.org",
+        "a.org/chat",
+        "a.org:0",
+        "a.org:",
+        "*.a.org",
+        "bü.org",
+        "0.0.0.0",
+        "1.2.3",
+        "a..b",
+    ] {
+        assert!(text.parse::<HttpsHost>().is_err(), "{text:?}");
+    }
+}
+
+#[test]
+fn the_https_host_becomes_the_public_url_also_from_the_environment() {
+    let config =
+        file("[network]\nhttp_hosts = [\"old.example.org\"]\n[https]\nhost = \"chat.example.org\"\n");
+    let url = |variables: &[(&str, &str)]| {
+        let variables =
+            variables.iter().map(|(key, value)| (format!("OUTVOTE_HTTPS__{key}"), value.to_string()));
+        let loaded = NodeConfig::load_with(config.path(), variables).map_err(|error| error.to_string())?;
+        Ok::<_, String>(public_url(&loaded.network, "ada.example.org:4100").unwrap())
+    };
+    assert_eq!(url(&[]).unwrap(), "https://chat.example.org");
+    assert!(url(&[("CRT", "a.pem")]).unwrap_err().contains("did you mean `cert`"));
+    fs::write(&config, "").unwrap();
+    assert_eq!(
+        url(&[("CERT", "a.pem"), ("HOST", "b.org:8443"), ("KEY", "b.pem")]).unwrap(),
+        "https://b.org:8443"
+    );
+    assert!(url(&[("CERT", "a.pem"), ("HOST", "b.org")]).unwrap_err().contains("must be set together"));
+}
+
+#[test]
+fn saving_the_settings_keeps_the_rest_of_the_file() {
+    let config =
+        file("# Mine.\n[ https ] # Old.\nhost = \"old.org\"\n\n# About the log.\n[log]\nlevel = \"warn\"\n");
+    let mut https = HttpsConfig::new("new.org".parse().unwrap());
+    https.behind_proxy = true;
+    HttpsConfig::save(Some(&https), config.path()).unwrap();
+    assert_eq!(HttpsConfig::load(config.path()).unwrap().as_ref(), Some(&https));
+    HttpsConfig::save(None, config.path()).unwrap();
+    assert_eq!(
+        fs::read_to_string(&config).unwrap(),
+        "# Mine.\n\n# About the log.\n[log]\nlevel = \"warn\"\n"
+    );
+
+    let inline = "https = { host = \"old.org\" }\n";
+    fs::write(&config, inline).unwrap();
+    let error = HttpsConfig::save(Some(&https), config.path()).unwrap_err().to_string();
+    assert!(error.contains("not in a plain [https] section"), "{error}");
+    assert_eq!(fs::read_to_string(&config).unwrap(), inline);
+}
+
+#[test]
+fn each_network_has_its_own_handshake_rate() {
+    let (mut rates, start) = (HandshakeRates::default(), Instant::now());
+    let mut allowed = |from: &str, now| {
+        let from: IpAddr = from.parse().unwrap();
+        (0..1000).filter(|_| rates.try_take(from, now)).count()
+    };
+    assert_eq!(allowed("2001:db8::1", start), 200);
+    assert_eq!(allowed("2001:db8::2", start), 0);
+    assert_eq!(allowed("192.0.2.1", start), 200);
+    assert_eq!(allowed("2001:db8::1", start + Duration::from_secs(1)), 20);
+}
