@@ -66,7 +66,7 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: Some(&["emojis", "unicode-normalization"]),
         must_not_reach: &[],
     },
-    Row { name: HTTPS, may_name: &[FSYNC], may_use: None, must_not_reach: &[] },
+    Row { name: HTTPS, may_name: &[FSYNC, NODE, TRANSPORT], may_use: None, must_not_reach: &[] },
     Row { name: OVERLAY, may_name: &[FSYNC, TRANSPORT], may_use: None, must_not_reach: &[] },
     Row {
         name: PROTOCOL,
@@ -176,7 +176,7 @@ pub(crate) const TABLE: &[Row] = &[
         name: OUTVOTE,
         may_name: &[SDK, TYPES, CRYPTO, LEDGER, SESSION, CLIENT, NODE],
         may_use: None,
-        must_not_reach: &[SIM],
+        must_not_reach: &[SIM, HTTPS],
     },
     // Client libraries build on it, so it must not pull in the server or a command-line parser.
     Row {
@@ -195,7 +195,7 @@ pub(crate) const TABLE: &[Row] = &[
     // Users build it into their own programs, so it must not depend on our applications.
     Row {
         name: OPERATOR,
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, CLIENT, COMMAND, TEXT],
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, HTTPS, CLIENT, COMMAND, TEXT],
         may_use: None,
         must_not_reach: &[SIM, BENCH, CHAT, KV],
     },
@@ -239,7 +239,7 @@ pub(crate) const TABLE: &[Row] = &[
         name: "outvote-fuzzing",
         may_name: &[
             TYPES, CRYPTO, PROTOCOL, REPLICA, LEDGER, SESSION, ADVERSARY, STORAGE, TRANSPORT, NODE, SIM,
-            CHAT, KV,
+            CHAT, KV, HTTPS,
         ],
         may_use: None,
         must_not_reach: &[],

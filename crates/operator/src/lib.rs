@@ -47,6 +47,7 @@ mod command;
 mod program;
 
 mod fork;
+mod https;
 mod log_writer;
 mod membership;
 mod parameters;

@@ -28,6 +28,7 @@ mod help;
 mod homes;
 mod hosts;
 mod hosts_option;
+mod https;
 mod input_limits;
 mod joining;
 mod kv;

@@ -7,7 +7,9 @@ use outvote_command::files;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::Output;
 use outvote_crypto::shell::shell_word;
+use outvote_node::{HTTPS_KEYS, HttpsConfig};
 use outvote_session::PARAMETERS;
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -98,15 +100,25 @@ impl Show {
                 shell_word(self.folder.path().join("replica-0"))
             )));
         };
-        output.print(&NodeConfig::load(path)?, |config| toml::to_string(config).unwrap_or_default())
+        let settings = Settings { node: NodeConfig::load(path)?, https: HttpsConfig::load(path)? };
+        output.print(&settings, |settings| toml::to_string(settings).unwrap_or_default())
     }
+}
+
+/// The sections that `config show` prints.
+#[derive(Serialize)]
+struct Settings {
+    #[serde(flatten)]
+    node: NodeConfig,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    https: Option<HttpsConfig>,
 }
 
 impl Explain {
     fn run(self, output: Output) -> Result<(), Failure> {
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
         let text = NodeConfig::commented(address(4100), address(4000));
-        let settings: Vec<Value> = explained(&text).into_iter().chain(agreed()).collect();
+        let settings: Vec<Value> = explained(&text).into_iter().chain(https()).chain(agreed()).collect();
         let wanted: Vec<&Value> = settings
             .iter()
             .filter(|setting| {
@@ -132,6 +144,13 @@ impl Explain {
             lines.collect::<Vec<_>>().join("\n")
         })
     }
+}
+
+/// Describes the HTTPS settings, which are absent until `start --https` saves them.
+fn https() -> impl Iterator<Item = Value> {
+    HTTPS_KEYS
+        .iter()
+        .map(|(key, about)| json!({"key": format!("https.{key}"), "default": "(not set)", "about": about}))
 }
 
 /// Describes the cluster-wide parameters, which are set in the committee file instead of the

@@ -2,6 +2,7 @@
 
 use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::{Hooks, Invitation};
+use crate::https::{self, HttpsOptions};
 use crate::log_writer::{FlushGuard, LogWriter};
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
@@ -11,7 +12,7 @@ use outvote_command::failure::Failure;
 use outvote_command::home_folder::{HomeFolder, is_set};
 use outvote_command::output::{Output, line, note};
 use outvote_command::pid1::defer_to_command;
-use outvote_node::{LogFormat, RunningNode};
+use outvote_node::{HttpsConfig, LogFormat, RunningNode};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use std::io::{IsTerminal as _, Read as _};
@@ -22,6 +23,8 @@ use tracing_subscriber::EnvFilter;
 /// The file descriptors needed besides client connections when all limits are reached: HTTP, peers,
 /// handshakes, log and database.
 const BASE_OPEN_FILES: u64 = 3072;
+/// The additional file descriptors for the connections of an HTTPS listener.
+const HTTPS_OPEN_FILES: u64 = 768;
 
 /// Runs one replica in the foreground.
 ///
@@ -38,12 +41,16 @@ pub struct Start {
     /// Stops when standard input is closed, so that the replica exits with its supervisor.
     #[arg(long, hide = true)]
     with_parent: bool,
+    #[command(flatten)]
+    https: HttpsOptions,
 }
 
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         SnapshotMarker::check(self.folder.path(), self.anyway)?;
-        let node = hooks.open_node(Home::new(self.folder.path()))?;
+        let home = Home::new(self.folder.path());
+        self.https.save(&home)?;
+        let node = self.https.withdraw_address(hooks.open_node(home.clone())?);
         let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
         if let Some(medium) = unsuitable_file_system(&data_dir(self.folder.path())) {
             tracing::warn!(
@@ -52,7 +59,10 @@ impl Start {
                  directory to a local disk"
             );
         }
-        raise_open_files(BASE_OPEN_FILES + node.config().limits.client_connections as u64);
+        let node = https::attach(node, &home)?;
+        let has_https = HttpsConfig::load(&home.config())?.is_some_and(|https| !https.behind_proxy);
+        let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
+        raise_open_files(BASE_OPEN_FILES + https_files + node.config().limits.client_connections as u64);
         // Use few network threads. On a small machine, more would only compete with the replica's
         // own threads.
         let runtime = tokio::runtime::Builder::new_multi_thread()

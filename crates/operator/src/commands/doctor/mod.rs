@@ -1,6 +1,7 @@
 //! `outvote doctor`: diagnoses a replica or cluster and suggests fixes.
 
 mod cluster;
+mod https;
 mod replica_dir;
 
 use crate::cluster_dir::ClusterDir;

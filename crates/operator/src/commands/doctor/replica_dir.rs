@@ -84,7 +84,8 @@ pub(super) fn examine(hooks: &dyn Hooks, path: &Path, survey: Option<&Survey>, f
             "fix that line. `outvote config explain` describes each setting",
         )),
     }
-    lock(&name, path, findings);
+    let is_running = lock(&name, path, findings);
+    super::https::examine(&name, &home, is_running, findings);
     disk(&name, path, findings);
 }
 
@@ -110,7 +111,7 @@ fn owner_of(home: &Path) -> u32 {
 }
 
 /// Advises a user without sufficient permissions to run the check as the directory's owner.
-fn run_as_owner_hint(home: &Path) -> String {
+pub(super) fn run_as_owner_hint(home: &Path) -> String {
     let (owner, home) = (owner_of(home), shell_word(home));
     format!("run this command as the directory's owner: `sudo -u '#{owner}' outvote doctor --home {home}`")
 }
@@ -152,10 +153,10 @@ fn membership(name: &str, home: &Home, own: Member, survey: Option<&Survey>) -> 
 }
 
 /// Reports whether a process is running in this directory. This is informational, and never a
-/// failure.
-fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
+/// failure. Returns true if one is running.
+fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) -> bool {
     let file = path.join("data/LOCK");
-    let Ok(lock) = File::open(&file) else { return };
+    let Ok(lock) = File::open(&file) else { return false };
     // Use a shared lock, because NFS allows no other kind on a file that is open only for reading.
     let is_used = matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock));
     let holder = outvote_node::text_file::read_small(&file).unwrap_or_default();
@@ -163,6 +164,7 @@ fn lock(name: &str, path: &Path, findings: &mut Vec<Finding>) {
         format!("{name}: process"),
         if is_used { format!("running as process {}", holder.trim()) } else { "not running".into() },
     ));
+    is_used
 }
 
 fn disk(name: &str, home: &Path, findings: &mut Vec<Finding>) {

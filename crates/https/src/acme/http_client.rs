@@ -1,0 +1,76 @@
+//! The HTTPS client for `instant-acme`. An order takes about ten requests, so each one simply opens
+//! its own connection. The library's default client would add HTTP/2 and a pool to every build.
+
+use crate::tls_client;
+use bytes::Bytes;
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper::header::{HOST, RETRY_AFTER};
+use hyper::{Request, Response, StatusCode, Uri};
+use hyper_util::rt::TokioIo;
+use instant_acme::{BodyWrapper, BytesResponse};
+use rustls::ClientConfig;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use tokio::net::TcpStream;
+
+/// The time limit for one request, from the DNS lookup to the end of the response.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// The maximum size of a response. A certificate chain has a few kilobytes.
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
+
+type AnyError = Box<dyn std::error::Error + Send + Sync>;
+
+#[derive(Clone)]
+pub(super) struct HttpClient {
+    tls: Arc<ClientConfig>,
+    /// The seconds for which an overloaded or rate-limiting authority last asked us to wait.
+    /// `instant-acme` does not pass that header on with its error.
+    retry_after: Arc<AtomicU64>,
+}
+
+impl HttpClient {
+    pub(super) const fn new(tls: Arc<ClientConfig>, retry_after: Arc<AtomicU64>) -> Self {
+        Self { tls, retry_after }
+    }
+
+    async fn send(self, mut request: Request<BodyWrapper<Bytes>>) -> Result<Response<Full<Bytes>>, AnyError> {
+        let uri = std::mem::take(request.uri_mut());
+        let authority = uri.authority().filter(|_| uri.scheme_str() == Some("https"));
+        let authority = authority.ok_or_else(|| format!("{uri} is not an https:// URL"))?;
+        *request.uri_mut() = uri.path_and_query().cloned().map(Uri::from).unwrap_or_default();
+        request.headers_mut().insert(HOST, authority.as_str().parse()?);
+        let host = authority.host().trim_matches(['[', ']']);
+        let stream = TcpStream::connect((host, authority.port_u16().unwrap_or(443))).await?;
+        let stream = tls_client::handshake(self.tls, host, stream).await?;
+        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
+        // The connection ends when the exchange drops the sender. Its errors also fail the exchange.
+        let exchange = async move {
+            let (head, body) = sender.send_request(request).await?.into_parts();
+            let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await?.to_bytes();
+            Ok::<_, AnyError>(Response::from_parts(head, Full::new(body)))
+        };
+        let response = tokio::join!(exchange, connection).0?;
+        if matches!(response.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE) {
+            let header = response.headers().get(RETRY_AFTER);
+            let seconds = header.and_then(|value| value.to_str().ok()?.trim().parse().ok());
+            self.retry_after.store(seconds.unwrap_or(0), Ordering::Relaxed);
+        }
+        Ok(response)
+    }
+}
+
+impl instant_acme::HttpClient for HttpClient {
+    fn request(
+        &self,
+        request: Request<BodyWrapper<Bytes>>,
+    ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, instant_acme::Error>> + Send>> {
+        let response = self.clone().send(request);
+        Box::pin(async move {
+            let response = tokio::time::timeout(REQUEST_TIMEOUT, response).await;
+            let response = response.unwrap_or_else(|_| Err("the request timed out".into()));
+            response.map(BytesResponse::from).map_err(instant_acme::Error::Other)
+        })
+    }
+}

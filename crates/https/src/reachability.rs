@@ -1,0 +1,139 @@
+//! Checks that the public HTTPS address leads to this replica, by connecting to it.
+
+use crate::certificate::Certificate;
+use crate::diagnosis::Check;
+use crate::error::Error;
+use crate::tls_client;
+use outvote_node::HttpsHost;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::aws_lc_rs::default_provider;
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::net::{TcpStream, lookup_host};
+
+/// The time limit for each of the DNS lookup, the connection and the handshake.
+const STEP_TIMEOUT: Duration = Duration::from_secs(5);
+/// The number of a host's addresses that are tried.
+const ADDRESSES_MAX: usize = 4;
+
+/// Connects to `host` and expects the certificate `own`. Behind a proxy, where `own` is `None`, it
+/// expects any certificate that this system trusts.
+pub(crate) async fn check(host: &HttpsHost, own: Option<&Certificate>) -> Check {
+    let result = |ok, message, fix| Check { subject: "HTTPS address", ok, message, fix };
+    let (name, url) = (host.name(), host.url());
+    let addresses: Vec<SocketAddr> = match within_time(lookup_host((name, host.port()))).await {
+        Ok(addresses) => addresses.take(ADDRESSES_MAX).collect(),
+        Err(error) => {
+            let fix = format!("create an A or AAAA record for {name} with this machine's public address");
+            return result(false, format!("cannot find {name} in DNS: {error}"), fix);
+        }
+    };
+    let config = match own.map_or_else(|| tls_client::trusting(None), pinned) {
+        Ok(config) => config,
+        Err(error) => {
+            return result(true, format!("not checked: {error}"), format!("open {url} in a browser"));
+        }
+    };
+    let (mut is_reached, mut failures) = (false, Vec::new());
+    for address in addresses {
+        let stream = match within_time(TcpStream::connect(address)).await {
+            Ok(stream) => stream,
+            Err(error) => {
+                failures.push(format!("{address}: {error}"));
+                continue;
+            }
+        };
+        match (within_time(tls_client::handshake(Arc::clone(&config), name, stream)).await, own) {
+            (Ok(_), _) => is_reached = true,
+            (Err(_), Some(_)) => {
+                let message =
+                    format!("{url} leads to {address}, which does not present this replica's certificate");
+                return result(false, message, format!("point {name} and its port to this machine"));
+            }
+            (Err(error), None) => {
+                let message = format!(
+                    "the proxy at {address} has no certificate for {name} that this system trusts: {error}"
+                );
+                return result(
+                    false,
+                    message,
+                    "check the proxy's certificate, and that it allows TLS 1.3".into(),
+                );
+            }
+        }
+    }
+    if is_reached {
+        let server = if own.is_some() { "this replica" } else { "a server with a valid certificate" };
+        return result(true, format!("{url} leads to {server}"), String::new());
+    }
+    // Many routers do not forward connections from their own network, so this is not a failure.
+    let fix = format!(
+        "open {url} on a phone without Wi-Fi. If that fails too, check that {name} points to this machine, and \
+         that your router and firewall let TCP port {} through",
+        host.port()
+    );
+    result(true, format!("cannot connect to {url} from this machine ({})", failures.join("; ")), fix)
+}
+
+async fn within_time<T>(step: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    tokio::time::timeout(STEP_TIMEOUT, step).await.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
+}
+
+/// Builds settings that accept only a server that holds the key of exactly this certificate.
+fn pinned(own: &Certificate) -> Result<Arc<ClientConfig>, Error> {
+    let algorithms = default_provider().signature_verification_algorithms;
+    let verifier = Arc::new(Pinned { chain: own.key.cert.clone(), algorithms });
+    Ok(Arc::new(
+        tls_client::builder()?.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth(),
+    ))
+}
+
+#[derive(Debug)]
+struct Pinned {
+    chain: Vec<CertificateDer<'static>>,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for Pinned {
+    fn verify_server_cert(
+        &self,
+        presented: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if self.chain.first() == Some(presented) {
+            Ok(ServerCertVerified::assertion())
+        } else {
+            Err(CertificateError::ApplicationVerificationFailure.into())
+        }
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}

@@ -1,0 +1,48 @@
+//! Outgoing TLS connections, to an ACME authority or to this replica's own public address.
+
+use crate::certificate;
+use crate::error::Error;
+use rustls::crypto::aws_lc_rs::default_provider;
+use rustls::pki_types::ServerName;
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore, WantsVerifier};
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+
+pub(crate) fn builder() -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, Error> {
+    let builder = ClientConfig::builder_with_provider(default_provider().into());
+    builder.with_safe_default_protocol_versions().map_err(|error| Error::Tls(error.to_string()))
+}
+
+/// Builds settings that trust the certificates in the file `root`, or else the operating system's.
+pub(crate) fn trusting(root: Option<&Path>) -> Result<Arc<ClientConfig>, Error> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(match root {
+        Some(path) => certificate::parse_chain(path, &certificate::read(path)?)?,
+        None => rustls_native_certs::load_native_certs().certs,
+    });
+    match root {
+        _ if !roots.is_empty() => {
+            Ok(Arc::new(builder()?.with_root_certificates(roots).with_no_client_auth()))
+        }
+        Some(path) => Err(Error::file(path, "its certificates are damaged. Replace the file")),
+        None => Err(Error::Tls(
+            "this system has no root certificates. Install the package ca-certificates, or name a PEM file \
+             with --acme-root or SSL_CERT_FILE"
+                .into(),
+        )),
+    }
+}
+
+/// Performs the handshake with the server `host`, which is a DNS name or an IP address.
+pub(crate) async fn handshake(
+    config: Arc<ClientConfig>,
+    host: &str,
+    stream: TcpStream,
+) -> io::Result<TlsStream<TcpStream>> {
+    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+    TlsConnector::from(config).connect(name, stream).await
+}
