@@ -1,5 +1,6 @@
 //! Parses the `cargo xtask` command line and runs the chosen command.
 
+use crate::acme;
 use crate::api;
 use crate::bugs::{self, Selection};
 use crate::fault_book::with_prefix;
@@ -52,6 +53,7 @@ cargo xtask faults --settle    clear the open status of the faults that now have
 cargo xtask faults --row F-N01 show one fault and its required outcome
 cargo xtask schedules          test random thread interleavings: [--count N] [--seed S] [--only TEST]
 cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and again with each rule disabled
+cargo xtask acme               test certificate orders against Pebble, which is built with Go
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
 
 /// Runs the command that `arguments` name.
@@ -88,6 +90,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["rooms"] => rooms::search(&Tree::own(), "1000"),
         ["rooms", seeds] if seeds.parse::<u64>().is_ok() => rooms::search(&Tree::own(), seeds),
+        ["acme"] => acme::run(&Tree::own()),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
         [] | ["help" | "--help" | "-h"] => help(&mut io::stdout().lock()).map(|()| true),
         other => match nightly::ALL.iter().find(|command| other.first() == Some(&command.name)) {

@@ -20,6 +20,7 @@ const EXECUTIONS: u64 = 1_000_000;
 /// Targets that do more than decode get one in so many of the executions.
 const SLOWER: &[(&str, u64)] = &[
     ("text_files", 20),
+    ("https", 20),
     ("chat_import", 20),
     ("applications", 100),
     ("log", 50),

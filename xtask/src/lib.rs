@@ -4,6 +4,7 @@
 //! Each check step is one file in `steps/`. A step examines the working tree and returns a
 //! [`Report`]. [`run`] prints one line per step, and then the totals.
 
+mod acme;
 pub mod api;
 mod arrows;
 pub mod bugs;

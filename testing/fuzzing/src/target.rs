@@ -1,8 +1,9 @@
 //! The list of all fuzz targets.
 
 use crate::targets::{
-    applications, archive, certificates, client_messages, committee, frames, handshake, http, import, log,
-    messages, operations, peer, receipts, records, requests, snapshots, state, text_files, tls, transfer,
+    applications, archive, certificates, client_messages, committee, frames, handshake, http, https, import,
+    log, messages, operations, peer, receipts, records, requests, snapshots, state, text_files, tls,
+    transfer,
 };
 
 /// How much one execution does.
@@ -74,6 +75,7 @@ pub const DECODERS: &[Target] = &[
 /// All others.
 const OTHERS: &[Target] = &[
     decoder("text_files", text_files::run, text_files::seeds),
+    decoder("https", https::run, https::seeds),
     decoder("chat_import", import::run, import::seeds),
     machine("applications", &["F-M01", "F-M07"], applications::run, applications::seeds),
     machine("log", &["F-M01", "F-M10"], log::run, log::seeds),

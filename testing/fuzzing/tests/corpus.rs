@@ -149,6 +149,12 @@ fn committee_configuration_and_keys_are_read_or_refused_in_a_sentence() {
     try_out("text_files");
 }
 
+// Faults: F-M01, F-M14
+#[test]
+fn certificates_hosts_and_https_settings_are_parsed_or_refused() {
+    try_out("https");
+}
+
 // Faults: F-M01, F-M02, F-M05
 #[test]
 fn operations_of_applications_have_one_spelling() {

@@ -8,6 +8,7 @@ pub(crate) mod committee;
 pub(crate) mod frames;
 pub(crate) mod handshake;
 pub(crate) mod http;
+pub(crate) mod https;
 pub(crate) mod import;
 pub(crate) mod log;
 pub(crate) mod messages;
