@@ -45,7 +45,7 @@ impl HttpClient {
         let stream = TcpStream::connect((host, authority.port_u16().unwrap_or(443))).await?;
         let stream = tls_client::handshake(self.tls, host, stream).await?;
         let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-        // The connection ends when the exchange drops the sender. Its errors also fail the exchange.
+        // The connection ends when the exchange drops the sender. Its errors reach the exchange.
         let exchange = async move {
             let (head, body) = sender.send_request(request).await?.into_parts();
             let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await?.to_bytes();

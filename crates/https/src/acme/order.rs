@@ -48,7 +48,7 @@ async fn create(
     };
     if let Some(replaces) = replaces {
         match account.new_order(&request().replaces(replaces)).await {
-            // The authority may not know the old certificate, or an earlier order may have named it.
+            // The old certificate may be unknown there, or an earlier order may have named it.
             Err(error) if problem_type(&error) != Some("rateLimited") => {
                 tracing::debug!(%error, "the authority refused a replacement, so a new certificate is ordered");
             }

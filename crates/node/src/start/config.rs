@@ -160,7 +160,8 @@ impl NodeConfig {
 
     /// Reads and validates a configuration file. A non-empty environment variable
     /// `OUTVOTE_SECTION__KEY`, such as `OUTVOTE_TIMEOUTS__VIEW_MS=800`, overrides the corresponding
-    /// key. If the file has an `[https]` section, its URL becomes the first of `network.http_hosts`.
+    /// key. If the file has an `[https]` section, its URL becomes the first entry of
+    /// `network.http_hosts`.
     ///
     /// # Errors
     /// Fails if the file cannot be read, is not valid TOML, or has an unknown key or an

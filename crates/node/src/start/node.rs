@@ -156,10 +156,7 @@ impl Node {
     async fn begin(self) -> Result<RunningNode, NodeError> {
         let Self { home, config, application, routes, listeners, site, web_address } = self;
         check(&config)?;
-        let roster = LoadedMembership::load(&home)?;
-        let keys = keys_of(&home, &roster)?;
-        let identity = Arc::new(roster.identity(&home, &keys.consensus.public_key()));
-        check_link_key(&home, &identity, &keys)?;
+        let (roster, keys, identity) = load_identity(&home)?;
         // Bind the sockets first, so that a port conflict is detected before anything is written.
         let sockets = Listeners::or_bind(listeners, &config).await?;
         let http_runtime = http::HttpRuntime::new()?;
@@ -224,6 +221,15 @@ impl Node {
         shutdown.add_http(http_runtime, http::serve_all(http_socket, router, site));
         Ok(node)
     }
+}
+
+/// Reads the committee and the keys, and finds this node's place in the committee.
+fn load_identity(home: &Home) -> Result<(LoadedMembership, HomeKeys, Arc<Identity>), NodeError> {
+    let roster = LoadedMembership::load(home)?;
+    let keys = keys_of(home, &roster)?;
+    let identity = Arc::new(roster.identity(home, &keys.consensus.public_key()));
+    check_link_key(home, &identity, &keys)?;
+    Ok((roster, keys, identity))
 }
 
 fn member(scheme: &dyn Scheme, link: &LinkKey) -> Member {
