@@ -3,6 +3,7 @@
 use crate::acme;
 use crate::api;
 use crate::bugs::{self, Selection};
+use crate::crates;
 use crate::fault_book::with_prefix;
 use crate::faults::{Shown, print_faults};
 use crate::fuzz;
@@ -10,7 +11,7 @@ use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
 use crate::history;
 use crate::nightly;
-use crate::crates;
+use crate::package;
 use crate::peers::peers;
 use crate::proof;
 use crate::report::Report;
@@ -33,6 +34,8 @@ cargo xtask api --list [DIR]   print the public API of this checkout, or of the 
 cargo xtask api --check DIR    compare the rustdoc JSON files in DIR with the released API
 cargo xtask crates [DIR]       build every published crate, and test the project in DIR (default: examples/tutorial)
                                outside the checkout, against the packages and against a git URL
+cargo xtask package            build static programs, Debian packages and container images in target/artifacts:
+                               [--target TRIPLE] [--program FILE] [--profile NAME] [--check] [--help]
 cargo xtask bugs               enable each injected bug in turn, and show which test detects it
 cargo xtask bugs --quick       try only the bugs that CI tries
 cargo xtask bugs --only BUG    try one bug
@@ -72,6 +75,7 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
             let project = project.first().unwrap_or(&"examples/tutorial");
             crates::verify(&Tree::own(), project, &mut io::stdout().lock()).map(|()| true)
         }
+        ["package", arguments @ ..] => package::run(&Tree::own(), arguments),
         ["bugs"] => plant(Selection::All, &mut io::stdout().lock()),
         ["bugs", "--quick"] => plant(Selection::Quick, &mut io::stdout().lock()),
         ["bugs", "--only", bug] => plant(Selection::One(bug), &mut io::stdout().lock()),

@@ -8,7 +8,8 @@ use std::sync::{Mutex, PoisonError};
 /// Steps run concurrently, and `apt-get` fails while another instance holds its lock.
 static INSTALLING: Mutex<()> = Mutex::new(());
 
-/// A Debian package, and the names under which systems install its program.
+/// A Debian package, and the names under which systems install its program. A package without
+/// a program is identified by the absolute path of one of its files.
 pub(crate) struct SystemPackage {
     pub(crate) name: &'static str,
     pub(crate) programs: &'static [&'static str],
@@ -22,7 +23,7 @@ impl SystemPackage {
         }
         let name = self.name;
         if !run(tree.root(), "id", &["-u"]).is_ok_and(|finished| finished.stdout.trim() == "0") {
-            return Err(format!("some tests need {name}: run `apt-get install {name}` as root"));
+            return Err(format!("{name} is not installed: run `apt-get install {name}` as root"));
         }
         let _turn = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
         for arguments in [&["update"][..], &["install", "--yes", "--no-install-recommends", name][..]] {
@@ -35,12 +36,14 @@ impl SystemPackage {
         self.find(tree).ok_or_else(|| format!("{name} was installed, but its program cannot be found"))
     }
 
-    fn find(&self, tree: &Tree) -> Option<String> {
+    pub(crate) fn find(&self, tree: &Tree) -> Option<String> {
         self.programs.iter().find_map(|program| {
             // An ordinary user's PATH often omits this directory.
-            let in_sbin = Some(format!("/usr/sbin/{program}")).filter(|path| Path::new(path).is_file());
+            let in_sbin = Some(Path::new("/usr/sbin").join(program)).filter(|path| path.is_file());
             let in_path = run(tree.root(), "which", &[program]).ok().filter(|found| found.success);
-            in_path.map(|found| found.stdout.trim().to_owned()).or(in_sbin)
+            in_path
+                .map(|found| found.stdout.trim().to_owned())
+                .or(in_sbin.map(|path| path.display().to_string()))
         })
     }
 }

@@ -4,6 +4,7 @@
 mod absences;
 mod api;
 mod bugs;
+mod crates;
 mod dependencies;
 mod fault_book;
 mod folders;
@@ -11,7 +12,7 @@ mod gate;
 mod glossary;
 mod layers;
 mod libtest;
-mod crates;
+mod package;
 mod programs;
 mod purity;
 mod results;
