@@ -1,6 +1,7 @@
 //! The library's error type.
 
-use outvote_chat::Refusal;
+use outvote_chat::devices::DeviceRefusal;
+use outvote_chat::{Refusal, explain_rejection};
 use outvote_client::{ClientError, OutboxError};
 use outvote_client_dir::Error as DirError;
 use std::fmt;
@@ -31,6 +32,9 @@ pub enum ErrorKind {
     QueueFull,
     /// The chat refused the request. See [`Error::rejection_code`].
     Rejected,
+    /// This device was revoked, so it can no longer read or write as the user. Link it again from
+    /// another device, or use a recovery code.
+    Revoked,
     /// The feature needs a newer version of Outvote on all replicas.
     Unsupported,
     /// The replicas contradict the members' signatures on a room or a name. This takes more lying
@@ -109,6 +113,38 @@ impl Error {
         self.rejection().map(|(code, _)| code)
     }
 
+    /// Returns the reason why the replicas rejected the request, worded for people and without the
+    /// error code.
+    #[must_use]
+    pub fn rejection_reason(&self) -> Option<&str> {
+        self.rejection().map(|(_, reason)| reason)
+    }
+
+    /// Returns the action that resolves the error, if one is known.
+    #[must_use]
+    pub const fn remedy(&self) -> Option<&Remedy> {
+        self.remedy.as_ref()
+    }
+
+    /// Returns the underlying error, if it came from the client directory or from the replicas.
+    #[must_use]
+    pub fn into_source(self) -> Option<DirError> {
+        match self.cause {
+            Cause::Directory(source) => Some(*source),
+            Cause::Message(_) => None,
+        }
+    }
+
+    /// Rewrites the reason of a rejection by the replicas. Other errors are returned unchanged.
+    pub(crate) fn map_reason(mut self, rewrite: impl FnOnce(&str) -> String) -> Self {
+        if let Cause::Directory(error) = &mut self.cause
+            && let DirError::Rejected { reason, .. } = &mut **error
+        {
+            *reason = rewrite(reason);
+        }
+        self
+    }
+
     pub(crate) fn new(kind: ErrorKind, message: impl Display) -> Self {
         Self { kind, cause: Cause::Message(message.to_string()), remedy: None }
     }
@@ -140,7 +176,7 @@ impl Error {
     }
 
     /// Returns the code and the reason of a rejection by the replicas.
-    pub(crate) fn rejection(&self) -> Option<(&str, &str)> {
+    fn rejection(&self) -> Option<(&str, &str)> {
         match &self.cause {
             Cause::Directory(error) => error.rejection(),
             Cause::Message(_) => None,
@@ -161,40 +197,16 @@ impl Error {
     }
 
     /// Returns true if the replicas responded, and their response rules the request out. These are
-    /// the kinds `Rejected`, `Unsupported` and `Tampering`.
+    /// the kinds `Rejected`, `Revoked`, `Unsupported` and `Tampering`.
     #[must_use]
     pub const fn is_rejection(&self) -> bool {
-        matches!(self.kind, ErrorKind::Rejected | ErrorKind::Unsupported | ErrorKind::Tampering)
+        use ErrorKind::{Rejected, Revoked, Tampering, Unsupported};
+        matches!(self.kind, Rejected | Revoked | Unsupported | Tampering)
     }
 
     /// Returns true if the user has to correct an argument or the directory.
     pub(crate) const fn is_usage_error(&self) -> bool {
         matches!(self.kind, ErrorKind::InvalidInput | ErrorKind::Directory | ErrorKind::QueueFull)
-    }
-}
-
-/// The details of an [`Error`], for a user interface that presents errors in its own way.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct ErrorDetails {
-    /// The error's category.
-    pub kind: ErrorKind,
-    /// The error's message.
-    pub message: String,
-    /// The underlying error, if it came from the client directory or from the replicas.
-    pub source: Option<DirError>,
-    /// The action that resolves the error, if one is known.
-    pub remedy: Option<Remedy>,
-}
-
-impl From<Error> for ErrorDetails {
-    fn from(error: Error) -> Self {
-        let message = error.to_string();
-        let source = match error.cause {
-            Cause::Directory(source) => Some(*source),
-            Cause::Message(_) => None,
-        };
-        Self { kind: error.kind, message, source, remedy: error.remedy }
     }
 }
 
@@ -217,8 +229,10 @@ impl std::error::Error for Error {
 }
 
 impl From<DirError> for Error {
-    fn from(error: DirError) -> Self {
+    fn from(mut error: DirError) -> Self {
         let kind = match &error {
+            // An expired invitation has the same code. The message is replicated, so it is stable.
+            DirError::Rejected { reason, .. } if *reason == DeviceRefusal::StruckOff.to_string() => ErrorKind::Revoked,
             DirError::Rejected { .. } | DirError::Client(ClientError::Refused { .. }) => ErrorKind::Rejected,
             error if error.is_pending() => ErrorKind::Pending,
             DirError::InvalidName
@@ -238,6 +252,9 @@ impl From<DirError> for Error {
             | DirError::Discovery { .. } => ErrorKind::Unavailable,
             _ => ErrorKind::Directory,
         };
+        if let DirError::Rejected { code, reason } = &mut error {
+            *reason = explain_rejection(code, reason);
+        }
         Self { kind, cause: Cause::Directory(Box::new(error)), remedy: None }
     }
 }

@@ -57,5 +57,5 @@ mod client;
 pub mod low_level;
 
 pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room};
-pub use error::{Error, ErrorKind};
+pub use error::{Error, ErrorKind, Remedy};
 pub use notice::Notice;

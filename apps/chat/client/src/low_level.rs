@@ -6,7 +6,6 @@
 
 pub use crate::devices::{DeviceState, LinkCandidate, LinkOffer, LinkProgress, Recovery, is_listed};
 pub use crate::e2ee::{Device, KeyState, maintain_keys_forever, maintain_keys_once, sync_from_other_devices};
-pub use crate::error::{ErrorDetails, Remedy};
 pub use crate::rooms::{Page, Pages, check_same_chat, install_committee, merge_rooms, parse_link};
 pub use crate::send_queue::EncryptedBatch;
 pub use crate::session::{

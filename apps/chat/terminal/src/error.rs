@@ -2,10 +2,9 @@
 //! adds advice that names commands and flags.
 
 use outvote::ClientError;
-use outvote_chat::explain_rejection;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::{ErrorDetails, Remedy, RoomNames};
-use outvote_chat_client::{Error, ErrorKind};
+use outvote_chat_client::low_level::RoomNames;
+use outvote_chat_client::{Error, ErrorKind, Remedy};
 use outvote_client_dir::Error as DirError;
 use outvote_command::failure::{Failure, USAGE};
 use outvote_command::home_folder::HomeFolder;
@@ -68,14 +67,24 @@ impl CommandError {
         self.rejection.as_ref().map(|(_, reason)| &**reason)
     }
 
-    /// Replaces every occurrence of `old` in the message.
-    pub(crate) fn with(self, old: &str, new: &str) -> Self {
-        Self { failure: self.failure.with(old, new), ..self }
+    /// Returns an error with the same exit code and another message.
+    pub(crate) fn with_message(self, message: String) -> Self {
+        let failure = if self.is_usage_error() {
+            Failure::usage(message)
+        } else if self.is_rejection() {
+            Failure::rejected(message)
+        } else if self.is_pending() {
+            Failure::pending(message)
+        } else {
+            Failure::failed(message)
+        };
+        Self { failure, ..self }
     }
 
-    /// Replaces the IDs of encrypted rooms in the message with their local names.
+    /// Shows encrypted rooms by their local names instead of their IDs.
     pub(crate) fn with_room_names(self, names: &RoomNames) -> Self {
-        names.iter().fold(self, |error, (room, name)| error.with(room, &escape_name(name)))
+        let message = names.replace_in_text(&self.to_string());
+        self.with_message(message)
     }
 }
 
@@ -105,20 +114,17 @@ impl From<ClientError> for CommandError {
 
 impl From<DirError> for CommandError {
     fn from(error: DirError) -> Self {
-        let Some((code, original)) = error.rejection().map(|(code, text)| (code.to_owned(), text.to_owned()))
-        else {
-            return Failure::from(error).into();
-        };
-        let reason = explain_rejection(&code, &original);
-        Self { failure: Failure::from(error).with(&original, &reason), rejection: Some((code, reason)) }
+        Error::from(error).into()
     }
 }
 
 impl From<Error> for CommandError {
     fn from(error: Error) -> Self {
-        let ErrorDetails { kind, message, source, remedy, .. } = error.into();
-        let error = match (source, kind) {
-            (Some(source), _) => source.into(),
+        let (kind, message, hint) = (error.kind(), error.to_string(), error.remedy().and_then(hint));
+        let rejection = error.rejection_code().zip(error.rejection_reason());
+        let rejection = rejection.map(|(code, reason)| (code.to_owned(), reason.to_owned()));
+        let error = match (error.into_source(), kind) {
+            (Some(source), _) => Self { failure: source.into(), rejection },
             (None, ErrorKind::InvalidInput | ErrorKind::Directory | ErrorKind::QueueFull) => {
                 Self::usage(message)
             }
@@ -128,13 +134,14 @@ impl From<Error> for CommandError {
             (None, ErrorKind::Pending) => Self::pending(message),
             (None, _) => Self::failed(message),
         };
-        let (Some(hint), message) = (remedy.and_then(hint), error.to_string()) else { return error };
-        error.with(&message, &format!("{message}. {hint}"))
+        let Some(hint) = hint else { return error };
+        let message = format!("{error}. {hint}");
+        error.with_message(message)
     }
 }
 
 /// Returns the command or flag that carries out a remedy.
-fn hint(remedy: Remedy) -> Option<String> {
+fn hint(remedy: &Remedy) -> Option<String> {
     let hint = match remedy {
         Remedy::ChooseUser => "Pass the name with --as NAME",
         Remedy::ChooseDirectory => "Choose a new one with --home DIR",
@@ -157,7 +164,7 @@ fn hint(remedy: Remedy) -> Option<String> {
              with `outvote chat recover --alone`"
         }
         Remedy::SendQueued { directory, user, is_default_user } => {
-            return Some(queued_hint(&directory, &user, is_default_user));
+            return Some(queued_hint(directory, user, *is_default_user));
         }
         _ => return None,
     };

@@ -146,7 +146,8 @@ impl ChatClient {
         let (session, text) = (&self.handle.session, text.into());
         let room = session.resolve_room_for_sending(room).await?;
         let operation = self.handle.compose(&room, text, None).await?;
-        session.send_without_deadline(&operation).await?.posted_index()
+        let sent = session.send_without_deadline(&operation).await;
+        sent.map_err(|error| self.handle.with_room_names(error))?.posted_index()
     }
 
     /// Returns up to `limit` of a room's latest messages, oldest first, with their edits applied.
@@ -159,7 +160,8 @@ impl ChatClient {
     pub async fn history(&self, room: &str, limit: usize) -> Result<Vec<Message>, Error> {
         let session = &self.handle.session;
         let room = session.resolve_room(room).await?;
-        let (timeline, ..) = session.reader().await?.latest_messages(&room, None, limit as u64).await?;
+        let latest = session.reader().await?.latest_messages(&room, None, limit as u64).await;
+        let (timeline, ..) = latest.map_err(|error| self.handle.with_room_names(error))?;
         let as_message = |item| match item {
             Item::Message(item) if !item.is_deleted && !item.is_unknown => {
                 Some(Message::from_history(Arc::clone(&self.handle), room.clone(), *item))

@@ -49,6 +49,11 @@ impl Handle {
         Self { session, notices, task: task.abort_handle() }
     }
 
+    /// Replaces the IDs of encrypted rooms in a rejection with the names that the user knows.
+    pub(super) fn with_room_names(&self, error: Error) -> Error {
+        error.map_reason(|reason| self.session.room_names().replace_in_text(reason))
+    }
+
     /// Builds the operation that posts a text, optionally as a reply to the message at an index.
     pub(super) async fn compose(
         &self,

@@ -8,7 +8,7 @@ use crate::notice::Notice;
 use crate::store::QueueDir;
 use outvote_chat::sealed::EncryptedMessage;
 use outvote_chat::terminal::escape_name;
-use outvote_chat::{ChatAnswer, ChatOperation};
+use outvote_chat::{ChatAnswer, ChatOperation, explain_rejection};
 use outvote_client::{OutboxEvent, Outcome};
 use outvote_client_dir::connection::settled;
 use outvote_client_dir::identities::UNSENT;
@@ -87,6 +87,9 @@ impl ChatSession {
                 if !is_internal(operation) {
                     let mut outcome = outcome.cloned();
                     outcome.iter_mut().for_each(|outcome| complete_outcome(&person, operation, outcome));
+                    if let Some(Outcome::Rejected(rejection)) = &mut outcome {
+                        rejection.reason = explain_rejection(&rejection.code, &rejection.reason);
+                    }
                     let names = keyring.as_ref().map(|keyring| keyring.room_names()).unwrap_or_default();
                     frontend.outbox_outcome(operation, outcome.as_ref(), &names);
                 }
@@ -159,13 +162,13 @@ impl ChatSession {
                 is_default_user: self.name.is_none(),
             });
         }
-        let Some((code, reason)) = error.rejection() else { return error };
-        let mut names = self.resolved_names.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        names.entry(sender.key()).or_insert_with(|| sender.name().into());
-        let reason = names.iter().fold(reason.to_owned(), |reason, (key, name)| {
-            reason.replace(&format!("the key {}", key.to_hex()), &escape_name(name))
-        });
-        Error::rejected(code, &reason)
+        error.map_reason(|reason| {
+            let mut names = self.resolved_names.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            names.entry(sender.key()).or_insert_with(|| sender.name().into());
+            names.iter().fold(reason.to_owned(), |reason, (key, name)| {
+                reason.replace(&format!("the key {}", key.to_hex()), &escape_name(name))
+            })
+        })
     }
 
     /// Returns true if the operation needs a newer rules version than the chat has.

@@ -181,8 +181,9 @@ impl Vote {
         let now = WallTime(context.cluster_now_us().await);
         if !own.chain.has_vote(&me, now) {
             return Err(CommandError::rejected(
-                "this device cannot vote in a recovery override, because it was linked for less than seven days or \
-                 has been removed permanently. If you have a recovery code, use `outvote chat recover`",
+                "this device cannot vote to restore your devices. A device can vote only after it has been linked to \
+                 your name for seven days. A removed device loses its vote after 90 days, or when older devices \
+                 outvote it. Vote on two other devices, or run `outvote chat recover` with your recovery code",
             ));
         }
         confirm_loss(&own, me, &kept, self.yes)?;

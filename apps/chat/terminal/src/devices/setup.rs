@@ -4,6 +4,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::devices::MAX_DEVICE_LABEL_BYTES;
+use outvote_command::home_folder::NO_COMMITTEE_HINT;
 
 /// The `--label` option of a new device.
 #[derive(Debug, Args)]
@@ -27,6 +28,10 @@ pub(super) fn check_folder(context: &CommandContext) -> Result<(), CommandError>
     let hint = "A new device must first be set up for the chat. Run `outvote join LINK --setup-only` with any \
         invitation link to the chat. Or run `outvote committee fetch -o committee.toml` on another device, put that \
         file into a directory here, and pass the directory with --home";
-    let usual = outvote_command::home_folder::NO_COMMITTEE_HINT;
-    context.folder_for_keys().map(drop).map_err(|failure| failure.with(usual, hint))
+    let Err(error) = context.folder_for_keys() else { return Ok(()) };
+    // Starting a demo, which the general advice suggests, would not help a new device.
+    Err(match error.to_string().strip_suffix(NO_COMMITTEE_HINT) {
+        Some(problem) => CommandError::usage(format!("{problem}{hint}")),
+        None => error,
+    })
 }
