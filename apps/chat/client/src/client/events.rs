@@ -83,8 +83,10 @@ impl Events {
     /// Marks the previous event as handled, and waits for the next one.
     ///
     /// The stream retries [retryable](Error::is_retryable) errors by itself, so it waits while the
-    /// replicas are unreachable. It returns any other error once, and `None` after that. This
-    /// method is cancel safe: dropping its future loses no event.
+    /// replicas are unreachable, and a room that cannot be read does not hold up the others. It
+    /// returns any other error once, and `None` after that. For example, the stream of a revoked
+    /// device ends with [`ErrorKind::Revoked`](crate::ErrorKind::Revoked). This method is cancel
+    /// safe: dropping its future loses no event.
     pub async fn next(&mut self) -> Option<Result<Event, Error>> {
         let mut last_reason = String::new();
         while !self.has_failed {
@@ -120,8 +122,9 @@ impl Events {
             session.queue()?.forget_replies(room, |index| cursor.rooms[room].is_handled(index));
             self.in_progress = None;
         }
+        let mut room_error = None;
         if self.fetched.is_empty() {
-            poll(&session, cursor, &mut self.keys_tried, &mut self.fetched).await?;
+            room_error = poll(&session, cursor, &mut self.keys_tried, &mut self.fetched).await?;
         }
         while let Some(Fetched { room, index, action }) = self.fetched.pop_front() {
             let position = cursor.rooms.entry(room.clone()).or_default();
@@ -140,7 +143,8 @@ impl Events {
                 Action::Defer => self.fetched.retain(|later| later.room != room),
             }
         }
-        cursor.save().map(|()| None)
+        cursor.save()?;
+        room_error.map_or(Ok(None), Err)
     }
 }
 
@@ -151,32 +155,37 @@ impl fmt::Debug for Events {
 }
 
 /// Fetches the next page of each room that has new entries, and the deferred messages of each room
-/// that has new keys.
+/// that has new keys. Returns the first retryable error of a room that had to be skipped.
 async fn poll(
     session: &ChatSession,
     cursor: &mut EventCursor,
     keys_tried: &mut BTreeMap<String, (usize, u64)>,
     fetched: &mut VecDeque<Fetched>,
-) -> Result<(), Error> {
+) -> Result<Option<Error>, Error> {
     let device = Device::for_session(session).await?;
     let rooms = device.reader.every_joined_room().await?;
     if rooms.iter().any(|summary| !cursor.rooms.contains_key(&summary.room)) {
-        // K10: learn which new rooms are encrypted before accepting any plaintext from them.
-        device.sync_rooms().await?;
+        // Give the new rooms their local names. `poll_room` verifies each of them separately.
+        match device.sync_rooms().await {
+            Err(error) if !error.is_retryable() => return Err(error),
+            _ => {}
+        }
     }
+    let mut first_error = None;
     for RoomSummary { room, next_index, .. } in rooms {
         let keys = device.keyring.room(&room, |record| (record.key_count(), record.progress.rotations));
         let has_new_keys = keys_tried.get(&room) != Some(&keys);
         match poll_room(&device, cursor, (&room, next_index), has_new_keys).await {
             // The user was removed after the rooms were listed.
             Err(error) if error.is_rejection() => {}
+            Err(error) if error.is_retryable() => first_error = first_error.or(Some(error)),
             entries => {
                 fetched.extend(entries?);
                 keys_tried.insert(room, keys);
             }
         }
     }
-    Ok(())
+    Ok(first_error)
 }
 
 async fn poll_room(
@@ -187,6 +196,10 @@ async fn poll_room(
 ) -> Result<Vec<Fetched>, Error> {
     let (reader, me) = (&device.reader, device.person().await?);
     if !cursor.rooms.contains_key(room) {
+        // K10: learn whether a new room is encrypted before accepting any plaintext from it.
+        for status in device.seals(&[room]).await?.0 {
+            device.catch_up_to_read(&status).await?;
+        }
         let next = first_index_since_joining(reader, room, me).await?;
         cursor.rooms.insert(room.into(), RoomCursor { next, ..RoomCursor::default() });
     }

@@ -2,7 +2,7 @@
 
 use super::unread::with_first_marks;
 use crate::e2ee::Device;
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::session::{Reader, unexpected_response};
 use outvote_chat::{
     ChatAnswer, ChatQuestion, MAX_MARKS, MAX_PAGE, ReadMark, RoomSummary, RoomView, direct_name,
@@ -21,10 +21,10 @@ impl Reader {
         if self.key().is_none() {
             return Ok(Vec::new());
         }
-        let mut rooms = self.my_rooms(marks).await?.0;
+        let mut rooms = or_no_rooms(self.my_rooms(marks).await)?;
         let completed = with_first_marks(self, &rooms, marks).await?;
         if completed != marks {
-            rooms = self.my_rooms(&completed).await?.0;
+            rooms = or_no_rooms(self.my_rooms(&completed).await)?;
         }
         if let Some(device) = Device::of(self) {
             device.decrypt_latest(&mut rooms).await?;
@@ -32,7 +32,8 @@ impl Reader {
         Ok(rooms)
     }
 
-    /// Returns a summary of every room that the reader is in, however many there are.
+    /// Returns a summary of every room that the reader is in, however many there are. Fails if
+    /// this device was revoked.
     pub(crate) async fn every_joined_room(&self) -> Result<Vec<RoomSummary>, Error> {
         let (mut rooms, omitted) = self.my_rooms(&[]).await?;
         for room in omitted {
@@ -56,7 +57,7 @@ impl Reader {
                 Ok((rooms, others))
             }
             Ok(_) => Err(unexpected_response()),
-            Err(error) if error.is_rejection() => Ok(Default::default()),
+            Err(error) if error.is_rejection() && error.kind() != ErrorKind::Revoked => Ok(Default::default()),
             Err(error) => Err(error),
         }
     }
@@ -69,6 +70,14 @@ impl Reader {
             room.direct.as_ref().is_none_or(|other| direct_name(&me, &other.key) == room.room)
         });
         Ok(())
+    }
+}
+
+/// Returns the listed rooms, or none for a revoked device.
+fn or_no_rooms(listed: Result<(Vec<RoomSummary>, Vec<String>), Error>) -> Result<Vec<RoomSummary>, Error> {
+    match listed {
+        Err(error) if error.kind() == ErrorKind::Revoked => Ok(Vec::new()),
+        listed => Ok(listed?.0),
     }
 }
 
