@@ -1,12 +1,12 @@
 //! A message in a room.
 
 use super::handle::Handle;
-use crate::error::Error;
+use crate::error::{Error, ErrorKind};
 use crate::store::ReplyId;
 use outvote_chat::view::MessageItem;
+use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// A message in a room. In an encrypted room, it has been decrypted and its author's signature has
@@ -17,8 +17,26 @@ pub struct Message {
     room: String,
     room_id: String,
     item: MessageItem,
-    /// For a message from the event stream, the number of replies that have been started.
-    replies: Option<AtomicU32>,
+    /// For a message from the event stream, the numbers that make its replies idempotent.
+    replies: Option<Mutex<ReplyNumbers>>,
+}
+
+/// Numbers the replies to one event.
+#[derive(Default)]
+struct ReplyNumbers {
+    next: u32,
+    /// The replies that failed, but may be queued or posted. The next calls continue them.
+    interrupted: BTreeSet<u32>,
+}
+
+impl ReplyNumbers {
+    fn take(&mut self) -> u32 {
+        self.interrupted.pop_first().unwrap_or_else(|| {
+            let number = self.next;
+            self.next = number.saturating_add(1);
+            number
+        })
+    }
 }
 
 impl Message {
@@ -28,7 +46,7 @@ impl Message {
     }
 
     pub(super) fn from_event(handle: Arc<Handle>, room: String, item: MessageItem) -> Self {
-        Self { replies: Some(AtomicU32::new(0)), ..Self::from_history(handle, room, item) }
+        Self { replies: Some(Mutex::default()), ..Self::from_history(handle, room, item) }
     }
 
     /// Returns the [ID](crate::Room::id) of the message's room, which
@@ -76,19 +94,35 @@ impl Message {
     /// before the crash instead of posting another, even if the text differs. The same holds for
     /// the second call and the second reply, and so on.
     ///
+    /// It is also safe to call this again after an error such as a full disk. If the failed call
+    /// had already queued or posted its reply, the next call returns that reply.
+    ///
     /// # Errors
     /// Fails if the text is empty or too long, if the reply cannot be saved, or if the chat rejects
     /// it, for example because the user is muted. A bot should log a
     /// [rejection](Error::is_rejection) and continue. If it exits instead, it receives the same
     /// message after every restart.
     pub async fn reply(&self, text: impl Into<String>) -> Result<u64, Error> {
-        let ordinal = self.replies.as_ref().map(|count| count.fetch_add(1, Ordering::Relaxed));
-        let operation = self.handle.compose(&self.room, text.into(), Some(self.index())).await?;
+        let number = self.reply_numbers().map(|mut numbers| numbers.take());
+        let sent = self.send_reply(text.into(), number).await;
+        let is_final = |error: &Error| error.is_rejection() || error.kind() == ErrorKind::InvalidInput;
+        if sent.as_ref().is_err_and(|error| !is_final(error))
+            && let Some(mut numbers) = self.reply_numbers()
+        {
+            numbers.interrupted.extend(number);
+        }
+        sent.map_err(|error| self.handle.with_room_names(error))
+    }
+
+    fn reply_numbers(&self) -> Option<MutexGuard<'_, ReplyNumbers>> {
+        self.replies.as_ref().map(|numbers| numbers.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    async fn send_reply(&self, text: String, number: Option<u32>) -> Result<u64, Error> {
+        let operation = self.handle.compose(&self.room, text, Some(self.index())).await?;
         let session = &self.handle.session;
-        match ordinal {
-            Some(ordinal) => {
-                session.send_reply(&operation, ReplyId::new(&self.room, self.index(), ordinal)).await
-            }
+        match number {
+            Some(number) => session.send_reply(&operation, ReplyId::new(&self.room, self.index(), number)).await,
             None => session.send_without_deadline(&operation).await?.posted_index(),
         }
     }
