@@ -38,7 +38,8 @@ pub(crate) struct Show {
     #[command(flatten)]
     what: MessageArgs,
     /// Saves the message's receipt in this file. A receipt proves offline that the replicas
-    /// committed the message.
+    /// committed the message. In an encrypted room, this also prints the secret that decrypts the
+    /// message in the receipt.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
     /// Searches the whole rest of a long room for edits and reactions, which takes longer. By
@@ -135,7 +136,11 @@ async fn edits_and_reactions(
 /// encrypted.
 pub(super) fn secret_hint(secret: Option<MessageSecret>) -> String {
     let words = |secret: MessageSecret| {
-        format!("; `outvote receipt verify` shows its text with --secret {}", hex::encode(secret.0))
+        format!(
+            "; `outvote receipt verify` shows its text with --secret {}\nwarning: anybody who has this secret and \
+             the receipt can read this message, though no other. Share the secret only to reveal the text",
+            hex::encode(secret.0)
+        )
     };
     secret.map(words).unwrap_or_default()
 }

@@ -1,8 +1,9 @@
 //! Parses the slash commands of `tui`. They are the normal chat commands, with the room on screen
 //! as an implicit argument.
 
+use super::Tui;
 use crate::commands::Command;
-use clap::{FromArgMatches as _, Subcommand as _};
+use clap::{Args as _, FromArgMatches as _, Subcommand as _};
 use outvote_chat::terminal::escape;
 use outvote_command::text_arguments::words_before_text;
 
@@ -33,6 +34,8 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, Strin
     let (typed, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
     let name = resolve_alias(typed);
     let grammar = Command::augment_subcommands(clap::Command::new("/").no_binary_name(true));
+    // `tui` cannot be run from here, but `/help tui` describes it.
+    let grammar = grammar.subcommand(Tui::augment_args(clap::Command::new("tui")));
     let known = grammar.find_subcommand(name).filter(|_| !SHELL_ONLY.contains(&name));
     let Some(known) = known else { return Err(explain(&grammar, typed, rest.trim())) };
 

@@ -253,6 +253,9 @@ fn a_member_is_named_in_any_capitals_without_blanks_and_by_an_edit() {
     assert_eq!(named(), 2);
     // Replicas give `receipt get` nothing of a closed room.
     let shown = demo.json(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]);
+    let printed = demo.done(&["chat", "show", "hut", &index, "--receipt", "ladder.json"]).out;
+    let (_, after_secret) = printed.split_once(shown["secret"].as_str().unwrap()).unwrap();
+    assert!(after_secret.contains("warning: anybody who has this secret"), "{printed}");
     let proof = ["receipt", "verify", "ladder.json", "--committee", "demo/committee.toml", "--secret"];
     assert_eq!(
         demo.stage.json(&proof[..5])["message"]["text"],

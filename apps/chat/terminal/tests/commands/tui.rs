@@ -188,6 +188,8 @@ fn commands(demo: &Demo, terminal: &Terminal) {
     terminal.until_shown("added your reaction to message 0");
     terminal.type_in("/reply 0\r");
     terminal.until_shown("/reply MESSAGE TEXT");
+    terminal.type_in("/help tui\r");
+    terminal.until_shown("Opens a full-screen view");
     terminal.type_in("/dance\r");
     terminal.until_screen("what there is", |shown| {
         shown.contains("there is no command /dance") && shown.contains("/file\u{a0}PATH")
