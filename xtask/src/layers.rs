@@ -210,7 +210,7 @@ pub(crate) const TABLE: &[Row] = &[
     },
     Row {
         name: TERMINAL,
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, CLIENT, CLIENT_DIR, COMMAND, CHAT, CHAT_CLIENT],
+        may_name: &[OUTVOTE, TYPES, CRYPTO, CLIENT_DIR, COMMAND, CHAT, CHAT_CLIENT],
         may_use: None,
         must_not_reach: &[SIM, BENCH],
     },

@@ -7,7 +7,7 @@
 pub use crate::devices::{DeviceState, LinkCandidate, LinkOffer, LinkProgress, Recovery, is_listed};
 pub use crate::e2ee::{Device, KeyState, maintain_keys_forever, maintain_keys_once, sync_from_other_devices};
 pub use crate::rooms::{Page, Pages, check_same_chat, install_committee, merge_rooms, parse_link};
-pub use crate::send_queue::EncryptedBatch;
+pub use crate::send_queue::{ImportMode, ImportOutcome, Importer};
 pub use crate::session::{
     ChatSession, Frontend, INVITATION_NEEDED, Reader, Sent, check_name, invitation_required,
     unexpected_response, upgrade_required, without_role,

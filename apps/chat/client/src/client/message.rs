@@ -122,7 +122,9 @@ impl Message {
         let operation = self.handle.compose(&self.room, text, Some(self.index())).await?;
         let session = &self.handle.session;
         match number {
-            Some(number) => session.send_reply(&operation, ReplyId::new(&self.room, self.index(), number)).await,
+            Some(number) => {
+                session.send_reply(&operation, ReplyId::new(&self.room, self.index(), number)).await
+            }
             None => session.send_without_deadline(&operation).await?.posted_index(),
         }
     }

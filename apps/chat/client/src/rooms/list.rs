@@ -57,7 +57,9 @@ impl Reader {
                 Ok((rooms, others))
             }
             Ok(_) => Err(unexpected_response()),
-            Err(error) if error.is_rejection() && error.kind() != ErrorKind::Revoked => Ok(Default::default()),
+            Err(error) if error.is_rejection() && error.kind() != ErrorKind::Revoked => {
+                Ok(Default::default())
+            }
             Err(error) => Err(error),
         }
     }

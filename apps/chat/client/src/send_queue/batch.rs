@@ -16,36 +16,41 @@ use std::collections::VecDeque;
 const OVERHEAD_BYTES: usize = 256;
 
 /// Messages and files for one encrypted room, such as an import's.
-pub struct EncryptedBatch {
+pub(super) struct EncryptedBatch {
     room: String,
     remaining: VecDeque<PlannedOperation>,
 }
 
 impl EncryptedBatch {
     /// Prepares posts and file pieces for the room with this ID.
-    pub fn new(room: &str, planned: impl Iterator<Item = PlannedOperation>) -> Result<Self, Error> {
+    pub(super) fn new(room: &str, planned: impl Iterator<Item = PlannedOperation>) -> Result<Self, Error> {
         Ok(Self { room: room.into(), remaining: with_encrypted_files(planned, room)? })
     }
 
     /// Returns the number of operations that have no result yet.
-    pub fn remaining(&self) -> usize {
+    pub(super) fn remaining(&self) -> usize {
         self.remaining.len()
     }
 
-    /// Encrypts as many operations as fit in one request, and passes them to `submit`. Returns the
-    /// operations that are finished, with their results. The others are sent by the next call.
-    pub async fn send_next<E: From<Error>>(
+    /// Encrypts as many of the remaining operations as fit in one request.
+    pub(super) async fn next_request(&self, session: &ChatSession) -> Result<Envelope, Error> {
+        retry(session, Persistence::WhileOutdated, || self.encrypt_next(session)).await
+    }
+
+    /// Takes the results of the last request, and removes and returns the operations that are
+    /// finished. The others go into the next request.
+    pub(super) fn remove_finished(
         &mut self,
-        session: &ChatSession,
-        submit: impl AsyncFnOnce(Envelope) -> Result<Vec<Answer>, E>,
-    ) -> Result<Vec<(PlannedOperation, Answer)>, E> {
-        let envelope = retry(session, Persistence::WhileOutdated, || self.encrypt_next(session)).await?;
+        answers: Vec<Answer>,
+    ) -> impl Iterator<Item = (PlannedOperation, Answer)> {
         // All messages after an outdated one use the same key, so they are encrypted again.
         // Resending a file piece is harmless, because storing one is idempotent.
         let is_final =
             |answer: &Answer| !matches!(answer, Answer::Refused { code, .. } if code == "key-outdated");
-        let answers = submit(envelope).await?.into_iter().take_while(is_final);
-        Ok(answers.map_while(|answer| Some((self.remaining.pop_front()?, answer))).collect())
+        answers
+            .into_iter()
+            .take_while(is_final)
+            .map_while(|answer| Some((self.remaining.pop_front()?, answer)))
     }
 
     async fn encrypt_next(&self, session: &ChatSession) -> Result<Envelope, Error> {

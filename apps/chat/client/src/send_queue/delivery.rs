@@ -1,5 +1,5 @@
 //! Sends operations in the order in which they were issued, exactly once, and encrypted if their
-//! room is. Everything that a session sends passes through this module.
+//! room is. An import first waits until this queue is empty.
 
 use super::attempt::room_of;
 use super::retry::{Persistence, RETRY_DELAY, retry};

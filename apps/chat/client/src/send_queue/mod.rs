@@ -1,11 +1,13 @@
 //! Sends operations in order, exactly once, and encrypted if their room is.
 //!
-//! `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `batch`
-//! puts many messages in each request, for imports.
+//! `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `import`
+//! sends many messages at once through `pipeline`, and `batch` encrypts them.
 
 mod attempt;
 mod batch;
 mod delivery;
+mod import;
+mod pipeline;
 mod retry;
 
-pub use batch::EncryptedBatch;
+pub use import::{ImportMode, ImportOutcome, Importer};

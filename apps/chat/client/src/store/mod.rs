@@ -1,6 +1,7 @@
 //! The files in which a device keeps its keys, its send queue and its preferences.
 
 mod cursor;
+mod import_session;
 mod json_file;
 mod keyring;
 mod preferences;
@@ -11,6 +12,7 @@ mod room_names;
 mod verified_names;
 
 pub(crate) use cursor::{EventCursor, RoomCursor};
+pub(crate) use import_session::ImportSessionFile;
 pub(crate) use json_file::write_json;
 pub use keyring::Keyring;
 pub(crate) use keyring::{Hex, KeyringData, OwnSecret, RoomRecord};

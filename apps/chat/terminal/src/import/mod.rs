@@ -6,7 +6,6 @@
 
 mod audience;
 mod capped;
-mod encrypted;
 mod exported;
 mod keys;
 mod logs;
@@ -14,8 +13,6 @@ mod names;
 mod parsed;
 mod report;
 mod room;
-mod run;
-mod session;
 mod source;
 mod telegram;
 mod whatsapp;
@@ -25,24 +22,25 @@ use crate::error::CommandError;
 use crate::output::counted;
 use audience::{Audience, Privacy};
 use clap::Args;
+use indicatif::ProgressBar;
 use keys::NickKeys;
 pub(crate) use keys::adopt;
 use logs::{Logs, Reading};
 use names::NickNames;
-use outvote::{KeyPair, Nonce};
+use outvote::KeyPair;
 use outvote_chat::import::{ImportPlan, Message, Posted, without_importer};
 use outvote_chat::{composed, is_name};
-use outvote_chat_client::low_level::{Device, Reader, invitation_required};
+use outvote_chat_client::low_level::{
+    Device, ImportMode, ImportOutcome, Importer, Reader, invitation_required,
+};
 use outvote_command::identities::Identities;
 use outvote_command::output::{Output, confirm, note};
-use outvote_command::{files, seen};
-use outvote_types::Domain;
+use outvote_command::progress::bar;
+use outvote_command::seen;
+use outvote_command::stopping::StopSignal;
 use report::{Run, Summary};
 use room::Found;
-use run::{ImportRun, ROOM_EXISTS};
-use session::Unfinished;
-use std::fs::File;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -112,58 +110,53 @@ impl Import {
         self.check()?;
         let logs = Logs::read(&self.files, &self.reading)?;
         self.room = context.resolve_room(&self.room).await?;
-        let imports = folder.path().join("client/import");
         // Two imports at once would both generate keys.
-        let _lock = if self.dry_run { None } else { Some(lock(&imports)?) };
+        let importer = if self.dry_run { None } else { Some(Importer::lock(context)?) };
         let mut keys = NickKeys::load(&keys::file(folder))?;
-        let mut unfinished = Unfinished::load(&imports.join("unfinished.json"))?;
-        let resumed = unfinished.is_there();
 
         let reader = context.reader().await?;
         if let Some(device) = Device::of(&reader).filter(|_| context.is_unresolved(&self.room)) {
             // The first lookup got no answer, and the name may be the title of an encrypted room.
             self.room = device.find_room(&self.room).await?.unwrap_or(self.room);
         }
-        if !self.dry_run {
-            unfinished.settle(reader.client(), &self.room).await?;
-        }
+        let resumed = match &importer {
+            Some(importer) => importer.cancel_interrupted(&self.room).await?,
+            None => false,
+        };
         let is_private = self.invite_only || logs.private_file.is_some() && !self.public;
         let audience = Audience::of(context, &reader, &self.room, is_private).await?;
         let warnings = self.warnings(&logs, is_private && audience.privacy != Privacy::Encrypted);
         let mut planned = self.plan(context, &reader, &keys, (logs, &audience)).await?;
         let (summary, has_work) = (std::mem::take(&mut planned.summary), planned.plan.messages() > 0);
-        if self.dry_run {
+        let Some(importer) = importer else {
             warnings.iter().filter(|_| has_work).for_each(|warning| note(warning));
             return summary.print(output, None);
-        }
+        };
         note(&summary.plan());
         let mut run = Run { resumed, ..Run::default() };
         if has_work {
             self.ask_whether_to_post(&warnings)?;
-            let device = Device::of(&reader).filter(|_| audience.privacy == Privacy::Encrypted);
-            if device.is_some() && audience.is_new {
+            let mode = match audience.privacy {
+                Privacy::Encrypted => ImportMode::Encrypted,
+                _ => ImportMode::Unencrypted(self.in_flight.into()),
+            };
+            if mode == ImportMode::Encrypted && audience.is_new {
                 self.room = audience::create_encrypted(context, &self.room).await?;
             }
             let new_names = planned.plan.new_nicks().to_vec();
             // The keys are saved before anything is sent, because a name is lost with its key.
             keys.make(new_names.iter().filter(|name| !planned.names.own.contains_key(*name)))?;
-            let session = unfinished.begin()?;
-            run.session = Some(session.public_key().to_hex());
-            let running = self.prepare(&reader, planned, &keys, session).await?;
-            run.outcome = match device {
-                Some(_) => running.run_encrypted(output, context, &self.room).await?,
-                None => running.run(output).await?,
-            };
-            seen::note(folder, reader.client().committee(), run.outcome.reached);
-            unfinished.end()?;
+            run.outcome = self.send(&importer, planned, &keys, mode, output).await?;
+            run.session = Some(run.outcome.session.to_hex());
+            seen::note(folder, reader.client().committee(), run.outcome.last_block);
             keys.mark_registered(&new_names)?;
         }
         run.seconds = started.elapsed().as_secs_f64();
-        if run.outcome.refused.contains_key(ROOM_EXISTS) {
+        if run.outcome.rejected.contains_key("room-exists") {
             return Err(room::private_room_error(&self.room));
         }
         summary.print(output, Some(&run))?;
-        match run.outcome.refused.values().sum::<u64>() {
+        match run.outcome.rejected.values().sum::<u64>() {
             0 => Ok(()),
             refused => Err(CommandError::rejected(format!(
                 "{refused} operations were rejected. Run the same command again to post the missing messages"
@@ -171,14 +164,15 @@ impl Import {
         }
     }
 
-    /// Packs the plan into requests for this session.
-    async fn prepare(
+    /// Sends the plan and shows its progress, until it is done or the user presses Ctrl-C.
+    async fn send(
         &self,
-        reader: &Reader,
+        importer: &Importer<'_>,
         Planned { mut plan, names, inviter, .. }: Planned,
         keys: &NickKeys,
-        session: Arc<KeyPair>,
-    ) -> Result<ImportRun, CommandError> {
+        mode: ImportMode,
+        output: Output,
+    ) -> Result<ImportOutcome, CommandError> {
         let mut signers = keys.signers();
         signers.extend(names.own);
         if let Some((inviter, pair)) = inviter {
@@ -189,14 +183,23 @@ impl Import {
             );
             signers.insert(inviter, pair);
         }
-        Ok(ImportRun {
-            client: reader.client().open(session.clone(), Some(Nonce(1))).await?,
-            session,
-            domain: Domain::clients(&reader.client().committee().committee.cluster_id()),
-            envelopes: Arc::new(plan.envelopes().collect()),
-            keys: Arc::new(signers),
-            in_flight: usize::from(self.in_flight),
-        })
+        let mut stop = StopSignal::listen()?;
+        let bar = match output {
+            Output::Json => ProgressBar::hidden(),
+            Output::Text => bar(0, "{bar:40} {pos}/{len} {per_sec} {eta} left"),
+        };
+        let show_progress = |done: usize, total: usize| {
+            bar.set_length(total as u64);
+            bar.set_position(done as u64);
+        };
+        let outcome = tokio::select! {
+            outcome = importer.send(&self.room, plan, signers, mode, show_progress) => outcome?,
+            () = stop.recv() => {
+                return Err(CommandError::failed("stopped; run the same command again to resume the import"));
+            }
+        };
+        bar.finish_and_clear();
+        Ok(outcome)
     }
 
     /// Checks the arguments before any file is read.
@@ -270,7 +273,7 @@ impl Import {
             summary.owner.iter().filter(|_| !is_sealed).for_each(|owner| plan.open_room(owner));
             new.into_iter().for_each(|messages| plan.add_file(messages));
             if is_sealed {
-                encrypted::note_deleted(deleted.len());
+                room::note_deleted(deleted.len());
             } else {
                 room::skip_deleted(&deleted, reader, &mut plan).await;
             }
@@ -338,22 +341,4 @@ fn new_messages(logs: Logs, mut posted: Posted) -> Vec<Vec<Message>> {
         new.into_iter().map(named).collect()
     };
     logs.messages.into_iter().enumerate().map(new_of).collect()
-}
-
-fn lock(folder: &Path) -> Result<File, CommandError> {
-    files::create_private_folder(folder)?;
-    let path = folder.join("lock");
-    let file = File::options()
-        .create(true)
-        .truncate(false)
-        .write(true)
-        .open(&path)
-        .map_err(|error| files::cannot("write", &path, &error))?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
-        Err(_) => Err(CommandError::failed(format!(
-            "another import is running in this directory ({}). Wait for it to finish",
-            path.display()
-        ))),
-    }
 }

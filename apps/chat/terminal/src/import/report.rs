@@ -3,11 +3,11 @@
 use super::audience::Audience;
 use super::logs::Logs;
 use super::names::NickNames;
-use super::run::Outcome;
 use crate::error::CommandError;
 use crate::output::counted;
 use outvote_chat::import::ImportPlan;
 use outvote_chat::terminal::escape_name;
+use outvote_chat_client::low_level::ImportOutcome;
 use outvote_command::output::Output;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -101,14 +101,14 @@ impl Summary {
 
     /// Prints the result. A dry run has no `run`.
     pub(super) fn print(&self, output: Output, run: Option<&Run>) -> Result<(), CommandError> {
-        let nothing = Outcome::default();
+        let nothing = ImportOutcome::default();
         let outcome = run.map_or(&nothing, |run| &run.outcome);
-        let refused: u64 = outcome.refused.values().sum();
+        let refused: u64 = outcome.rejected.values().sum();
         let already = self.messages - self.new;
         let result = json!({
             "messages": self.messages, "committed": already + outcome.posted, "nicks": self.nicks, "rejected": refused,
-            "rejected_by_code": outcome.refused, "skipped_lines": self.unread, "envelopes": outcome.done,
-            "resumed": run.is_some_and(|run| run.resumed), "asked_again": outcome.asked_again,
+            "rejected_by_code": outcome.rejected, "skipped_lines": self.unread, "envelopes": outcome.requests,
+            "resumed": run.is_some_and(|run| run.resumed), "asked_again": outcome.retries,
             "seconds": run.map_or(0.0, |run| run.seconds), "session": run.and_then(|run| run.session.as_ref()),
             "dry_run": run.is_none(), "new": self.new, "posted": outcome.posted, "already_there": already, "events": self.events,
             "renamed": self.renamed, "new_names": self.new_names,
@@ -125,7 +125,7 @@ impl Summary {
                     self.room,
                     run.seconds
                 );
-                for (code, count) in &outcome.refused {
+                for (code, count) in &outcome.rejected {
                     text.push_str(&format!("\n  {count} rejected: {code}"));
                 }
                 text
@@ -137,7 +137,7 @@ impl Summary {
 /// The result of an import that was not a dry run.
 #[derive(Default)]
 pub(super) struct Run {
-    pub(super) outcome: Outcome,
+    pub(super) outcome: ImportOutcome,
     /// The public key of the session that sent the requests, if there was anything to send.
     pub(super) session: Option<String>,
     /// True if an earlier import had been interrupted.

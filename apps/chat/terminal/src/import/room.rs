@@ -92,6 +92,17 @@ pub(super) async fn read(
     Ok(Found { posted, is_closed, deleted })
 }
 
+/// Warns that deleted messages in an encrypted room may be posted again.
+pub(super) fn note_deleted(count: usize) {
+    if count > 0 {
+        let count = counted(count as u64, "deleted message");
+        note(&format!(
+            "{count} of yours in this encrypted room cannot be checked for duplicates. If the files that \
+             you import contain those messages, they will be posted again"
+        ));
+    }
+}
+
 /// Removes from the plan the messages that were posted at these positions and later deleted.
 /// Replicas do not reveal their text, but they issue a receipt to a client that supplies the
 /// matching payload.

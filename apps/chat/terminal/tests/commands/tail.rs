@@ -214,7 +214,7 @@ fn an_import_that_waits_for_a_quorum_ends_with_ctrl_c_and_goes_on_when_it_is_run
     // At once: alone it is soon through.
     pids.iter().for_each(|pid| signal(*pid, "STOP"));
     until("it waits for a quorum", PATIENCE, || {
-        fs::read_to_string(&said).unwrap().contains("no response yet, retrying").then_some(())
+        fs::read_to_string(&said).unwrap().contains("no response yet").then_some(())
     });
     signal(first.0.id(), "INT");
     // By itself it would go on asking for longer.

@@ -1,0 +1,226 @@
+//! Sends many messages at once, with many operations per request and many requests in flight.
+//!
+//! An import would be too slow with a queue file per message. Its input files already hold the
+//! messages, so only its session key is saved, which lets a later run cancel its pending requests.
+
+use super::batch::EncryptedBatch;
+use super::pipeline::{Pipeline, RequestResult, cancel_pending};
+use super::retry::RETRY_DELAY;
+use crate::error::{Error, ErrorKind};
+use crate::session::ChatSession;
+use crate::store::ImportSessionFile;
+use outvote_chat::import::{Envelope, ImportPlan, PlannedOperation};
+use outvote_client_dir::files;
+use outvote_crypto::KeyPair;
+use outvote_types::{Answer, PublicKey, Sequence};
+use std::collections::{BTreeMap, VecDeque};
+use std::fs::File;
+use std::sync::Arc;
+use tokio::time::sleep;
+
+/// The directory, within the client directory, that holds the state of imports.
+const DIRECTORY: &str = "client/import";
+/// The error code for creating a room that already exists.
+const ROOM_EXISTS: &str = "room-exists";
+
+/// The right to import into a chat from one directory. Only one exists at a time.
+///
+/// To post each message exactly once, even across interruptions:
+///
+/// 1. Call [`Importer::lock`], and then [`Importer::cancel_interrupted`].
+/// 2. Read the room, and plan only the messages that it lacks.
+/// 3. Call [`Importer::send`].
+pub struct Importer<'a> {
+    session: &'a ChatSession,
+    file: ImportSessionFile,
+    _lock: File,
+}
+
+/// The way in which an import is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ImportMode {
+    /// End-to-end encrypted. The import fails if the room has no key.
+    Encrypted,
+    /// Unencrypted, with at most this many requests in flight. The import is encrypted anyway if
+    /// this device knows that the room is.
+    Unencrypted(usize),
+}
+
+/// The counters that summarise an import.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct ImportOutcome {
+    /// The public key of the client session that sent the requests.
+    pub session: PublicKey,
+    /// The number of requests whose outcome is known.
+    pub requests: u64,
+    /// The number of messages that were posted.
+    pub posted: u64,
+    /// The number of rejected operations, by error code. `room-exists` means that the room's name
+    /// belongs to a private room, and that the import stopped before posting anything.
+    pub rejected: BTreeMap<String, u64>,
+    /// How often an outcome had to be requested again after a deadline.
+    pub retries: u64,
+    /// The latest block that contains an operation of this import.
+    pub last_block: Sequence,
+}
+
+impl<'a> Importer<'a> {
+    /// Locks the session's directory for an import.
+    ///
+    /// # Errors
+    /// Fails if another import is running in the directory.
+    pub fn lock(session: &'a ChatSession) -> Result<Self, Error> {
+        let directory = session.dir.path().join(DIRECTORY);
+        files::create_private_folder(&directory)?;
+        let path = directory.join("lock");
+        let lock = File::create(&path).map_err(|error| files::cannot("write", &path, &error))?;
+        if lock.try_lock().is_err() {
+            let message = format!(
+                "another import is running in this directory ({}). Wait for it to finish",
+                path.display()
+            );
+            return Err(Error::new(ErrorKind::Unavailable, message));
+        }
+        Ok(Self { session, file: ImportSessionFile(directory.join("unfinished.json")), _lock: lock })
+    }
+
+    /// Makes sure that no request of an interrupted import can commit later, so that the room's
+    /// history shows all that it posted. Returns true if an import had been interrupted.
+    ///
+    /// # Errors
+    /// Fails if the saved session key is damaged, or if the replicas do not commit requests.
+    pub async fn cancel_interrupted(&self, room: &str) -> Result<bool, Error> {
+        let Some(key) = self.file.load()? else { return Ok(false) };
+        cancel_pending(self.session, key, room).await?;
+        self.file.remove().map(|()| true)
+    }
+
+    /// Sends the operations of `plan` in order, after the user's queued messages. `room`
+    /// is the ID of the room, which for an unencrypted import must be the plan's room.
+    ///
+    /// `signers` has the key of each nick in the plan. `on_progress` receives the number of
+    /// finished operations and their total. Dropping the future interrupts the import.
+    ///
+    /// # Errors
+    /// Fails if the replicas stop responding. Rejected operations are counted instead.
+    pub async fn send(
+        &self,
+        room: &str,
+        plan: ImportPlan,
+        signers: BTreeMap<String, Arc<KeyPair>>,
+        mode: ImportMode,
+        on_progress: impl Fn(usize, usize),
+    ) -> Result<ImportOutcome, Error> {
+        let session = self.session;
+        if session.keyring()?.is_some() {
+            session.with_deadline(session.send_queued()).await?;
+        }
+        self.cancel_interrupted(room).await?;
+        let pipeline = Pipeline::open(session, self.file.create()?, signers).await?;
+        let mut outcome = ImportOutcome { session: pipeline.session_key(), ..ImportOutcome::default() };
+        match mode {
+            ImportMode::Unencrypted(window) if !session.is_encrypted(room) => {
+                let envelopes = plan.envelopes().collect();
+                send_unencrypted(&pipeline, envelopes, window.max(1), &mut outcome, on_progress).await?;
+            }
+            _ => {
+                let batch =
+                    EncryptedBatch::new(room, plan.envelopes().flat_map(|envelope| envelope.operations))?;
+                send_encrypted(&pipeline, batch, &mut outcome, on_progress).await?;
+            }
+        }
+        self.file.remove().map(|()| outcome)
+    }
+}
+
+/// Keeps up to `window` requests in flight. Nonce `n` always carries envelope `n - 1`, so the order
+/// is kept even if the client does not accept a submission at first.
+async fn send_unencrypted(
+    pipeline: &Pipeline<'_>,
+    envelopes: Arc<[Envelope]>,
+    window: usize,
+    outcome: &mut ImportOutcome,
+    on_progress: impl Fn(usize, usize),
+) -> Result<(), Error> {
+    let total = envelopes.iter().map(|envelope| envelope.operations.len()).sum();
+    let (mut in_flight, mut done, mut operations_done) = (VecDeque::new(), 0, 0);
+    while let Some(oldest) = envelopes.get(done) {
+        on_progress(operations_done, total);
+        while in_flight.len() < window && done + in_flight.len() < envelopes.len() {
+            // Nothing may follow the request that creates the room until that one has succeeded.
+            if envelopes[done..done + in_flight.len()].last().is_some_and(Envelope::opens_room) {
+                break;
+            }
+            in_flight.push_back(pipeline.start_by_nonce(Arc::clone(&envelopes)));
+        }
+        let Some(submission) = in_flight.pop_front() else { break };
+        match outcome.finish(pipeline.wait(submission).await?, oldest.operations.len()) {
+            None => sleep(RETRY_DELAY).await,
+            Some(answers) if matches!(answers.first(), Some(Answer::Refused { code, .. }) if code == ROOM_EXISTS) =>
+            {
+                outcome.rejected.insert(ROOM_EXISTS.into(), 1);
+                break;
+            }
+            Some(answers) => {
+                oldest
+                    .operations
+                    .iter()
+                    .zip(answers)
+                    .for_each(|(planned, answer)| outcome.count(planned, answer));
+                (done, operations_done) = (done + 1, operations_done + oldest.operations.len());
+            }
+        }
+    }
+    Ok(())
+}
+
+/// K8: sends one request at a time, so that each is encrypted for the room's current members.
+async fn send_encrypted(
+    pipeline: &Pipeline<'_>,
+    mut batch: EncryptedBatch,
+    outcome: &mut ImportOutcome,
+    on_progress: impl Fn(usize, usize),
+) -> Result<(), Error> {
+    let total = batch.remaining();
+    while batch.remaining() > 0 {
+        on_progress(total - batch.remaining(), total);
+        let envelope = batch.next_request(pipeline.chat).await?;
+        let size = envelope.operations.len();
+        match outcome.finish(pipeline.wait(pipeline.start(envelope)).await?, size) {
+            None => sleep(RETRY_DELAY).await,
+            Some(answers) => {
+                batch.remove_finished(answers).for_each(|(planned, answer)| outcome.count(&planned, answer));
+            }
+        }
+    }
+    Ok(())
+}
+
+impl ImportOutcome {
+    /// Counts a request of `size` operations, and returns their results. Returns `None` if the
+    /// request has to be submitted again.
+    fn finish(&mut self, (result, retries): (RequestResult, u64), size: usize) -> Option<Vec<Answer>> {
+        self.retries += retries;
+        let answers = match result {
+            RequestResult::NotAccepted => return None,
+            RequestResult::Rejected { code } => vec![Answer::refused(&code, ""); size],
+            RequestResult::Committed { block, answers } => {
+                self.last_block = self.last_block.max(block);
+                answers
+            }
+        };
+        self.requests += 1;
+        Some(answers)
+    }
+
+    fn count(&mut self, planned: &PlannedOperation, answer: Answer) {
+        match answer {
+            Answer::Done(_) => self.posted += u64::from(planned.origin.is_some()),
+            // An interrupted import has registered this nick.
+            Answer::Refused { code, .. } if code == "already-registered" => {}
+            Answer::Refused { code, .. } => *self.rejected.entry(code).or_default() += 1,
+        }
+    }
+}
