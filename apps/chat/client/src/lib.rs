@@ -31,10 +31,11 @@
 //! This bot answers each `!ping` exactly once, even if it is killed and restarted, a room's key
 //! changes or a replica is replaced. [`Events`] and [`Message::reply`] explain how.
 //!
-//! # Stability
+//! # A complete user interface
 //!
-//! The items at the top level of this crate stay compatible in future versions. The hidden module
-//! `low_level`, which the `outvote chat` command uses, does not.
+//! A bot needs only [`ChatClient`]. The modules have everything else that the `outvote chat`
+//! command uses, which includes moderation, files and device management. Start with
+//! [`session::ChatSession`].
 
 // Each module uses only those that are declared above it.
 mod error;
@@ -42,19 +43,17 @@ mod notice;
 
 mod store;
 
-mod session;
+pub mod session;
 
-mod e2ee;
+pub mod e2ee;
 
-mod send_queue;
+pub mod send_queue;
 
-mod rooms;
+pub mod rooms;
 
-mod devices;
+pub mod devices;
 
 mod client;
-#[doc(hidden)]
-pub mod low_level;
 
 pub use client::{ChatClient, DeviceInfo, Event, Events, Message, Room};
 pub use error::{Error, ErrorKind, Remedy};

@@ -6,7 +6,7 @@ use crate::devices::{warn_after, warn_during};
 use crate::error::CommandError;
 use crate::tui::Tui;
 use clap::{Args, Subcommand};
-use outvote_chat_client::low_level::{check_same_chat, maintain_keys_once, parse_link};
+use outvote_chat_client::rooms::{check_same_chat, parse_link};
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::home_folder::HomeFolder;
@@ -66,7 +66,7 @@ impl Chat {
         };
         let done = runtime.block_on(warn_after(&context, done));
         if done.is_ok() && context.is_connected() {
-            runtime.block_on(maintain_keys_once(&context));
+            runtime.block_on(context.maintain_keys());
         }
         done.map_err(|failure| failure.with_room_names(&context.room_names()))
     }

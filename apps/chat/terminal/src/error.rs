@@ -3,7 +3,7 @@
 
 use outvote::ClientError;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::RoomNames;
+use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::{Error, ErrorKind, Remedy};
 use outvote_client_dir::Error as DirError;
 use outvote_command::failure::{Failure, USAGE};

@@ -4,7 +4,7 @@ use super::events::Events;
 use super::handle::{Handle, NoticeSink};
 use super::message::Message;
 use crate::devices::DeviceState;
-use crate::e2ee::{Device, maintain_keys_once};
+use crate::e2ee::Device;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::rooms::{install_committee, parse_link};
@@ -97,7 +97,7 @@ impl ChatClient {
         if !session.keyring()?.is_some_and(|keyring| keyring.read(|data| data.redeemed.contains(&link_key))) {
             session.join(&invitation, Invitation::title_in(link)).await?;
             // Publish the encryption key now, so that the room's next key reaches this device.
-            maintain_keys_once(&session).await;
+            session.maintain_keys().await;
             session.require_keyring()?.update(|data| data.redeemed.insert(link_key))?;
         }
         Ok(Self { handle: Arc::new(Handle::start(session, notices)) })

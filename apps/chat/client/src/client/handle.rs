@@ -1,6 +1,5 @@
 //! The state that a client shares with its messages and event streams.
 
-use crate::e2ee::maintain_keys_forever;
 use crate::error::Error;
 use crate::notice::Notice;
 use crate::session::{ChatSession, Frontend};
@@ -44,7 +43,7 @@ impl Handle {
             while background.send_queued().await.is_err() {
                 sleep(RESUME_DELAY).await;
             }
-            maintain_keys_forever(&background).await
+            background.maintain_keys_forever().await
         });
         Self { session, notices, task: task.abort_handle() }
     }

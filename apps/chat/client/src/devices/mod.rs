@@ -1,4 +1,9 @@
 //! One user on several devices: linking, revocation and recovery.
+//!
+//! [`DeviceState`] lists and revokes devices. To link one, an existing device publishes a
+//! [`LinkOffer`], and the new device passes its code to
+//! [`ChatSession::link_this_device`](crate::session::ChatSession::link_this_device). [`Recovery`]
+//! adds a device with a recovery code instead.
 
 mod link_offer;
 mod link_request;
@@ -10,4 +15,4 @@ mod state;
 pub use link_offer::{LinkCandidate, LinkOffer};
 pub use link_request::LinkProgress;
 pub use recovery::Recovery;
-pub use state::{DeviceState, is_listed};
+pub use state::DeviceState;

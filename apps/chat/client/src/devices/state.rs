@@ -190,7 +190,7 @@ pub(crate) fn device_limit() -> Error {
 }
 
 /// Returns true if a key is on the current device list.
-pub const fn is_listed(_: &PublicKey, known: &DeviceRecord) -> bool {
+pub(crate) const fn is_listed(_: &PublicKey, known: &DeviceRecord) -> bool {
     known.struck.is_none()
 }
 

@@ -19,18 +19,21 @@ const MAINTENANCE_TIMEOUT: Duration = Duration::from_secs(6);
 /// How often a long-running client runs the maintenance.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Runs the maintenance once, as a short-lived client should before it exits. Errors are ignored,
-/// because the next run tries again.
-pub async fn maintain_keys_once(session: &ChatSession) {
-    let _ =
-        timeout(MAINTENANCE_TIMEOUT, async { maintain_keys(&session.reopen().await?, false).await }).await;
-}
+impl ChatSession {
+    /// Renews this device's encryption key, and requests and shares room keys. A short-lived client
+    /// should call this before it exits. Errors are ignored, because the next run tries again.
+    pub async fn maintain_keys(&self) {
+        let _ =
+            timeout(MAINTENANCE_TIMEOUT, async { maintain_keys(&self.reopen().await?, false).await }).await;
+    }
 
-/// Runs the maintenance periodically, forever.
-pub async fn maintain_keys_forever(session: &ChatSession) -> std::convert::Infallible {
-    loop {
-        let _ = maintain_keys(session, true).await;
-        sleep(MAINTENANCE_INTERVAL).await;
+    /// Like [`ChatSession::maintain_keys`], but repeats forever. A long-running client should run
+    /// this in a task.
+    pub async fn maintain_keys_forever(&self) -> std::convert::Infallible {
+        loop {
+            let _ = maintain_keys(self, true).await;
+            sleep(MAINTENANCE_INTERVAL).await;
+        }
     }
 }
 

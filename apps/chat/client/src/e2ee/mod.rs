@@ -1,10 +1,13 @@
-//! End-to-end encryption. Everything that a session reads passes through `decrypt`.
+//! End-to-end encryption.
 //!
-//! `device_lists` and `rotations` verify the device lists and rosters that replicas report, and
-//! `encrypt` chooses or rotates a room's key. `maintenance` renews this device's encryption key,
-//! and uses `key_sharing` to send room keys to devices that lack them. `notebook` synchronises the
-//! user's devices. Rule numbers such as K4 refer to `docs/reference/encryption.md`.
+//! A session encrypts and decrypts by itself. Use [`Device`] to turn on encryption in a room, or to
+//! show a room's verified members and safety number. [`Keyring`] has the local data of encrypted
+//! rooms. Rule numbers such as K4 refer to `docs/reference/encryption.md`.
 
+// Everything that a session reads passes through `decrypt`. `device_lists` and `rotations` verify
+// the device lists and rosters that replicas report, and `encrypt` chooses or rotates a room's key.
+// `maintenance` renews this device's encryption key, and uses `key_sharing` to send room keys to
+// devices that lack them. `notebook` synchronises the user's devices.
 mod admission;
 mod decrypt;
 mod device;
@@ -18,9 +21,8 @@ mod room_names;
 mod rotations;
 mod verified_names;
 
+pub use crate::store::Keyring;
 pub(crate) use decrypt::HIDDEN_CONTENT;
 pub use device::Device;
 pub use encrypt::KeyState;
 pub(crate) use encrypt::encrypt_file;
-pub use maintenance::{maintain_keys_forever, maintain_keys_once};
-pub use notebook::sync_from_other_devices;

@@ -84,11 +84,13 @@ impl Preferences {
     }
 }
 
-/// Brings all encrypted rooms up to date, and applies the notes from the user's other devices.
-pub async fn sync_from_other_devices(session: &ChatSession) -> Result<(), Error> {
-    let Some(device) = Device::of(&session.reader().await?) else { return Ok(()) };
-    device.sync_rooms().await?;
-    device.read_notes(session).await
+impl ChatSession {
+    /// Brings all encrypted rooms up to date, and applies the notes from the user's other devices.
+    pub async fn sync_from_other_devices(&self) -> Result<(), Error> {
+        let Some(device) = Device::of(&self.reader().await?) else { return Ok(()) };
+        device.sync_rooms().await?;
+        device.read_notes(self).await
+    }
 }
 
 impl Device {

@@ -18,7 +18,7 @@ impl ChatSession {
     }
 
     /// Like `compose`, but takes the encoded `bytes`, which may contain extra fields.
-    pub async fn compose_encoded(
+    pub(crate) async fn compose_encoded(
         &self,
         room: String,
         content: &Content,

@@ -1,4 +1,8 @@
 //! Finds, lists, joins, reads and writes rooms.
+//!
+//! Most of this is done by methods of [`ChatSession`](crate::session::ChatSession) and
+//! [`Reader`](crate::session::Reader). This module adds the functions that set up a directory from
+//! an invitation link, and [`Pages`] for reading long rooms.
 
 mod attachments;
 mod compose;
@@ -10,6 +14,7 @@ mod read;
 mod resolve;
 mod unread;
 
+pub use crate::store::RoomNames;
 pub use join::{check_same_chat, install_committee, parse_link};
 pub use list::merge_rooms;
 pub use pages::{Page, Pages};

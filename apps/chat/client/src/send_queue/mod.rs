@@ -1,8 +1,10 @@
 //! Sends operations in order, exactly once, and encrypted if their room is.
 //!
-//! `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `import`
-//! sends many messages at once through `pipeline`, and `batch` encrypts them.
+//! [`ChatSession::send`](crate::session::ChatSession::send) sends one operation, and [`Importer`]
+//! sends many.
 
+// `delivery` manages the queue, `attempt` makes one attempt, and `retry` repeats attempts. `import`
+// sends many messages at once through `pipeline`, and `batch` encrypts them.
 mod attempt;
 mod batch;
 mod delivery;

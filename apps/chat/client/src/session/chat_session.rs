@@ -81,11 +81,6 @@ impl ChatSession {
         })
     }
 
-    /// Returns the client directory.
-    pub const fn dir(&self) -> &ClientDir {
-        &self.dir
-    }
-
     /// Returns the name that the session was created with, or `None` for the default user.
     pub fn chosen_name(&self) -> Option<&str> {
         self.name.as_deref()

@@ -1,4 +1,34 @@
-//! A user's connection to the replicas: signed queries, and requests that are sent unchanged.
+//! A user's connection to the replicas.
+//!
+//! [`ChatSession`] resolves names and sends operations, and its [`Reader`] sends signed queries and
+//! decrypts the responses. Operations, queries and responses are the types of `outvote_chat`.
+//!
+//! ```no_run
+//! use outvote_chat::ChatOperation;
+//! use outvote_chat_client::session::{ChatSession, Frontend};
+//! use outvote_chat_client::{Error, Notice};
+//! use outvote_client_dir::ClientDir;
+//! use std::sync::Arc;
+//!
+//! struct Console;
+//!
+//! impl Frontend for Console {
+//!     fn notice(&self, notice: &Notice) {
+//!         eprintln!("{notice}");
+//!     }
+//! }
+//!
+//! async fn remove_ben() -> Result<(), Error> {
+//!     let dir = ClientDir::new("chat-data");
+//!     let session = ChatSession::new(dir, Some("ada".into()), Arc::new(Console));
+//!     let room = session.resolve_room("garden").await?;
+//!     let member = session.find_person("ben").await?;
+//!     session.send(&ChatOperation::Remove { room, member }).await?;
+//!     // Unlike `ChatClient`, a session has no background task.
+//!     session.maintain_keys().await;
+//!     Ok(())
+//! }
+//! ```
 
 mod chat_session;
 mod freshness;
@@ -9,11 +39,11 @@ mod queries;
 mod reader;
 mod responses;
 
+pub use crate::store::{NotifyLevel, NotifyLevels};
 pub use chat_session::{ChatSession, check_name};
 pub(crate) use chat_session::{LastReview, no_identity};
 pub(crate) use freshness::DualInstant;
 pub use frontend::Frontend;
 pub use outbox::Sent;
-pub use queries::without_role;
 pub use reader::Reader;
-pub use responses::{INVITATION_NEEDED, invitation_required, unexpected_response, upgrade_required};
+pub use responses::{invitation_required, unexpected_response, upgrade_required};

@@ -14,7 +14,7 @@ use outvote_client_dir::connection::settled;
 use outvote_client_dir::identities::UNSENT;
 use outvote_client_dir::sending::Sender;
 use outvote_crypto::KeyPair;
-use outvote_types::{Digest, Sequence};
+use outvote_types::{Digest, PublicKey, Sequence};
 use std::path::Path;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -66,8 +66,24 @@ fn record_rejection(queue: &Path, operation: &[u8]) {
 }
 
 impl ChatSession {
+    /// Returns this device's public signing key. Fails if there is no user.
+    pub fn device_key(&self) -> Result<PublicKey, Error> {
+        Ok(self.sender()?.key())
+    }
+
+    /// Returns the name under which the directory stores the user's key. Fails if there is no user.
+    pub fn user_name(&self) -> Result<String, Error> {
+        Ok(self.sender()?.name().into())
+    }
+
+    /// Deletes the user's key. Call this only if it is certain that no name was registered for the
+    /// key, because that name would be lost forever.
+    pub fn delete_unregistered_key(&self) -> Result<(), Error> {
+        self.sender().map(|sender| sender.forget_identity())
+    }
+
     /// Returns the sender that submits requests as the current user. Fails if there is no user.
-    pub fn sender(&self) -> Result<Arc<Sender>, Error> {
+    pub(crate) fn sender(&self) -> Result<Arc<Sender>, Error> {
         if let Some(sender) = self.sender.get() {
             return Ok(Arc::clone(sender));
         }

@@ -128,6 +128,6 @@ impl ChatSession {
 }
 
 /// Converts a member under rules version 1, which has no roles.
-pub fn without_role(MemberView { key, name, since_us }: MemberView) -> PersonInRoom {
+fn without_role(MemberView { key, name, since_us }: MemberView) -> PersonInRoom {
     PersonInRoom { key, name, role: Role::Member, since_us, muted_until_us: 0 }
 }

@@ -6,7 +6,7 @@ use outvote_client::{Answered, Client, Outcome};
 use outvote_types::{Answer, PublicKey, Sequence};
 
 /// The error code with which an invitation-only chat rejects unregistered users.
-pub const INVITATION_NEEDED: &str = "invitation-needed";
+pub(super) const INVITATION_NEEDED: &str = "invitation-needed";
 
 /// Sends an unsigned query, and returns the response on which `f + 1` replicas agreed.
 pub(crate) async fn query_unsigned(

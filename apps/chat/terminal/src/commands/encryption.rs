@@ -8,7 +8,8 @@ use clap::Args;
 use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title};
-use outvote_chat_client::low_level::{Device, upgrade_required};
+use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::session::upgrade_required;
 use serde_json::json;
 
 /// Turns on end-to-end encryption for an older private room that you own.

@@ -10,7 +10,8 @@ use outvote_chat::terminal::escape_name;
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, InvitationView, MAX_GUESTS, Opens,
 };
-use outvote_chat_client::low_level::{Sent, parse_link, unexpected_response};
+use outvote_chat_client::rooms::parse_link;
+use outvote_chat_client::session::{Sent, unexpected_response};
 use outvote_command::address::{addresses_for_link, is_loopback_address};
 use outvote_command::output::note;
 use outvote_command::time_format::format_duration;

@@ -7,7 +7,7 @@ use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Invitation, InvitationState, LOBBY, Opens, ReadMark,
     owner_link_operation,
 };
-use outvote_chat_client::low_level::invitation_required;
+use outvote_chat_client::session::invitation_required;
 use outvote_command::identities::Identities;
 use outvote_command::output::note;
 use outvote_types::WallTime;

@@ -8,8 +8,8 @@ use clap::Args;
 use outvote_chat::sealed::RosterEntry;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
-use outvote_chat::{ChatOperation, MemberView, PersonInRoom, Role};
-use outvote_chat_client::low_level::{Device, without_role};
+use outvote_chat::{ChatOperation, PersonInRoom, Role};
+use outvote_chat_client::e2ee::Device;
 use outvote_command::time_format::format_duration;
 use serde_json::json;
 
@@ -53,7 +53,7 @@ impl Members {
         // The replicas could leave out somebody who can read the room.
         for RosterEntry { person: key, name, .. } in readers {
             if people.iter().all(|one| one.key != key) {
-                people.push(without_role(MemberView { key, name, since_us: 0 }));
+                people.push(PersonInRoom { key, name, role: Role::Member, since_us: 0, muted_until_us: 0 });
             }
         }
         let mut known = context.reader().await?.known_people();

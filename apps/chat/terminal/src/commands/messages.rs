@@ -9,7 +9,7 @@ use clap::Args;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::MAX_SYMBOL_BYTES;
 use outvote_chat::{ChatAnswer, ChatOperation, Content, EntryView, MAX_PAGE};
-use outvote_chat_client::low_level::Device;
+use outvote_chat_client::e2ee::Device;
 use outvote_command::output::note;
 use outvote_command::time_format::DAY_US;
 use outvote_types::BoundedVec;

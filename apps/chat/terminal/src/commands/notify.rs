@@ -5,7 +5,7 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::{Args, ValueEnum};
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::{NotifyLevel, sync_from_other_devices};
+use outvote_chat_client::session::NotifyLevel;
 use serde_json::json;
 
 /// Shows or sets which messages in a room trigger a notification in `chat tui`.
@@ -35,9 +35,9 @@ enum Level {
 impl Notify {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         // Fail early if no identity exists, because the setting is stored per user.
-        context.sender()?;
+        context.device_key()?;
         if self.level.is_none() {
-            sync_from_other_devices(context).await?;
+            context.sync_from_other_devices().await?;
         }
         let (room, mut levels) = (context.resolve_room(&self.room).await?, context.notify_levels()?);
         if let Some(level) = self.level {

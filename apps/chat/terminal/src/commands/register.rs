@@ -7,7 +7,7 @@ use crate::import::adopt;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::{ChatOperation, InvitationState, Refusal};
-use outvote_chat_client::low_level::{INVITATION_NEEDED, check_name, maintain_keys_once};
+use outvote_chat_client::session::check_name;
 use outvote_command::identities::Identities;
 use outvote_types::limits::MAX_REPLICAS;
 use serde_json::json;
@@ -43,7 +43,7 @@ impl Register {
         let (identity, is_new) = identities.load_or_create(&self.name)?;
         let (name, key, file) = (identity.name, identity.keys.public_key(), identity.file);
         let context = CommandContext::new(folder, Some(name.clone()));
-        let sender = context.sender()?;
+        context.device_key()?;
         if is_new {
             context.require_keyring()?.record_person(&key);
         }
@@ -56,7 +56,7 @@ impl Register {
                     // Delete the new key only if it certainly has no name. Deleting a registered
                     // key would lose that name forever.
                     if (is_new || is_adopted) && matches!(held, Ok(None)) {
-                        sender.forget_identity();
+                        context.delete_unregistered_key()?;
                     }
                     return Err(failure);
                 }
@@ -68,7 +68,7 @@ impl Register {
             Err(_) => {}
         }
         identities.set_default(&name)?;
-        maintain_keys_once(&context).await;
+        context.maintain_keys().await;
         let result = json!({"name": name, "key": key.to_hex(), "file": file.to_string_lossy()});
         Ok(CommandOutput::new(result, format!("{name} is registered; the key is in {}", file.display())))
     }
@@ -79,7 +79,7 @@ impl Register {
 async fn take_name(context: &CommandContext, name: &str) -> Result<(), CommandError> {
     let operation = ChatOperation::Register { name: name.into() };
     let finished = context.execute_plain(None, &operation).await.map_err(CommandError::from);
-    if !finished.as_ref().is_err_and(|failure| failure.has_code(INVITATION_NEEDED)) {
+    if !finished.as_ref().is_err_and(|failure| failure.has_code(Refusal::InvitationNeeded.code())) {
         return finished.map(drop);
     }
     // Do not use up an invitation for a key that already has a name.

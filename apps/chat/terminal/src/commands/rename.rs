@@ -7,7 +7,7 @@ use clap::{ArgGroup, Args, ValueEnum};
 use outvote_chat::sealed::is_random_name;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::{ChatOperation, MAX_SIGN_BYTES, Title, is_name};
-use outvote_chat_client::low_level::Device;
+use outvote_chat_client::e2ee::Device;
 
 /// Changes the title, icon or colour of a room that you own or moderate.
 ///

@@ -16,7 +16,8 @@ use outvote_chat::view::Timeline;
 use outvote_chat::{
     ChatAnswer, ChatOperation, ChatQuestion, Content, EntryView, PersonName, ReadMark, Reported,
 };
-use outvote_chat_client::low_level::{Device, Reader, unexpected_response};
+use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_types::{Blob, BoundedVec};
 use serde_json::json;
 

@@ -12,9 +12,9 @@ use outvote_chat::{
     Access, ChatAnswer, ChatOperation, ChatQuestion, Content, Refusal, RoomSummary, RoomView, Title,
     composed, is_name,
 };
-use outvote_chat_client::low_level::{
-    Device, check_name, merge_rooms, sync_from_other_devices, unexpected_response,
-};
+use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::rooms::merge_rooms;
+use outvote_chat_client::session::{check_name, unexpected_response};
 use outvote_command::output::note;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -71,7 +71,7 @@ pub(crate) struct Leave {
 impl Rooms {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let reader = context.reader().await?;
-        sync_from_other_devices(context).await?;
+        context.sync_from_other_devices().await?;
         let marks = context.read_marks()?;
         let (listed, own) = (reader.visible_rooms().await?, reader.joined_rooms(&marks).await?);
         let titles = reader.titles(listed.iter().map(|view| view.room.clone()).collect()).await?;

@@ -9,7 +9,7 @@ use crate::pending::receipt_command;
 use clap::Args;
 use outvote_chat::ChatAnswer;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::{Sent, unexpected_response};
+use outvote_chat_client::session::{Sent, unexpected_response};
 use outvote_command::files;
 use outvote_command::output::note;
 use serde_json::json;
@@ -49,7 +49,7 @@ impl Send {
     pub(super) async fn run(mut self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let Some(typed) = self.room.take() else { return push(context).await };
         let text = self.text()?;
-        let sender = context.sender()?;
+        context.device_key()?;
         let room = context.resolve_room_for_sending(&typed).await?;
         let operation = match self.original.as_ref().or(self.file.as_ref()) {
             Some(path) => context.upload(&room, file::prepare(path, text, self.original.is_some())?).await?,
@@ -76,15 +76,12 @@ impl Send {
         if let Some(file) = &self.receipt {
             // Supply the payload ourselves, because replicas withhold the payloads of private rooms
             // from most clients.
-            let kept = match sender
-                .client()
-                .await?
-                .receipt_at_with_payloads(block, *position, vec![payload])
-                .await
-            {
-                Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
-                Err(error) => Err(error.into()),
-            };
+            let kept =
+                match context.client().await?.receipt_at_with_payloads(block, *position, vec![payload]).await
+                {
+                    Ok(receipt) => files::replace(file, receipt.to_json().as_bytes()),
+                    Err(error) => Err(error.into()),
+                };
             // Make clear that the message was sent, or the user would send it a second time.
             kept.map_err(|why| {
                 CommandError::failed(format!(

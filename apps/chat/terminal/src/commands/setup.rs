@@ -3,7 +3,7 @@
 use super::invitations;
 use crate::error::CommandError;
 use outvote::Home;
-use outvote_chat_client::low_level::{install_committee, parse_link};
+use outvote_chat_client::rooms::{install_committee, parse_link};
 use outvote_command::home_folder::{HomeFolder, JOINED_HOME};
 use outvote_command::output::note;
 use std::path::PathBuf;

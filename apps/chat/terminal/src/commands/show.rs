@@ -13,7 +13,7 @@ use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape_lines, escape_name};
 use outvote_chat::view::{Item, People, Timeline, is_about_another, subject_of};
 use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
-use outvote_chat_client::low_level::{Reader, unexpected_response};
+use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_command::files;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;

@@ -6,7 +6,6 @@ use crate::error::CommandError;
 use clap::Args;
 use outvote_chat::MAX_PAGE;
 use outvote_chat::view::Item;
-use outvote_chat_client::low_level::maintain_keys_forever;
 use outvote_command::output;
 use outvote_command::output::Output;
 use outvote_command::stopping::StopSignal;
@@ -37,7 +36,7 @@ impl Tail {
     pub(crate) async fn run(self, context: &CommandContext, output: Output) -> Result<(), CommandError> {
         tokio::select! {
             done = self.follow(context, output) => done,
-            never = maintain_keys_forever(context) => match never {},
+            never = context.maintain_keys_forever() => match never {},
         }
     }
 

@@ -6,7 +6,7 @@ use crate::error::CommandError;
 use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::{DeviceState, LinkOffer};
+use outvote_chat_client::devices::{DeviceState, LinkOffer};
 use outvote_command::output::note;
 use serde_json::json;
 

@@ -7,7 +7,7 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::devices::OfferCode;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::LinkProgress;
+use outvote_chat_client::devices::LinkProgress;
 use outvote_command::output::note;
 use serde_json::json;
 

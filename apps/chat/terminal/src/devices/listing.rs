@@ -9,13 +9,13 @@ use crate::output::CommandOutput;
 use outvote_chat::devices::{Chain, DeviceRecord, KeyUsed};
 use outvote_chat::import::LogTime;
 use outvote_chat::{ChatOperation, SignedOperation};
-use outvote_chat_client::low_level::DeviceState;
+use outvote_chat_client::devices::DeviceState;
 use outvote_types::{PublicKey, WallTime};
 use serde_json::{Value, json};
 
 pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, CommandError> {
     let mut own = DeviceState::of(context).await?;
-    let me = context.sender()?.key();
+    let me = context.device_key()?;
     let mut told = listed(&own.chain, Some(me), &own.report.used, WallTime(context.cluster_now_us().await));
     let mut lines: Vec<_> =
         own.chain.code_uses().iter().map(|used| notices::code_used(&own.chain, used)).collect();
@@ -37,7 +37,7 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
 }
 
 pub(super) async fn of(context: &CommandContext, person: &str) -> Result<CommandOutput, CommandError> {
-    context.sender()?;
+    context.device_key()?;
     let chain = context.devices_of(context.resolve_recipient(person).await?).await?;
     Ok(listed(&chain, None, &[], WallTime(context.cluster_now_us().await)))
 }

@@ -7,7 +7,7 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use outvote_chat::devices::{Chain, CodeUse};
 use outvote_chat::import::LogTime;
-use outvote_chat_client::low_level::DeviceState;
+use outvote_chat_client::devices::DeviceState;
 use outvote_command::output::note;
 use outvote_command::time_format::now_us;
 use outvote_types::PublicKey;

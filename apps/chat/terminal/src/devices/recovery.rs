@@ -10,7 +10,8 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::devices::{Chain, RecoveryCode};
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::{ChatSession, DeviceState, Recovery};
+use outvote_chat_client::devices::{DeviceState, Recovery};
+use outvote_chat_client::session::ChatSession;
 use outvote_command::output::note;
 use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
@@ -119,13 +120,13 @@ impl Recover {
             Err(failure) => return show_pending_code(fresh.as_ref(), failure.into()),
         };
         let failure = recovery.restore_room_keys(&here).await.err().map(Into::into);
-        Ok(CommandOutput { failure, ..welcome(&own, here.sender()?.key(), fresh.as_ref()) })
+        Ok(CommandOutput { failure, ..welcome(&own, here.device_key()?, fresh.as_ref()) })
     }
 }
 
 /// Names the devices and codes that `--alone` is about to remove.
 fn announce_removal(here: &ChatSession, chain: &Chain, code: &RecoveryCode) {
-    let staying = [Some(code.keys().public_key()), here.sender().ok().map(|sender| sender.key())];
+    let staying = [Some(code.keys().public_key()), here.device_key().ok()];
     let removed: Vec<_> =
         chain.listed().map(|(key, _)| *key).filter(|key| !staying.contains(&Some(*key))).collect();
     if !removed.is_empty() {

@@ -7,7 +7,7 @@ use crate::output::CommandOutput;
 use clap::Args;
 use outvote_chat::devices::{Chain, DeviceRecord};
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::{DeviceState, is_listed};
+use outvote_chat_client::devices::DeviceState;
 use outvote_command::output::{confirm, note};
 use outvote_types::{PublicKey, WallTime};
 use serde_json::json;
@@ -141,9 +141,9 @@ fn confirm_loss(
 
 impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (mut own, me) = (DeviceState::of(context).await?, context.sender()?.key());
-        let gone = find(&own.chain, &self.which, is_listed)?;
-        let stays = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !gone.contains(key);
+        let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
+        let gone = find(&own.chain, &self.which, |_, known| known.struck.is_none())?;
+        let stays = |key: &PublicKey, known: &DeviceRecord| known.struck.is_none() && !gone.contains(key);
         if own.chain.listed().any(|(key, _)| *key == me) {
             let staying: Vec<_> =
                 own.chain.keys().filter(|(key, known)| stays(key, known)).map(|(key, _)| *key).collect();
@@ -176,7 +176,7 @@ impl Remove {
 
 impl Vote {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let (mut own, me) = (DeviceState::of(context).await?, context.sender()?.key());
+        let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
         let kept = find(&own.chain, &self.which, |_, _| true)?;
         let now = WallTime(context.cluster_now_us().await);
         if !own.chain.has_vote(&me, now) {

@@ -4,7 +4,7 @@ use super::transcript::Transcript;
 use crate::error::CommandError;
 use outvote_chat::EntryView;
 use outvote_chat::view::{Item, MessageItem, Timeline, subject_of};
-use outvote_chat_client::low_level::RoomNames;
+use outvote_chat_client::rooms::RoomNames;
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -3,7 +3,7 @@
 use outvote_chat::RoomSummary;
 use outvote_chat::terminal::escape_name;
 use outvote_chat::view::People;
-use outvote_chat_client::low_level::RoomNames;
+use outvote_chat_client::rooms::RoomNames;
 
 /// Returns a room's display name. A direct message is shown as `@` and the other person's name.
 /// Anybody can give an ordinary room such a name, so that case is marked with `(room)`.

@@ -4,7 +4,8 @@ use crate::context::CommandContext;
 use crate::error::CommandError;
 use outvote_chat::view::People;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, ChatQuestion, Title, composed};
-use outvote_chat_client::low_level::{Device, Reader, unexpected_response};
+use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::session::{Reader, unexpected_response};
 
 /// The room that an import posts in.
 #[derive(Clone, Debug, Default)]

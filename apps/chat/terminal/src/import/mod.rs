@@ -30,9 +30,9 @@ use names::NickNames;
 use outvote::KeyPair;
 use outvote_chat::import::{ImportPlan, Message, Posted, without_importer};
 use outvote_chat::{composed, is_name};
-use outvote_chat_client::low_level::{
-    Device, ImportMode, ImportOutcome, Importer, Reader, invitation_required,
-};
+use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::send_queue::{ImportMode, ImportOutcome, Importer};
+use outvote_chat_client::session::{Reader, invitation_required};
 use outvote_command::identities::Identities;
 use outvote_command::output::{Output, confirm, note};
 use outvote_command::progress::bar;

@@ -7,7 +7,7 @@ use crate::error::CommandError;
 use crate::output::counted;
 use outvote_chat::import::ImportPlan;
 use outvote_chat::terminal::escape_name;
-use outvote_chat_client::low_level::ImportOutcome;
+use outvote_chat_client::send_queue::ImportOutcome;
 use outvote_command::output::Output;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};

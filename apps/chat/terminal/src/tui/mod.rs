@@ -20,7 +20,6 @@ use clap::Args;
 use keyboard::Action;
 use notices::Notices;
 use outvote_chat::view::Outgoing;
-use outvote_chat_client::low_level::{maintain_keys_once, sync_from_other_devices};
 use outvote_command::output::{line, note, redirect_notes};
 use outvote_command::stopping::StopSignal;
 use ratatui::crossterm::event::{DisableBracketedPaste, EnableBracketedPaste, Event};
@@ -69,16 +68,16 @@ impl Tui {
         let (updates, news) = mpsc::channel(QUEUE);
         let context = Arc::new(context);
         context.listen(worker::listener(&updates));
-        let sender = context.sender()?;
+        let (device_key, user_name) = (context.device_key()?, context.user_name()?);
         let reader = context.reader().await?;
         let room = match &self.room {
             Some(room) => Some(context.resolve_room(room).await?),
             None => None,
         };
         // If the replicas do not respond, the interface still opens and displays the problem.
-        let _ = timeout(SYNC_TIMEOUT, sync_from_other_devices(&context)).await;
-        let me = context.stored_person().unwrap_or(sender.key());
-        let mut state = State::new(sender.name().into(), me, context.read_marks()?, room.clone());
+        let _ = timeout(SYNC_TIMEOUT, context.sync_from_other_devices()).await;
+        let me = context.stored_person().unwrap_or(device_key);
+        let mut state = State::new(user_name.clone(), me, context.read_marks()?, room.clone());
         let drafts = context.drafts()?;
         state.names = context.room_names();
         state.people = reader.known_people();
@@ -105,14 +104,14 @@ impl Tui {
         if state.outbox.messages().iter().any(Outgoing::is_open) {
             note(&format!(
                 "your last message has not been sent yet. {}",
-                queued_hint(context.folder.path(), sender.name(), context.chosen_name().is_none())
+                queued_hint(context.folder.path(), &user_name, context.chosen_name().is_none())
             ));
         }
         context.save_read_marks(&state.rooms.marks())?;
         if state.drafts(&drafts) != drafts {
             context.save_drafts(&state.drafts(&drafts))?;
         }
-        let _ = timeout(EXIT_TIMEOUT, maintain_keys_once(&context)).await;
+        let _ = timeout(EXIT_TIMEOUT, context.maintain_keys()).await;
         ended
     }
 }

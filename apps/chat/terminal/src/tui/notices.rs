@@ -5,7 +5,7 @@ use super::state::{Notification, State};
 use crate::context::CommandContext;
 use outvote_chat::Content;
 use outvote_chat::terminal::{escape, escape_name};
-use outvote_chat_client::low_level::{NotifyLevel, NotifyLevels};
+use outvote_chat_client::session::{NotifyLevel, NotifyLevels};
 use outvote_command::home_folder::is_set;
 use ratatui::crossterm::event::{DisableFocusChange, EnableFocusChange};
 use ratatui::crossterm::execute;

@@ -6,7 +6,9 @@ use crate::context::{CommandContext, Listener};
 use crate::error::CommandError;
 use outvote_chat::view::DeliveryStatus;
 use outvote_chat::{Access, ChatAnswer, ChatOperation, EntryView, MAX_PAGE, ReadMark, RoomSummary};
-use outvote_chat_client::low_level::{Device, Reader, RoomNames, check_name, maintain_keys_forever};
+use outvote_chat_client::e2ee::Device;
+use outvote_chat_client::rooms::RoomNames;
+use outvote_chat_client::session::{Reader, check_name};
 use outvote_command::cluster_report;
 use serde_json::Value;
 use std::pin::pin;
@@ -113,7 +115,7 @@ impl Worker {
             while tending.send_queued().await.is_err() {
                 tokio::time::sleep(STATUS_INTERVAL).await;
             }
-            maintain_keys_forever(&tending).await
+            tending.maintain_keys_forever().await
         });
         Self { context, reader, room, marks, updates }
     }
