@@ -4,6 +4,7 @@
 mod access;
 mod all_lie;
 mod bot;
+mod bot_failures;
 mod devices;
 mod devices_all_lie;
 mod import;
