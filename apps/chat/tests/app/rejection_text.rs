@@ -5,6 +5,25 @@ use outvote_chat::sealed::SealRefusal;
 use outvote_chat::{InvitationState, Refusal, explain_rejection};
 use outvote_types::WallTime;
 
+/// A rejection, and its wording in Rust programs. The web app's tests read the same file.
+#[derive(serde::Deserialize)]
+struct Vector {
+    code: String,
+    message: String,
+    rust: String,
+}
+
+fn vectors() -> Vec<Vector> {
+    serde_json::from_str(include_str!("../rejections.json")).unwrap()
+}
+
+#[test]
+fn rejections_are_worded_as_in_the_shared_vectors() {
+    for Vector { code, message, rust } in vectors() {
+        assert_eq!(explain_rejection(&code, &message), rust);
+    }
+}
+
 fn explain(refusal: &Refusal) -> String {
     explain_rejection(refusal.code(), &refusal.to_string())
 }
@@ -55,6 +74,9 @@ fn unclear_rejections_are_translated_and_keep_their_names() {
     let all = named.into_iter().chain(others);
     for refusal in all.chain(devices.map(Refusal::Device)).chain(encryption.map(Refusal::Seal)) {
         assert_ne!(explain(&refusal), refusal.to_string(), "{refusal:?} has no translation");
+        let is_listed =
+            |vector: &Vector| vector.code == refusal.code() && vector.message == refusal.to_string();
+        assert!(vectors().iter().any(is_listed), "rejections.json lacks `{refusal}`");
     }
 }
 

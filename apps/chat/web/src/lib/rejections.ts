@@ -24,6 +24,7 @@ const TRANSLATIONS: readonly (readonly [string, string, string])[] = [
   ['room-is-sealed', '', 'a direct message is for two people. Create a room instead'],
   ['text-too-long', '', 'the message is too long. Send it in parts'],
   ['too-many', 'one day', 'you have reached today’s limit. Try again tomorrow'],
+  ['too-many', 'sealed rooms', 'you can be in at most 256 encrypted rooms. Leave one first'],
   ['too-many', 'seal', 'this room has too many members or devices for encryption. Create another room'],
   ['invitation-needed', '', 'this chat is by invitation. Ask a member for a link'],
   ['revoked', 'run out', 'this invitation has expired: ask the sender for a new one'],

@@ -1,10 +1,17 @@
 /** The wording in which the replicas' rejections are shown to users. */
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { describeRejection } from '../../src/lib/rejections.ts';
 
 const describe = (code: string, message: string) => describeRejection({ code, message });
+
+test('rejections are worded as in the vectors that the Rust tests share', () => {
+  const vectors = JSON.parse(readFileSync('../tests/rejections.json', 'utf8')) as Record<'code' | 'message' | 'web', string>[];
+  assert.ok(vectors.length > 0);
+  for (const { code, message, web } of vectors) assert.equal(describe(code, message), web);
+});
 
 test('rejections that share an error code are told apart by their message', () => {
   assert.equal(describe('not-a-member', 'the key … is no member of the room "…"'), 'this person is not a member of this room');
