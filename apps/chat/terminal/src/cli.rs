@@ -62,7 +62,9 @@ impl Chat {
                 return done.map_err(|failure| failure.with_room_names(&context.room_names()));
             }
             Command::Import(command) => return command.run(context, output),
-            command => runtime.block_on(command.run(&context)).and_then(|told| told.print(output)),
+            command => runtime
+                .block_on(command.run(&context))
+                .and_then(|command_output| command_output.print(output)),
         };
         let done = runtime.block_on(warn_after(&context, done));
         if done.is_ok() && context.is_connected() {

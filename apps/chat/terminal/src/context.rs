@@ -89,14 +89,14 @@ impl CommandContext {
         let _ = self.frontend.listener.set(listener);
     }
 
-    /// Submits one operation, and returns the command's output with `words` as its text.
+    /// Submits one operation, and returns the command's output with `text` as its text.
     pub(crate) async fn run_operation(
         &self,
         operation: &ChatOperation,
-        words: String,
+        text: String,
     ) -> Result<CommandOutput, CommandError> {
         let (answer, sequence) = self.execute(operation).await?;
-        let mut output = CommandOutput::of(&answer, words)?;
+        let mut output = CommandOutput::of(&answer, text)?;
         output.value["sequence"] = self.folder.origin().number_of(sequence).0.into();
         Ok(output)
     }

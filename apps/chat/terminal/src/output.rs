@@ -8,23 +8,23 @@ use serde_json::Value;
 /// A command's output, both as JSON and as text.
 pub(crate) struct CommandOutput {
     pub(crate) value: Value,
-    pub(crate) words: String,
+    pub(crate) text: String,
     /// An error to report after printing the output, if the command only partly succeeded.
     pub(crate) failure: Option<CommandError>,
 }
 
 impl CommandOutput {
-    pub(crate) fn new(value: Value, words: impl Into<String>) -> Self {
-        Self { value, words: words.into(), failure: None }
+    pub(crate) fn new(value: Value, text: impl Into<String>) -> Self {
+        Self { value, text: text.into(), failure: None }
     }
 
-    /// Creates an output with the cluster's response as its JSON and `words` as its text.
-    pub(crate) fn of(answer: &ChatAnswer, words: impl Into<String>) -> Result<Self, CommandError> {
-        Ok(Self::new(serde_json::to_value(answer).map_err(CommandError::failed)?, words))
+    /// Creates an output with the cluster's response as its JSON and `text` as its text.
+    pub(crate) fn of(answer: &ChatAnswer, text: impl Into<String>) -> Result<Self, CommandError> {
+        Ok(Self::new(serde_json::to_value(answer).map_err(CommandError::failed)?, text))
     }
 
     pub(crate) fn print(self, output: Output) -> Result<(), CommandError> {
-        output.print(&self.value, |_| self.words)?;
+        output.print(&self.value, |_| self.text)?;
         self.failure.map_or(Ok(()), Err)
     }
 }

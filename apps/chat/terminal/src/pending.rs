@@ -11,16 +11,20 @@ const QUOTED_CHARACTERS: usize = 40;
 
 /// Describes the outcome of an operation from the outbox, in one line.
 pub(crate) fn describe_outbox_outcome(operation: &[u8], outcome: Option<&Outcome>) -> String {
-    let what = what(operation);
+    let description = describe_operation(operation);
     match outcome {
         Some(Outcome::Committed(committed)) => {
-            sent(&what, committed.answer().and_then(|answer| ChatAnswer::parse(answer).ok()))
+            describe_sent(&description, committed.answer().and_then(|answer| ChatAnswer::parse(answer).ok()))
         }
-        Some(Outcome::Rejected(why)) => {
-            format!("{what} was pending and has been rejected ({}): {}", why.code, escape(&why.reason))
+        Some(Outcome::Rejected(error)) => {
+            format!(
+                "{description} was pending and has been rejected ({}): {}",
+                error.code,
+                escape(&error.reason)
+            )
         }
         _ => format!(
-            "{what} was processed earlier, but its result is no longer available. Check `outvote chat history`"
+            "{description} was processed earlier, but its result is no longer available. Check `outvote chat history`"
         ),
     }
 }
@@ -30,29 +34,31 @@ pub(crate) fn describe_queue_outcome(
     operation: &ChatOperation,
     outcome: Result<ChatAnswer, CommandError>,
 ) -> String {
-    let what = what(&operation.encode());
+    let description = describe_operation(&operation.encode());
     match outcome {
-        Ok(answer) => sent(&what, Some(answer)),
+        Ok(answer) => describe_sent(&description, Some(answer)),
         Err(failure) if failure.rejection_reason().is_some() => {
-            format!("{what} was pending and has been {}", escape(&failure.to_string()))
+            format!("{description} was pending and has been {}", escape(&failure.to_string()))
         }
-        Err(failure) => format!("{what} was pending and could not be sent: {}", escape(&failure.to_string())),
+        Err(failure) => {
+            format!("{description} was pending and could not be sent: {}", escape(&failure.to_string()))
+        }
     }
 }
 
-fn sent(what: &str, answer: Option<ChatAnswer>) -> String {
+fn describe_sent(description: &str, answer: Option<ChatAnswer>) -> String {
     match answer {
         Some(ChatAnswer::Posted { room, index, .. }) => {
             format!(
-                "{what} was pending and has now been sent: message {index} (its receipt: {})",
+                "{description} was pending and has now been sent: message {index} (its receipt: {})",
                 receipt_command(&room, index)
             )
         }
-        _ => format!("{what} was pending and has now been sent"),
+        _ => format!("{description} was pending and has now been sent"),
     }
 }
 
-fn what(operation: &[u8]) -> String {
+fn describe_operation(operation: &[u8]) -> String {
     match ChatOperation::decode(operation) {
         Ok(ChatOperation::Post { room, text }) => {
             format!("{} in {}", quote_start(&text), escape_name(&room))

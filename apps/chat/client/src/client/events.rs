@@ -197,7 +197,7 @@ async fn poll_room(
     let (reader, me) = (&device.reader, device.person().await?);
     if !cursor.rooms.contains_key(room) {
         // K10: learn whether a new room is encrypted before accepting any plaintext from it.
-        for status in device.seals(&[room]).await?.0 {
+        for status in device.encryption_statuses(&[room]).await?.0 {
             device.catch_up_to_read(&status).await?;
         }
         let next = first_index_since_joining(reader, room, me).await?;

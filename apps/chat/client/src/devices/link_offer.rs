@@ -141,7 +141,7 @@ async fn make_offer(session: &ChatSession, key: PublicKey, until: WallTime) -> R
 
 /// Waits for the answer to an offer. The caller must authenticate it.
 async fn wait_for_answer(reader: &Reader, key: PublicKey) -> Result<Proposal, Error> {
-    let too_late = || {
+    let expired_error = || {
         Error::refused("no device answered in time: the code was not entered on a new device")
             .with_remedy(Remedy::NewPairingCode)
     };
@@ -155,7 +155,7 @@ async fn wait_for_answer(reader: &Reader, key: PublicKey) -> Result<Proposal, Er
             }
             sleep(POLL_INTERVAL).await;
         }
-        Err(too_late())
+        Err(expired_error())
     };
-    timeout(LINK_TIMEOUT, waiting).await.map_err(|_| too_late())?
+    timeout(LINK_TIMEOUT, waiting).await.map_err(|_| expired_error())?
 }

@@ -18,9 +18,9 @@ impl DeviceState {
         code: &RecoveryCode,
     ) -> Result<(), Error> {
         let me = session.sender()?.key();
-        let stays = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !known.is_code;
+        let is_kept = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !known.is_code;
         let next =
-            |chain: &Chain| next_list((chain, me), stays, Vec::new(), vec![code.listed(&chain.person())]);
+            |chain: &Chain| next_list((chain, me), is_kept, Vec::new(), vec![code.listed(&chain.person())]);
         self.change(session, None, next).await.map(drop)
     }
 
@@ -136,14 +136,14 @@ impl<'a> Recovery<'a> {
     ) -> Result<(), Error> {
         let keys = self.code.keys();
         let code_key = keys.public_key();
-        let stays = |key: &PublicKey, known: &DeviceRecord| {
+        let is_kept = |key: &PublicKey, known: &DeviceRecord| {
             !self.revokes_others && is_listed(key, known) && *key != code_key
         };
         let next = |chain: &Chain| {
             let code = self
                 .new_code
                 .map_or_else(|| DeviceEntry::again(code_key), |code| code.listed(&chain.person()));
-            chain.next(stays, vec![device.clone()], vec![code]).map_err(|_| {
+            chain.next(is_kept, vec![device.clone()], vec![code]).map_err(|_| {
                 let message = format!(
                     "you have reached the limit of {MAX_DEVICES} devices. Remove one from a device that \
                      is already linked, or remove all others as part of the recovery"

@@ -10,17 +10,17 @@ impl DeviceState {
     /// Revokes these devices and recovery codes.
     pub async fn revoke(&mut self, session: &ChatSession, keys: &[PublicKey]) -> Result<(), Error> {
         let me = session.sender()?.key();
-        let stays = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !keys.contains(key);
+        let is_kept = |key: &PublicKey, known: &DeviceRecord| is_listed(key, known) && !keys.contains(key);
         let next = |chain: &Chain| {
             if chain.key(&me).is_none_or(|known| !is_listed(&me, known)) {
                 return Err(Error::refused("this device was removed, so it cannot remove other devices"));
             }
-            if chain.listed().all(|(key, known)| stays(key, known)) {
+            if chain.listed().all(|(key, known)| is_kept(key, known)) {
                 return Err(Error::refused(
                     "another device has just made the same change, so there is nothing left to remove",
                 ));
             }
-            next_list((chain, me), stays, Vec::new(), Vec::new())
+            next_list((chain, me), is_kept, Vec::new(), Vec::new())
         };
         self.change(session, None, next).await.map(drop)
     }

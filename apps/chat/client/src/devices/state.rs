@@ -110,7 +110,7 @@ impl DeviceState {
                 None => session.execute_plain(Some(&session.identity()?.keys), &operation).await,
             };
             tries += 1;
-            let holds = match done {
+            let has_taken_effect = match done {
                 Ok((ChatAnswer::DevicesSet { waits: true, .. }, _)) => return Ok(false),
                 Ok((ChatAnswer::DevicesSet { .. }, _)) => true,
                 Ok(_) => return Err(unexpected_response()),
@@ -121,7 +121,7 @@ impl DeviceState {
             };
             let number = self.chain.number() + 1;
             let caught_up = catch_up(session, &reader, &mut self.chain, number).await;
-            if holds {
+            if has_taken_effect {
                 // The list is committed, so succeed even if reading it back failed.
                 self.save(session);
                 return Ok(true);
@@ -170,18 +170,18 @@ pub(crate) async fn catch_up(
         .with_remedy(Remedy::CheckCluster))
 }
 
-/// Builds the next device list from the keys that pass `stays`, plus the new devices and codes.
+/// Builds the next device list from the keys that pass `is_kept`, plus the new devices and codes.
 /// This device also gives itself a label if it has none.
 pub(crate) fn next_list(
     (chain, me): (&Chain, PublicKey),
-    stays: impl Fn(&PublicKey, &DeviceRecord) -> bool,
+    is_kept: impl Fn(&PublicKey, &DeviceRecord) -> bool,
     mut devices: Vec<DeviceEntry>,
     codes: Vec<DeviceEntry>,
 ) -> Result<DeviceList, Error> {
-    if chain.key(&me).is_some_and(|known| known.label.is_empty() && stays(&me, known)) {
+    if chain.key(&me).is_some_and(|known| known.label.is_empty() && is_kept(&me, known)) {
         devices.push(DeviceEntry { label: default_label(), ..DeviceEntry::again(me) });
     }
-    chain.next(stays, devices, codes).map_err(|_| device_limit())
+    chain.next(is_kept, devices, codes).map_err(|_| device_limit())
 }
 
 pub(crate) fn device_limit() -> Error {

@@ -28,7 +28,7 @@ impl Device {
         let checked = self.prepare_key(session, &room).await?.checked;
         if has_history && self.share(session, &room, Recipients::Member(person)).await? == 0 {
             // A device can request the keys that its roster entry covers, but no older ones.
-            if checked.roster().seat(&person).is_some_and(|seat| seat.first_key > first_key) {
+            if checked.roster().seat(&person).is_some_and(|entry| entry.first_key > first_key) {
                 return Err(Error::invalid_input(
                     "the history was not shared, because none of this member's devices supports encrypted rooms yet. Ask \
                      them to update and open the chat, then invite them again",

@@ -49,8 +49,8 @@ impl Device {
         }
         let lacks_names = self.keyring.room(room, RoomRecord::lacks_names);
         if lacks_names || self.is_any_unknown(room, &entries) || !self.keyring.is_encrypted(room) {
-            for seal in self.seals(&[room]).await?.0 {
-                self.catch_up_to_read(&seal).await?;
+            for status in self.encryption_statuses(&[room]).await?.0 {
+                self.catch_up_to_read(&status).await?;
             }
         }
         if !self.keyring.is_encrypted(room) {
@@ -62,27 +62,29 @@ impl Device {
 
     fn is_any_unknown(&self, room: &str, entries: &[EntryView]) -> bool {
         let checked = self.checked(room);
-        let mut lines = entries.iter().filter_map(|entry| EncryptedMessage::read(&entry.content));
-        let lacks = |line: EncryptedMessage<'_>| {
-            self.secret(room, &line).is_none() || checked.number_of(&line.rotation).is_none()
+        let mut messages = entries.iter().filter_map(|entry| EncryptedMessage::read(&entry.content));
+        let lacks_key = |message: EncryptedMessage<'_>| {
+            self.secret(room, &message).is_none() || checked.number_of(&message.rotation).is_none()
         };
-        lines.any(lacks)
+        messages.any(lacks_key)
     }
 
     /// Returns true if a stored entry is a message that this user is entitled to read, but whose
     /// key has not reached this device or has not been verified yet.
     pub(crate) fn awaits_key(&self, room: &str, stored: &EntryView) -> bool {
-        let Some(line) = EncryptedMessage::read(&stored.content).filter(|_| !is_about_another(stored)) else {
+        let Some(message) = EncryptedMessage::read(&stored.content).filter(|_| !is_about_another(stored))
+        else {
             return false;
         };
         let first_key = self.keyring.room(room, |data| data.progress.first_key);
-        let is_missing = |number| number >= first_key && self.secret(room, &line).is_none();
-        self.keyring.is_encrypted(room) && self.checked(room).number_of(&line.rotation).is_none_or(is_missing)
+        let is_missing = |number| number >= first_key && self.secret(room, &message).is_none();
+        self.keyring.is_encrypted(room)
+            && self.checked(room).number_of(&message.rotation).is_none_or(is_missing)
     }
 
     /// Derives the secret that decrypts one entry, if this device has the room key.
-    pub(crate) fn secret(&self, room: &str, line: &EncryptedMessage<'_>) -> Option<MessageSecret> {
-        Some(self.keyring.room(room, |data| data.key(&line.rotation))?.secret_of(line))
+    pub(crate) fn secret(&self, room: &str, message: &EncryptedMessage<'_>) -> Option<MessageSecret> {
+        Some(self.keyring.room(room, |data| data.key(&message.rotation))?.secret_of(message))
     }
 
     /// Decrypts a stored entry with its secret. Returns `None` unless the secret fits and one of
@@ -93,7 +95,7 @@ impl Device {
         secret: &MessageSecret,
     ) -> Result<Option<Vec<u8>>, Error> {
         self.fetch_lists([stored.key].into()).await?;
-        let opened = EncryptedMessage::read(&stored.content).and_then(|line| line.open(secret));
+        let opened = EncryptedMessage::read(&stored.content).and_then(|message| message.open(secret));
         Ok(opened
             .filter(|opened| self.lists(&stored.key).ever_had(&opened.device))
             .map(|opened| opened.content))
@@ -106,8 +108,8 @@ impl Device {
         mut entries: Vec<EntryView>,
     ) -> Result<Vec<EntryView>, Error> {
         let open = |entry: &EntryView| {
-            let line = EncryptedMessage::read(&entry.content)?;
-            line.open(&self.secret(room, &line)?)
+            let message = EncryptedMessage::read(&entry.content)?;
+            message.open(&self.secret(room, &message)?)
         };
         let opened: Vec<Option<DecryptedMessage>> = entries.iter().map(open).collect();
         let validity = self.validity(room, &entries, &opened).await?;
@@ -173,9 +175,9 @@ impl Device {
             context.salts.clear();
         }
         let is_valid = |(entry, signer): (&EntryView, Option<_>)| {
-            let is_vouched = signer.is_some_and(|signer| !unverified.contains(&signer));
-            EncryptedMessage::read(&entry.content).filter(|_| is_vouched).is_some_and(|line| {
-                let first = context.salts.entry(line.salt).or_insert(entry.index);
+            let is_verified = signer.is_some_and(|signer| !unverified.contains(&signer));
+            EncryptedMessage::read(&entry.content).filter(|_| is_verified).is_some_and(|message| {
+                let first = context.salts.entry(message.salt).or_insert(entry.index);
                 *first = entry.index.min(*first);
                 *first == entry.index
             })
@@ -186,17 +188,17 @@ impl Device {
     /// Returns decrypted content for display. A title is stored in the keyring instead, and is not
     /// displayed.
     fn extract_title(&self, room: &str, entry: &EntryView, content: Vec<u8>) -> Result<Vec<u8>, Error> {
-        let Some(line) = TitleEntry::read(&content) else { return Ok(content) };
+        let Some(message) = TitleEntry::read(&content) else { return Ok(content) };
         let number = EncryptedMessage::read(&entry.content)
-            .and_then(|line| self.checked(room).number_of(&line.rotation));
+            .and_then(|message| self.checked(room).number_of(&message.rotation));
         let number = number.unwrap_or(0);
         if self
             .keyring
-            .room(room, |data| data.is_newer_title(&line, entry.index) || data.progress.titled < number)
+            .room(room, |data| data.is_newer_title(&message, entry.index) || data.progress.titled < number)
         {
             self.keyring.cache(|data| {
                 let room = data.room(room);
-                room.update_title(&line, entry.index);
+                room.update_title(&message, entry.index);
                 room.progress.titled = number.max(room.progress.titled);
             })?;
         }
@@ -207,10 +209,10 @@ impl Device {
     fn report_missing_keys(&self, room: &str, entries: &[EntryView]) {
         let (checked, first) = (self.checked(room), self.keyring.room(room, |data| data.progress.first_key));
         let is_missing = |entry: &&EntryView| {
-            let line =
-                EncryptedMessage::read(&entry.content).filter(|line| self.secret(room, line).is_none());
+            let message =
+                EncryptedMessage::read(&entry.content).filter(|message| self.secret(room, message).is_none());
             entry.content.starts_with(&[4])
-                && line.and_then(|line| checked.number_of(&line.rotation)) >= Some(first)
+                && message.and_then(|message| checked.number_of(&message.rotation)) >= Some(first)
         };
         let missing = entries.iter().filter(is_missing).count();
         if missing > 0 {

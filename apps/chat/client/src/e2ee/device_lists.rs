@@ -37,9 +37,9 @@ impl Device {
         let has_no_key =
             |person| self.lists(person).listed().all(|(_, known)| known.encryption_key == [0; 32]);
         let checked = Some(room).filter(|room| room.starts_with('@')).map(|room| self.checked(room))?;
-        let seat = checked.roster().seats.iter().find(|seat| has_no_key(&seat.person))?;
-        self.fetch_lists([seat.person].into()).await.ok()?;
-        has_no_key(&seat.person).then(|| seat.name.clone())
+        let entry = checked.roster().seats.iter().find(|entry| has_no_key(&entry.person))?;
+        self.fetch_lists([entry.person].into()).await.ok()?;
+        has_no_key(&entry.person).then(|| entry.name.clone())
     }
 
     /// Fetches and verifies any new device lists of these users.

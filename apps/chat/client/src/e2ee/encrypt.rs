@@ -37,8 +37,8 @@ impl Device {
     /// encrypted.
     pub async fn key_state(&self, room: &str) -> Result<Option<KeyState>, Error> {
         let asked = DualInstant::now();
-        let (mut seals, sequence) = self.seals(&[room]).await?;
-        let Some(seal) = seals.pop() else { return Ok(None) };
+        let (mut statuses, sequence) = self.encryption_statuses(&[room]).await?;
+        let Some(seal) = statuses.pop() else { return Ok(None) };
         let checked = self.catch_up(&seal).await?;
         let key = match checked
             .key_status(&seal, WallTime(now_us()), &self.chains())
@@ -79,7 +79,7 @@ impl Device {
 
     /// Returns true if messages to this room must be encrypted.
     pub async fn requires_encryption(&self, room: &str) -> Result<bool, Error> {
-        Ok(!self.seals(&[room]).await?.0.is_empty() || self.must_start_encrypted(room).await?)
+        Ok(!self.encryption_statuses(&[room]).await?.0.is_empty() || self.must_start_encrypted(room).await?)
     }
 
     async fn must_start_encrypted(&self, room: &str) -> Result<bool, Error> {

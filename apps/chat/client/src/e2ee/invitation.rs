@@ -49,28 +49,28 @@ impl Device {
         let (key, mut previous) = (invitation.ticket.public_key(), Digest::ZERO);
         let keys = Arc::new(KeyPair::from_seed(*invitation.ticket.seed()));
         let as_link = Self { reader: self.reader.signed_by(&keys), keys, keyring: Arc::clone(&self.keyring) };
-        let seal = match &status.room {
-            Some(room) => as_link.seals(&[room]).await?.0.pop(),
+        let encryption = match &status.room {
+            Some(room) => as_link.encryption_statuses(&[room]).await?.0.pop(),
             None => None,
         };
         let mut link_before = Hex::default();
-        if let Some(seal) = &seal {
+        if let Some(encryption) = &encryption {
             let me = self.person().await?;
             match self.fetch_lists([me].into()).await {
                 // A rejection is expected for a new user, who has no device lists yet.
                 Err(error) if !error.is_rejection() => return Err(error),
-                _ => previous = guest_mark(&seal.id, &me, self.lists(&me).number()),
+                _ => previous = guest_mark(&encryption.id, &me, self.lists(&me).number()),
             }
             // K3: record the link before redeeming it, because this process may exit before it
             // verifies the room. A room that is already verified needs no link to vouch for it, and
             // no link may invalidate it.
             self.keyring.update(|data| {
-                let room = data.room(&seal.room);
+                let room = data.room(&encryption.room);
                 link_before = room.link.clone();
                 if room.progress.rotations == 0 || room.link().is_some() {
                     room.link = Hex::of(&(key, invitation.inviter));
                 }
-                (room.since, room.is_typed) = (room.since.or(Some(seal.since)), true);
+                (room.since, room.is_typed) = (room.since.or(Some(encryption.since)), true);
                 if let Some(title) = title {
                     let title = Title { title: title.into(), ..Title::default() };
                     room.update_title(&TitleEntry { number: 0, title }, 0);
@@ -83,8 +83,8 @@ impl Device {
         let operation =
             ChatOperation::RedeemTicket { name, encryption_key: session.name_salt().await?, previous };
         let sent = session.submit(Some(&invitation.ticket), &operation).await;
-        if let Some(seal) = seal.filter(|_| sent.as_ref().is_err_and(Error::is_rejection)) {
-            self.keyring.update(|data| data.room(&seal.room).link = link_before)?;
+        if let Some(encryption) = encryption.filter(|_| sent.as_ref().is_err_and(Error::is_rejection)) {
+            self.keyring.update(|data| data.room(&encryption.room).link = link_before)?;
         }
         sent
     }

@@ -28,16 +28,16 @@ pub(crate) enum Recipients<'a> {
 }
 
 impl Recipients<'_> {
-    fn numbers(self, seat: &RosterEntry, reader: PublicKey) -> Option<RangeInclusive<u64>> {
+    fn numbers(self, entry: &RosterEntry, reader: PublicKey) -> Option<RangeInclusive<u64>> {
         match self {
             Self::Requests(requests) => {
                 let request =
-                    requests.iter().find(|one| (one.person, one.device) == (seat.person, reader))?;
-                Some(request.first.max(seat.first_key)..=request.last)
+                    requests.iter().find(|one| (one.person, one.device) == (entry.person, reader))?;
+                Some(request.first.max(entry.first_key)..=request.last)
             }
-            Self::Member(person) => (person == seat.person).then_some(1..=u64::MAX),
+            Self::Member(person) => (person == entry.person).then_some(1..=u64::MAX),
             Self::Device { person, device } => {
-                ((person, device) == (seat.person, reader)).then_some(1..=u64::MAX)
+                ((person, device) == (entry.person, reader)).then_some(1..=u64::MAX)
             }
         }
     }
@@ -45,13 +45,13 @@ impl Recipients<'_> {
 
 impl Device {
     /// Returns the numbers of the room keys that this user is entitled to but this device lacks.
-    pub fn missing(&self, seal: &EncryptionStatus, checked: &KeyHistory) -> Vec<u64> {
-        let lacks = |number: &u64| {
+    pub fn missing(&self, status: &EncryptionStatus, checked: &KeyHistory) -> Vec<u64> {
+        let lacks_key = |number: &u64| {
             checked
                 .key(*number)
-                .is_some_and(|key| self.keyring.room(&seal.room, |data| data.key(&key.id).is_none()))
+                .is_some_and(|key| self.keyring.room(&status.room, |data| data.key(&key.id).is_none()))
         };
-        (seal.first_key..=checked.number()).filter(lacks).collect()
+        (status.first_key..=checked.number()).filter(lacks_key).collect()
     }
 
     /// K9: requests the missing room keys. The request is repeated at most once a day, unless some
@@ -59,13 +59,14 @@ impl Device {
     pub(crate) async fn request_missing(
         &self,
         session: &ChatSession,
-        seal: &EncryptionStatus,
+        status: &EncryptionStatus,
     ) -> Result<(), Error> {
-        let (room, now) = (&*seal.room, now_us());
-        let missing = self.missing(seal, &self.checked(room));
+        let (room, now) = (&*status.room, now_us());
+        let missing = self.missing(status, &self.checked(room));
         let (Some(&first), Some(&last)) = (missing.first(), missing.last()) else { return Ok(()) };
-        let asked = self.keyring.room(room, |data| data.progress.asked);
-        if asked.is_some_and(|(at, from, to)| now.abs_diff(at) < DAY_US && from <= first && last <= to) {
+        let last_request = self.keyring.room(room, |data| data.progress.asked);
+        if last_request.is_some_and(|(at, from, to)| now.abs_diff(at) < DAY_US && from <= first && last <= to)
+        {
             return Ok(());
         }
         session.submit(None, &ChatOperation::RequestKeys { room: room.into(), first, last }).await?;
@@ -77,12 +78,12 @@ impl Device {
     pub(crate) async fn answer_requests(
         &self,
         session: &ChatSession,
-        seal: &EncryptionStatus,
+        status: &EncryptionStatus,
         is_long_running: bool,
     ) -> Result<(), Error> {
-        let room = &*seal.room;
-        let state = self.keyring.room(room, |data| (seal.requests, data.key_count()));
-        if seal.requests == 0 || self.keyring.room(room, |data| data.progress.answered == state) {
+        let room = &*status.room;
+        let state = self.keyring.room(room, |data| (status.requests, data.key_count()));
+        if status.requests == 0 || self.keyring.room(room, |data| data.progress.answered == state) {
             return Ok(());
         }
         let (ChatAnswer::KeyRequests { mut requests }, _) =
@@ -133,11 +134,11 @@ impl Device {
             return Err(stale_response());
         }
         let (own_first, mut reached) = (self.keyring.room(room, |data| data.progress.first_key), 0);
-        for seat in &plan.roster().seats {
-            for (device, encryption_key) in plan.readers_of(seat.person).collect::<Vec<_>>() {
-                let Some(numbers) = to.numbers(seat, device) else { continue };
+        for entry in &plan.roster().seats {
+            for (device, encryption_key) in plan.readers_of(entry.person).collect::<Vec<_>>() {
+                let Some(numbers) = to.numbers(entry, device) else { continue };
                 let keys = self.keys_in(room, &checked, numbers);
-                for (run, (first, last)) in batches(&keys, own_first.max(seat.first_key), checked.number()) {
+                for (run, (first, last)) in batches(&keys, own_first.max(entry.first_key), checked.number()) {
                     let Some(sealed) = share(run, encryption_key).and_then(Blob::new) else { break };
                     let operation =
                         ChatOperation::ShareKeys { room: room.into(), device, first, last, sealed };
@@ -152,8 +153,8 @@ impl Device {
     /// Gives a newly listed device or recovery code the keys of all rooms of its person.
     pub(crate) async fn share_all(&self, session: &ChatSession, device: PublicKey) -> Result<(), Error> {
         let person = self.person().await?;
-        for seal in self.sync_rooms().await? {
-            match self.share(session, &seal.room, Recipients::Device { person, device }).await {
+        for status in self.sync_rooms().await? {
+            match self.share(session, &status.room, Recipients::Device { person, device }).await {
                 Err(error) if !error.is_rejection() => return Err(error),
                 _ => {}
             }

@@ -43,22 +43,22 @@ async fn maintain_keys(session: &ChatSession, is_long_running: bool) -> Result<(
     let current = device.refresh_device_key(session).await?;
     // The next run tries again.
     let _ = device.pin_own_name(session).await;
-    let seals = device.sync_rooms().await?;
+    let statuses = device.sync_rooms().await?;
     if device.keyring.read(|data| data.secrets.len() > 1) {
         // K11: the older secrets are deleted once the file has every key that was wrapped for them.
         device.keyring.update(|data| {
-            let is_stored = |seal: &EncryptionStatus| {
-                data.rooms.get(&seal.room).is_some_and(|room| room.progress.rotations >= seal.number)
+            let is_stored = |status: &EncryptionStatus| {
+                data.rooms.get(&status.room).is_some_and(|room| room.progress.rotations >= status.number)
             };
             let older = data.secrets.iter().position(|secret| secret.encryption_key() == Some(current));
-            let older = older.filter(|_| seals.iter().all(is_stored));
+            let older = older.filter(|_| statuses.iter().all(is_stored));
             data.secrets.drain(..older.unwrap_or(0));
         })?;
     }
-    for seal in &seals {
+    for status in &statuses {
         // Ignore errors, so that one room's failure does not block the others.
-        let _ = device.request_missing(session, seal).await;
-        let _ = device.answer_requests(session, seal, is_long_running).await;
+        let _ = device.request_missing(session, status).await;
+        let _ = device.answer_requests(session, status, is_long_running).await;
     }
     if is_long_running { Ok(()) } else { device.exchange_notes(session).await }
 }

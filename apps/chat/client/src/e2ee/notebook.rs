@@ -161,11 +161,12 @@ impl Device {
         while !notes.is_empty() {
             let fits = |count: &usize| Note::line(&notes[..*count]).len() <= MAX_SEALED_CONTENT_BYTES;
             let count = (2..=notes.len()).take_while(fits).last().unwrap_or(1);
-            let line: Vec<Note> = notes.drain(..count).collect();
-            self.post_encrypted(session, &self.prepare_key(session, &room).await?, &Note::line(&line))
+            let message: Vec<Note> = notes.drain(..count).collect();
+            self.post_encrypted(session, &self.prepare_key(session, &room).await?, &Note::line(&message))
                 .await?;
-            self.keyring
-                .update(|data| data.noted.extend(line.iter().map(|note| (subject(note), Hex::of(note)))))?;
+            self.keyring.update(|data| {
+                data.noted.extend(message.iter().map(|note| (subject(note), Hex::of(note))))
+            })?;
         }
         Ok(())
     }

@@ -12,10 +12,10 @@ use outvote_chat::{Access, ChatAnswer, ChatQuestion, composed};
 impl Device {
     /// Assigns local names to those of these rooms whose titles are now known.
     pub(crate) async fn name_rooms(&self, rooms: &[&str]) -> Result<(), Error> {
-        let lacks =
+        let lacks_key =
             |room: &&str| self.keyring.room(room, |data| data.name.is_none() && data.title().is_some());
         let rooms: Vec<&str> =
-            rooms.iter().copied().filter(|room| is_random_name(room)).filter(lacks).collect();
+            rooms.iter().copied().filter(|room| is_random_name(room)).filter(lacks_key).collect();
         if rooms.is_empty() {
             return Ok(());
         }
@@ -28,7 +28,7 @@ impl Device {
                 if data.room(room).name.is_some() {
                     continue;
                 }
-                let title = data.room(room).title().map(|line| line.title.title).unwrap_or_default();
+                let title = data.room(room).title().map(|message| message.title.title).unwrap_or_default();
                 let name = free_name(data, &listed, room, &title);
                 // Also tag an earlier room with this title whose name is still unused. Otherwise
                 // whoever invites the user first would receive messages meant for the second room.

@@ -67,11 +67,14 @@ impl KeyringData {
 impl Device {
     /// Queries the encryption status of these rooms, or of all the user's rooms if `rooms` is
     /// empty. Rooms that are not encrypted, or that the user is not in, are omitted.
-    pub(crate) async fn seals(&self, rooms: &[&str]) -> Result<(Vec<EncryptionStatus>, Sequence), Error> {
-        let asked = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
-        match self.reader.query(&ChatQuestion::Seals { rooms: asked }).await {
+    pub(crate) async fn encryption_statuses(
+        &self,
+        rooms: &[&str],
+    ) -> Result<(Vec<EncryptionStatus>, Sequence), Error> {
+        let requested = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
+        match self.reader.query(&ChatQuestion::Seals { rooms: requested }).await {
             Ok((ChatAnswer::Seals { seals }, sequence))
-                if rooms.is_empty() || seals.iter().all(|seal| rooms.contains(&&*seal.room)) =>
+                if rooms.is_empty() || seals.iter().all(|status| rooms.contains(&&*status.room)) =>
             {
                 Ok((seals, sequence))
             }
@@ -89,28 +92,28 @@ impl Device {
 
     /// Brings the keys, titles and local names of all the user's encrypted rooms up to date.
     pub async fn sync_rooms(&self) -> Result<Vec<EncryptionStatus>, Error> {
-        let (seals, _) = self.seals(&[]).await?;
-        for seal in &seals {
-            let is_unchanged = self.keyring.room(&seal.room, |data| {
-                let is_titled = data.title().is_some() || !is_random_name(&seal.room);
-                (data.progress.rotations, data.progress.shares) == (seal.number, seal.shares)
+        let (statuses, _) = self.encryption_statuses(&[]).await?;
+        for status in &statuses {
+            let is_unchanged = self.keyring.room(&status.room, |data| {
+                let is_titled = data.title().is_some() || !is_random_name(&status.room);
+                (data.progress.rotations, data.progress.shares) == (status.number, status.shares)
                     && is_titled
                     && !data.lacks_names()
             });
             if !is_unchanged {
-                self.catch_up_to_read(seal).await?;
+                self.catch_up_to_read(status).await?;
             }
         }
-        self.name_rooms(&seals.iter().map(|seal| &*seal.room).collect::<Vec<_>>()).await?;
-        Ok(seals)
+        self.name_rooms(&statuses.iter().map(|status| &*status.room).collect::<Vec<_>>()).await?;
+        Ok(statuses)
     }
 
     /// Like [`Device::catch_up`], but only warns about a lie, so that earlier messages stay
     /// readable.
-    pub(crate) async fn catch_up_to_read(&self, seal: &EncryptionStatus) -> Result<(), Error> {
-        match self.catch_up(seal).await {
+    pub(crate) async fn catch_up_to_read(&self, status: &EncryptionStatus) -> Result<(), Error> {
+        match self.catch_up(status).await {
             Err(error) if error.kind() == ErrorKind::Tampering => {
-                self.warn(&seal.room, &error);
+                self.warn(&status.room, &error);
                 Ok(())
             }
             // The user was removed from the room a moment ago.
@@ -137,31 +140,31 @@ impl Device {
         self.reader.notify_once(room, &notice);
     }
 
-    /// Processes all of a room's key rotations and key shares up to the state in `seal`.
-    pub(crate) async fn catch_up(&self, seal: &EncryptionStatus) -> Result<KeyHistory, Error> {
-        let room = &*seal.room;
+    /// Processes all of a room's key rotations and key shares up to the state in `status`.
+    pub(crate) async fn catch_up(&self, status: &EncryptionStatus) -> Result<KeyHistory, Error> {
+        let room = &*status.room;
         let snapshot =
             |data: &RoomRecord| (data.progress.rotations, data.key_count(), data.title().is_some());
         let before = self.keyring.room(room, snapshot);
         let is_unchanged = self.keyring.room(room, |data| {
             (data.progress.rotations, data.progress.shares, data.progress.first_key)
-                == (seal.number, seal.shares, seal.first_key)
+                == (status.number, status.shares, status.first_key)
         });
         if !is_unchanged {
             self.keyring.cache(|data| {
                 let data = data.room(room);
-                data.since = Some(data.since.map_or(seal.since, |since| since.min(seal.since)));
-                data.progress.first_key = seal.first_key;
+                data.since = Some(data.since.map_or(status.since, |since| since.min(status.since)));
+                data.progress.first_key = status.first_key;
             })?;
         }
-        let checked = self.fetch_rotations(room, seal.number).await?;
+        let checked = self.fetch_rotations(room, status.number).await?;
         self.check_origin(room, &checked).await?;
         let shares = self.keyring.room(room, |data| data.progress.shares);
-        if shares < seal.shares {
+        if shares < status.shares {
             let is_any = self.fetch_shares(room, &checked, (self.key(), &self.secrets()), shares).await?;
             self.keyring.cache(|data| {
                 let progress = &mut data.room(room).progress;
-                progress.shares = progress.shares.max(seal.shares);
+                progress.shares = progress.shares.max(status.shares);
                 progress.asked = progress.asked.filter(|_| !is_any);
             })?;
         }
@@ -190,15 +193,15 @@ impl Device {
             self.keyring.reload()?;
             let (chains, after, mut names) = (self.chains(), checked.number(), self.keyring.verified_names());
             let taken = rotations.iter().try_for_each(|rotation| {
-                let seats = &rotation.step.seats;
+                let entries = &rotation.step.seats;
                 if checked.number() == 0 && founder.is_some_and(|founder| founder != rotation.person) {
                     return Err(VerificationError::Lie(Lie::Fork));
                 }
-                if names.contradicts_any(seats) {
+                if names.contradicts_any(entries) {
                     return Err(VerificationError::Lie(Lie::Name));
                 }
                 checked.take(rotation, &chains)?;
-                seats.iter().for_each(|seat| names.insert(seat.person, &seat.name));
+                entries.iter().for_each(|entry| names.insert(entry.person, &entry.name));
                 Ok(())
             });
             if !checked.agrees_with(&self.checked(room)) {
@@ -260,8 +263,8 @@ impl Device {
     ) -> Result<bool, Error> {
         let mut after = first;
         loop {
-            let question = ChatQuestion::SharedKeys { room: room.into(), after, reader };
-            let (ChatAnswer::SharedKeys { shares }, _) = self.reader.query(&question).await? else {
+            let query = ChatQuestion::SharedKeys { room: room.into(), after, reader };
+            let (ChatAnswer::SharedKeys { shares }, _) = self.reader.query(&query).await? else {
                 return Err(unexpected_response());
             };
             let Some(last) = shares.last().filter(|last| last.number > after) else {

@@ -72,9 +72,9 @@ impl Reader {
     pub async fn download(&self, room: &str, entry: &EntryView, file: &Attachment) -> Result<Vec<u8>, Error> {
         let (mut bytes, mut from) = (Vec::new(), Some(0));
         while let Some(next) = from.filter(|_| bytes.len() <= MAX_FILE_BYTES as usize) {
-            let question =
+            let query =
                 ChatQuestion::File { room: room.into(), author: entry.key, file: file.file, from: next };
-            let (ChatAnswer::File { data, next: after, .. }, _) = self.query(&question).await? else {
+            let (ChatAnswer::File { data, next: after, .. }, _) = self.query(&query).await? else {
                 return Err(unexpected_response());
             };
             bytes.extend(data);

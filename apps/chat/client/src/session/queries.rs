@@ -19,8 +19,8 @@ impl Reader {
         let as_key = self.person().await?;
         let (mut found, mut after) = (Vec::new(), None);
         loop {
-            let question = ChatQuestion::Rooms { as_key, after, limit: MAX_PAGE };
-            let (ChatAnswer::Rooms { rooms, next }, _) = self.query(&question).await? else {
+            let query = ChatQuestion::Rooms { as_key, after, limit: MAX_PAGE };
+            let (ChatAnswer::Rooms { rooms, next }, _) = self.query(&query).await? else {
                 return Err(unexpected_response());
             };
             found.extend(rooms);
@@ -35,8 +35,8 @@ impl Reader {
     pub async fn members(&self, room: &str) -> Result<(Vec<PersonInRoom>, Vec<BannedPerson>), Error> {
         let (mut found, mut all_banned, mut after) = (Vec::new(), Vec::new(), None);
         loop {
-            let question = ChatQuestion::People { room: room.into(), after, limit: MAX_PAGE };
-            after = match self.query(&question).await {
+            let query = ChatQuestion::People { room: room.into(), after, limit: MAX_PAGE };
+            after = match self.query(&query).await {
                 Ok((ChatAnswer::People { people, banned, next }, _)) => {
                     found.extend(people);
                     all_banned.extend(banned);
@@ -45,9 +45,9 @@ impl Reader {
                 // Rules version 1 has no roles, so fall back to the older query.
                 Err(error) if error.is_rejection() && !self.has_rules_v2().await? => {
                     let (room, reader) = (room.into(), self.key());
-                    let question = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };
+                    let query = ChatQuestion::Members { room, reader, after, limit: MAX_PAGE };
                     let (ChatAnswer::Members { members, next }, _) =
-                        query_unsigned(&self.client, &question).await?
+                        query_unsigned(&self.client, &query).await?
                     else {
                         return Err(unexpected_response());
                     };

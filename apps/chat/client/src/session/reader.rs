@@ -135,13 +135,13 @@ impl Reader {
         answer
     }
 
-    /// Signs a query with the timestamp `asked`. Returns `None` if the reader has no key.
-    fn signed(&self, question: &ChatQuestion, asked: WallTime) -> Option<ChatQuestion> {
+    /// Signs a query with the timestamp `queried_at`. Returns `None` if the reader has no key.
+    fn signed(&self, query: &ChatQuestion, queried_at: WallTime) -> Option<ChatQuestion> {
         if let Some(keys) = &self.keys {
-            return Some(question.signed(&**keys, &self.clients, asked));
+            return Some(query.signed(&**keys, &self.clients, queried_at));
         }
         let (committee, replica_key) = (&self.client.committee().committee, self.replica_key.as_ref()?);
-        question.vouched(|statement| GivenApproval::by(committee, replica_key, asked, statement))
+        query.vouched(|statement| GivenApproval::by(committee, replica_key, queried_at, statement))
     }
 
     /// Converts an entry's block number to this cluster's sequence number. Returns `None` if the
@@ -187,11 +187,11 @@ impl Reader {
     }
 
     /// Sends a query, and returns the response on which `f + 1` replicas agreed.
-    pub async fn query(&self, question: &ChatQuestion) -> Result<(ChatAnswer, Sequence), Error> {
-        let mut asked = WallTime(now_us());
+    pub async fn query(&self, query: &ChatQuestion) -> Result<(ChatAnswer, Sequence), Error> {
+        let mut queried_at = WallTime(now_us());
         for _ in 0..MAX_ATTEMPTS {
-            let Some(signed) = self.signed(question, asked) else {
-                return query_unsigned(&self.client, question).await;
+            let Some(signed) = self.signed(query, queried_at) else {
+                return query_unsigned(&self.client, query).await;
             };
             let Answered { answer, sequence, .. } = self.client.query(signed.encode()).await?;
             let code = match ChatAnswer::parse(&answer) {
@@ -201,10 +201,10 @@ impl Reader {
             match code.as_str() {
                 "ask-again" => tokio::time::sleep(QUERY_RETRY_DELAY).await,
                 // The local clock is behind, so sign with the chat's time instead.
-                "question-outdated" => asked = self.time().await?,
+                "question-outdated" => queried_at = self.time().await?,
                 // Rules version 1 does not know signed queries, and trusts unsigned ones.
                 "bad-operation" if self.rules().await? == 1 => {
-                    return query_unsigned(&self.client, question).await;
+                    return query_unsigned(&self.client, query).await;
                 }
                 "bad-operation" => return Err(upgrade_required()),
                 INVITATION_NEEDED => return Err(invitation_required()),
@@ -219,7 +219,7 @@ impl Reader {
                 "the replicas are too busy to agree on a response to this query. Try again",
             ));
         }
-        query_unsigned(&self.client, question).await
+        query_unsigned(&self.client, query).await
     }
 
     async fn time(&self) -> Result<WallTime, Error> {
@@ -259,8 +259,8 @@ impl Reader {
         (before, after): (Option<u64>, Option<u64>),
         limit: u32,
     ) -> Result<(Vec<EntryView>, u64, Sequence), Error> {
-        let question = ChatQuestion::Entries { room: room.into(), before, after, limit };
-        match self.query(&question).await {
+        let query = ChatQuestion::Entries { room: room.into(), before, after, limit };
+        match self.query(&query).await {
             Ok((ChatAnswer::Entries { entries, next_index }, sequence)) => {
                 return Ok((entries, next_index, sequence));
             }
@@ -269,8 +269,8 @@ impl Reader {
             Err(error) if error.is_rejection() && !self.has_rules_v2().await? => {}
             Err(error) => return Err(error),
         }
-        let question = ChatQuestion::History { room: room.into(), before, after, limit, reader: self.key() };
-        match query_unsigned(&self.client, &question).await? {
+        let query = ChatQuestion::History { room: room.into(), before, after, limit, reader: self.key() };
+        match query_unsigned(&self.client, &query).await? {
             (ChatAnswer::History { messages, next_index }, sequence) => {
                 Ok((messages.into_iter().map(as_entry).collect(), next_index, sequence))
             }

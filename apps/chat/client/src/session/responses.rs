@@ -11,9 +11,9 @@ pub(super) const INVITATION_NEEDED: &str = "invitation-needed";
 /// Sends an unsigned query, and returns the response on which `f + 1` replicas agreed.
 pub(crate) async fn query_unsigned(
     client: &Client,
-    question: &ChatQuestion,
+    query: &ChatQuestion,
 ) -> Result<(ChatAnswer, Sequence), Error> {
-    let Answered { answer, sequence, .. } = client.query(question.encode()).await?;
+    let Answered { answer, sequence, .. } = client.query(query.encode()).await?;
     match ChatAnswer::parse(&answer) {
         // A replica that cannot decode this program's query must be running an older version.
         Err(ChatError::Refused { code, .. }) if code == "bad-operation" => Err(upgrade_required()),
@@ -47,10 +47,10 @@ pub(crate) fn complete_outcome(by: &PublicKey, operation: &[u8], outcome: &mut O
                 result.answer = operation.completed(by, &result.answer);
             }
         }
-        Outcome::Rejected(why) => {
-            let refusal = Answer::refused(&why.code, &why.reason);
+        Outcome::Rejected(error) => {
+            let refusal = Answer::refused(&error.code, &error.reason);
             if let Answer::Refused { message, .. } = operation.completed(by, &refusal) {
-                why.reason = message;
+                error.reason = message;
             }
         }
         Outcome::Pending => {}

@@ -164,17 +164,19 @@ impl RoomRecord {
     }
 
     pub(crate) fn title(&self) -> Option<TitleEntry> {
-        self.title.read::<(TitleEntry, u64)>().map(|(line, _)| line)
+        self.title.read::<(TitleEntry, u64)>().map(|(message, _)| message)
     }
 
     /// Returns true if a title entry at this index supersedes the known title.
-    pub(crate) fn is_newer_title(&self, line: &TitleEntry, index: u64) -> bool {
-        self.title.read::<(TitleEntry, u64)>().is_none_or(|(old, at)| (old.number, at) < (line.number, index))
+    pub(crate) fn is_newer_title(&self, message: &TitleEntry, index: u64) -> bool {
+        self.title
+            .read::<(TitleEntry, u64)>()
+            .is_none_or(|(old, at)| (old.number, at) < (message.number, index))
     }
 
-    pub(crate) fn update_title(&mut self, line: &TitleEntry, index: u64) {
-        if self.is_newer_title(line, index) {
-            self.title = Hex::of(&(line, index));
+    pub(crate) fn update_title(&mut self, message: &TitleEntry, index: u64) {
+        if self.is_newer_title(message, index) {
+            self.title = Hex::of(&(message, index));
         }
     }
 
@@ -299,11 +301,11 @@ impl Keyring {
 
     fn load(&self) -> Result<KeyringData, Error> {
         let text = files::read_secret(&self.path)?;
-        let mut data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|why| {
+        let mut data: KeyringData = serde_json::from_str(text.as_deref().unwrap_or("{}")).map_err(|error| {
             Error::new(
                 ErrorKind::Directory,
                 format!(
-                    "{} is damaged: {why}. Move it away, or restore it from a copy. If you move the file \
+                    "{} is damaged: {error}. Move it away, or restore it from a copy. If you move the file \
                      away, your other devices and the members of your rooms will share the room keys \
                      with this device again",
                     self.path.display()

@@ -38,11 +38,12 @@ impl RoomNames {
 
     /// Returns the ID of the room that a typed name refers to.
     pub fn room(&self, typed: &str) -> Option<String> {
-        let called =
+        let room_named =
             |name: &str| self.0.iter().find(|(_, known)| *known == name).map(|(room, _)| room.clone());
-        let unencrypted =
-            || typed.strip_suffix(UNENCRYPTED_SUFFIX).filter(|room| called(room).is_some()).map(String::from);
-        called(typed).or_else(|| called(&composed(typed))).or_else(unencrypted)
+        let unencrypted = || {
+            typed.strip_suffix(UNENCRYPTED_SUFFIX).filter(|room| room_named(room).is_some()).map(String::from)
+        };
+        room_named(typed).or_else(|| room_named(&composed(typed))).or_else(unencrypted)
     }
 
     /// Returns an ID for a room that never resolves to another room. Anybody can create a room that

@@ -39,13 +39,13 @@ pub(super) async fn confirm_leaving(
 ) -> Result<(), CommandError> {
     let Some(members) = private_members(context, room).await else { return Ok(()) };
     let name = escape_name(&context.room_names().of(room)).into_owned();
-    let way_back = if members == 1 {
+    let how_to_return = if members == 1 {
         "You are its last member, so nobody can ever invite you back"
     } else {
         "You need a new invitation to come back"
     };
     let warning =
-        format!("leaving {name} ends your access to all its messages, on all your devices. {way_back}");
+        format!("leaving {name} ends your access to all its messages, on all your devices. {how_to_return}");
     // The full-screen view reads the keyboard itself, so no prompt is possible there.
     if !is_confirmed && crossterm::terminal::is_raw_mode_enabled().unwrap_or(false) {
         return Err(CommandError::usage(format!("{warning}. Type /leave --yes to confirm")));
@@ -89,23 +89,23 @@ pub(super) async fn explain_refusal(
     if !is_owner(me) || !is_owner(person) {
         return failure;
     }
-    let called = context.room_names().of(room);
-    let (name, room_word, name_word) = (escape_name(typed), shell_word(&called), shell_word(typed));
+    let room_name = context.room_names().of(room);
+    let (name, room_word, name_word) = (escape_name(typed), shell_word(&room_name), shell_word(typed));
     if person == me {
         let advice = format!(
             "as an owner, you cannot do this to yourself. To leave, run `outvote chat leave {room_word}`"
         );
         return CommandError::with_code("not-allowed", &advice);
     }
-    let otherwise = if context.is_encrypted(room) {
+    let alternative = if context.is_encrypted(room) {
         format!("continue in a new room with `outvote chat recreate {room_word} --without {name_word}`")
     } else {
         "create a new room with `outvote chat create`".into()
     };
     let reason = format!(
         "{name} is also an owner of {}, and owners cannot remove, ban, mute or demote each other. Ask {name} to leave or to step \
-         down, or {otherwise}",
-        escape_name(&called)
+         down, or {alternative}",
+        escape_name(&room_name)
     );
     CommandError::with_code("not-allowed", &reason)
 }

@@ -46,7 +46,8 @@ pub(crate) enum Command {
     Claim(roles::Claim),
     Seal(encryption::Seal),
     Digits(encryption::Digits),
-    GoOn(encryption::GoOn),
+    #[command(name = "go-on")]
+    Recreate(encryption::Recreate),
     Notify(notify::Notify),
     Export(export::Export),
     Import(Import),
@@ -61,11 +62,11 @@ impl Command {
     /// Runs a command that produces a single result, and replaces the IDs of encrypted rooms in
     /// that result with their local names.
     pub(crate) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let told = self.begin(context).await;
+        let output = self.begin(context).await;
         let names = context.room_names();
-        let mut told = told.map_err(|failure| failure.with_room_names(&names))?;
-        names.replace_in_json(&mut told.value);
-        Ok(CommandOutput { words: names.replace_in_text(&told.words), ..told })
+        let mut output = output.map_err(|failure| failure.with_room_names(&names))?;
+        names.replace_in_json(&mut output.value);
+        Ok(CommandOutput { text: names.replace_in_text(&output.text), ..output })
     }
 
     fn begin(self, context: &CommandContext) -> RunningCommand<'_> {
@@ -98,7 +99,7 @@ impl Command {
             Self::Claim(command) => Box::pin(command.run(context)),
             Self::Seal(command) => Box::pin(command.run(context)),
             Self::Digits(command) => Box::pin(command.run(context)),
-            Self::GoOn(command) => Box::pin(command.run(context)),
+            Self::Recreate(command) => Box::pin(command.run(context)),
             Self::Notify(command) => Box::pin(command.run(context)),
             Self::Export(command) => Box::pin(command.run(context)),
             Self::History(_) | Self::Tail(_) | Self::Import(_) => Box::pin(async {

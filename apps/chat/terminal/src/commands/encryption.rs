@@ -41,7 +41,7 @@ pub(crate) struct Digits {
 /// remove somebody from it.
 #[derive(Debug, Args)]
 #[command(visible_alias = "recreate", after_help = "Example: outvote chat go-on plans --without mallory")]
-pub(crate) struct GoOn {
+pub(crate) struct Recreate {
     /// The encrypted room to replace.
     room: String,
     /// A member to leave out of the new room. Can be given several times.
@@ -49,8 +49,8 @@ pub(crate) struct GoOn {
     without: Vec<String>,
 }
 
-fn names(seats: &[RosterEntry]) -> String {
-    seats.iter().map(|seat| escape_name(&seat.name)).collect::<Vec<_>>().join(", ")
+fn names(entries: &[RosterEntry]) -> String {
+    entries.iter().map(|entry| escape_name(&entry.name)).collect::<Vec<_>>().join(", ")
 }
 
 fn not_encrypted(typed: &str) -> CommandError {
@@ -75,67 +75,67 @@ impl Seal {
         if !device.supports_encryption().await? {
             return Err(upgrade_required().into());
         }
-        let (look, how) = match device.key_state(&room).await? {
-            Some(look) => (look, "already"),
+        let (state, when) = match device.key_state(&room).await? {
+            Some(state) => (state, "already"),
             None => (context.with_deadline(device.enable_encryption(context, &room)).await?, "now"),
         };
-        let (since, shown) = (look.seal.since, escape_name(&self.room));
-        let readers = device.plan(&room, &look.checked).await?.0;
-        let mut words = format!(
-            "{shown} is {how} end-to-end encrypted: only {} can read new messages",
+        let (since, shown) = (state.seal.since, escape_name(&self.room));
+        let readers = device.plan(&room, &state.checked).await?.0;
+        let mut text = format!(
+            "{shown} is {when} end-to-end encrypted: only {} can read new messages",
             names(&readers.roster().seats)
         );
         if since > 0 {
-            words.push_str(&format!(
+            text.push_str(&format!(
                 ". The replicas' operators can still read everything before message {since}"
             ));
         }
-        Ok(CommandOutput::new(json!({"kind": "room-sealed", "room": room, "since": since}), words))
+        Ok(CommandOutput::new(json!({"kind": "room-sealed", "room": room, "since": since}), text))
     }
 }
 
 impl Digits {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (room, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
-        let look = device.key_state(&room).await?.ok_or_else(|| not_encrypted(&self.room))?;
-        let (checked, seats) = (&look.checked, &look.checked.roster().seats);
+        let state = device.key_state(&room).await?.ok_or_else(|| not_encrypted(&self.room))?;
+        let (checked, entries) = (&state.checked, &state.checked.roster().seats);
         let (digits, number) = (checked.safety_number(), checked.number());
-        let mut words = format!(
+        let mut text = format!(
             "{digits}\nThis is the safety number of room key {number}, which is shared by {}. Compare it \
              with the number that the other members see. If two of you see different safety numbers for \
              the same room key, the replicas are lying",
-            names(seats)
+            names(entries)
         );
-        let missing = device.missing(&look.seal, checked);
+        let missing = device.missing(&state.seal, checked);
         for (number, key) in missing.iter().filter_map(|number| Some((number, checked.key(*number)?))) {
-            let maker = checked
+            let creator = checked
                 .roster()
                 .seat(&key.person)
-                .map_or("somebody who has left".into(), |seat| escape_name(&seat.name));
-            words.push_str(&format!(
-                "\nKey {number}, created by {maker}, could not be decrypted on this device. It has been \
+                .map_or("somebody who has left".into(), |entry| escape_name(&entry.name));
+            text.push_str(&format!(
+                "\nKey {number}, created by {creator}, could not be decrypted on this device. It has been \
                  requested from the other members, whose devices can share it again"
             ));
         }
-        let readers: Vec<&str> = seats.iter().map(|seat| &*seat.name).collect();
+        let readers: Vec<&str> = entries.iter().map(|entry| &*entry.name).collect();
         Ok(CommandOutput::new(
             json!({"room": room, "digits": digits, "key": number, "readers": readers, "missing": missing}),
-            words,
+            text,
         ))
     }
 }
 
-impl GoOn {
+impl Recreate {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (old, device) = (context.resolve_room(&self.room).await?, Device::for_session(context).await?);
-        let mut seats = device.verified_members(&old).await?;
-        if seats.is_empty() || old.starts_with('@') {
+        let mut entries = device.verified_members(&old).await?;
+        if entries.is_empty() || old.starts_with('@') {
             return Err(not_encrypted(&self.room));
         }
         for name in &self.without {
-            let (person, before) = (context.find_person(name).await?, seats.len());
-            seats.retain(|seat| seat.person != person);
-            if seats.len() == before {
+            let (person, before) = (context.find_person(name).await?, entries.len());
+            entries.retain(|entry| entry.person != person);
+            if entries.len() == before {
                 return Err(CommandError::usage(format!(
                     "{} is not in {}",
                     escape_name(name),
@@ -144,23 +144,23 @@ impl GoOn {
             }
         }
         let me = device.person().await?;
-        seats.retain(|seat| seat.person != me);
+        entries.retain(|entry| entry.person != me);
         let (keyring, name) = (device.keyring(), context.room_names().of(&old));
         let title = keyring.title(&old).unwrap_or_else(|| Title { title: old.clone(), ..Title::default() });
         let room = keyring.reserve_room(&name, title)?;
         context
             .execute(&ChatOperation::CreateRoom { room: room.clone(), access: Access::InviteOnly })
             .await?;
-        for seat in &seats {
-            context.execute(&ChatOperation::Invite { room: room.clone(), member: seat.person }).await?;
+        for entry in &entries {
+            context.execute(&ChatOperation::Invite { room: room.clone(), member: entry.person }).await?;
         }
         let members =
-            if seats.is_empty() { "you alone".into() } else { format!("you and {}", names(&seats)) };
-        let words = format!(
+            if entries.is_empty() { "you alone".into() } else { format!("you and {}", names(&entries)) };
+        let text = format!(
             "{room} continues in a new room, with {members}. The old room is now called {} on this device. It stays open for all its \
              members, so tell the others to switch",
             escape_name(&context.room_names().of(&old))
         );
-        Ok(CommandOutput::new(json!({"kind": "room-created", "room": room}), words))
+        Ok(CommandOutput::new(json!({"kind": "room-created", "room": room}), text))
     }
 }

@@ -64,7 +64,7 @@ impl Export {
         while let Some(Page { stored, entries, items, .. }) = pages.next().await? {
             let names = context.room_names();
             for item in items {
-                text.append(&format!("{}\n", transcript.tell(&item)))?;
+                text.append(&format!("{}\n", transcript.format_item(&item)))?;
                 let Some(message) = DisplayedMessage::of(&room, item) else { continue };
                 let mut value = message.to_json(&names)?;
                 let Ok(at) = entries.binary_search_by_key(&message.index, |entry| entry.index) else {
@@ -116,7 +116,7 @@ async fn save_attachment(
             write(&folder.join("files").join(&digest), &bytes)?;
             value["file"]["file"] = digest.into();
         }
-        Err(why) => note(&format!("the attachment of message {} was not exported: {why}", message.index)),
+        Err(error) => note(&format!("the attachment of message {} was not exported: {error}", message.index)),
     }
     Ok(())
 }

@@ -60,16 +60,16 @@ pub(super) fn prepare(
 /// Handles a file whose location metadata cannot be removed. In a terminal this is an error, so
 /// that the user can reconsider. A script gets a warning and continues.
 fn warn(path: &Path) -> Result<(), CommandError> {
-    let what = format!(
+    let description = format!(
         "{} may contain the location where it was taken, which this program cannot remove",
         path.display()
     );
     if !io::stdin().is_terminal() {
-        note(&format!("{what}. It is sent unchanged"));
+        note(&format!("{description}. It is sent unchanged"));
         return Ok(());
     }
     Err(CommandError::usage(format!(
-        "{what}, so it was not sent. Convert it to JPEG (`magick {} photo.jpg`), or send it unchanged with `outvote \
+        "{description}, so it was not sent. Convert it to JPEG (`magick {} photo.jpg`), or send it unchanged with `outvote \
          chat send ROOM --original PATH`",
         shell_word(path)
     )))

@@ -36,8 +36,8 @@ impl History {
         let before = match self.before {
             None => None,
             Some(sequence) => {
-                let question = ChatQuestion::IndexAt { room: room.clone(), sequence: Sequence(sequence) };
-                let (ChatAnswer::Head { next_index, .. }, _) = reader.query(&question).await? else {
+                let query = ChatQuestion::IndexAt { room: room.clone(), sequence: Sequence(sequence) };
+                let (ChatAnswer::Head { next_index, .. }, _) = reader.query(&query).await? else {
                     return Err(unexpected_response().into());
                 };
                 Some(next_index)
@@ -45,7 +45,7 @@ impl History {
         };
         let mut pages = Pages::latest(&reader, &room, before, self.limit).await?;
         let mut transcript = Transcript::with_people(reader.known_people());
-        pages.authors.iter().for_each(|(key, name)| transcript.introduce(*key, name));
+        pages.authors.iter().for_each(|(key, name)| transcript.record_name(*key, name));
         let (mut pending, between, ending) = match output {
             Output::Text => (String::new(), "\n", "\n"),
             Output::Json => ("{\"messages\":[".into(), ",", "]}\n"),
@@ -53,10 +53,10 @@ impl History {
         let mut separator = "";
         while let Some(page) = pages.next().await? {
             let names = context.room_names();
-            page.items.iter().for_each(|item| transcript.meet(item));
+            page.items.iter().for_each(|item| transcript.record_author(item));
             for item in page.items {
                 let text = match output {
-                    Output::Text => escape_lines(&transcript.tell(&item), 0),
+                    Output::Text => escape_lines(&transcript.format_item(&item), 0),
                     Output::Json => match DisplayedMessage::of(&room, item) {
                         Some(message) => output::json(&message.to_json(&names)?)?,
                         None => continue,

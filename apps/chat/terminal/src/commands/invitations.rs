@@ -93,7 +93,7 @@ impl Invite {
         let Some(person) = &self.person else { return self.make_link(context).await };
         let (member, room) =
             (context.resolve_recipient(person).await?, context.resolve_room(&self.room).await?);
-        let words = format!("invited {} to {}", escape_name(person), escape_name(&room));
+        let text = format!("invited {} to {}", escape_name(person), escape_name(&room));
         // The extra fields that an encrypted room needs are filled in when the operation is sent.
         let operation = match self.history {
             true => {
@@ -101,7 +101,7 @@ impl Invite {
             }
             false => ChatOperation::Invite { room, member },
         };
-        context.run_operation(&operation, words).await
+        context.run_operation(&operation, text).await
     }
 
     async fn make_link(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
@@ -135,23 +135,23 @@ impl Invite {
         }
         let people = if self.people == 1 { "one person".into() } else { format!("{} people", self.people) };
         let left = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
-        let words =
+        let text =
             format!("{link}\nThis link admits {people} to {} and expires in {left}", escape_name(&room));
         let operation = ChatOperation::CreateTicket { key, opens, until, label: self.label };
-        match context.run_operation(&operation, words).await {
+        match context.run_operation(&operation, text).await {
             // The request will be sent later, so print the link now: its secret is not stored
             // anywhere else.
             Err(failure) if failure.is_pending() => {
-                let words = format!("{link}\nThis link works once the pending request is committed");
+                let text = format!("{link}\nThis link works once the pending request is committed");
                 Ok(CommandOutput {
                     failure: Some(failure),
-                    ..CommandOutput::new(json!({"link": link}), words)
+                    ..CommandOutput::new(json!({"link": link}), text)
                 })
             }
-            told => {
-                let mut told = told?;
-                told.value["link"] = link.into();
-                Ok(told)
+            output => {
+                let mut output = output?;
+                output.value["link"] = link.into();
+                Ok(output)
             }
         }
     }
@@ -160,9 +160,9 @@ impl Invite {
 impl Invitations {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let room = context.resolve_room(&self.room).await?;
-        let question = ChatQuestion::Tickets { room };
+        let query = ChatQuestion::Tickets { room };
         let (ChatAnswer::Tickets { tickets: mut invitations }, _) =
-            context.reader().await?.query(&question).await?
+            context.reader().await?.query(&query).await?
         else {
             return Err(unexpected_response().into());
         };
@@ -173,7 +173,7 @@ impl Invitations {
                 keyring.as_ref().and_then(|keyring| keyring.label(&invitation.key)).unwrap_or_default();
         }
         let now_us = context.cluster_now_us().await;
-        let mut lines: Vec<String> = invitations.iter().map(|one| line(one, now_us)).collect();
+        let mut lines: Vec<String> = invitations.iter().map(|one| format_invitation(one, now_us)).collect();
         if lines.is_empty() {
             lines.push(
                 "there are no invitation links that you can see. Create one with `outvote chat invite ROOM`"
@@ -184,7 +184,7 @@ impl Invitations {
     }
 }
 
-fn line(invitation: &InvitationView, now_us: u64) -> String {
+fn format_invitation(invitation: &InvitationView, now_us: u64) -> String {
     let label: &str = if invitation.label.is_empty() { "Link" } else { &invitation.label };
     let names: Vec<_> = invitation.came.iter().map(|guest| escape_name(&guest.name)).collect();
     let names = if names.is_empty() { String::new() } else { format!(" ({})", names.join(", ")) };
@@ -195,8 +195,8 @@ fn line(invitation: &InvitationView, now_us: u64) -> String {
         over => over.in_words().into(),
     };
     let (key, by) = (invitation.key.to_hex(), escape_name(&invitation.by.name));
-    let (label, came) = (escape_name(label), invitation.came.len());
-    format!("{label}, by {by}: {came} of {} joined{names}, {state}  {key}", invitation.uses)
+    let (label, arrived) = (escape_name(label), invitation.came.len());
+    format!("{label}, by {by}: {arrived} of {} joined{names}, {state}  {key}", invitation.uses)
 }
 
 impl Withdraw {
@@ -228,7 +228,7 @@ pub(super) async fn redeem(
         return Err(unexpected_response().into());
     };
     let name = escape_name(name).into_owned();
-    let words = match (opens.room, opens.by) {
+    let text = match (opens.room, opens.by) {
         (Some(opened), by) => {
             *room = opened;
             let by = by.map_or("the operator of a replica".into(), |by| {
@@ -239,7 +239,7 @@ pub(super) async fn redeem(
         // Replicas do not reveal the room of a link that is no longer valid.
         (None, _) => format!("you have already joined as {name}"),
     };
-    let mut told = CommandOutput::of(&answer, words)?;
-    told.value["sequence"] = context.folder.origin().number_of(sequence).0.into();
-    Ok(told)
+    let mut output = CommandOutput::of(&answer, text)?;
+    output.value["sequence"] = context.folder.origin().number_of(sequence).0.into();
+    Ok(output)
 }

@@ -32,7 +32,7 @@ pub(crate) struct Members {
 #[command(after_help = "Example: outvote chat remove plans ben")]
 pub(crate) struct Remove {
     #[command(flatten)]
-    somebody: PersonArgs,
+    target: PersonArgs,
 }
 
 /// The arguments that select a person in a room.
@@ -61,7 +61,7 @@ impl Members {
         banned.iter().for_each(|one| known.note(one.key, &one.name));
         let is_timed = !banned.is_empty() || people.iter().any(|one| one.muted_until_us > 0);
         let now_us = if is_timed { context.cluster_now_us().await } else { 0 };
-        let mut lines: Vec<String> = people.iter().map(|one| line(one, &known, now_us)).collect();
+        let mut lines: Vec<String> = people.iter().map(|one| format_member(one, &known, now_us)).collect();
         if lines.is_empty() {
             lines.push("this room has no members yet".into());
         }
@@ -81,7 +81,7 @@ async fn roster(context: &CommandContext, room: &str) -> Result<Vec<RosterEntry>
     }
 }
 
-fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
+fn format_member(one: &PersonInRoom, known: &People, now_us: u64) -> String {
     let role = match one.role {
         Role::Member => "",
         Role::Moderator => ", moderator",
@@ -96,13 +96,13 @@ fn line(one: &PersonInRoom, known: &People, now_us: u64) -> String {
 
 impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let PersonArgs { room, person } = self.somebody;
+        let PersonArgs { room, person } = self.target;
         let (member, room) = (context.find_person(&person).await?, context.resolve_room(&room).await?);
-        let words = format!("removed {} from {}", escape_name(&person), escape_name(&room));
+        let text = format!("removed {} from {}", escape_name(&person), escape_name(&room));
         access::warn_of_removal(context, &room, &person).await;
-        match context.run_operation(&ChatOperation::Remove { room: room.clone(), member }, words).await {
+        match context.run_operation(&ChatOperation::Remove { room: room.clone(), member }, text).await {
             Err(failure) => Err(access::explain_refusal(context, &room, (member, &person), failure).await),
-            told => told,
+            output => output,
         }
     }
 }

@@ -128,8 +128,8 @@ async fn subject(
     room: &str,
     index: u64,
 ) -> Result<Option<EntryView>, CommandError> {
-    let looking = async { Ok::<_, CommandError>(context.reader().await?.message(room, index).await?) };
-    match timeout(LOOKUP_TIMEOUT, looking).await {
+    let lookup = async { Ok::<_, CommandError>(context.reader().await?.message(room, index).await?) };
+    match timeout(LOOKUP_TIMEOUT, lookup).await {
         Ok(Ok(message)) => Ok(Some(message)),
         Ok(Err(failure)) if failure.is_rejection() || failure.is_usage_error() => Err(failure),
         _ => Ok(None),
@@ -143,9 +143,9 @@ impl Reply {
         let answered = subject(context, &room, message).await?;
         let content = Content::Text { text, reply: Some(message), said: None };
         let answer = post(context, &room, &content).await?;
-        let whom = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
-        let whom = whom.unwrap_or_default();
-        CommandOutput::of(&answer, format!("sent: your reply{whom} in {}", escape_name(&typed)))
+        let recipient = answered.map(|answered| format!(" to {}", escape_name(&answered.author)));
+        let recipient = recipient.unwrap_or_default();
+        CommandOutput::of(&answer, format!("sent: your reply{recipient} in {}", escape_name(&typed)))
     }
 }
 
@@ -156,8 +156,8 @@ impl React {
         subject(context, &room, index).await?;
         let content = Content::Reaction { index, symbol: self.sign, is_on: !self.off };
         let answer = post(context, &room, &content).await?;
-        let what = if self.off { "removed your reaction from" } else { "added your reaction to" };
-        CommandOutput::of(&answer, format!("sent: {what} message {index}"))
+        let action = if self.off { "removed your reaction from" } else { "added your reaction to" };
+        CommandOutput::of(&answer, format!("sent: {action} message {index}"))
     }
 }
 
@@ -170,9 +170,9 @@ impl Edit {
         if let Some(entry) = &old
             && entry.key != context.person().await?
         {
-            let whose = escape_name(&entry.author).into_owned();
+            let author = escape_name(&entry.author).into_owned();
             return Err(CommandError::usage(format!(
-                "message {index} was written by {whose}, and only its author can edit it"
+                "message {index} was written by {author}, and only its author can edit it"
             )));
         }
         let mut edit = context.compose(room, &Content::Edit { index, text }).await?;
@@ -252,11 +252,11 @@ impl Direct {
         }
         let timeline = context.reader().await?.latest_messages(&room, None, DIRECT_SHOWN).await?.0;
         let messages = shown_messages(&timeline, &room, DIRECT_SHOWN);
-        let words = if messages.is_empty() {
+        let summary = if messages.is_empty() {
             format!("no messages yet. Send one with `outvote chat direct {} TEXT`", self.person)
         } else {
             format_messages(&messages)
         };
-        Ok(CommandOutput::new(json!({"room": room, "messages": messages}), words))
+        Ok(CommandOutput::new(json!({"room": room, "messages": messages}), summary))
     }
 }

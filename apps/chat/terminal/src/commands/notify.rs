@@ -64,12 +64,12 @@ impl Notify {
                 known.as_ref().map_or(unknown, NotifyLevel::default_for)
             }
         };
-        let what = match level {
+        let description = match level {
             NotifyLevel::Always => "every message",
             NotifyLevel::Mentions => "messages that mention you",
             _ => "no messages",
         };
-        let words = format!("you will be notified of {what} in {}", escape_name(&self.room));
-        Ok(CommandOutput::new(json!({"room": room, "level": level}), words))
+        let text = format!("you will be notified of {description} in {}", escape_name(&self.room));
+        Ok(CommandOutput::new(json!({"room": room, "level": level}), text))
     }
 }

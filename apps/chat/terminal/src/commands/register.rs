@@ -47,7 +47,7 @@ impl Register {
         if is_new {
             context.require_keyring()?.record_person(&key);
         }
-        match take_name(&context, &name).await {
+        match register_name(&context, &name).await {
             Ok(()) => {}
             Err(failure) if failure.is_rejection() => match context.registered_name().await {
                 // Registering one's own name again succeeds.
@@ -76,7 +76,7 @@ impl Register {
 
 /// Registers the name. If the chat requires an invitation, uses one that this directory can
 /// provide.
-async fn take_name(context: &CommandContext, name: &str) -> Result<(), CommandError> {
+async fn register_name(context: &CommandContext, name: &str) -> Result<(), CommandError> {
     let operation = ChatOperation::Register { name: name.into() };
     let finished = context.execute_plain(None, &operation).await.map_err(CommandError::from);
     if !finished.as_ref().is_err_and(|failure| failure.has_code(Refusal::InvitationNeeded.code())) {

@@ -64,7 +64,7 @@ impl Rename {
             sign: self.sign.unwrap_or(before.sign),
             hue: self.colour.map(|colour| colour as u16).or(before.hue),
         };
-        let words = format!("the room is now shown as {}{}", escape_name(&room), in_words(&shown));
+        let text = format!("the room is now shown as {}{}", escape_name(&room), format_title(&shown));
         // An encrypted room has only a random ID and a title, so its title must not become empty.
         let name = || {
             Some(context.room_names().of(&room))
@@ -74,13 +74,13 @@ impl Rename {
             title: Some(shown.title).filter(|title| !title.is_empty()).or_else(name).unwrap_or_default(),
             ..shown
         };
-        context.run_operation(&ChatOperation::RenameRoom { room, shown }, words).await
+        context.run_operation(&ChatOperation::RenameRoom { room, shown }, text).await
     }
 }
 
 /// Formats the icon and title for display after a room's name. The name is still shown because
 /// titles are not unique.
-pub(super) fn in_words(shown: &Title) -> String {
+pub(super) fn format_title(shown: &Title) -> String {
     let parts = [&shown.sign, &shown.title].into_iter().filter(|part| !part.is_empty());
     let parts: Vec<_> = parts.map(|part| escape_name(part)).collect();
     if parts.is_empty() { String::new() } else { format!(" \"{}\"", parts.join(" ")) }

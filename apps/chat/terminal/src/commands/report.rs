@@ -39,7 +39,7 @@ pub(crate) struct Report {
 impl Report {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let MessageArgs { room: typed, message: index } = self.about;
-        let why = self.text.as_deref().map(text::read).transpose()?;
+        let reason = self.text.as_deref().map(text::read).transpose()?;
         let (reader, room) = (context.reader().await?, context.resolve_room(&typed).await?);
         let mut timeline = Timeline::default();
         timeline.take(reader.message(&room, index).await?);
@@ -56,16 +56,16 @@ impl Report {
                 escape_name(&typed)
             )));
         }
-        let said: String = message.in_words().chars().take(QUOTED).collect();
+        let quote: String = message.in_words().chars().take(QUOTED).collect();
         let author = escape_name(&message.author);
         let secret = reader.secret(&room, &reader.stored_entry(&room, index).await?);
-        let mut words =
-            format!("reports message {index} of {}, by {author}: \"{said}\"", escape_name(&typed));
-        if let Some(why) = why {
-            words.push_str(&format!("\n{why}"));
+        let mut text =
+            format!("reports message {index} of {}, by {author}: \"{quote}\"", escape_name(&typed));
+        if let Some(reason) = reason {
+            text.push_str(&format!("\n{reason}"));
         }
         let about = Reported { room, index };
-        let content = secret.map_or_else(|| about.content(&words), |secret| secret.report(&about, &words));
+        let content = secret.map_or_else(|| about.content(&text), |secret| secret.report(&about, &text));
         for person in &moderators {
             let room = context.open_direct(person.key).await?;
             let content = Blob::new(content.clone()).ok_or_else(|| {
@@ -78,8 +78,8 @@ impl Report {
             context.execute(&ChatOperation::PostContent { room, notify, content }).await?;
         }
         let names: Vec<_> = moderators.iter().map(|person| escape_name(&person.name)).collect();
-        let words = format!("your report was sent to {} as a direct message", names.join(" and "));
-        Ok(CommandOutput::new(json!({"told": moderators}), words))
+        let text = format!("your report was sent to {} as a direct message", names.join(" and "));
+        Ok(CommandOutput::new(json!({"told": moderators}), text))
     }
 }
 
@@ -117,7 +117,7 @@ async fn moderators(context: &CommandContext, room: &str) -> Result<Vec<PersonNa
     // A report reveals the message, so the replicas must not be able to name an outsider.
     if context.is_encrypted(room) {
         let members = Device::for_session(context).await?.verified_members(room).await?;
-        moderators.retain(|person| members.iter().any(|seat| seat.person == person.key));
+        moderators.retain(|person| members.iter().any(|entry| entry.person == person.key));
     }
     Ok(moderators)
 }

@@ -21,7 +21,7 @@ use std::time::Duration;
 )]
 pub(crate) struct Role {
     #[command(flatten)]
-    somebody: PersonArgs,
+    target: PersonArgs,
     /// The person's new role.
     role: RoleArg,
 }
@@ -55,7 +55,7 @@ pub(crate) struct Ban {
 #[derive(Debug, Args)]
 struct Limit {
     #[command(flatten)]
-    somebody: PersonArgs,
+    target: PersonArgs,
     /// How long the restriction lasts, in minutes, hours or days, such as 30m, 2h or 7d.
     #[arg(long = "for", value_name = "TIME", default_value = "1d", value_parser = duration)]
     time: Duration,
@@ -76,47 +76,51 @@ pub(crate) struct Claim {
 }
 
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
-    let bad = || {
+    let invalid_duration = || {
         format!("`{text}` is not a valid duration. Use a number followed by m, h or d, such as 30m, 2h or 7d")
     };
-    let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(bad)?;
+    let (number, unit) = text.split_at_checked(text.len().saturating_sub(1)).ok_or_else(invalid_duration)?;
     let seconds = match unit {
         "m" => 60,
         "h" => 3600,
         "d" => 24 * 3600,
-        _ => return Err(bad()),
+        _ => return Err(invalid_duration()),
     };
-    let number: u64 = number.parse().map_err(|_| bad())?;
+    let number: u64 = number.parse().map_err(|_| invalid_duration())?;
     let seconds = number.checked_mul(seconds).filter(|seconds| (1..=3_200_000_000).contains(seconds));
-    seconds.map(Duration::from_secs).ok_or_else(bad)
+    seconds.map(Duration::from_secs).ok_or_else(invalid_duration)
 }
 
 impl Role {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let PersonArgs { room, person: name } = self.somebody;
+        let PersonArgs { room, person: name } = self.target;
         let (role, word) = match self.role {
             RoleArg::Member => (outvote_chat::Role::Member, "a member"),
             RoleArg::Moderator => (outvote_chat::Role::Moderator, "a moderator"),
             RoleArg::Owner => (outvote_chat::Role::Owner, "an owner"),
         };
-        let words = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
+        let text = format!("{} is {word} of {}", escape_name(&name), escape_name(&room));
         let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
-        match context.run_operation(&ChatOperation::SetRole { room: room.clone(), person, role }, words).await
+        match context.run_operation(&ChatOperation::SetRole { room: room.clone(), person, role }, text).await
         {
             Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
-            told => told,
+            output => output,
         }
     }
 }
 
 impl Limit {
-    async fn run(self, what: Restriction, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let PersonArgs { room, person: name } = self.somebody;
+    async fn run(
+        self,
+        restriction: Restriction,
+        context: &CommandContext,
+    ) -> Result<CommandOutput, CommandError> {
+        let PersonArgs { room, person: name } = self.target;
         let until = Duration::from_micros(context.cluster_now_us().await) + self.time;
         let until = if self.off { 0 } else { u64::try_from(until.as_micros()).unwrap_or(u64::MAX) };
         let (who, shown) = (escape_name(&name), escape_name(&room));
         let time = format_duration(u64::try_from(self.time.as_micros()).unwrap_or(u64::MAX));
-        let words = match (what, self.off) {
+        let text = match (restriction, self.off) {
             (Restriction::Mute, false) => {
                 format!("{who} is muted in {shown} for {time}")
             }
@@ -125,13 +129,14 @@ impl Limit {
             (Restriction::Ban, true) => format!("{who} is no longer banned from {shown}"),
         };
         let (person, room) = (context.find_person(&name).await?, context.resolve_room(&room).await?);
-        if what == Restriction::Ban && !self.off {
+        if restriction == Restriction::Ban && !self.off {
             access::warn_of_removal(context, &room, &name).await;
         }
-        let operation = ChatOperation::Restrict { room: room.clone(), person, what, until: WallTime(until) };
-        match context.run_operation(&operation, words).await {
+        let operation =
+            ChatOperation::Restrict { room: room.clone(), person, what: restriction, until: WallTime(until) };
+        match context.run_operation(&operation, text).await {
             Err(failure) => Err(access::explain_refusal(context, &room, (person, &name), failure).await),
-            told => told,
+            output => output,
         }
     }
 }
@@ -150,12 +155,12 @@ impl Ban {
 
 impl Claim {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let words = format!(
+        let text = format!(
             "you have claimed {}. Run this command again in a week. Ownership of the room then goes to \
              one of the members who claimed it: moderators first, then the longest-standing member",
             escape_name(&self.room)
         );
         let room = context.resolve_room(&self.room).await?;
-        context.run_operation(&ChatOperation::ClaimRoom { room }, words).await
+        context.run_operation(&ChatOperation::ClaimRoom { room }, text).await
     }
 }

@@ -81,7 +81,7 @@ impl Rooms {
         }
         let mut rooms = RoomList::new(reader.person().await?.unwrap_or_default(), marks);
         rooms.replace(merge_rooms(listed, own));
-        Ok(CommandOutput::new(value, in_words(context, &rooms.rooms(), &titles, reader.known_people())))
+        Ok(CommandOutput::new(value, format_rooms(context, &rooms.rooms(), &titles, reader.known_people())))
     }
 }
 
@@ -111,7 +111,7 @@ fn in_json(
     Ok(rooms)
 }
 
-fn in_words(
+fn format_rooms(
     context: &CommandContext,
     rooms: &[&RoomSummary],
     titles: &BTreeMap<String, Title>,
@@ -122,7 +122,7 @@ fn in_words(
     }
     rooms.iter().for_each(|room| people.note_room(room));
     let mut lines: Vec<String> =
-        rooms.iter().map(|room| line(context, room, titles.get(&room.room), &people)).collect();
+        rooms.iter().map(|room| format_room(context, room, titles.get(&room.room), &people)).collect();
     if let [lobby] = rooms
         && lobby.members == 0
     {
@@ -131,7 +131,12 @@ fn in_words(
     lines.join("\n")
 }
 
-fn line(context: &CommandContext, room: &RoomSummary, shown: Option<&Title>, people: &People) -> String {
+fn format_room(
+    context: &CommandContext,
+    room: &RoomSummary,
+    shown: Option<&Title>,
+    people: &People,
+) -> String {
     let new = match (room.unread, room.mentions) {
         (0, _) => String::new(),
         (unread, 0) => format!("{unread} new, "),
@@ -145,7 +150,7 @@ fn line(context: &CommandContext, room: &RoomSummary, shown: Option<&Title>, peo
     let access = if room.access == Access::InviteOnly { "invite-only" } else { "public" };
     let owners: Vec<_> = room.owners.iter().map(|owner| people.shown(&owner.key, &owner.name)).collect();
     let owner = if owners.is_empty() { "nobody yet".into() } else { owners.join(" and ") };
-    let shown = shown.map(rename::in_words).unwrap_or_default();
+    let shown = shown.map(rename::format_title).unwrap_or_default();
     format!(
         "{title}{shown}  ({new}{access}{sealed}, {}, owner {owner}){latest}",
         counted(room.members, "member")
@@ -195,8 +200,8 @@ impl Create {
 }
 
 fn already(room: &str) -> CommandOutput {
-    let words = format!("the room {} already exists, and you own it", escape_name(room));
-    CommandOutput::new(json!({"kind": "room-created", "room": room}), words)
+    let text = format!("the room {} already exists, and you own it", escape_name(room));
+    CommandOutput::new(json!({"kind": "room-created", "room": room}), text)
 }
 
 /// Returns the name under which replicas will know a private room. This is a new random ID, unless
@@ -245,8 +250,8 @@ impl JoinRoom {
                 .await;
         }
         let room = context.resolve_room(&self.room).await?;
-        let words = format!("you are in {}", escape_name(&room));
-        context.run_operation(&ChatOperation::Join { room }, words).await
+        let text = format!("you are in {}", escape_name(&room));
+        context.run_operation(&ChatOperation::Join { room }, text).await
     }
 }
 
@@ -254,12 +259,12 @@ impl Leave {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let room = context.resolve_room(&self.room).await?;
         access::confirm_leaving(context, &room, self.yes).await?;
-        let words = format!("you left {}", escape_name(&context.room_names().of(&room)));
-        let mut told = context.run_operation(&ChatOperation::Leave { room: room.clone() }, words).await?;
+        let text = format!("you left {}", escape_name(&context.room_names().of(&room)));
+        let mut output = context.run_operation(&ChatOperation::Leave { room: room.clone() }, text).await?;
         if context.is_encrypted(&room) {
-            context.room_names().replace_in_json(&mut told.value);
+            context.room_names().replace_in_json(&mut output.value);
             context.require_keyring()?.forget_name(&room)?;
         }
-        Ok(told)
+        Ok(output)
     }
 }

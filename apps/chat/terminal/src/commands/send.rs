@@ -47,7 +47,7 @@ pub(crate) struct Send {
 
 impl Send {
     pub(super) async fn run(mut self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let Some(typed) = self.room.take() else { return push(context).await };
+        let Some(typed) = self.room.take() else { return send_pending(context).await };
         let text = self.text()?;
         context.device_key()?;
         let room = context.resolve_room_for_sending(&typed).await?;
@@ -55,8 +55,8 @@ impl Send {
             Some(path) => context.upload(&room, file::prepare(path, text, self.original.is_some())?).await?,
             None => context.compose_text(room.clone(), text).await,
         };
-        let said = context.send(&operation).await.map_err(CommandError::from);
-        if let (Err(failure), Some(file)) = (&said, &self.receipt)
+        let result = context.send(&operation).await.map_err(CommandError::from);
+        if let (Err(failure), Some(file)) = (&result, &self.receipt)
             && failure.is_pending()
         {
             note(&format!(
@@ -65,13 +65,13 @@ impl Send {
                 file.display()
             ));
         }
-        let Sent { answer, sequence: block, payload, .. } = said?;
+        let Sent { answer, sequence: block, payload, .. } = result?;
         let ChatAnswer::Posted { index, sequence, position, .. } = &answer else {
             return Err(unexpected_response().into());
         };
         // Show a direct message room as the typed `@NAME` instead of its internal name.
         let shown = escape_name(if typed.starts_with('@') { &typed } else { &room });
-        let mut words = format!("sent: message {index} of {shown} (block {sequence})");
+        let mut summary = format!("sent: message {index} of {shown} (block {sequence})");
         let mut secret = None;
         if let Some(file) = &self.receipt {
             // Supply the payload ourselves, because replicas withhold the payloads of private rooms
@@ -83,9 +83,9 @@ impl Send {
                     Err(error) => Err(error.into()),
                 };
             // Make clear that the message was sent, or the user would send it a second time.
-            kept.map_err(|why| {
+            kept.map_err(|reason| {
                 CommandError::failed(format!(
-                    "the message was sent, but its receipt could not be saved: {why}. Get the receipt with {}",
+                    "the message was sent, but its receipt could not be saved: {reason}. Get the receipt with {}",
                     receipt_command(&typed, *index)
                 ))
             })?;
@@ -93,14 +93,14 @@ impl Send {
             if context.is_encrypted(&room) {
                 secret = reader.secret(&room, &reader.stored_entry(&room, *index).await?);
             }
-            words.push_str(&format!("; the receipt is in {}{}", file.display(), secret_hint(secret)));
+            summary.push_str(&format!("; the receipt is in {}{}", file.display(), secret_hint(secret)));
         }
         messages::warn_if_no_key(context, &room).await;
-        let mut told = CommandOutput::of(&answer, words)?;
+        let mut output = CommandOutput::of(&answer, summary)?;
         if let Some(secret) = secret {
-            told.value["secret"] = hex::encode(secret.0).into();
+            output.value["secret"] = hex::encode(secret.0).into();
         }
-        Ok(told)
+        Ok(output)
     }
 
     /// Returns the message text, which may be empty if a file is attached.
@@ -120,23 +120,23 @@ impl Send {
 }
 
 /// Sends all pending requests and reports their outcomes.
-async fn push(context: &CommandContext) -> Result<CommandOutput, CommandError> {
-    let heard: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
-    let hears = Arc::clone(&heard);
-    context.listen(Arc::new(move |is_rejected, words| {
-        hears.lock().unwrap_or_else(PoisonError::into_inner).push((is_rejected, words));
+async fn send_pending(context: &CommandContext) -> Result<CommandOutput, CommandError> {
+    let outcomes: Arc<Mutex<Vec<(bool, String)>>> = Arc::default();
+    let collected = Arc::clone(&outcomes);
+    context.listen(Arc::new(move |is_rejected, text| {
+        collected.lock().unwrap_or_else(PoisonError::into_inner).push((is_rejected, text));
     }));
     let pushed = context.with_deadline(context.send_queued()).await.map_err(CommandError::from);
-    let heard = std::mem::take(&mut *heard.lock().unwrap_or_else(PoisonError::into_inner));
-    let (rejected, lines): (Vec<bool>, Vec<String>) = heard.into_iter().unzip();
+    let outcomes = std::mem::take(&mut *outcomes.lock().unwrap_or_else(PoisonError::into_inner));
+    let (rejected, lines): (Vec<bool>, Vec<String>) = outcomes.into_iter().unzip();
     if lines.is_empty() && pushed.is_ok() {
         return Err(CommandError::usage(
             "there are no pending messages. To send a new one, give the room and the text: outvote chat send ROOM \
              'TEXT'",
         ));
     }
-    let words = lines.join("\n");
+    let text = lines.join("\n");
     let refusal = || CommandError::rejected("some pending requests were rejected and will not be sent again");
     let failure = pushed.err().or_else(|| rejected.contains(&true).then(refusal));
-    Ok(CommandOutput { failure, ..CommandOutput::new(json!({"sent": lines}), words) })
+    Ok(CommandOutput { failure, ..CommandOutput::new(json!({"sent": lines}), text) })
 }

@@ -36,7 +36,7 @@ const NO_RECEIPT_AFTER_MIGRATION: &str = "this message is from before the chat m
 #[command(after_help = "Example: outvote chat show lobby 12")]
 pub(crate) struct Show {
     #[command(flatten)]
-    what: MessageArgs,
+    target: MessageArgs,
     /// Saves the message's receipt in this file. A receipt proves offline that the replicas
     /// committed the message. In an encrypted room, this also prints the secret that decrypts the
     /// message in the receipt.
@@ -50,7 +50,7 @@ pub(crate) struct Show {
 
 impl Show {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
-        let MessageArgs { room: typed, message: index } = self.what;
+        let MessageArgs { room: typed, message: index } = self.target;
         let (reader, room) = (context.reader().await?, context.resolve_room(&typed).await?);
         let entry = reader.message(&room, index).await?;
         let stored = reader.stored_entry(&room, index).await?;
@@ -69,9 +69,9 @@ impl Show {
             (None, None) => NO_RECEIPT_AFTER_MIGRATION.into(),
         };
         let proof = report::proof(&reader, &entry).await;
-        let (remarks, skipped) = edits_and_reactions(&reader, &room, index, self.all).await?;
+        let (updates, skipped) = edits_and_reactions(&reader, &room, index, self.all).await?;
         let (mut timeline, mut names) = (Timeline::default(), BTreeMap::new());
-        for entry in remarks.into_iter().chain([entry]) {
+        for entry in updates.into_iter().chain([entry]) {
             names.insert(entry.key, entry.author.clone());
             timeline.take(entry);
         }
@@ -86,13 +86,16 @@ impl Show {
                 names.insert(*key, identity.name);
             }
         }
-        let mut words =
-            in_words(&message, (reader.known_people(), &names), answered(&reader, &room, &message).await);
-        words.extend(proof.map(|proof| format!("\n{proof}")));
+        let mut details = format_details(
+            &message,
+            (reader.known_people(), &names),
+            quote_parent(&reader, &room, &message).await,
+        );
+        details.extend(proof.map(|proof| format!("\n{proof}")));
         let mut value = serde_json::to_value(&message).map_err(CommandError::failed)?;
         value["complete"] = skipped.is_empty().into();
         if !skipped.is_empty() {
-            words.push_str(&format!(
+            details.push_str(&format!(
                 "\nthe room's entries {} to {} were not searched, so edits of this message or reactions \
                  to it may be missing; pass --all to include them",
                 skipped.start,
@@ -102,7 +105,7 @@ impl Show {
         if let Some(secret) = secret {
             value["secret"] = hex::encode(secret.0).into();
         }
-        Ok(CommandOutput::new(value, format!("{words}\n{receipt}")))
+        Ok(CommandOutput::new(value, format!("{details}\n{receipt}")))
     }
 }
 
@@ -115,15 +118,15 @@ async fn edits_and_reactions(
     index: u64,
     is_all: bool,
 ) -> Result<(Vec<EntryView>, Range<u64>), CommandError> {
-    let (mut remarks, mut next, mut skipped) = (Vec::new(), index + 1, 0..0);
+    let (mut updates, mut next, mut skipped) = (Vec::new(), index + 1, 0..0);
     loop {
         let (mut page, end, _) = reader.stored_entries(room, (None, Some(next - 1)), MAX_PAGE).await?;
         next = page.last().map_or(end, |last| last.index + 1);
         page.retain(is_about_another);
         let opened = reader.decrypt(room, page).await?;
-        remarks.extend(opened.into_iter().filter(|entry| subject_of(entry) == Some(index)));
+        updates.extend(opened.into_iter().filter(|entry| subject_of(entry) == Some(index)));
         if next >= end {
-            return Ok((remarks, skipped));
+            return Ok((updates, skipped));
         }
         let latest = end.saturating_sub(SEARCHED_LATEST);
         if !is_all && skipped.is_empty() && next > index + SEARCHED_AFTER && next < latest {
@@ -135,18 +138,18 @@ async fn edits_and_reactions(
 /// Formats the hint on how to decrypt a receipt's message. It is empty if the message is not
 /// encrypted.
 pub(super) fn secret_hint(secret: Option<MessageSecret>) -> String {
-    let words = |secret: MessageSecret| {
+    let details = |secret: MessageSecret| {
         format!(
             "; `outvote receipt verify` shows its text with --secret {}\nwarning: anybody who has this secret and \
              the receipt can read this message, though no other. Share the secret only to reveal the text",
             hex::encode(secret.0)
         )
     };
-    secret.map(words).unwrap_or_default()
+    secret.map(details).unwrap_or_default()
 }
 
 /// Returns a quote of the message that `message` replies to, if it is available.
-async fn answered(reader: &Reader, room: &str, message: &DisplayedMessage) -> Option<String> {
+async fn quote_parent(reader: &Reader, room: &str, message: &DisplayedMessage) -> Option<String> {
     let index = message.reply?;
     let mut timeline = Timeline::default();
     timeline.take(reader.entry(room, index).await.ok()?);
@@ -156,20 +159,20 @@ async fn answered(reader: &Reader, room: &str, message: &DisplayedMessage) -> Op
     }
 }
 
-fn in_words(
+fn format_details(
     message: &DisplayedMessage,
     (mut people, names): (People, &BTreeMap<PublicKey, String>),
     answered: Option<String>,
 ) -> String {
     names.iter().for_each(|(key, name)| people.note(*key, name));
-    let called = |keys: &[PublicKey]| {
+    let names_of = |keys: &[PublicKey]| {
         let names = keys.iter().filter_map(|key| Some(people.shown(key, names.get(key)?)));
         names.collect::<Vec<_>>().join(", ")
     };
     let text = |text: &str| escape_lines(text, INDENT);
-    let said = LogTime::of_agreed(message.time_us);
+    let time = LogTime::of_agreed(message.time_us);
     let mut lines = vec![
-        format!("#{} by {}, {said} UTC", message.index, people.shown(&message.key, &message.author)),
+        format!("#{} by {}, {time} UTC", message.index, people.shown(&message.key, &message.author)),
         format!("  {}", text(&message.said())),
     ];
     lines.extend(
@@ -178,9 +181,9 @@ fn in_words(
     lines.extend(answered.map(|answered| format!("in reply to {answered}")));
     lines.extend(message.first_text.as_ref().map(|first| format!("original text: {}", text(first))));
     let reactions = message.reactions.iter();
-    lines.extend(reactions.map(|one| format!("{} by {}", text(&one.symbol), called(&one.keys))));
+    lines.extend(reactions.map(|one| format!("{} by {}", text(&one.symbol), names_of(&one.keys))));
     if !message.notify.is_empty() {
-        lines.push(format!("mentions {}", called(&message.notify)));
+        lines.push(format!("mentions {}", names_of(&message.notify)));
     }
     if let Some(file) = &message.file {
         let media = escape_name(&file.media);

@@ -95,7 +95,7 @@ impl Tail {
 /// was closed.
 fn show(output: Output, room: &str, item: Item, transcript: &mut Transcript) -> Result<bool, CommandError> {
     let text = match output {
-        Output::Text => transcript.tell(&item),
+        Output::Text => transcript.format_item(&item),
         Output::Json => match DisplayedMessage::of(room, item) {
             Some(message) => output::json(&message)?,
             None => return Ok(true),

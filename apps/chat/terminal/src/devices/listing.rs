@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, CommandError> {
     let mut own = DeviceState::of(context).await?;
     let me = context.device_key()?;
-    let mut told = listed(&own.chain, Some(me), &own.report.used, WallTime(context.cluster_now_us().await));
+    let mut output = listed(&own.chain, Some(me), &own.report.used, WallTime(context.cluster_now_us().await));
     let mut lines: Vec<_> =
         own.chain.code_uses().iter().map(|used| notices::code_used(&own.chain, used)).collect();
     lines.extend(own.report.ballots.iter().filter_map(|ballot| describe_vote(&own.chain, ballot)));
@@ -30,10 +30,10 @@ pub(super) async fn own(context: &CommandContext) -> Result<CommandOutput, Comma
     if own.chain.listed().any(|(_, known)| known.is_code && known.label.is_empty()) {
         lines.push(OLDER_CODE.into());
     }
-    told.words = std::iter::once(told.words).chain(lines).collect::<Vec<_>>().join("\n");
-    told.value["standing"] = json!(own.report.standing);
+    output.text = std::iter::once(output.text).chain(lines).collect::<Vec<_>>().join("\n");
+    output.value["standing"] = json!(own.report.standing);
     own.mark_reviewed(context);
-    Ok(told)
+    Ok(output)
 }
 
 pub(super) async fn of(context: &CommandContext, person: &str) -> Result<CommandOutput, CommandError> {

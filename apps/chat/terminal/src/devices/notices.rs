@@ -40,15 +40,15 @@ pub(crate) async fn warn_during<T>(context: &CommandContext, command: impl Futur
     tokio::select! {
         biased;
         ended = command => ended,
-        never = keep_warning(context) => match never {},
+        never = warn_periodically(context) => match never {},
     }
 }
 
-async fn keep_warning(context: &CommandContext) -> Infallible {
-    let mut told = BTreeSet::new();
+async fn warn_periodically(context: &CommandContext) -> Infallible {
+    let mut report = BTreeSet::new();
     loop {
         for notice in notices(context).await {
-            if told.insert(notice.clone()) {
+            if report.insert(notice.clone()) {
                 note(&notice);
             }
         }
@@ -58,15 +58,15 @@ async fn keep_warning(context: &CommandContext) -> Infallible {
 
 async fn notices(context: &CommandContext) -> Vec<String> {
     let Ok(reader) = context.reader().await else { return Vec::new() };
-    let (Some(me), Ok(Some(told))) = (reader.key(), reader.own_devices().await) else { return Vec::new() };
-    match DeviceState::verify(context, &reader, told).await {
+    let (Some(me), Ok(Some(report))) = (reader.key(), reader.own_devices().await) else { return Vec::new() };
+    match DeviceState::verify(context, &reader, report).await {
         Ok(own) => describe_warnings(&own, &me),
         Err(failure) => vec![format!("your devices could not be checked: {failure}")],
     }
 }
 
 fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
-    let (DeviceState { report: told, chain, .. }, (list, seen_us)) = (own, own.last_review());
+    let (DeviceState { report, chain, .. }, (list, seen_us)) = (own, own.last_review());
     // K2: report every use of the recovery code, even if the device list ended up unchanged.
     let uses = chain.code_uses().iter().filter(|used| used.list > list);
     let advice =
@@ -82,8 +82,10 @@ fn describe_warnings(own: &DeviceState, me: &PublicKey) -> Vec<String> {
         return notices;
     }
     let is_other_device = |key: &PublicKey| key != me && chain.key(key).is_some_and(|known| !known.is_code);
-    let unused =
-        told.used.iter().filter(|used| (seen_us..now_us()).contains(&used.time_us.saturating_add(UNUSED_US)));
+    let unused = report
+        .used
+        .iter()
+        .filter(|used| (seen_us..now_us()).contains(&used.time_us.saturating_add(UNUSED_US)));
     notices.extend(unused.filter(|used| is_other_device(&used.key)).map(|used| {
         let (device, key) = (describe_keys(chain, &[used.key]), short_key(&used.key));
         format!("{device} has not been used for 90 days. Remove it with `outvote chat devices remove {key}`, or run \

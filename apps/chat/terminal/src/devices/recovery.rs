@@ -70,13 +70,13 @@ fn show_pending_code(
     failure: CommandError,
 ) -> Result<CommandOutput, CommandError> {
     let Some(code) = code.filter(|_| failure.is_pending()) else { return Err(failure) };
-    let words = format!(
+    let text = format!(
         "{}\nThis code works once the pending request is committed. Keep your old code until then.",
         format_code(code)
     );
     Ok(CommandOutput {
         failure: Some(failure),
-        ..CommandOutput::new(json!({"code": code.to_string()}), words)
+        ..CommandOutput::new(json!({"code": code.to_string()}), text)
     })
 }
 
@@ -91,14 +91,14 @@ impl Code {
         }
         let key = code.keys().public_key();
         let now = WallTime(context.cluster_now_us().await);
-        let words = std::iter::once(format_code(&code))
+        let text = std::iter::once(format_code(&code))
             .chain(new_code_warning(&own.chain, &code))
             .chain(active_code_warning(&own.chain, &old, now));
-        let told = CommandOutput::new(
+        let output = CommandOutput::new(
             json!({"code": code.to_string(), "key": key.to_hex()}),
-            words.collect::<Vec<_>>().join("\n"),
+            text.collect::<Vec<_>>().join("\n"),
         );
-        Ok(CommandOutput { failure: context.share_room_keys(key).await.err().map(Into::into), ..told })
+        Ok(CommandOutput { failure: context.share_room_keys(key).await.err().map(Into::into), ..output })
     }
 }
 
@@ -120,15 +120,15 @@ impl Recover {
             Err(failure) => return show_pending_code(fresh.as_ref(), failure.into()),
         };
         let failure = recovery.restore_room_keys(&here).await.err().map(Into::into);
-        Ok(CommandOutput { failure, ..welcome(&own, here.device_key()?, fresh.as_ref()) })
+        Ok(CommandOutput { failure, ..recovery_output(&own, here.device_key()?, fresh.as_ref()) })
     }
 }
 
 /// Names the devices and codes that `--alone` is about to remove.
 fn announce_removal(here: &ChatSession, chain: &Chain, code: &RecoveryCode) {
-    let staying = [Some(code.keys().public_key()), here.device_key().ok()];
+    let kept_keys = [Some(code.keys().public_key()), here.device_key().ok()];
     let removed: Vec<_> =
-        chain.listed().map(|(key, _)| *key).filter(|key| !staying.contains(&Some(*key))).collect();
+        chain.listed().map(|(key, _)| *key).filter(|key| !kept_keys.contains(&Some(*key))).collect();
     if !removed.is_empty() {
         note(&format!(
             "These devices and codes will lose access to your name: {}",
@@ -137,12 +137,12 @@ fn announce_removal(here: &ChatSession, chain: &Chain, code: &RecoveryCode) {
     }
 }
 
-fn welcome(
-    DeviceState { report: told, chain, .. }: &DeviceState,
+fn recovery_output(
+    DeviceState { report: output, chain, .. }: &DeviceState,
     me: PublicKey,
     fresh: Option<&RecoveryCode>,
 ) -> CommandOutput {
-    let mut lines = vec![format!("welcome back, {}", escape_name(&told.name))];
+    let mut lines = vec![format!("welcome back, {}", escape_name(&output.name))];
     let others: Vec<_> =
         chain.listed().filter(|(key, known)| **key != me && !known.is_code).map(|(key, _)| *key).collect();
     if !others.is_empty() {
@@ -155,7 +155,7 @@ fn welcome(
     lines.extend(fresh.and_then(|code| new_code_warning(chain, code)));
     let code = fresh.map(ToString::to_string);
     CommandOutput::new(
-        json!({"name": told.name, "person": told.person.to_hex(), "device": me.to_hex(), "code": code}),
+        json!({"name": output.name, "person": output.person.to_hex(), "device": me.to_hex(), "code": code}),
         lines.join("\n"),
     )
 }

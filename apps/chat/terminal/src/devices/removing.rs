@@ -24,7 +24,7 @@ pub(super) struct Remove {
     /// The devices or codes to remove. Give each one's label, or the digits that `outvote chat
     /// devices` shows.
     #[arg(value_name = "DEVICE", required = true)]
-    which: Vec<String>,
+    devices: Vec<String>,
     /// Does not ask before removing this device or your recovery code.
     #[arg(long)]
     yes: bool,
@@ -41,7 +41,7 @@ pub(super) struct Vote {
     /// The digits or labels of all devices and codes to keep. You can include ones that were
     /// removed.
     #[arg(value_name = "DEVICE", required = true)]
-    which: Vec<String>,
+    devices: Vec<String>,
     /// Does not ask before leaving out this device or your recovery code.
     #[arg(long)]
     yes: bool,
@@ -87,12 +87,12 @@ fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
     format!("`outvote chat devices vote {}`", keys.map(short_key).collect::<Vec<_>>().join(" "))
 }
 
-/// Returns a warning about those recovery codes in `gone` that can still sign an override, because
+/// Returns a warning about those recovery codes in `removed` that can still sign an override, because
 /// only one device revoked them.
-pub(super) fn active_code_warning(chain: &Chain, gone: &[PublicKey], now: WallTime) -> Option<String> {
+pub(super) fn active_code_warning(chain: &Chain, removed: &[PublicKey], now: WallTime) -> Option<String> {
     let votes =
         |key: &&PublicKey| chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now);
-    let codes: Vec<_> = gone.iter().filter(votes).copied().collect();
+    let codes: Vec<_> = removed.iter().filter(votes).copied().collect();
     let command = vote_command(chain.listed().map(|(key, _)| key));
     (!codes.is_empty()).then(|| {
         format!(
@@ -108,24 +108,24 @@ pub(super) fn active_code_warning(chain: &Chain, gone: &[PublicKey], now: WallTi
 fn confirm_loss(
     own: &DeviceState,
     me: PublicKey,
-    staying: &[PublicKey],
+    kept_keys: &[PublicKey],
     yes: bool,
 ) -> Result<(), CommandError> {
     let (chain, name) = (&own.chain, escape_name(&own.report.name));
     let is_code = |key: &PublicKey| chain.key(key).is_some_and(|known| known.is_code);
-    if staying.iter().all(is_code) {
+    if kept_keys.iter().all(is_code) {
         return Err(CommandError::usage(format!(
             "this would remove every device of {name}, and a name needs at least one. Add another device first with \
              `outvote chat devices add`"
         )));
     }
-    let warning = if !staying.contains(&me) {
+    let warning = if !kept_keys.contains(&me) {
         format!(
             "This removes the device that you are using. It will no longer read or write as {name}, and you will need \
              one of these to get back in: {}.",
-            describe_keys(chain, staying)
+            describe_keys(chain, kept_keys)
         )
-    } else if chain.listed().any(|(_, known)| known.is_code) && !staying.iter().any(is_code) {
+    } else if chain.listed().any(|(_, known)| known.is_code) && !kept_keys.iter().any(is_code) {
         format!(
             "This removes your recovery code. Without one, losing your devices means losing the name {name}."
         )
@@ -142,33 +142,34 @@ fn confirm_loss(
 impl Remove {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
-        let gone = find(&own.chain, &self.which, |_, known| known.struck.is_none())?;
-        let stays = |key: &PublicKey, known: &DeviceRecord| known.struck.is_none() && !gone.contains(key);
+        let removed = find(&own.chain, &self.devices, |_, known| known.struck.is_none())?;
+        let is_kept =
+            |key: &PublicKey, known: &DeviceRecord| known.struck.is_none() && !removed.contains(key);
         if own.chain.listed().any(|(key, _)| *key == me) {
-            let staying: Vec<_> =
-                own.chain.keys().filter(|(key, known)| stays(key, known)).map(|(key, _)| *key).collect();
-            confirm_loss(&own, me, &staying, self.yes)?;
+            let kept_keys: Vec<_> =
+                own.chain.keys().filter(|(key, known)| is_kept(key, known)).map(|(key, _)| *key).collect();
+            confirm_loss(&own, me, &kept_keys, self.yes)?;
         }
-        own.revoke(context, &gone).await?;
+        own.revoke(context, &removed).await?;
         let chain = &own.chain;
         let mut lines = vec![format!(
             "removed {}. A removed device may keep the data that it has already received",
-            describe_keys(chain, &gone)
+            describe_keys(chain, &removed)
         )];
-        let mut guests: Vec<_> =
-            gone.iter().flat_map(|key| chain.let_in_by(key)).filter(|key| *key != me).collect();
-        guests.sort_unstable();
-        guests.dedup();
-        if !guests.is_empty() {
+        let mut added_keys: Vec<_> =
+            removed.iter().flat_map(|key| chain.let_in_by(key)).filter(|key| *key != me).collect();
+        added_keys.sort_unstable();
+        added_keys.dedup();
+        if !added_keys.is_empty() {
             lines.push(format!(
                 "before its removal, it had added {}. Remove any of these that are not yours",
-                describe_keys(chain, &guests)
+                describe_keys(chain, &added_keys)
             ));
         }
-        lines.extend(active_code_warning(chain, &gone, WallTime(context.cluster_now_us().await)));
+        lines.extend(active_code_warning(chain, &removed, WallTime(context.cluster_now_us().await)));
         let hex = |keys: &[PublicKey]| keys.iter().map(PublicKey::to_hex).collect::<Vec<_>>();
         Ok(CommandOutput::new(
-            json!({"removed": hex(&gone), "let_in": hex(&guests), "list": chain.number()}),
+            json!({"removed": hex(&removed), "let_in": hex(&added_keys), "list": chain.number()}),
             lines.join("\n"),
         ))
     }
@@ -177,7 +178,7 @@ impl Remove {
 impl Vote {
     pub(super) async fn run(self, context: &CommandContext) -> Result<CommandOutput, CommandError> {
         let (mut own, me) = (DeviceState::of(context).await?, context.device_key()?);
-        let kept = find(&own.chain, &self.which, |_, _| true)?;
+        let kept = find(&own.chain, &self.devices, |_, _| true)?;
         let now = WallTime(context.cluster_now_us().await);
         if !own.chain.has_vote(&me, now) {
             return Err(CommandError::rejected(
@@ -198,8 +199,8 @@ impl Vote {
         let is_code = |key: &&PublicKey| own.chain.key(key).is_some_and(|known| known.is_code);
         let codes = own.chain.keys().map(|(key, _)| key).filter(is_code).filter(|key| !kept.contains(key));
         let left_out: Vec<_> = codes.filter(|key| own.chain.has_vote(key, now)).copied().collect();
-        let holds = own.sign_override(context, &kept).await?;
-        let mut words = if holds {
+        let has_taken_effect = own.sign_override(context, &kept).await?;
+        let mut text = if has_taken_effect {
             format!(
                 "two devices have voted, so the override took effect and replaced your device list. You \
                  now have {}",
@@ -213,10 +214,10 @@ impl Vote {
         };
         if !left_out.is_empty() {
             let codes = describe_keys(&own.chain, &left_out);
-            words.push_str(&format!(
+            text.push_str(&format!(
                 "\nthis removes {codes}. Create a new one with `outvote chat devices code`"
             ));
         }
-        Ok(CommandOutput::new(json!({"waits": !holds, "list": own.chain.number()}), words))
+        Ok(CommandOutput::new(json!({"waits": !has_taken_effect, "list": own.chain.number()}), text))
     }
 }

@@ -55,12 +55,12 @@ impl Transcript {
     }
 
     /// Records a name in advance, so that look-alike names are told apart from the first line on.
-    pub(crate) fn introduce(&mut self, key: PublicKey, name: &str) {
+    pub(crate) fn record_name(&mut self, key: PublicKey, name: &str) {
         self.people.note(key, name);
     }
 
     /// Records the name in an item.
-    pub(crate) fn meet(&mut self, item: &Item) {
+    pub(crate) fn record_author(&mut self, item: &Item) {
         match item {
             Item::Message(message) => self.people.note(message.key, &message.author),
             Item::Change(change) => self.people.note(change.person, &change.name),
@@ -68,8 +68,8 @@ impl Transcript {
     }
 
     /// Formats the next item, which is a message or a membership change.
-    pub(crate) fn tell(&mut self, item: &Item) -> String {
-        self.meet(item);
+    pub(crate) fn format_item(&mut self, item: &Item) -> String {
+        self.record_author(item);
         // Names in files are not tagged, because `chat import` reads them.
         let named = self.is_numbered.then(|| self.people.name_in(item.clone()));
         match named.as_ref().unwrap_or(item) {
@@ -87,14 +87,14 @@ impl Transcript {
             note("some messages are dated in the future. Run `outvote status` to see why");
         }
         // An imported message gets a separate heading, and shows the time from its original log.
-        let words = self.words(message);
-        let (heading, time, text) = match (message.said_us, read_stamp(&words)) {
+        let body = self.message_text(message);
+        let (heading, time, text) = match (message.said_us, read_stamp(&body)) {
             (Some(said_us), _) => {
                 let time = LogTime::of_agreed(said_us);
-                (log_heading(time.day), time, &*words)
+                (log_heading(time.day), time, &*body)
             }
             (None, Some((time, text))) => (log_heading(time.day), time, text),
-            (None, None) => (day_line(day(message.time_us)), LogTime::of_agreed(message.time_us), &*words),
+            (None, None) => (day_line(day(message.time_us)), LogTime::of_agreed(message.time_us), &*body),
         };
         // Escape `: ` in names. Otherwise a name could pose as a shorter name followed by that
         // user's message.
@@ -116,14 +116,14 @@ impl Transcript {
     }
 
     /// Returns a message's text. At a terminal, a reply also quotes the message that it answers.
-    fn words(&mut self, message: &MessageItem) -> String {
+    fn message_text(&mut self, message: &MessageItem) -> String {
         if !self.is_numbered {
             let alone =
                 MessageItem { reply: None, is_edited: false, reactions: Vec::new(), ..message.clone() };
             return alone.in_words();
         }
         let answered = message.reply.and_then(|index| self.quotes.get(&index));
-        let words = match answered {
+        let body = match answered {
             Some(quote) => {
                 let alone = MessageItem { reply: None, ..message.clone() };
                 format!("{} (to {quote})", alone.in_words())
@@ -134,14 +134,14 @@ impl Transcript {
         while self.quotes.len() > QUOTES_MAX {
             self.quotes.pop_first();
         }
-        words
+        body
     }
 }
 
 /// Describes a membership change in a sentence.
 pub(crate) fn describe_change(change: &ChangeItem) -> String {
-    let what = change.change.in_words(&change.name, WallTime(change.until_us));
-    if change.person == change.key { what } else { format!("{what} (by {})", change.author) }
+    let description = change.change.in_words(&change.name, WallTime(change.until_us));
+    if change.person == change.key { description } else { format!("{description} (by {})", change.author) }
 }
 
 /// Returns the number of UTC days since the Unix epoch.

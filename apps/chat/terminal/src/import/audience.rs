@@ -80,7 +80,7 @@ impl Audience {
             None => None,
         };
         let members: Vec<_> = match roster {
-            Some(roster) => roster.seats.into_iter().map(|seat| (seat.person, seat.name)).collect(),
+            Some(roster) => roster.seats.into_iter().map(|entry| (entry.person, entry.name)).collect(),
             None => reader.members(room).await?.0.into_iter().map(|one| (one.key, one.name)).collect(),
         };
         let mut people = People::default();
@@ -96,7 +96,7 @@ impl Audience {
                 "you have no direct messages with this person yet. Send one with `outvote chat direct`, then import",
             ));
         }
-        let obstacle = match device {
+        let problem = match device {
             _ if !is_private => return Ok(Self { is_new: true, ..Self::default() }),
             Some(device) if device.supports_encryption().await? => {
                 return Ok(Self { privacy: Privacy::Encrypted, is_new: true, members: Vec::new() });
@@ -107,7 +107,7 @@ impl Audience {
             None => "you have not registered a name yet. Run `outvote chat register NAME` first",
         };
         Err(CommandError::usage(format!(
-            "nothing was sent: these messages belong in an end-to-end encrypted room, but {obstacle}, or pass \
+            "nothing was sent: these messages belong in an end-to-end encrypted room, but {problem}, or pass \
              --public to import them into a public room"
         )))
     }

@@ -122,7 +122,7 @@ impl Exported {
         let bytes = hex::decode(&self.content).unwrap_or_default();
         let (content, nick) = (Content::read(&bytes), Nick::read(&bytes).map(|nick| nick.0));
         let nick = nick.or_else(|| self.nick.clone()).unwrap_or_else(|| self.author.clone());
-        let (said, of_page) = match content {
+        let (original_time, of_page) = match content {
             Some(Content::Text { said, .. }) => (said, None),
             Some(Content::File(file)) => (file.said, Some(Attachment { text: self.text.clone(), ..file })),
             _ => (None, None),
@@ -132,9 +132,9 @@ impl Exported {
             Some(about) => format!("[file {}] {}", about.name, self.text).trim_end().into(),
             None => self.text.clone(),
         };
-        let said = self.said_us.map(WallTime).or(said);
-        let (time, text) = match (said, read_stamp(&text)) {
-            (Some(said), _) => (LogTime::of_said(said.0), text),
+        let original_time = self.said_us.map(WallTime).or(original_time);
+        let (time, text) = match (original_time, read_stamp(&text)) {
+            (Some(time), _) => (LogTime::of_said(time.0), text),
             (None, Some((time, text))) => (time, text.into()),
             (None, None) => (LogTime::of_agreed(self.time_us), text),
         };

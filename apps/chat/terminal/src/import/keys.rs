@@ -35,9 +35,9 @@ impl NickKeys {
     pub(super) fn load(path: &Path) -> Result<Self, CommandError> {
         let mut keys = Self { path: path.into(), entries: BTreeMap::new(), pairs: BTreeMap::new() };
         let Some(text) = files::read_secret(path)? else { return Ok(keys) };
-        let damaged = |what: String| {
+        let damaged = |reason: String| {
             CommandError::usage(format!(
-                "{} is not a valid file of imported users' keys: {what}. Restore it from a backup. \
+                "{} is not a valid file of imported users' keys: {reason}. Restore it from a backup. \
                  Without this file, later imports cannot post under the same names",
                 path.display()
             ))
@@ -93,8 +93,8 @@ impl NickKeys {
     /// it, in microseconds since the Unix epoch, or `u64::MAX` if nobody has.
     pub(super) fn used_by_imports(&self, identities: &Identities) -> BTreeMap<PublicKey, u64> {
         let adopted_us = |name: &String| {
-            let made = identities.path(name).metadata().and_then(|file| file.modified()).ok()?;
-            u64::try_from(made.duration_since(UNIX_EPOCH).ok()?.as_micros()).ok()
+            let modified = identities.path(name).metadata().and_then(|file| file.modified()).ok()?;
+            u64::try_from(modified.duration_since(UNIX_EPOCH).ok()?.as_micros()).ok()
         };
         let keys = self.pairs.iter();
         keys.map(|(name, pair)| (pair.public_key(), adopted_us(name).unwrap_or(u64::MAX))).collect()

@@ -135,7 +135,7 @@ impl Import {
         note(&summary.plan());
         let mut run = Run { resumed, ..Run::default() };
         if has_work {
-            self.ask_whether_to_post(&warnings)?;
+            self.confirm_posting(&warnings)?;
             let mode = match audience.privacy {
                 Privacy::Encrypted => ImportMode::Encrypted,
                 _ => ImportMode::Unencrypted(self.in_flight.into()),
@@ -246,10 +246,10 @@ impl Import {
         keys: &NickKeys,
         (logs, audience): (Logs, &Audience),
     ) -> Result<Planned, CommandError> {
-        let (is_new_room, is_sealed) = (audience.is_new, audience.privacy == Privacy::Encrypted);
+        let (is_new_room, is_encrypted) = (audience.is_new, audience.privacy == Privacy::Encrypted);
         let identities = Identities::of(&context.folder);
         let importer = identities.key_if_any(context.chosen_name())?;
-        let poster = match is_sealed || reader.is_invitation_only().await? {
+        let poster = match is_encrypted || reader.is_invitation_only().await? {
             true => {
                 Some(context.registered_name().await?.zip(importer.clone()).ok_or_else(invitation_required)?)
             }
@@ -257,7 +257,7 @@ impl Import {
         };
         let posters_name = poster.as_ref().map(|(name, _)| name.as_str());
         let mut summary = Summary::new(&context.room_names().of(&self.room), audience, &logs);
-        let Found { posted, is_closed, deleted } = if is_new_room {
+        let Found { posted, is_private_room, deleted } = if is_new_room {
             Found::default()
         } else {
             let room = (&*self.room, audience.privacy != Privacy::Public);
@@ -270,9 +270,9 @@ impl Import {
             plan.keep_times_as_fields();
             plan.post_as(&name);
             summary.owner = is_new_room.then(|| name.clone());
-            summary.owner.iter().filter(|_| !is_sealed).for_each(|owner| plan.open_room(owner));
+            summary.owner.iter().filter(|_| !is_encrypted).for_each(|owner| plan.open_room(owner));
             new.into_iter().for_each(|messages| plan.add_file(messages));
-            if is_sealed {
+            if is_encrypted {
                 room::note_deleted(deleted.len());
             } else {
                 room::skip_deleted(&deleted, reader, &mut plan).await;
@@ -305,14 +305,14 @@ impl Import {
             );
         }
         summary.add_plan(&plan, &names);
-        Ok(Planned { plan, names, summary, inviter: importer.filter(|_| is_closed) })
+        Ok(Planned { plan, names, summary, inviter: importer.filter(|_| is_private_room) })
     }
 
     /// Asks at a terminal. Elsewhere, and with `--yes`, any warning ends the import.
-    fn ask_whether_to_post(&self, warnings: &[String]) -> Result<(), CommandError> {
+    fn confirm_posting(&self, warnings: &[String]) -> Result<(), CommandError> {
         let listed: String = warnings.iter().map(|warning| format!("{warning}.\n")).collect();
-        let question = format!("{listed}Post these messages? This cannot be undone.");
-        match if self.yes { None } else { confirm(&question) } {
+        let prompt = format!("{listed}Post these messages? This cannot be undone.");
+        match if self.yes { None } else { confirm(&prompt) } {
             Some(false) => Err(CommandError::failed("nothing was sent")),
             None if !warnings.is_empty() => Err(CommandError::usage(format!("{listed}Nothing was sent"))),
             _ => Ok(()),

@@ -26,7 +26,7 @@ pub(super) struct Found {
     /// The messages that are already in the room.
     pub(super) posted: Posted,
     /// True if users must be invited before they can post.
-    pub(super) is_closed: bool,
+    pub(super) is_private_room: bool,
     /// The block and position of each deleted message of the importer, whose text the replicas
     /// conceal.
     pub(super) deleted: Vec<(Sequence, u32)>,
@@ -45,12 +45,12 @@ pub(super) fn private_room_error(room: &str) -> CommandError {
 /// until when. `importer` is the user who posts all messages, if the nicks get no keys.
 pub(super) async fn read(
     reader: &Reader,
-    (room, is_closed): (&str, bool),
+    (room, is_private_room): (&str, bool),
     imports: &BTreeMap<PublicKey, u64>,
     importer: Option<&str>,
 ) -> Result<Found, CommandError> {
     let mark = ReadMark { room: room.into(), next: u64::MAX };
-    if is_closed && importer.is_none() {
+    if is_private_room && importer.is_none() {
         let role = match reader.query(&ChatQuestion::Summary { mark }).await? {
             (ChatAnswer::Summary { summary }, _) if summary.direct.is_none() => summary.role,
             _ => None,
@@ -90,7 +90,7 @@ pub(super) async fn read(
              will be posted again"
         ));
     }
-    Ok(Found { posted, is_closed, deleted })
+    Ok(Found { posted, is_private_room, deleted })
 }
 
 /// Warns that deleted messages in an encrypted room may be posted again.

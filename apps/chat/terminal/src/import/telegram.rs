@@ -194,7 +194,7 @@ impl RawEntry {
 
     /// The message's location, contact, poll, game or invoice as text.
     fn other_content(&self) -> Option<String> {
-        let words = |parts: &[&Option<String>]| {
+        let join_parts = |parts: &[&Option<String>]| {
             parts
                 .iter()
                 .filter_map(|part| part.as_deref())
@@ -205,11 +205,11 @@ impl RawEntry {
         if let Some(Location { latitude, longitude }) = self.location_information {
             return Some(format!(
                 "[location {}]",
-                words(&[&self.place_name, &Some(format!("{latitude}, {longitude}"))])
+                join_parts(&[&self.place_name, &Some(format!("{latitude}, {longitude}"))])
             ));
         }
         if let Some(Contact { first_name, last_name, phone_number }) = &self.contact_information {
-            return Some(format!("[contact {}]", words(&[first_name, last_name, phone_number])));
+            return Some(format!("[contact {}]", join_parts(&[first_name, last_name, phone_number])));
         }
         if let Some(Poll { question, answers }) = &self.poll {
             let line =
@@ -242,11 +242,13 @@ pub(super) fn read(source: &Source, wanted: Option<&str>) -> Result<Parsed, Comm
                 with_media += u64::from(has_media);
                 match messenger_messages(&sender, &text, time, number) {
                     Ok(messages) => parsed.messages.extend(messages),
-                    Err(why) => parsed.add_unreadable(|| format!("{file}, message {number}: {why}")),
+                    Err(reason) => parsed.add_unreadable(|| format!("{file}, message {number}: {reason}")),
                 }
             }
             Entry::Service => parsed.events += 1,
-            Entry::Unreadable(why) => parsed.add_unreadable(|| format!("{file}, message {number}: {why}")),
+            Entry::Unreadable(reason) => {
+                parsed.add_unreadable(|| format!("{file}, message {number}: {reason}"))
+            }
         }
     }
     if with_media > 0 {

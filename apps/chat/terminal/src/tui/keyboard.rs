@@ -7,13 +7,13 @@ use std::time::Instant;
 /// An action that an event requests from the main loop.
 pub(super) enum Action {
     /// Quit the interface.
-    Leave,
+    Quit,
     /// Start showing this room's messages.
-    Look(String),
+    ShowRoom(String),
     /// Create a room with this name.
     Create(String),
     /// Run a slash command, given without its `/`.
-    Do(String),
+    RunCommand(String),
     /// Send a message.
     Send {
         /// Identifies the message in the outbox until its outcome is known.
@@ -48,8 +48,8 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
     state.typed_at = Some(Instant::now());
     let with_control = key.modifiers.contains(KeyModifiers::CONTROL);
     match key.code {
-        KeyCode::Esc => return Some(Action::Leave),
-        KeyCode::Char('c' | 'd') if with_control => return Some(Action::Leave),
+        KeyCode::Esc => return Some(Action::Quit),
+        KeyCode::Char('c' | 'd') if with_control => return Some(Action::Quit),
         // In the middle of a message, an arrow key is more likely meant to move the cursor.
         KeyCode::Up | KeyCode::Down if !state.input.text().is_empty() => {}
         KeyCode::Tab | KeyCode::Down => return switch_room(state, 1),
@@ -58,7 +58,7 @@ pub(super) fn on_event(state: &mut State, event: &Event) -> Option<Action> {
         KeyCode::Enter if key.modifiers.contains(KeyModifiers::ALT) => state.input.push('\n'),
         KeyCode::Char('j') if with_control => state.input.push('\n'),
         KeyCode::Enter if is_command(state.input.text()) => {
-            return Some(Action::Do(state.input.take().split_off(1)));
+            return Some(Action::RunCommand(state.input.take().split_off(1)));
         }
         KeyCode::Enter if state.has_no_room() => return state.take_room_name().map(Action::Create),
         KeyCode::Enter => return state.submit().map(|(id, room, text)| Action::Send { id, room, text }),
@@ -90,5 +90,5 @@ fn is_command(input: &str) -> bool {
 fn switch_room(state: &mut State, step: isize) -> Option<Action> {
     let room = state.neighbour(step)?;
     state.enter(&room);
-    Some(Action::Look(room))
+    Some(Action::ShowRoom(room))
 }

@@ -65,7 +65,7 @@ impl Tui {
                 "`chat tui` needs a terminal; in scripts use `chat send`, `history` and `tail`",
             ));
         }
-        let (updates, news) = mpsc::channel(QUEUE);
+        let (updates, new_events) = mpsc::channel(QUEUE);
         let context = Arc::new(context);
         context.listen(worker::listener(&updates));
         let (device_key, user_name) = (context.device_key()?, context.user_name()?);
@@ -89,11 +89,11 @@ impl Tui {
         let mut terminal = ratatui::try_init().map_err(CommandError::failed)?;
         let marks = PasteMarks::begin();
         let notices = Notices::begin(self.bell);
-        redirect_notes(Some(Box::new(move |words| {
+        redirect_notes(Some(Box::new(move |text| {
             // Drop the note if the queue is full: the screen already has a backlog to display.
-            let _ = updates.try_send(Update::note(words));
+            let _ = updates.try_send(Update::note(text));
         })));
-        let ended = event_loop(&mut terminal, &mut state, (&worker, notices), news, stop);
+        let ended = event_loop(&mut terminal, &mut state, (&worker, notices), new_events, stop);
         let ended = warn_during(&context, ended).await;
         redirect_notes(None);
         drop(marks);
@@ -139,13 +139,13 @@ async fn event_loop(
     terminal: &mut ratatui::DefaultTerminal,
     state: &mut State,
     (worker, mut notices): (&Worker, Notices),
-    mut news: mpsc::Receiver<Update>,
+    mut new_events: mpsc::Receiver<Update>,
     mut stop: StopSignal,
 ) -> Result<(), CommandError> {
     let mut keys = listen();
     loop {
         terminal.draw(|frame| view::draw(frame, state)).map_err(CommandError::failed)?;
-        notices.tell(state, &worker.context);
+        notices.notify(state, &worker.context);
         worker.mark_read(state.rooms.marks());
         if let (Some(before), Some(room)) = (state.next_page_end(), &state.room) {
             worker.load_earlier(room.clone(), before);
@@ -154,17 +154,17 @@ async fn event_loop(
             event = keys.recv() => {
                 let Some(event) = event else { break };
                 match keyboard::on_event(state, &event) {
-                    Some(Action::Leave) => break,
-                    Some(Action::Look(room)) => worker.look(room),
+                    Some(Action::Quit) => break,
+                    Some(Action::ShowRoom(room)) => worker.show_room(room),
                     Some(Action::Create(room)) => worker.create(room),
-                    Some(Action::Do(line)) => worker.run_slash_command(line, state.room.clone(), state.title()),
+                    Some(Action::RunCommand(line)) => worker.run_slash_command(line, state.room.clone(), state.title()),
                     Some(Action::Send { id, room, text }) => worker.send(id, room, text),
                     None => {}
                 }
             }
-            Some(update) = news.recv() => {
+            Some(update) = new_events.recv() => {
                 if let Some(room) = state.apply_update(update) {
-                    worker.look(room);
+                    worker.show_room(room);
                 }
             }
             () = stop.recv() => break,
@@ -173,7 +173,7 @@ async fn event_loop(
     // Wait briefly for messages that are still being sent, because exiting closes the connections.
     let end = Instant::now() + EXIT_TIMEOUT;
     while state.outbox.messages().iter().any(Outgoing::is_sending)
-        && let Ok(Some(update)) = timeout_at(end, news.recv()).await
+        && let Ok(Some(update)) = timeout_at(end, new_events.recv()).await
     {
         state.apply_update(update);
     }

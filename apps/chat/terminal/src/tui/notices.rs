@@ -23,18 +23,18 @@ const OLD_TITLE: &str = "\u{1b}[23;2t";
 pub(super) struct Notices {
     title: String,
     /// True if each notification also rings the terminal bell.
-    rings: bool,
+    has_bell: bool,
 }
 
 impl Notices {
-    pub(super) fn begin(rings: bool) -> Self {
+    pub(super) fn begin(has_bell: bool) -> Self {
         // Terminals that do not support these sequences ignore them.
         let _ = execute!(stdout(), EnableFocusChange, Print(KEEP_TITLE));
-        Self { title: String::new(), rings }
+        Self { title: String::new(), has_bell }
     }
 
     /// Updates the title, and sends notifications for messages that arrived since the last call.
-    pub(super) fn tell(&mut self, state: &mut State, context: &CommandContext) {
+    pub(super) fn notify(&mut self, state: &mut State, context: &CommandContext) {
         let title = match state.unread() {
             0 => "Outvote".to_string(),
             unread => format!("({unread}) Outvote"),
@@ -43,12 +43,12 @@ impl Notices {
             let _ = execute!(stdout(), SetTitle(&title));
             self.title = title;
         }
-        let news = std::mem::take(&mut state.news);
-        if news.is_empty() || state.is_watched() {
+        let new_events = std::mem::take(&mut state.new_events);
+        if new_events.is_empty() || state.is_watched() {
             return;
         }
         let levels = context.notify_levels().unwrap_or_default();
-        for one in news.iter().filter(|one| is_wanted(one, &levels)) {
+        for one in new_events.iter().filter(|one| is_wanted(one, &levels)) {
             // Untrusted text is escaped so that it cannot end the sequence early. It also never
             // comes first, because some terminals treat a leading number as a command.
             let mut notification = format!("\u{1b}]9;Outvote: {}\u{7}", notification_text(one));
@@ -58,7 +58,7 @@ impl Notices {
                 notification = format!("\u{1b}Ptmux;\u{1b}{notification}\u{1b}\\");
             }
             let _ = execute!(stdout(), Print(notification));
-            if self.rings {
+            if self.has_bell {
                 let _ = execute!(stdout(), Print("\u{7}"));
             }
         }
@@ -71,17 +71,17 @@ impl Drop for Notices {
     }
 }
 
-fn is_wanted(news: &Notification, levels: &NotifyLevels) -> bool {
-    match levels.get(&news.room).copied().unwrap_or(news.default_level) {
+fn is_wanted(new_events: &Notification, levels: &NotifyLevels) -> bool {
+    match levels.get(&new_events.room).copied().unwrap_or(new_events.default_level) {
         NotifyLevel::Always => true,
-        NotifyLevel::Mentions => news.is_to_me,
+        NotifyLevel::Mentions => new_events.is_to_me,
         _ => false,
     }
 }
 
 fn notification_text(Notification { title, is_direct, entry, .. }: &Notification) -> String {
     let Some(entry) = entry else { return format!("an edited message in {title} mentions you") };
-    let said: String = Content::as_text(&entry.content).chars().take(SHOWN).collect();
+    let text: String = Content::as_text(&entry.content).chars().take(SHOWN).collect();
     let room = if *is_direct { String::new() } else { format!(" in {title}") };
-    format!("{}{room}: {}", escape_name(&entry.author), escape(&said))
+    format!("{}{room}: {}", escape_name(&entry.author), escape(&text))
 }

@@ -45,21 +45,21 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, Strin
     let single =
         before_text.map_or(usize::MAX, |before| before - usize::from(is_here) + usize::from(is_file));
     let mut arguments = split(rest, single).into_iter();
-    let mut words = vec![name.to_string()];
+    let mut command_line = vec![name.to_string()];
     if is_file {
-        words.push(format!(
+        command_line.push(format!(
             "--file={}",
             arguments.next().ok_or("the file's path is missing. Usage: /file PATH [TEXT]")?
         ));
     }
-    words.extend(before_text.map(|_| "--".into()));
+    command_line.extend(before_text.map(|_| "--".into()));
     if is_here {
-        words.push(room.ok_or("there is no room yet: type a name for one and press Enter")?.into());
+        command_line.push(room.ok_or("there is no room yet: type a name for one and press Enter")?.into());
     }
-    words.extend(arguments);
-    let wrong = |_| help_text(known);
-    let matches = grammar.clone().try_get_matches_from(words).map_err(wrong)?;
-    let command = Command::from_arg_matches(&matches).map_err(wrong)?;
+    command_line.extend(arguments);
+    let usage_error = |_| help_text(known);
+    let matches = grammar.clone().try_get_matches_from(command_line).map_err(usage_error)?;
+    let command = Command::from_arg_matches(&matches).map_err(usage_error)?;
     Ok(SlashCommand { command, is_entering: name == "direct" || ABOUT_OTHER_ROOMS.contains(&name) })
 }
 
@@ -73,14 +73,14 @@ fn takes_room(command: &clap::Command) -> bool {
     first.is_some_and(|first| first.get_id() == "room") && !ABOUT_OTHER_ROOMS.contains(&command.get_name())
 }
 
-/// Splits off up to `words` words, which may be quoted, and returns them followed by the unchanged
+/// Splits off up to `count` words, which may be quoted, and returns them followed by the unchanged
 /// rest.
-fn split(rest: &str, words: usize) -> Vec<String> {
+fn split(rest: &str, count: usize) -> Vec<String> {
     let (mut found, mut rest) = (Vec::new(), rest.trim_start());
     while !rest.is_empty() {
         let quoted = rest.strip_prefix(['\'', '"']).and_then(|text| text.split_once(&rest[..1]));
         let (word, behind) = match quoted.or_else(|| rest.split_once(char::is_whitespace)) {
-            Some(parts) if found.len() < words => parts,
+            Some(parts) if found.len() < count => parts,
             _ => (rest, ""),
         };
         found.push(word.into());

@@ -20,7 +20,7 @@ const WATCHED_AFTER_KEY: Duration = Duration::from_secs(5);
 /// A status or error text, which is shown until the next key press.
 #[derive(Debug)]
 pub(super) struct Notice {
-    pub(super) words: String,
+    pub(super) text: String,
     /// True if the notice reports a failure.
     pub(super) is_error: bool,
 }
@@ -65,9 +65,9 @@ pub(super) struct State {
     /// The rooms that this device knows to be end-to-end encrypted.
     pub(super) encrypted: BTreeSet<String>,
     /// For each room, the index after the last entry that was considered for a notification.
-    heard: BTreeMap<String, u64>,
+    notified_up_to: BTreeMap<String, u64>,
     /// The new messages that `Notices` has not processed yet.
-    pub(super) news: Vec<Notification>,
+    pub(super) new_events: Vec<Notification>,
     /// An invitation link created in this session. It is printed on exit, because it cannot be
     /// copied from a multi-column screen.
     pub(super) link: Option<String>,
@@ -103,8 +103,8 @@ impl State {
             people: People::default(),
             names: RoomNames::default(),
             encrypted: BTreeSet::new(),
-            heard: BTreeMap::new(),
-            news: Vec::new(),
+            notified_up_to: BTreeMap::new(),
+            new_events: Vec::new(),
             link: None,
             poll_error: None,
             notice: None,
@@ -141,7 +141,10 @@ impl State {
                 }
                 for entry in entries {
                     self.people.note(entry.key, &entry.author);
-                    if self.heard.get(&room).is_some_and(|heard| entry.index >= *heard)
+                    if self
+                        .notified_up_to
+                        .get(&room)
+                        .is_some_and(|notified_up_to| entry.index >= *notified_up_to)
                         && let Some(summary) = self.known(&room).cloned()
                     {
                         self.queue_notification(&summary, &entry, entry.notify.contains(&self.key));
@@ -160,17 +163,17 @@ impl State {
                 self.settle();
             }
             Update::PollError(poll_error) => self.poll_error = Some(poll_error),
-            Update::Note { mut words, is_error, room, link } => {
+            Update::Note { mut text, is_error, room, link } => {
                 if link.is_some() {
-                    words.push_str("\nPress Esc to quit and print the link, so that you can copy it");
+                    text.push_str("\nPress Esc to quit and print the link, so that you can copy it");
                 }
                 // The answer may arrive in the middle of the next sentence, which is meant for the
                 // room that is on the screen.
                 let is_typing = self.room.is_some() && !self.input.text().is_empty();
                 if is_typing && room.is_some() && room != self.room {
-                    words.push_str("\nYou are typing, so the room was not changed. Press Tab to change it");
+                    text.push_str("\nYou are typing, so the room was not changed. Press Tab to change it");
                 }
-                self.notice = Some(Notice { words, is_error });
+                self.notice = Some(Notice { text, is_error });
                 self.link = link.or(self.link.take());
                 let room = room.filter(|_| !is_typing);
                 return room.inspect(|room| self.enter(room));
@@ -190,11 +193,11 @@ impl State {
 
     /// Queues a notification for an entry, unless it was seen before or is the user's own.
     fn queue_notification(&mut self, room: &RoomSummary, entry: &EntryView, is_to_me: bool) {
-        let heard = self.heard.entry(room.room.clone()).or_default();
-        if entry.index < *heard {
+        let notified_up_to = self.notified_up_to.entry(room.room.clone()).or_default();
+        if entry.index < *notified_up_to {
             return;
         }
-        *heard = entry.index + 1;
+        *notified_up_to = entry.index + 1;
         // An edit notifies only the users whom it mentions.
         if (entry.is_message() || entry.notify.contains(&self.key)) && !entry.hidden && entry.key != self.key
         {
@@ -205,7 +208,7 @@ impl State {
     fn push_notification(&mut self, room: &RoomSummary, entry: Option<&EntryView>, is_to_me: bool) {
         let (title, is_direct) = (room_title(room, &self.people, &self.names), room.direct.is_some());
         let (default_level, entry) = (NotifyLevel::default_for(room), entry.cloned());
-        self.news.push(Notification {
+        self.new_events.push(Notification {
             room: room.room.clone(),
             title,
             is_direct,
@@ -218,24 +221,28 @@ impl State {
     /// Queues notifications for the activity that a new room list shows.
     fn compare(&mut self, rooms: &[RoomSummary]) {
         for room in rooms {
-            let heard = self.heard.get(&room.room).copied();
-            if heard.is_some() && self.room.as_ref() == Some(&room.room) {
+            let notified_up_to = self.notified_up_to.get(&room.room).copied();
+            if notified_up_to.is_some() && self.room.as_ref() == Some(&room.room) {
                 // The current room's entries arrive individually through `Update::Entries`.
                 continue;
             }
             // In a newly listed room, only direct messages trigger a notification.
-            if let Some(heard) = heard.or((self.is_listed && room.direct.is_some()).then_some(0)) {
+            if let Some(notified_up_to) =
+                notified_up_to.or((self.is_listed && room.direct.is_some()).then_some(0))
+            {
                 let is_named = room.mentions > self.known(&room.room).map_or(0, |known| known.mentions);
                 match &room.latest {
-                    Some(latest) if latest.index >= heard => {
+                    Some(latest) if latest.index >= notified_up_to => {
                         self.queue_notification(room, latest, is_named || latest.notify.contains(&self.key));
                     }
-                    _ if is_named && room.next_index > heard => self.push_notification(room, None, true),
+                    _ if is_named && room.next_index > notified_up_to => {
+                        self.push_notification(room, None, true)
+                    }
                     _ => {}
                 }
             }
-            let heard = self.heard.entry(room.room.clone()).or_default();
-            *heard = (*heard).max(room.next_index);
+            let notified_up_to = self.notified_up_to.entry(room.room.clone()).or_default();
+            *notified_up_to = (*notified_up_to).max(room.next_index);
         }
     }
 
@@ -293,9 +300,9 @@ impl State {
             (self.back, self.drawn, self.asked_before) = (0, 0, u64::MAX);
             // Each room has its own draft, so that a text is not sent to the wrong room.
             let draft = self.drafts.remove(room).unwrap_or_default();
-            let begun = std::mem::replace(&mut self.input, draft);
+            let previous_draft = std::mem::replace(&mut self.input, draft);
             if let Some(left) = self.room.replace(room.into()) {
-                self.drafts.insert(left, begun);
+                self.drafts.insert(left, previous_draft);
             }
         }
     }
@@ -341,9 +348,8 @@ impl State {
         // Terminals send pasted line breaks as carriage returns, like the Enter key.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         if !self.input.insert(text.trim_end_matches('\n')) {
-            let words =
-                format!("the pasted text is too long: a message is limited to {MAX_TEXT_BYTES} bytes");
-            self.notice = Some(Notice { words, is_error: true });
+            let text = format!("the pasted text is too long: a message is limited to {MAX_TEXT_BYTES} bytes");
+            self.notice = Some(Notice { text, is_error: true });
         }
     }
 

@@ -131,8 +131,8 @@ fn messages(frame: &mut Frame<'_>, area: Rect, state: &mut State) {
     let drawn = std::mem::replace(&mut state.drawn, next);
     if state.back > 0 {
         // Compensate for new messages, so that the text that the user is reading does not move.
-        let came = rows_back(state, width).take_while(|(index, _)| *index >= drawn);
-        let more: usize = came.map(|(_, rows)| rows.len()).sum();
+        let arrived = rows_back(state, width).take_while(|(index, _)| *index >= drawn);
+        let more: usize = arrived.map(|(_, rows)| rows.len()).sum();
         state.back += more;
     }
     state.page = height.saturating_sub(1).max(1);
@@ -183,14 +183,14 @@ fn rows_back(state: &State, width: usize) -> impl Iterator<Item = (u64, Vec<Line
         let mut lines = match &item {
             Item::Message(message) => message_lines(message, state),
             Item::Change(change) => {
-                let words = format!("{INDENT}{} {}", clock(change.time_us), escape(&describe_change(change)));
-                vec![Line::styled(words, GREY)]
+                let text = format!("{INDENT}{} {}", clock(change.time_us), escape(&describe_change(change)));
+                vec![Line::styled(text, GREY)]
             }
         };
         if items.peek().is_none_or(|earlier| day(time_of(earlier)) != today) {
             let is_ahead = is_in_future(time_of(&item));
-            let remark = if is_ahead { " is in the future: see `outvote status`" } else { "" };
-            lines.insert(0, Line::styled(day_line(today) + remark, GREY));
+            let note = if is_ahead { " is in the future: see `outvote status`" } else { "" };
+            lines.insert(0, Line::styled(day_line(today) + note, GREY));
         }
         Some((item.index(), wrap_lines(&lines, width, INDENT.len())))
     })
@@ -279,7 +279,7 @@ fn status_lines(state: &State) -> Vec<Line<'static>> {
         .extend(state.poll_error.iter().map(|poll_error| Line::styled(escape(poll_error).into_owned(), red)));
     if let Some(notice) = &state.notice {
         let style = if notice.is_error { red } else { Style::new().fg(Color::Green) };
-        lines.extend(notice.words.lines().map(|line| Line::styled(escape(line).into_owned(), style)));
+        lines.extend(notice.text.lines().map(|line| Line::styled(escape(line).into_owned(), style)));
     }
     lines
 }
@@ -291,8 +291,8 @@ fn replicas(frame: &mut Frame<'_>, area: Rect, state: &State) {
     let mut lines: Vec<Line<'_>> = replicas.iter().map(|entry| replica(entry, top)).collect();
     for evidence in list("evidence") {
         let rule = evidence["rule"].as_str().unwrap_or_default();
-        let words = format!("caught: replica {}, {rule} (view {})", evidence["accused"], evidence["view"]);
-        lines.push(Line::styled(words, Style::new().fg(Color::Red)));
+        let summary = format!("caught: replica {}, {rule} (view {})", evidence["accused"], evidence["view"]);
+        lines.push(Line::styled(summary, Style::new().fg(Color::Red)));
     }
     let text = Paragraph::new(lines).wrap(Wrap { trim: false });
     frame.render_widget(text.block(Block::bordered().title(" replicas ")), area);
@@ -304,22 +304,22 @@ fn replica(entry: &Value, top: u64) -> Line<'static> {
     let label = format!("{} {}", entry["id"], escape_name(entry["name"].as_str().unwrap_or_default()));
     let label = label.trim_end();
     let lag = top.saturating_sub(entry["committed"].as_u64().unwrap_or(0));
-    let mut words = match (is_reachable, entry["leader"] == true) {
+    let mut text = match (is_reachable, entry["leader"] == true) {
         (false, _) => format!("{label} offline"),
         (true, true) => format!("{label} leads view {}", entry["view"]),
         (true, false) => format!("{label} view {}", entry["view"]),
     };
     if is_reachable && lag > 0 {
-        words.push_str(&format!(", {lag} behind"));
+        text.push_str(&format!(", {lag} behind"));
     }
     let is_liar = !behaviour.is_empty() && behaviour != "honest";
     if is_liar {
-        words.push_str(&format!(", {behaviour}"));
+        text.push_str(&format!(", {behaviour}"));
     }
     let colour = match (is_reachable, is_liar) {
         (false, _) => Color::DarkGray,
         (true, true) => Color::Red,
         (true, false) => Color::Green,
     };
-    Line::styled(words, Style::new().fg(colour))
+    Line::styled(text, Style::new().fg(colour))
 }

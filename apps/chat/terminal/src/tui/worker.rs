@@ -56,7 +56,7 @@ pub(super) enum Update {
     /// The result of a slash command, or another note for the user.
     Note {
         /// The text to display.
-        words: String,
+        text: String,
         /// True if the command failed.
         is_error: bool,
         /// The room to switch to, if any.
@@ -68,13 +68,13 @@ pub(super) enum Update {
 
 impl Update {
     /// Creates an update that reports a failure.
-    fn refused(why: impl ToString) -> Self {
-        Self::Note { words: why.to_string(), is_error: true, room: None, link: None }
+    fn refused(error: impl ToString) -> Self {
+        Self::Note { text: error.to_string(), is_error: true, room: None, link: None }
     }
 
     /// Creates an update with an informational note.
-    pub(super) fn note(words: impl Into<String>) -> Self {
-        Self::Note { words: words.into(), is_error: false, room: None, link: None }
+    pub(super) fn note(text: impl Into<String>) -> Self {
+        Self::Note { text: text.into(), is_error: false, room: None, link: None }
     }
 }
 
@@ -82,10 +82,10 @@ impl Update {
 /// only rejections, because committed messages appear in their rooms.
 pub(super) fn listener(updates: &mpsc::Sender<Update>) -> Listener {
     let updates = updates.clone();
-    Arc::new(move |is_rejected, words| {
+    Arc::new(move |is_rejected, text| {
         if is_rejected {
             // Drop the update if the queue is full: the screen already has a backlog to display.
-            let _ = updates.try_send(Update::refused(words));
+            let _ = updates.try_send(Update::refused(text));
         }
     })
 }
@@ -106,22 +106,22 @@ impl Worker {
         first: Option<String>,
         updates: mpsc::Sender<Update>,
     ) -> Self {
-        let (room, looked_at) = watch::channel(first);
+        let (room, shown_room) = watch::channel(first);
         let (marks, read) = watch::channel(Vec::new());
-        tokio::spawn(follow(reader.clone(), looked_at, updates.clone()));
+        tokio::spawn(follow(reader.clone(), shown_room, updates.clone()));
         tokio::spawn(gather(reader.clone(), context.folder.machine_names(), read, updates.clone()));
-        let tending = Arc::clone(&context);
+        let maintenance_context = Arc::clone(&context);
         tokio::spawn(async move {
-            while tending.send_queued().await.is_err() {
+            while maintenance_context.send_queued().await.is_err() {
                 tokio::time::sleep(STATUS_INTERVAL).await;
             }
-            tending.maintain_keys_forever().await
+            maintenance_context.maintain_keys_forever().await
         });
         Self { context, reader, room, marks, updates }
     }
 
     /// Switches polling to another room.
-    pub(super) fn look(&self, room: String) {
+    pub(super) fn show_room(&self, room: String) {
         self.room.send_replace(Some(room));
     }
 
@@ -164,19 +164,19 @@ impl Worker {
         tokio::spawn(async move {
             // Replace a direct message room's internal name with its title in the output.
             let (name, title) = (room.clone().unwrap_or_default(), title.unwrap_or_default());
-            let in_titles = |words: String| {
-                if name.starts_with('@') { words.replace(&name, &title) } else { words }
+            let in_titles = |summary: String| {
+                if name.starts_with('@') { summary.replace(&name, &title) } else { summary }
             };
             let room = room.map(|room| context.room_names().of(&room));
             let update = match slash_commands::read(&line, room.as_deref()) {
                 Ok(typed) => match typed.command.run(&context).await {
-                    Ok(told) => {
-                        let text = |field: &str| told.value[field].as_str().map(String::from);
+                    Ok(output) => {
+                        let text = |field: &str| output.value[field].as_str().map(String::from);
                         let (room, link) = (
                             text("room_id").or_else(|| text("room")).filter(|_| typed.is_entering),
                             text("link"),
                         );
-                        Update::Note { words: in_titles(told.words), is_error: false, room, link }
+                        Update::Note { text: in_titles(output.text), is_error: false, room, link }
                     }
                     Err(failure) => Update::refused(in_titles(failure.to_string())),
                 },
@@ -216,13 +216,13 @@ impl Worker {
 
 async fn follow(
     reader: Reader,
-    mut looked_at: watch::Receiver<Option<String>>,
+    mut shown_room: watch::Receiver<Option<String>>,
     updates: mpsc::Sender<Update>,
 ) {
     // `next` is the index after the last entry that was fetched.
     let (mut next, mut keys) = (None, 0);
     loop {
-        let room = looked_at.borrow().clone();
+        let room = shown_room.borrow().clone();
         if let Some(room) = room {
             // When more room keys arrive, reload the entries that could not be decrypted before.
             let here = reader.keyring().map_or(0, |keyring| keyring.key_count(&room));
@@ -243,7 +243,7 @@ async fn follow(
         }
         tokio::select! {
             biased;
-            changed = looked_at.changed() => {
+            changed = shown_room.changed() => {
                 if changed.is_err() {
                     return;
                 }
@@ -263,7 +263,7 @@ async fn gather(
     updates: mpsc::Sender<Update>,
 ) {
     loop {
-        let began = Instant::now();
+        let started = Instant::now();
         let mut status = cluster_report::gather_with(reader.client()).await;
         if let Ok(status) = &mut status {
             cluster_report::add_machine_names(status, &machines);
@@ -279,13 +279,13 @@ async fn gather(
             let encrypted = rooms.iter().map(|room| room.room.clone()).filter(is_encrypted).collect();
             Ok(Update::Rooms { rooms, names: reader.room_names(), encrypted })
         };
-        let news = [listing.await, status.map(Update::Status).map_err(CommandError::from)];
-        for update in news {
+        let new_events = [listing.await, status.map(Update::Status).map_err(CommandError::from)];
+        for update in new_events {
             let update = update.unwrap_or_else(|failure| Update::PollError(failure.to_string()));
             if updates.send(update).await.is_err() {
                 return;
             }
         }
-        tokio::time::sleep(STATUS_INTERVAL.saturating_sub(began.elapsed())).await;
+        tokio::time::sleep(STATUS_INTERVAL.saturating_sub(started.elapsed())).await;
     }
 }
