@@ -1,7 +1,8 @@
 //! The listener. Replicas and clients share one port: the TLS ALPN value selects the role, and a
-//! replica proves it with its key.
+//! replica proves it with its key. Streams from the overlay are admitted like TCP connections.
 
 use crate::admission::{Admission, ClientPermit, Evicted};
+use crate::carrier::Carrier;
 use crate::client::ClientConnection;
 use crate::dial::{CLIENT_READ_BYTES, LINK_READ_BYTES, Stream};
 use crate::error::key_text;
@@ -10,22 +11,33 @@ use crate::hello::{self, Class};
 use crate::key::key_of;
 use crate::link;
 use crate::links::Shared;
+use crate::overlay::IncomingStream;
 use crate::socket::Socket;
 use crate::tls::{REPLICA_ALPN, ServerSide};
 use crate::unfinished_frames::AllUnfinished;
 use outvote_types::ReplicaId;
 use rustls::server::Acceptor;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::ops::Deref;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 use tokio_rustls::{LazyConfigAcceptor, TlsStream};
 
 /// The pause after `accept` fails, which usually means that file descriptors ran out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// Admission counts by IP address, but a relay hides addresses and a member's address may change at
+/// any time. Streams are therefore counted under stand-in addresses in the unassigned network
+/// `100::/8`, one /64 for each `index`.
+const fn stand_in(index: u16) -> IpAddr {
+    IpAddr::V6(Ipv6Addr::new(0x100, 0, 1, index, 0, 0, 0, 0))
+}
+
+/// All relayed strangers count as one address, because keys cost nothing.
+const RELAYED_STRANGERS: IpAddr = stand_in(u16::MAX);
 
 pub(crate) struct Listener {
     pub(crate) shared: Arc<Shared>,
@@ -49,6 +61,9 @@ impl Listener {
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
         // Skip missed ticks, so that clients do not count as idle after this process was paused.
         seconds.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        if self.shared.overlay.is_some() {
+            (0..).take(self.shared.members()).for_each(|index| self.admission.add_member(stand_in(index)));
+        }
         loop {
             let accepted = tokio::select! {
                 biased;
@@ -57,11 +72,10 @@ impl Listener {
                     self.admission.tick();
                     continue;
                 }
-                accepted = listener.accept() => accepted,
+                accepted = self.next(&listener) => accepted,
             };
             match accepted {
-                Ok((socket, remote)) => {
-                    let is_here = socket.local_addr().is_ok_and(|here| here.ip() == remote.ip());
+                Ok((socket, remote, is_here)) => {
                     let Some(place) = self.admission.handshake(remote.ip(), is_here) else {
                         self.shared.refused("too many handshakes at once", remote);
                         continue;
@@ -89,7 +103,34 @@ impl Listener {
         }
     }
 
-    async fn admit_in_time(&self, socket: TcpStream, remote: SocketAddr) -> Option<Admitted> {
+    /// Returns the next connection of either carrier, the address that it counts against, and
+    /// whether it comes from this machine.
+    async fn next(&self, listener: &TcpListener) -> std::io::Result<(Carrier, SocketAddr, bool)> {
+        let from_overlay = async {
+            match &self.shared.overlay {
+                Some(overlay) => overlay.accept().await,
+                None => std::future::pending().await,
+            }
+        };
+        // The choice is random, so that a flood on one carrier cannot starve the other.
+        tokio::select! {
+            accepted = listener.accept() => {
+                let (socket, remote) = accepted?;
+                let is_here = socket.local_addr().is_ok_and(|here| here.ip() == remote.ip());
+                Ok((Carrier::Tcp(socket), remote, is_here))
+            }
+            IncomingStream { stream, key, address } = from_overlay => {
+                let remote = match (self.shared.member(&key), address) {
+                    (Some(member), _) => SocketAddr::new(stand_in(member.0), 0),
+                    (None, Some(address)) => address,
+                    (None, None) => SocketAddr::new(RELAYED_STRANGERS, 0),
+                };
+                Ok((Carrier::Stream(stream), remote, false))
+            }
+        }
+    }
+
+    async fn admit_in_time(&self, socket: Carrier, remote: SocketAddr) -> Option<Admitted> {
         // F-X01: the timeout stops a silent connection from occupying a handshake slot.
         let admitted = tokio::select! {
             admitted = tokio::time::timeout(self.shared.limits.handshake_timeout, self.admit(socket, remote)) => admitted,
@@ -99,9 +140,9 @@ impl Listener {
         admitted.map_err(|reason| self.shared.refused(reason, remote)).ok()
     }
 
-    async fn admit(&self, socket: TcpStream, remote: SocketAddr) -> Result<Admitted, FailureReason> {
+    async fn admit(&self, socket: Carrier, remote: SocketAddr) -> Result<Admitted, FailureReason> {
         let in_words = |error: std::io::Error| error.to_string();
-        let socket = Socket::new(socket, &self.shared.limits).map_err(in_words)?;
+        let socket = Socket::over(socket, &self.shared.limits).map_err(in_words)?;
         let start = LazyConfigAcceptor::new(Acceptor::default(), socket).await.map_err(in_words)?;
         let is_member =
             start.client_hello().alpn().is_some_and(|mut all| all.any(|item| item == REPLICA_ALPN));

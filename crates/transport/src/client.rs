@@ -1,6 +1,7 @@
 //! Framed connections between a client and a replica, for use on either side.
 
 use crate::admission::{ClientPermit, Evicted};
+use crate::carrier::Carrier;
 use crate::dial::{Stream, dial, secure};
 use crate::error::TransportError;
 use crate::frame::{FrameBuffer, HEADER_BYTES, write_frames};
@@ -163,7 +164,7 @@ pub async fn connect_client(
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter), TransportError> {
     let side = ClientSide::new(expected, None)?;
-    Ok(halves(in_time(address, limits, dial(address, &side, None, limits)).await?, limits))
+    Ok(halves(in_time(address, limits, dial(address, &side, limits)).await?, limits))
 }
 
 /// Connects as a client without expecting a particular key, and returns the link key that the
@@ -179,7 +180,7 @@ pub async fn connect_unpinned(
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter, PublicKey), TransportError> {
     let side = ClientSide::expecting(None, None)?;
-    let stream = in_time(address, limits, dial(address, &side, None, limits)).await?;
+    let stream = in_time(address, limits, dial(address, &side, limits)).await?;
     let shown = stream.get_ref().1.peer_certificates().and_then(|shown| key_of(shown.first()?));
     let shown = shown.ok_or_else(|| TransportError::NotOurs {
         address: address.into(),
@@ -201,7 +202,8 @@ pub async fn connect_client_over(
     limits: &Limits,
 ) -> Result<(FrameReader, FrameWriter), TransportError> {
     let side = ClientSide::new(expected, None)?;
-    Ok(halves(in_time(address, limits, secure(socket, address, &side, None, limits)).await?, limits))
+    let securing = secure(Carrier::Tcp(socket), address, &side, None, limits);
+    Ok(halves(in_time(address, limits, securing).await?, limits))
 }
 
 async fn in_time(

@@ -1,15 +1,18 @@
-//! Opens an outgoing TCP and TLS connection, and explains handshake failures.
+//! Opens an outgoing TLS connection over TCP or the overlay, and explains handshake failures.
 
+use crate::carrier::Carrier;
 use crate::error::{TransportError, key_text};
 use crate::first_to_answer::first_to_answer;
 use crate::host_names::look_up;
 use crate::limits::Limits;
+use crate::overlay::{self, Overlay, key_in_address};
 use crate::socket::Socket;
 use crate::tls::ClientSide;
 use outvote_types::PublicKey;
 use rustls::pki_types::ServerName;
 use std::io;
-use tokio::net::TcpStream;
+use std::net::SocketAddr;
+use tokio::time::timeout;
 use tokio_rustls::{TlsConnector, TlsStream};
 
 /// A TLS stream, either dialled or accepted.
@@ -19,8 +22,49 @@ pub(crate) const LINK_READ_BYTES: usize = 64 * 1024;
 /// The read buffer size for a client connection. It is smaller because there may be thousands.
 pub(crate) const CLIENT_READ_BYTES: usize = 16 * 1024;
 
-/// Connects to `address` and authenticates the server. The caller must apply a timeout.
+/// Why a key address cannot be dialled without an overlay.
+const NO_OVERLAY: &str = "a key address needs NAT traversal, which this program does not have (install a \
+     package, or build it with `--features overlay`)";
+
+/// Connects to `address` as a client and authenticates the server. The caller must apply a timeout.
 pub(crate) async fn dial(
+    address: &str,
+    side: &ClientSide,
+    limits: &Limits,
+) -> Result<Stream, TransportError> {
+    let Some(key) = key_in_address(address) else { return dial_host(address, side, None, limits).await };
+    let overlay = overlay::of_clients()
+        .map_err(|source| TransportError::Unreachable { address: address.into(), source })?;
+    dial_key(overlay.as_deref(), key, address, side, None, limits).await
+}
+
+/// Connects to the endpoint `key` through the overlay. If `address` names a host, that host is
+/// tried besides the relays. The caller must apply a timeout.
+pub(crate) async fn dial_key(
+    overlay: Option<&dyn Overlay>,
+    key: PublicKey,
+    address: &str,
+    side: &ClientSide,
+    ours: Option<PublicKey>,
+    limits: &Limits,
+) -> Result<Stream, TransportError> {
+    let unreachable = |source| TransportError::Unreachable { address: address.into(), source };
+    let overlay =
+        overlay.ok_or_else(|| unreachable(io::Error::new(io::ErrorKind::Unsupported, NO_OVERLAY)))?;
+    let opening = async {
+        // A relay may still reach a host whose name does not resolve.
+        let hints = resolve(address, limits).await.unwrap_or_default();
+        overlay.open(key, &hints).await
+    };
+    // Give up before the caller does, so that the error does not describe a frozen peer.
+    let opened = timeout(limits.handshake_timeout.mul_f32(0.9), opening).await;
+    let silent = |_| Err(io::Error::new(io::ErrorKind::TimedOut, "no answer, directly or through a relay"));
+    let stream = opened.unwrap_or_else(silent).map_err(unreachable)?;
+    secure(Carrier::Stream(stream), address, side, ours, limits).await
+}
+
+/// Connects to `address` over TCP and authenticates the server. The caller must apply a timeout.
+pub(crate) async fn dial_host(
     address: &str,
     side: &ClientSide,
     ours: Option<PublicKey>,
@@ -32,24 +76,27 @@ pub(crate) async fn dial(
         }
         _ => TransportError::Unreachable { address: address.into(), source },
     };
-    // The DNS lookup has its own timeout, so that the error does not blame the peer.
-    let found = tokio::time::timeout(limits.handshake_timeout / 2, look_up(address)).await;
-    let found =
-        found.unwrap_or_else(|_| Err(io::Error::other("no DNS server responded"))).map_err(unreached)?;
+    let found = resolve(address, limits).await.map_err(unreached)?;
     let socket = first_to_answer(&found, limits.handshake_timeout).await.map_err(unreached)?;
-    secure(socket, address, side, ours, limits).await
+    secure(Carrier::Tcp(socket), address, side, ours, limits).await
+}
+
+/// The DNS lookup has its own timeout, so that the error does not blame the peer.
+async fn resolve(address: &str, limits: &Limits) -> io::Result<Vec<SocketAddr>> {
+    let found = timeout(limits.handshake_timeout / 2, look_up(address)).await;
+    found.unwrap_or_else(|_| Err(io::Error::other("no DNS server responded")))
 }
 
 /// Performs the TLS handshake on an existing connection. The caller must apply a timeout.
 pub(crate) async fn secure(
-    socket: TcpStream,
+    carrier: Carrier,
     address: &str,
     side: &ClientSide,
     ours: Option<PublicKey>,
     limits: &Limits,
 ) -> Result<Stream, TransportError> {
     let unreachable = |source| TransportError::Unreachable { address: address.into(), source };
-    let socket = Socket::new(socket, limits).map_err(unreachable)?;
+    let socket = Socket::over(carrier, limits).map_err(unreachable)?;
     // The server name is a placeholder that is neither sent nor checked. Only the key matters.
     let name = ServerName::try_from("outvote")
         .map_err(|error| TransportError::BadAddress { address: address.into(), why: error.to_string() })?;

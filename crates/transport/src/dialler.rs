@@ -1,7 +1,7 @@
 //! Reconnection loops. A replica dials the peers with a higher index, and *knocks* at those with a
 //! lower index to announce that it is running.
 
-use crate::dial::{Stream, dial, explain};
+use crate::dial::{Stream, dial_host, dial_key, explain};
 use crate::error::TransportError;
 use crate::hello::{self, Class};
 use crate::link;
@@ -76,7 +76,8 @@ impl Dialler {
 
 /// Announces this process to a peer that should dial it, for as long as the two are not connected.
 /// The peer can then skip its backoff. It also learns of this process if it is dialling another one
-/// with the same key (D27).
+/// with the same key (D27). Over the overlay, a knock also makes the connection that the peer's
+/// streams then use, which matters if only this side can reach the other.
 pub(crate) struct DialRequester {
     pub(crate) shared: Arc<Shared>,
     pub(crate) peer: ReplicaId,
@@ -120,7 +121,12 @@ async fn call(
     (side, ours): (&ClientSide, PublicKey),
 ) -> Result<Stream, TransportError> {
     let address = &*shared.address(peer);
-    let mut stream = dial(address, side, Some(ours), &shared.limits).await?;
+    let (overlay, limits) = (shared.overlay.as_deref(), &shared.limits);
+    let mut stream = if shared.needs_overlay(peer) {
+        dial_key(overlay, shared.link_key(peer), address, side, Some(ours), limits).await?
+    } else {
+        dial_host(address, side, Some(ours), limits).await?
+    };
     // In TLS 1.3 the client finishes its handshake first, so a rejection of its key arrives only
     // here.
     let verdict = hello::greet(&mut stream, class, &shared.cluster)

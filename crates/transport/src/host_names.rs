@@ -2,6 +2,7 @@
 //! delay anything else.
 
 use crate::admission::Admission;
+use crate::key_address::{is_reserved, key_in_address};
 use crate::links::PeerAddress;
 use std::collections::BTreeMap;
 use std::io;
@@ -21,14 +22,20 @@ fn running_lookups() -> MutexGuard<'static, BTreeMap<String, watch::Receiver<Loo
     RUNNING_LOOKUPS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Resolves `host:port` to socket addresses. This is cancel-safe, and the caller must apply a
-/// timeout.
+/// Resolves `host:port` to socket addresses. A key address has none, and is never sent to DNS. This
+/// is cancel-safe, and the caller must apply a timeout.
 ///
 /// # Errors
 /// Fails if the address is malformed or the name cannot be resolved.
 pub(crate) async fn look_up(address: &str) -> io::Result<Vec<SocketAddr>> {
     if let Ok(number) = address.parse() {
         return Ok(vec![number]);
+    }
+    if is_reserved(address) {
+        let why = "the part before .outvote.alt must be a link key of 52 characters";
+        return key_in_address(address)
+            .map(|_| Vec::new())
+            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, why));
     }
     let mut found = begin(address)?;
     // The lookup thread always sends its result before it exits.

@@ -6,6 +6,8 @@
 //! has a *link* of two connections, so that votes never wait behind bulk data. Clients use the same
 //! listener, and authenticate by signing their requests.
 //!
+//! Connections use TCP, or an [`overlay`] if one side has no public address.
+//!
 //! Sending to a peer never blocks, and all buffers are bounded. A full queue drops its oldest
 //! frames, a reader pauses while its consumer lags, and a stalled connection is closed.
 
@@ -17,7 +19,10 @@ mod sync;
 pub mod key;
 pub mod tls;
 
+mod carrier;
 pub mod frame;
+mod key_address;
+pub mod overlay;
 pub mod socket;
 
 pub mod event;

@@ -16,6 +16,7 @@ use crate::instance_exchange::{ExchangeOutcome, InstanceExchange};
 use crate::key::LinkKey;
 use crate::limits::Limits;
 use crate::outbox::Outbox;
+use crate::overlay::{self, Overlay, Path, key_in_address};
 use crate::peer_sender::{PeerSender, PeerState};
 use crate::socket::{ListenerGuard, Port};
 use crate::tls::{ClientSide, ServerSide};
@@ -64,6 +65,8 @@ struct Peer {
     /// The current connection of each class: its generation, and a sender that closes it on drop.
     current: [Option<(u64, oneshot::Sender<()>)>; 2],
     connects: u64,
+    /// Whether the latest connection uses TCP rather than the overlay.
+    is_tcp: bool,
     last_error: Option<String>,
     /// Whether the last log message about this peer said that it is disconnected.
     is_logged_down: bool,
@@ -98,6 +101,7 @@ pub(crate) struct Shared {
     pub(crate) limits: Limits,
     pub(crate) urgent: Option<Handle>,
     pub(crate) sink: Arc<dyn LinkSink>,
+    pub(crate) overlay: Option<Arc<dyn Overlay>>,
     key: LinkKey,
     /// This process's instance ID.
     own: Instance,
@@ -112,6 +116,23 @@ impl Shared {
     pub(crate) fn member(&self, key: &PublicKey) -> Option<ReplicaId> {
         let index = self.slots.iter().position(|slot| slot.link_key == *key)?;
         u16::try_from(index).ok().map(ReplicaId).filter(|id| *id != self.me)
+    }
+
+    pub(crate) fn link_key(&self, id: ReplicaId) -> PublicKey {
+        self.slots[id.index()].link_key
+    }
+
+    /// Two replicas use TCP only if both have a host address.
+    pub(crate) fn needs_overlay(&self, peer: ReplicaId) -> bool {
+        let mut pair = [self.me, peer].into_iter().filter_map(|id| self.slots.get(id.index()));
+        pair.any(|slot| key_in_address(&slot.peer().address).is_some())
+    }
+
+    /// Returns the path to a peer, or `None` while its link is down.
+    pub(crate) fn path(&self, id: ReplicaId) -> Option<Path> {
+        let slot = self.slots.get(id.index())?;
+        let is_tcp = Some(slot.peer()).filter(|peer| peer.is_up())?.is_tcp;
+        if is_tcp { Some(Path::Tcp) } else { self.overlay.as_ref()?.path(&slot.link_key) }
     }
 
     pub(crate) fn outbox(&self, peer: ReplicaId, class: Class) -> &Outbox {
@@ -154,7 +175,7 @@ impl Shared {
     }
 
     /// Registers a new connection. It replaces any older one, which may have died unnoticed.
-    pub(crate) fn attach(&self, id: ReplicaId, class: Class) -> (u64, oneshot::Receiver<()>) {
+    pub(crate) fn attach(&self, id: ReplicaId, class: Class, is_tcp: bool) -> (u64, oneshot::Receiver<()>) {
         let slot = &self.slots[id.index()];
         let (ends, ended) = oneshot::channel();
         let mut peer = slot.peer();
@@ -162,6 +183,7 @@ impl Shared {
             self.sink.on_link(LinkEvent::Down(id));
         }
         peer.connects += 1;
+        peer.is_tcp = is_tcp;
         let generation = peer.connects;
         peer.current[class as usize] = Some((generation, ends));
         slot.outboxes[class as usize].set_connected(true);
@@ -358,6 +380,7 @@ impl Links {
             limits,
             urgent,
             sink,
+            overlay: overlay::of_replica(&key.public_key()),
             key: key.again(),
             own: Instance::draw()?,
             slots,
@@ -368,6 +391,9 @@ impl Links {
         });
         let keys: Vec<_> = members.iter().map(|member| member.link_key).collect();
         let side = ServerSide::new(key, &keys)?;
+        if let Some(overlay) = &shared.overlay {
+            overlay.set_members(&keys);
+        }
         let accept = Listener { shared: shared.clone(), admission: admission.clone(), side, clients };
         let accepting = tokio::spawn(Arc::new(accept).run(listener));
         for (member, id) in members.iter().zip((0..).map(ReplicaId)) {

@@ -2,6 +2,7 @@
 
 use crate::hello::Class;
 use crate::links::Shared;
+use crate::overlay::{Path, RelayState};
 use outvote_types::ReplicaId;
 use std::sync::Arc;
 
@@ -58,6 +59,18 @@ impl PeerSender {
     #[must_use]
     pub fn states(&self) -> Vec<PeerState> {
         self.shared.states()
+    }
+
+    /// Returns the path that frames to a peer take, or `None` while its link is down.
+    #[must_use]
+    pub fn path(&self, to: ReplicaId) -> Option<Path> {
+        self.shared.path(to)
+    }
+
+    /// Returns the state of each relay that this replica may use.
+    #[must_use]
+    pub fn relays(&self) -> Vec<RelayState> {
+        self.shared.overlay.as_ref().map(|overlay| overlay.relays()).unwrap_or_default()
     }
 
     /// Returns the number of incoming connections that were rejected, and the latest reason.

@@ -1,6 +1,7 @@
-//! The TCP socket beneath TLS. It sets socket options, buffers reads, and limits the bytes accepted
-//! before authentication.
+//! The socket beneath TLS. It sets TCP options, buffers reads, and limits the bytes accepted before
+//! authentication.
 
+use crate::carrier::Carrier;
 use crate::error::TransportError;
 use crate::limits::{BACKLOG, Limits, MAX_UNAUTHENTICATED_BYTES};
 use socket2::{Domain, Protocol, Type};
@@ -18,11 +19,11 @@ const UNAUTHENTICATED_READ_BYTES: usize = 4 * 1024;
 /// The idle time before the first TCP keepalive probe, and the interval between probes.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
-/// A TCP socket with a read buffer. TLS reads 4 KiB at a time, and an extra copy is cheaper than a
+/// A socket with a read buffer. TLS reads 4 KiB at a time, and an extra copy is cheaper than a
 /// system call for each read.
 #[derive(Debug)]
 pub struct Socket {
-    inner: TcpStream,
+    inner: Carrier,
     buffer: Box<[u8]>,
     start: usize,
     end: usize,
@@ -38,10 +39,24 @@ impl Socket {
     /// # Errors
     /// Fails if a socket option cannot be set, because the connection has already ended.
     pub fn new(inner: TcpStream, limits: &Limits) -> io::Result<Self> {
+        Self::over(Carrier::Tcp(inner), limits)
+    }
+
+    /// Like [`Self::new`], for either carrier.
+    pub(crate) fn over(inner: Carrier, limits: &Limits) -> io::Result<Self> {
+        if let Carrier::Tcp(tcp) = &inner {
+            Self::set_options(tcp, limits)?;
+        }
+        let buffer = vec![0; UNAUTHENTICATED_READ_BYTES].into_boxed_slice();
+        let allowance = Some(MAX_UNAUTHENTICATED_BYTES);
+        Ok(Self { inner, buffer, start: 0, end: 0, allowance, is_used_up: false })
+    }
+
+    fn set_options(tcp: &TcpStream, limits: &Limits) -> io::Result<()> {
         // Disable Nagle's algorithm, so that a vote does not wait for the previous one's
         // acknowledgement.
-        inner.set_nodelay(true)?;
-        let options = socket2::SockRef::from(&inner);
+        tcp.set_nodelay(true)?;
+        let options = socket2::SockRef::from(tcp);
         let keepalive = socket2::TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE);
         options.set_tcp_keepalive(&keepalive)?;
         // F-N11: time out unacknowledged data, because a network that drops packets sends no reset.
@@ -49,9 +64,19 @@ impl Socket {
         options.set_tcp_user_timeout(Some(limits.user_timeout))?;
         #[cfg(not(target_os = "linux"))]
         let _ = limits;
-        let buffer = vec![0; UNAUTHENTICATED_READ_BYTES].into_boxed_slice();
-        let allowance = Some(MAX_UNAUTHENTICATED_BYTES);
-        Ok(Self { inner, buffer, start: 0, end: 0, allowance, is_used_up: false })
+        Ok(())
+    }
+
+    pub(crate) const fn is_tcp(&self) -> bool {
+        matches!(self.inner, Carrier::Tcp(_))
+    }
+
+    /// Puts this connection ahead of others that share its path. Each TCP connection has its own
+    /// queue anyway.
+    pub(crate) fn prioritize(&self) {
+        if let Carrier::Stream(stream) = &self.inner {
+            stream.prioritize();
+        }
     }
 
     /// Marks the handshake as complete, which lifts the byte limit and enlarges the read buffer.
@@ -68,7 +93,9 @@ impl Socket {
     /// # Errors
     /// Fails if the connection has already ended.
     pub fn bound(&self, limits: &Limits) -> io::Result<()> {
-        let options = socket2::SockRef::from(&self.inner);
+        // The overlay bounds its own buffers.
+        let Carrier::Tcp(tcp) = &self.inner else { return Ok(()) };
+        let options = socket2::SockRef::from(tcp);
         // TCP treats a peer that stops reading as dead, but a client may just be a sleeping laptop
         // or be busy writing to its database. The data queued for it is bounded (F-N13).
         #[cfg(target_os = "linux")]
@@ -82,8 +109,10 @@ impl Socket {
     /// # Errors
     /// Fails if no file descriptor is available.
     pub fn rehome(&mut self) -> io::Result<()> {
-        let twin = self.inner.as_fd().try_clone_to_owned()?;
-        self.inner = TcpStream::from_std(twin.into())?;
+        if let Carrier::Tcp(tcp) = &mut self.inner {
+            let twin = tcp.as_fd().try_clone_to_owned()?;
+            *tcp = TcpStream::from_std(twin.into())?;
+        }
         Ok(())
     }
 

@@ -9,47 +9,6 @@ use tokio::net::{TcpSocket, TcpStream};
 use tokio_rustls::client::TlsStream;
 
 #[tokio::test]
-async fn a_client_and_a_member_exchange_frames() {
-    let (mut member, address) = alone(limits());
-    let (mut reader, mut writer) = connect_client(&address, public(1), &limits()).await.unwrap();
-    let mut served = member.clients.recv().await.unwrap();
-    let frames: Vec<Vec<u8>> = (0..50).map(|size| vec![7; size * 100]).collect();
-    writer.send(&frames).await.unwrap();
-    for frame in &frames {
-        assert_eq!(served.reader.next().await.unwrap().as_ref(), Some(frame));
-    }
-    served.writer.send(&[b"welcome"]).await.unwrap();
-    assert_eq!(reader.next().await.unwrap().unwrap(), b"welcome");
-    writer.close().await;
-    assert!(served.reader.next().await.unwrap().is_none(), "an end, not a break");
-    drop(served);
-    assert!(reader.next().await.is_err(), "a break, not an end");
-}
-
-// Clients that connect anew say at once all that they wait for.
-#[tokio::test]
-async fn what_a_client_says_right_behind_its_handshake_is_no_part_of_it() {
-    let (mut member, address) = alone(limits());
-    let (_reader, mut writer) = connect_client(&address, public(1), &limits()).await.unwrap();
-    // There is one thread: the member sees the end of the handshake together with this, which is
-    // more than a stranger may send.
-    let frame = vec![7u8; 20_000];
-    writer.send(&[&frame]).await.unwrap();
-    let served = tokio::time::timeout(PATIENCE, member.clients.recv()).await.expect("let in");
-    assert_eq!(served.unwrap().reader.next().await.unwrap().as_ref(), Some(&frame));
-}
-
-// Faults: F-N17
-#[tokio::test]
-async fn a_client_refuses_a_member_with_another_key() {
-    let (mut member, address) = alone(limits());
-    let error = connect_client(&address, public(5), &limits()).await.unwrap_err();
-    let TransportError::WrongKey { expected, found, .. } = &error else { panic!("{error}") };
-    assert_eq!((expected, found), (&public(5).to_hex(), &public(1).to_hex()));
-    assert!(member.clients.try_recv().is_err());
-}
-
-#[tokio::test]
 async fn what_does_not_answer_or_is_something_else_is_named() {
     let error = connect_client("127.0.0.1:1", public(1), &limits()).await.unwrap_err();
     assert!(matches!(error, TransportError::Unreachable { .. }), "{error}");

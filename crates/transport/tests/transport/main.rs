@@ -27,9 +27,11 @@ mod limits {
     pub(crate) use outvote_transport::limits::network;
 }
 
+mod any_carrier;
 mod clients;
 mod frames;
 mod hellos;
+mod key_addresses;
 mod members;
 mod places;
 mod reaching;

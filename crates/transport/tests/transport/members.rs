@@ -8,61 +8,6 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-#[tokio::test]
-async fn two_members_talk_both_ways_on_both_connections_in_order() {
-    let (mut a, mut b, _) = pair(limits()).await;
-    for urgent in [true, false] {
-        for number in 0..500u32 {
-            a.sender.send(ReplicaId(1), urgent, Arc::from(number.to_le_bytes()));
-            b.sender.send_to_others(urgent, &Arc::from(number.to_be_bytes()));
-        }
-        for (member, from, other_end) in [(&mut a, 1, true), (&mut b, 0, false)] {
-            let mut got = Vec::new();
-            while got.len() < 500 {
-                let (peer, on, frames, _) = member.frames().await;
-                assert_eq!((peer, on), (ReplicaId(from), urgent));
-                got.extend(frames);
-            }
-            let bytes = |n: u32| if other_end { n.to_be_bytes() } else { n.to_le_bytes() };
-            assert!(got.iter().zip(0u32..).all(|(frame, number)| frame[..] == bytes(number)));
-        }
-    }
-    // An empty frame and the longest one.
-    a.sender.send(ReplicaId(1), false, Arc::from([]));
-    a.sender.send(ReplicaId(1), false, vec![7; Limits::default().bulk_frame_max].into());
-    assert!(b.frames().await.2[0].is_empty());
-    assert_eq!(b.frames().await.2[0].len(), Limits::default().bulk_frame_max);
-    assert!(a.sender.states()[1].up && a.sender.states()[1].last_error.is_none());
-}
-
-#[tokio::test]
-async fn small_frames_arrive_many_at_a_time() {
-    let (a, mut b, _) = pair(limits()).await;
-    let frame: Arc<[u8]> = Arc::from([9; 200]);
-    for _ in 0..10_000 {
-        a.sender.send(ReplicaId(1), true, frame.clone());
-    }
-    let (mut events, mut got) = (0, 0);
-    while got < 10_000 {
-        got += b.frames().await.2.len();
-        events += 1;
-    }
-    assert!(events <= 1000, "{events} reads for 10,000 frames");
-}
-
-#[tokio::test]
-async fn a_member_that_dies_is_noticed_at_once_and_linked_again_when_it_is_back() {
-    let (mut a, b, members) = pair(limits()).await;
-    b.stop().await;
-    assert!(within(Duration::from_secs(1), a.until_down(1)).await.is_some(), "it is not noticed at once");
-    // What is sent meanwhile waits within its bound.
-    a.sender.send(ReplicaId(1), true, Arc::from(*b"later"));
-    let listener = bind(members[1].1.parse().unwrap()).unwrap();
-    let mut b = Member::start(config(1, &members, limits()), &key(2), listener);
-    a.until_up(1).await;
-    assert_eq!(b.frames().await.2, [b"later"]);
-}
-
 /// A connection whose end nobody noticed does not go on beside the one that took its place.
 #[tokio::test]
 async fn a_newer_connection_of_a_member_ends_the_older_one() {
@@ -71,82 +16,6 @@ async fn a_newer_connection_of_a_member_ends_the_older_one() {
     let mut again = Member::start(config(0, &members, limits()), &key(1), listener);
     again.until_up(1).await;
     a.until_down(1).await;
-}
-
-#[tokio::test]
-async fn urgent_frames_pass_a_full_bulk_queue() {
-    let tight = Limits { unread_max: 256 * 1024, bulk_queue_max: 4 * 1024 * 1024, ..limits() };
-    let (a, mut b, _) = pair(tight.clone()).await;
-    // Member 1 holds what it gets on the bulk connection: the queue at member 0 fills up and then
-    // sheds.
-    let chunk: Arc<[u8]> = vec![1; 64 * 1024].into();
-    let mut held = Vec::new();
-    for _ in 0..400 {
-        a.sender.send(ReplicaId(1), false, chunk.clone());
-    }
-    loop {
-        a.sender.send(ReplicaId(1), false, chunk.clone());
-        let state = &a.sender.states()[1];
-        assert!(state.queued_bytes <= tight.bulk_queue_max, "F-N13: bounded at the sender");
-        if state.dropped_frames > 10 {
-            break;
-        }
-        tokio::task::yield_now().await;
-    }
-    a.sender.send(ReplicaId(1), true, Arc::from(*b"vote"));
-    let mut bulk_bytes = 0;
-    loop {
-        let (_, urgent, frames, hold) = b.frames().await;
-        if urgent {
-            assert_eq!(frames, [b"vote"]);
-            break;
-        }
-        bulk_bytes += frames.iter().map(Vec::len).sum::<usize>();
-        held.push(hold);
-        assert!(bulk_bytes <= tight.unread_max + 128 * 1024, "bounded at the receiver: {bulk_bytes}");
-    }
-    // Dropping what was held lets the rest through.
-    held.clear();
-    let (_, urgent, ..) = b.frames().await;
-    assert!(!urgent);
-}
-
-// B1: a frame of no bytes is 4 on the wire, and more than that where it waits.
-// Faults: F-X03
-#[tokio::test]
-async fn empty_frames_take_room_at_the_receiver() {
-    const COUNT: usize = 200_000;
-    let (a, mut b, _) = pair(Limits { unread_max: 64 * 1024, ..limits() }).await;
-    let empty: Arc<[u8]> = Arc::from([]);
-    for _ in 0..COUNT {
-        a.sender.send(ReplicaId(1), false, empty.clone());
-    }
-    // Member 1's consumer digests nothing.
-    let (mut held, mut count) = (Vec::new(), 0);
-    let quiet = Duration::from_secs(1);
-    while let Ok((_, _, frames, hold)) = tokio::time::timeout(quiet, b.frames()).await {
-        count += frames.len();
-        held.push(hold);
-    }
-    assert!(count < COUNT / 2, "{count} frames were handed over");
-    drop(held);
-    while count < COUNT {
-        count += b.frames().await.2.len();
-    }
-}
-
-// Faults: F-N13
-#[tokio::test]
-async fn a_peer_that_does_not_read_is_dropped_after_the_stall_timeout() {
-    let tight = Limits { unread_max: 1, stall_timeout: Duration::from_millis(200), ..limits() };
-    let (mut a, b, _) = pair(tight).await;
-    // Member 1's consumer keeps every hold and so never lets anything more in.
-    for _ in 0..256 {
-        a.sender.send(ReplicaId(1), false, vec![1; 128 * 1024].into());
-    }
-    a.until_down(1).await;
-    assert!(a.sender.states()[1].last_error.as_ref().unwrap().contains("too slowly"));
-    drop(b);
 }
 
 // Faults: F-O01, F-O11
@@ -211,18 +80,6 @@ async fn a_wrong_server_key_is_refused_and_both_keys_are_named() {
     }
     let error = a.sender.states()[1].last_error.clone().unwrap();
     assert!(error.contains(&public(8).to_hex()) && error.contains(&public(2).to_hex()), "{error}");
-}
-
-// Faults: F-M02
-#[tokio::test]
-async fn a_frame_above_its_class_ends_the_connection_and_not_the_node() {
-    let small = Limits { urgent_frame_max: 1000, ..limits() };
-    let (a, mut b, _) = pair(small).await;
-    a.sender.send(ReplicaId(1), true, vec![0; 1001].into());
-    b.until_down(0).await;
-    b.until_up(0).await;
-    a.sender.send(ReplicaId(1), true, Arc::from(*b"short"));
-    assert_eq!(b.frames().await.2, [b"short"]);
 }
 
 /// Passes bytes on, one at a time, until told to break every connection.

@@ -86,25 +86,6 @@ async fn a_process_that_is_started_again_while_a_copy_lives_is_the_younger_one()
     until_duplicate(&mut a, 1).await;
 }
 
-#[tokio::test]
-async fn restarts_are_no_duplicates() {
-    let (mut a, mut b, members) = pair(limits()).await;
-    let mut seen = Vec::new();
-    for _ in 0..5 {
-        b.stop().await;
-        let listener = bind(members[1].1.parse().unwrap()).unwrap();
-        b = Member::start(config(1, &members, limits()), &key(2), listener);
-        b.until_up(0).await;
-        while let Ok(event) = a.events.try_recv() {
-            seen.push(event);
-        }
-    }
-    let at_b = std::iter::from_fn(|| b.events.try_recv().ok());
-    let is_duplicate =
-        |event: &LinkEvent| matches!(event, LinkEvent::Duplicate(_) | LinkEvent::Younger { .. });
-    assert!(!seen.iter().any(is_duplicate) && !at_b.collect::<Vec<_>>().iter().any(is_duplicate));
-}
-
 fn instance(started_us: u64) -> Instance {
     Instance::new(started_us, [u8::try_from(started_us).unwrap(); 16])
 }

@@ -134,3 +134,14 @@ pub async fn pair(limits: Limits) -> (Member, Member, Vec<(u8, String)>) {
     b.until_up(0).await;
     (a, b, members)
 }
+
+/// Starts a member again at its address.
+pub async fn restart(me: u16, members: &[(u8, String)]) -> Member {
+    let (seed, address) = &members[usize::from(me)];
+    Member::start(config(me, members, limits()), &key(*seed), bind(address.parse().unwrap()).unwrap())
+}
+
+/// Starts a member with the key 1, and returns it with the address that clients dial.
+pub async fn with_clients() -> (Member, String) {
+    alone(limits())
+}

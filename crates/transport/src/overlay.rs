@@ -1,0 +1,156 @@
+//! The interface to an *overlay*: a network that connects by key, also between machines behind NAT.
+//!
+//! An overlay provides only byte streams. TLS with pinned keys, the greeting and the detection of
+//! duplicate processes run inside each stream as they do over TCP, so safety never depends on the
+//! overlay. The crate `outvote-overlay` implements it.
+
+use outvote_types::PublicKey;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::{fmt, io};
+use tokio::io::{AsyncRead, AsyncWrite};
+
+pub use crate::key_address::{key_address, key_in_address};
+
+/// The future that an asynchronous method of [`Overlay`] returns.
+pub type OverlayFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// One endpoint of an overlay. Its methods may be called from any Tokio runtime.
+pub trait Overlay: Send + Sync {
+    /// Opens a stream to the endpoint with the key `remote`, which may be at one of the addresses
+    /// in `hints`. The caller must apply a timeout.
+    fn open<'a>(
+        &'a self,
+        remote: PublicKey,
+        hints: &'a [SocketAddr],
+    ) -> OverlayFuture<'a, io::Result<Box<dyn OverlayStream>>>;
+
+    /// Waits for a stream that another endpoint opened. This is cancel-safe, and streams wait while
+    /// nobody calls it.
+    fn accept(&self) -> OverlayFuture<'_, IncomingStream>;
+
+    /// Sets the link keys of the current members, whose connections other endpoints cannot evict.
+    fn set_members(&self, members: &[PublicKey]);
+
+    /// Returns the path that data to `remote` currently takes, or `None` if it is not connected.
+    fn path(&self, remote: &PublicKey) -> Option<Path>;
+
+    /// Returns the state of every relay that this endpoint may use.
+    fn relays(&self) -> Vec<RelayState>;
+}
+
+/// A reliable, ordered stream of bytes. It works on any Tokio runtime.
+pub trait OverlayStream: AsyncRead + AsyncWrite + fmt::Debug + Send + Sync + Unpin {
+    /// Sends this stream's data before that of other streams to the same endpoint.
+    fn prioritize(&self);
+}
+
+/// A stream that another endpoint opened.
+#[derive(Debug)]
+pub struct IncomingStream {
+    pub(crate) stream: Box<dyn OverlayStream>,
+    pub(crate) key: PublicKey,
+    pub(crate) address: Option<SocketAddr>,
+}
+
+impl IncomingStream {
+    /// Describes a stream from the endpoint that proved `key`. `address` is `None` if the stream
+    /// came through a relay.
+    #[must_use]
+    pub fn new(stream: Box<dyn OverlayStream>, key: PublicKey, address: Option<SocketAddr>) -> Self {
+        Self { stream, key, address }
+    }
+}
+
+/// The way that data takes to a peer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Path {
+    /// Plain TCP connections, without the overlay.
+    Tcp,
+    /// The overlay, directly between the two machines.
+    Direct,
+    /// The overlay, through the relay with this host name.
+    Relay(String),
+}
+
+impl fmt::Display for Path {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Tcp => f.write_str("tcp"),
+            Self::Direct => f.write_str("direct"),
+            Self::Relay(host) => write!(f, "relay {host}"),
+        }
+    }
+}
+
+/// What an endpoint knows about one relay.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RelayState {
+    /// The relay's URL.
+    pub url: String,
+    /// Whether this is one of the public relays, which all have the same operator.
+    pub is_public: bool,
+    /// Whether this is the relay at which the endpoint waits for connections.
+    pub is_home: bool,
+    /// Whether the relay has been tried yet.
+    pub is_checked: bool,
+    /// Why the last attempt to use the relay failed.
+    pub error: Option<String>,
+}
+
+type MakeOverlay = dyn Fn() -> Result<Arc<dyn Overlay>, String> + Send;
+
+struct Installed {
+    replicas: Vec<(PublicKey, Weak<dyn Overlay>)>,
+    clients: Option<Arc<dyn Overlay>>,
+    make_clients: Option<Box<MakeOverlay>>,
+}
+
+fn installed() -> MutexGuard<'static, Installed> {
+    static INSTALLED: Mutex<Installed> =
+        Mutex::new(Installed { replicas: Vec::new(), clients: None, make_clients: None });
+    // Ignoring poisoning is safe, because no panic can leave an entry half updated.
+    INSTALLED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Makes `overlay` the endpoint of the replica with this link key, for as long as the caller keeps
+/// it. Call this before the replica starts. The endpoint serves all of the replica's epochs.
+pub fn install_for_replica(link_key: PublicKey, overlay: &Arc<dyn Overlay>) {
+    let replicas = &mut installed().replicas;
+    replicas.retain(|(key, overlay)| *key != link_key && overlay.strong_count() > 0);
+    replicas.push((link_key, Arc::downgrade(overlay)));
+}
+
+/// Makes `overlay` the endpoint through which all clients in this process dial key addresses.
+pub fn install_for_clients(overlay: Arc<dyn Overlay>) {
+    let replaced = installed().clients.replace(overlay);
+    // The lock is released first, because an endpoint may take a moment to close.
+    drop(replaced);
+}
+
+/// Like [`install_for_clients`], but calls `make` to create the endpoint when a client first dials a
+/// key address. Its error becomes the reason why the address is unreachable.
+pub fn install_for_clients_on_demand(make: impl Fn() -> Result<Arc<dyn Overlay>, String> + Send + 'static) {
+    let replaced = {
+        let mut installed = installed();
+        installed.make_clients = Some(Box::new(make));
+        installed.clients.take()
+    };
+    drop(replaced);
+}
+
+pub(crate) fn of_replica(link_key: &PublicKey) -> Option<Arc<dyn Overlay>> {
+    installed().replicas.iter().find(|(key, _)| key == link_key)?.1.upgrade()
+}
+
+pub(crate) fn of_clients() -> io::Result<Option<Arc<dyn Overlay>>> {
+    let mut installed = installed();
+    if installed.clients.is_none() {
+        let made = installed.make_clients.as_ref().map(|make| make());
+        installed.clients = made.transpose().map_err(io::Error::other)?;
+    }
+    Ok(installed.clients.clone())
+}

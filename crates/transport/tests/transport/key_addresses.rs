@@ -1,0 +1,34 @@
+//! Key addresses in a program without an overlay.
+
+use crate::common::*;
+use outvote_transport::overlay::{Path, key_address, key_in_address};
+use outvote_transport::{TransportError, connect_client};
+use outvote_types::{PublicKey, ReplicaId};
+
+#[test]
+fn a_key_address_holds_its_key_and_has_a_fixed_form() {
+    assert_eq!(key_address(&PublicKey([0; 32])), format!("{}.outvote.alt:4100", "a".repeat(52)));
+    let address = key_address(&public(1));
+    assert_eq!(key_in_address(&address), Some(public(1)));
+    assert_eq!(key_in_address(&address.to_uppercase()), Some(public(1)));
+    for other in ["", ":", "ada.example.org:4100", "outvote.alt:4100", "ééééééé:1", &address[1..]] {
+        assert_eq!(key_in_address(other), None, "{other}");
+    }
+}
+
+#[tokio::test]
+async fn a_key_address_needs_the_overlay_and_is_never_looked_up() {
+    let error = connect_client(&key_address(&public(1)), public(1), &limits()).await.unwrap_err();
+    assert!(error.to_string().contains("--features overlay"), "{error}");
+    let error = connect_client("typo.outvote.alt:4100", public(1), &limits()).await.unwrap_err();
+    assert!(matches!(&error, TransportError::BadAddress { why, .. } if why.contains("link key")), "{error}");
+}
+
+#[tokio::test]
+async fn members_with_host_addresses_use_tcp() {
+    let (mut a, b, _) = pair(limits()).await;
+    assert_eq!(a.sender.path(ReplicaId(1)), Some(Path::Tcp));
+    b.stop().await;
+    a.until_down(1).await;
+    assert_eq!(a.sender.path(ReplicaId(1)), None);
+}
