@@ -67,7 +67,12 @@ pub(crate) const TABLE: &[Row] = &[
         must_not_reach: &[],
     },
     Row { name: HTTPS, may_name: &[FSYNC, NODE, TRANSPORT], may_use: None, must_not_reach: &[] },
-    Row { name: OVERLAY, may_name: &[FSYNC, TRANSPORT], may_use: None, must_not_reach: &[] },
+    Row {
+        name: OVERLAY,
+        may_name: &[FSYNC, TRANSPORT, CRYPTO, TYPES, BOUNDS],
+        may_use: None,
+        must_not_reach: &[],
+    },
     Row {
         name: PROTOCOL,
         may_name: &[TYPES],
@@ -195,7 +200,7 @@ pub(crate) const TABLE: &[Row] = &[
     // Users build it into their own programs, so it must not depend on our applications.
     Row {
         name: OPERATOR,
-        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, HTTPS, CLIENT, COMMAND, TEXT],
+        may_name: &[OUTVOTE, TYPES, CRYPTO, SESSION, NODE, HTTPS, CLIENT, COMMAND, TEXT, TRANSPORT, OVERLAY],
         may_use: None,
         must_not_reach: &[SIM, BENCH, CHAT, KV],
     },

@@ -1,3 +1,31 @@
 //! NAT traversal and relays for replicas without a public address.
 //!
 //! This crate is internal to Outvote, and its API may change in any release.
+//!
+//! An [`Endpoint`] implements the transport's [`Overlay`](outvote_transport::overlay::Overlay) with
+//! iroh, which dials by Ed25519 key, punches holes through NAT with QUIC, and falls back to a
+//! relay. It contacts only the relays and addresses in its [`Settings`], those that a connected
+//! peer tells it, and the system's name servers. A member with an HTTPS listener runs a [`Relay`].
+
+mod binding;
+mod connections;
+mod driver;
+mod endpoint;
+mod error;
+mod handshakes;
+mod mdns;
+mod peers;
+mod recovery;
+mod relay;
+mod relay_list;
+mod settings;
+mod shared;
+mod stream;
+mod upkeep;
+
+pub use endpoint::Endpoint;
+pub use error::OverlayError;
+pub use peers::Peers;
+pub use relay::{AddressDiscovery, DISCOVERY_PORT, Relay};
+pub use relay_list::{PUBLIC_RELAYS, parse_relay};
+pub use settings::Settings;

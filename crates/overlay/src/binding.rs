@@ -1,0 +1,91 @@
+//! Creates iroh's endpoint. Every default that would contact an outside service is off here.
+
+use crate::error::with_causes;
+use crate::shared::Shared;
+use iroh::dns::DnsResolver;
+use iroh::endpoint::{BindOpts, PortmapperConfig, QuicTransportConfig, VarInt, presets};
+use iroh::{NetReportConfig, RelayMap, RelayMode};
+use iroh_relay::tls::CaTlsConfig;
+use outvote_transport::Limits;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(crate) const ALPN: &[u8] = b"outvote/overlay/1";
+
+/// With iroh's default timers, a changed public address interrupts a link for 15 seconds.
+const KEEP_ALIVE: Duration = Duration::from_secs(1);
+const PATH_IDLE_TIMEOUT: Duration = Duration::from_secs(3);
+const CONNECTION_IDLE_TIMEOUT_MS: u32 = 5_000;
+
+/// The streams that a member may have open: its link, and its connections as a client.
+const MEMBER_STREAMS: u32 = 32;
+const STRANGER_STREAMS: u32 = 16;
+
+fn var_int(bytes: usize) -> VarInt {
+    VarInt::from_u32(u32::try_from(bytes).unwrap_or(u32::MAX))
+}
+
+/// The bytes that may be in flight or unread on one stream.
+fn stream_window() -> usize {
+    Limits::default().unread_max / 16
+}
+
+/// Every connection starts with the bounds of a stranger.
+fn transport_config() -> QuicTransportConfig {
+    QuicTransportConfig::builder()
+        .keep_alive_interval(KEEP_ALIVE)
+        .default_path_keep_alive_interval(KEEP_ALIVE)
+        .default_path_max_idle_timeout(PATH_IDLE_TIMEOUT)
+        .max_idle_timeout(Some(VarInt::from_u32(CONNECTION_IDLE_TIMEOUT_MS).into()))
+        .max_concurrent_bidi_streams(STRANGER_STREAMS.into())
+        .max_concurrent_uni_streams(0u32.into())
+        .datagram_receive_buffer_size(None)
+        .stream_receive_window(var_int(stream_window()))
+        .receive_window(var_int(2 * Limits::default().client_socket_bytes))
+        // Several windows, so that a full bulk stream leaves room for votes.
+        .send_window(4 * stream_window() as u64)
+        .build()
+}
+
+/// Raises a connection's bounds to those of a member. Every stream then has its full window, so
+/// that an unread stream cannot block the others.
+pub(crate) fn widen(connection: &iroh::endpoint::Connection) {
+    connection.set_max_concurrent_bi_streams(MEMBER_STREAMS.into());
+    connection.set_receive_window(var_int(MEMBER_STREAMS as usize * stream_window()));
+}
+
+pub(crate) async fn bind(shared: &Shared, relays: RelayMap) -> Result<iroh::Endpoint, String> {
+    let settings = &shared.settings;
+    let mut probes = NetReportConfig::default();
+    probes.captive_portal_check = false;
+    let port_mapping =
+        if settings.port_mapping { PortmapperConfig::default() } else { PortmapperConfig::Disabled };
+    // Any other preset would publish this endpoint's addresses to the servers of iroh's makers.
+    let mut builder = iroh::Endpoint::builder(presets::Empty)
+        .crypto_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+        .secret_key(shared.secret.clone())
+        .alpns(vec![ALPN.to_vec()])
+        .relay_mode(RelayMode::Custom(relays))
+        .ca_tls_config(CaTlsConfig::embedded().with_extra_roots(settings.roots.clone()))
+        // The fallback would ask public name servers.
+        .dns_resolver(DnsResolver::builder().with_system_defaults().disable_fallback().build())
+        .net_report_config(probes)
+        .portmapper_config(port_mapping)
+        .transport_config(transport_config())
+        .clear_ip_transports();
+    for (address, is_required) in sockets(settings.listen) {
+        let options = BindOpts::default().set_is_required(is_required);
+        builder = builder.bind_addr_with_opts(address, options).map_err(|error| with_causes(&error))?;
+    }
+    builder.bind().await.map_err(|error| with_causes(&error))
+}
+
+/// Returns the addresses to bind, and whether each one is required. A machine may lack IPv6.
+fn sockets(listen: SocketAddr) -> Vec<(SocketAddr, bool)> {
+    if !listen.ip().is_unspecified() {
+        return vec![(listen, true)];
+    }
+    let port = listen.port();
+    vec![((Ipv4Addr::UNSPECIFIED, port).into(), true), ((Ipv6Addr::UNSPECIFIED, port).into(), false)]
+}

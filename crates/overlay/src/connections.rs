@@ -1,0 +1,173 @@
+//! The open QUIC connections of an endpoint, and their bounds.
+
+use crate::binding::widen;
+use crate::stream::StreamCount;
+use iroh::TransportAddr;
+use iroh::endpoint::Connection;
+use outvote_bounds::largest_above;
+use outvote_transport::overlay::Path;
+use outvote_types::PublicKey;
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+
+/// Both sides may dial at once, and a connection to a process that died lingers for some seconds.
+const PER_KEY_MAX: usize = 4;
+/// The connections from endpoints that are not members.
+const STRANGERS_MAX: usize = 128;
+/// A connection is closed after this many seconds without a stream.
+const IDLE_SECONDS_MAX: u32 = 10;
+
+/// Who opened a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Source {
+    Dialled,
+    /// A host in this network, as [`outvote_transport::limits::network`] defines it.
+    Network(IpAddr),
+    /// All relayed strangers count as one, because keys cost nothing.
+    Relayed,
+}
+
+#[derive(Debug)]
+struct Entry {
+    key: PublicKey,
+    connection: Connection,
+    source: Source,
+    streams: StreamCount,
+    idle_seconds: u32,
+}
+
+impl Drop for Entry {
+    fn drop(&mut self) {
+        // This also ends its streams, which would otherwise keep it open.
+        self.connection.close(0u32.into(), b"");
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Connections {
+    /// The oldest comes first.
+    entries: Vec<Entry>,
+    members: Vec<PublicKey>,
+}
+
+impl Connections {
+    pub(crate) fn set_members(&mut self, members: &[PublicKey]) {
+        self.members = members.to_vec();
+        let of_members = self.entries.iter().filter(|entry| members.contains(&entry.key));
+        of_members.for_each(|entry| widen(&entry.connection));
+    }
+
+    pub(crate) fn is_member(&self, key: &PublicKey) -> bool {
+        self.members.contains(key)
+    }
+
+    fn is_stranger(&self, entry: &Entry) -> bool {
+        entry.source != Source::Dialled && !self.is_member(&entry.key)
+    }
+
+    /// Adds a connection. Returns false, and closes it, if there is no room.
+    pub(crate) fn insert(&mut self, connection: Connection, source: Source) -> bool {
+        self.entries.retain(|entry| entry.connection.close_reason().is_none());
+        let key = key_of(&connection);
+        let entry = Entry { key, connection, source, streams: StreamCount::default(), idle_seconds: 0 };
+        if self.entries.iter().filter(|other| other.key == key).count() >= PER_KEY_MAX {
+            let same_key = self.entries.iter().enumerate().filter(|(_, other)| other.key == key);
+            // Prefer the oldest connection that carries no stream.
+            let victim = same_key.min_by_key(|(_, other)| !other.streams.is_zero()).map(|(at, _)| at);
+            victim.map(|at| self.entries.remove(at));
+        }
+        if !self.is_stranger(&entry) {
+            widen(&entry.connection);
+        } else if !self.make_room(source) {
+            return false;
+        }
+        self.entries.push(entry);
+        true
+    }
+
+    fn make_room(&mut self, source: Source) -> bool {
+        let strangers = self.entries.iter().enumerate().filter(|(_, entry)| self.is_stranger(entry));
+        let strangers: Vec<_> = strangers.map(|(at, entry)| (entry.source, at)).collect();
+        strangers.len() < STRANGERS_MAX
+            || eviction_victim(&strangers, source).map(|at| self.entries.remove(at)).is_some()
+    }
+
+    fn open(&self) -> impl DoubleEndedIterator<Item = &Entry> {
+        self.entries.iter().filter(|entry| entry.connection.close_reason().is_none())
+    }
+
+    /// Returns the newest connection to `key`. An older one may lead to a process that has died.
+    pub(crate) fn newest(&self, key: &PublicKey) -> Option<(Connection, StreamCount)> {
+        let entry = self.open().rfind(|entry| entry.key == *key)?;
+        Some((entry.connection.clone(), entry.streams.clone()))
+    }
+
+    /// Counts a stream that the other side opened on `connection`.
+    pub(crate) fn count_stream(&self, connection: &Connection) -> Option<StreamCount> {
+        let entry =
+            self.entries.iter().find(|entry| entry.connection.stable_id() == connection.stable_id())?;
+        Some(entry.streams.clone())
+    }
+
+    pub(crate) fn path(&self, key: &PublicKey) -> Option<Path> {
+        let same_key = self.open().filter(|entry| entry.key == *key);
+        let entry = same_key.max_by_key(|entry| !entry.streams.is_zero())?;
+        match remote_of(&entry.connection)? {
+            TransportAddr::Relay(url) => Some(Path::Relay(url.host_str()?.trim_end_matches('.').into())),
+            _ => Some(Path::Direct),
+        }
+    }
+
+    /// Returns true if there is a connection to a member, or one that this endpoint dialled.
+    pub(crate) fn has_link(&self) -> bool {
+        self.open().any(|entry| !self.is_stranger(entry))
+    }
+
+    /// Returns the addresses at which members are directly connected.
+    pub(crate) fn member_addresses(&self) -> Vec<(PublicKey, SocketAddr)> {
+        let of_members = self.open().filter(|entry| self.is_member(&entry.key));
+        of_members.filter_map(|entry| Some((entry.key, direct_address(&entry.connection)?))).collect()
+    }
+
+    /// Closes idle connections. Call this once per second.
+    pub(crate) fn tick(&mut self) {
+        self.entries.retain_mut(|entry| {
+            entry.idle_seconds = if entry.streams.is_zero() { entry.idle_seconds + 1 } else { 0 };
+            entry.idle_seconds <= IDLE_SECONDS_MAX && entry.connection.close_reason().is_none()
+        });
+    }
+
+    pub(crate) fn close_all(&mut self) {
+        self.entries.clear();
+    }
+}
+
+/// B1: chooses the connection that gives way to a newcomer, from each one's source and ID, oldest
+/// first. The source with the most connections loses its oldest one, unless the newcomer's source
+/// would then have more.
+pub(crate) fn eviction_victim<S: Copy + Ord, I: Copy>(connections: &[(S, I)], newcomer: S) -> Option<I> {
+    let mut crowds: BTreeMap<S, (usize, I)> = BTreeMap::new();
+    for (source, id) in connections {
+        crowds.entry(*source).or_insert((0, *id)).0 += 1;
+    }
+    let own = crowds.get(&newcomer).map_or(0, |(count, _)| *count);
+    largest_above(crowds.into_values(), own + 1)
+}
+
+pub(crate) fn key_of(connection: &Connection) -> PublicKey {
+    PublicKey(*connection.remote_id().as_bytes())
+}
+
+/// Returns the other end of the path that carries the connection's data.
+fn remote_of(connection: &Connection) -> Option<TransportAddr> {
+    let paths = connection.paths();
+    paths.iter().max_by_key(|path| path.is_selected()).map(|path| path.remote_addr().clone())
+}
+
+/// Returns the peer's address, or `None` if the connection is relayed.
+pub(crate) fn direct_address(connection: &Connection) -> Option<SocketAddr> {
+    match remote_of(connection)? {
+        TransportAddr::Ip(address) => Some(address),
+        _ => None,
+    }
+}

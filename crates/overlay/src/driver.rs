@@ -1,0 +1,220 @@
+//! The thread `overlay`. It owns the UDP socket, makes connections, and replaces iroh's endpoint
+//! when that may be stuck.
+
+use crate::binding::{self, ALPN};
+use crate::connections::{Source, direct_address, key_of};
+use crate::error::with_causes;
+use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Verdict};
+use crate::peers::{Peers, is_dialable};
+use crate::recovery::Watchdog;
+use crate::shared::{DialRequest, Shared, Socket};
+use crate::{stream, upkeep};
+use iroh::endpoint::{Connection, Incoming, IncomingAddr};
+use iroh::{EndpointAddr, EndpointId, RelayMap, TransportAddr};
+use outvote_transport::limits::network;
+use outvote_transport::overlay::IncomingStream;
+use outvote_types::PublicKey;
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+use tokio::time::{MissedTickBehavior, timeout};
+
+/// How long peers get to acknowledge that the endpoint closes.
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
+/// The pause before a new endpoint. The old one's port is free only when its streams are dropped.
+const REBIND_PAUSE: Duration = Duration::from_millis(200);
+
+const NO_ROUTE: &str = "neither a relay nor a direct address is known for it (choose relays with --relays, or set \
+     `mdns = true` under [overlay] in config/config.toml if all replicas share one network)";
+const NO_ANSWER: &str = "no answer, directly or through a relay";
+
+/// Runs one endpoint after another until the owner closes it.
+pub(crate) fn run(shared: &Arc<Shared>, mut requests: mpsc::Receiver<DialRequest>) {
+    while !*shared.is_stopping.borrow() {
+        // Each endpoint has its own runtime, so that none of its tasks survives it.
+        let served = catch_unwind(AssertUnwindSafe(|| {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            let runtime = runtime.map_err(|error| error.to_string())?;
+            let served = runtime.block_on(serve(shared, &mut requests));
+            runtime.shutdown_timeout(CLOSE_TIMEOUT);
+            served
+        }));
+        shared.connections().close_all();
+        match served {
+            Ok(Ok(None)) => return,
+            Ok(Ok(Some(reason))) => tracing::info!("restarting NAT traversal, because {reason}"),
+            Ok(Err(why)) => {
+                let listen = shared.settings.listen;
+                while let Ok(request) = requests.try_recv() {
+                    let _ = request.done.send(Err(format!("cannot listen on UDP {listen}: {why}")));
+                }
+                shared.socket.send_replace(Socket::Failed(why));
+            }
+            Err(_) => tracing::warn!("restarting NAT traversal, because it panicked"),
+        }
+        std::thread::sleep(REBIND_PAUSE);
+    }
+}
+
+/// Runs one endpoint. Returns the reason to replace it, or `None` if the owner closed it.
+async fn serve(
+    shared: &Arc<Shared>,
+    requests: &mut mpsc::Receiver<DialRequest>,
+) -> Result<Option<&'static str>, String> {
+    let mut watchdog = Watchdog::new();
+    let relays: RelayMap = shared.relays().configs().into_iter().collect();
+    let endpoint = binding::bind(shared, relays.clone()).await?;
+    let upkeep = tokio::spawn(upkeep::run(Arc::clone(shared), endpoint.clone(), relays.clone()));
+    let mut driver =
+        Driver { shared, endpoint: &endpoint, relays, waiting: BTreeMap::new(), attempts: JoinSet::new() };
+    let mut handshakes = Handshakes::default();
+    let mut seconds = tokio::time::interval(Duration::from_secs(1));
+    seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let reason = loop {
+        tokio::select! {
+            () = shared.stopping() => break None,
+            Some(request) = requests.recv() => driver.dial(request),
+            Some(Ok(attempt)) = driver.attempts.join_next() => driver.finish(attempt, &mut watchdog),
+            incoming = endpoint.accept() => match incoming {
+                Some(incoming) => driver.accept(incoming, &mut handshakes),
+                None => break Some("its socket closed"),
+            },
+            _ = seconds.tick() => {
+                handshakes = Handshakes::default();
+                let mut connections = shared.connections();
+                connections.tick();
+                if let Some(reason) = watchdog.tick(connections.has_link()) {
+                    break Some(reason);
+                }
+            }
+        }
+    };
+    upkeep.abort();
+    drop(driver);
+    shared.connections().close_all();
+    // A peer that misses the notice times out instead.
+    let _ = timeout(CLOSE_TIMEOUT, endpoint.close()).await;
+    Ok(reason)
+}
+
+/// The outcome of a handshake.
+enum Attempt {
+    Dialled(PublicKey, Result<Connection, String>),
+    Accepted(Source, Option<Connection>),
+}
+
+struct Driver<'a> {
+    shared: &'a Arc<Shared>,
+    endpoint: &'a iroh::Endpoint,
+    /// The relays that iroh knows. If it dialled another one, it would keep trying without the token.
+    relays: RelayMap,
+    /// The callers that wait for each key that is being dialled. They share one attempt.
+    waiting: BTreeMap<PublicKey, Vec<oneshot::Sender<Result<(), String>>>>,
+    attempts: JoinSet<Attempt>,
+}
+
+impl Driver<'_> {
+    fn dial(&mut self, request: DialRequest) {
+        let remote = request.remote;
+        if self.shared.connections().newest(&remote).is_some() {
+            // Here and below, a send fails only if the caller has given up.
+            let _ = request.done.send(Ok(()));
+            return;
+        }
+        if !self.waiting.contains_key(&remote) {
+            let (endpoint, target) = (self.endpoint.clone(), self.target(&request));
+            self.attempts.spawn(async move { Attempt::Dialled(remote, connect(&endpoint, target).await) });
+        }
+        self.waiting.entry(remote).or_default().push(request.done);
+    }
+
+    /// Names every relay and every known address. The peer listens only at its home relay and at
+    /// those that it recently sent through, and this side cannot know which they are.
+    fn target(&self, DialRequest { remote, hints, .. }: &DialRequest) -> Result<EndpointAddr, String> {
+        let id = EndpointId::from_bytes(&remote.0).map_err(|_| "its key is not a valid Ed25519 key")?;
+        let settings = &self.shared.settings;
+        let saved = settings.peers_file.as_deref().map(Peers::load).unwrap_or_default();
+        let direct = [hints, saved.of(remote), self.shared.peers().of(remote)].concat();
+        let direct = direct.into_iter().filter(is_dialable).map(TransportAddr::Ip);
+        let relays = self.relays.urls::<Vec<_>>().into_iter().map(TransportAddr::Relay);
+        let target = EndpointAddr::from_parts(id, direct.chain(relays));
+        if target.is_empty() && !settings.mdns { Err(NO_ROUTE.into()) } else { Ok(target) }
+    }
+
+    fn accept(&mut self, incoming: Incoming, handshakes: &mut Handshakes) {
+        if !self.shared.is_replica {
+            return incoming.ignore();
+        }
+        let (source, member) = match incoming.remote_addr() {
+            IncomingAddr::Ip(address) => (Source::Network(network(address.ip())), None),
+            IncomingAddr::Relay { endpoint_id, .. } => {
+                (Source::Relayed, Some(PublicKey(*endpoint_id.as_bytes())))
+            }
+            _ => (Source::Relayed, None),
+        };
+        let member = member.filter(|key| self.shared.connections().is_member(key));
+        match handshakes.admit(source, member, source == Source::Relayed || incoming.remote_addr_validated())
+        {
+            Verdict::Accept => {}
+            Verdict::Validate => return drop(incoming.retry()),
+            Verdict::Ignore => return incoming.ignore(),
+        }
+        self.attempts.spawn(async move {
+            Attempt::Accepted(source, timeout(HANDSHAKE_TIMEOUT, incoming).await.ok().and_then(Result::ok))
+        });
+    }
+
+    fn finish(&mut self, attempt: Attempt, watchdog: &mut Watchdog) {
+        match attempt {
+            Attempt::Dialled(remote, outcome) => {
+                let outcome = outcome.map(|connection| self.adopt(connection, Source::Dialled));
+                if outcome.as_ref().is_err_and(|why| why != NO_ROUTE) {
+                    watchdog.dial_failed();
+                }
+                for done in self.waiting.remove(&remote).unwrap_or_default() {
+                    let _ = done.send(outcome.clone());
+                }
+            }
+            Attempt::Accepted(source, Some(connection)) => {
+                let remote = key_of(&connection);
+                self.adopt(connection, source);
+                // A connection serves both directions, whichever side dialled it.
+                for done in self.waiting.get_mut(&remote).map(std::mem::take).unwrap_or_default() {
+                    let _ = done.send(Ok(()));
+                }
+            }
+            Attempt::Accepted(_, None) => {}
+        }
+    }
+
+    fn adopt(&self, connection: Connection, source: Source) {
+        if self.shared.connections().insert(connection.clone(), source) && self.shared.is_replica {
+            tokio::spawn(accept_streams(Arc::clone(self.shared), connection));
+        }
+    }
+}
+
+async fn connect(
+    endpoint: &iroh::Endpoint,
+    target: Result<EndpointAddr, String>,
+) -> Result<Connection, String> {
+    let connected = timeout(HANDSHAKE_TIMEOUT, endpoint.connect(target?, ALPN)).await;
+    connected.map_err(|_| NO_ANSWER)?.map_err(|error| with_causes(&error))
+}
+
+/// Passes a connection's streams to the transport. Connections take turns when its queue is full.
+async fn accept_streams(shared: Arc<Shared>, connection: Connection) {
+    while let Ok(halves) = connection.accept_bi().await {
+        let Some(count) = shared.connections().count_stream(&connection) else { return };
+        let stream = stream::over_quic(halves, count);
+        let incoming = IncomingStream::new(stream, key_of(&connection), direct_address(&connection));
+        tokio::select! {
+            // Sending fails only while the endpoint is being dropped.
+            _ = shared.incoming.send(incoming) => {}
+            _ = connection.closed() => return,
+        }
+    }
+}

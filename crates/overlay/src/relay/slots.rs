@@ -1,0 +1,127 @@
+//! Bounds a relay's connections and bandwidth. Each member has its own share, and all other
+//! endpoints (*strangers*) share one, because keys cost nothing.
+
+use crate::connections::eviction_victim;
+use crate::shared::lock;
+use outvote_transport::limits::network;
+use outvote_types::PublicKey;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll};
+use std::time::Duration;
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+/// The connections that have not logged in yet.
+const LOGINS_MAX: usize = 64;
+const STRANGERS_MAX: usize = 128;
+/// An endpoint's old connection lingers after its address has changed.
+const PER_KEY_MAX: usize = 4;
+/// The rate at which each member may send, and all strangers together.
+const BYTES_PER_SECOND: u32 = 8 << 20;
+/// A share may be used this far in advance.
+const BURST: Duration = Duration::from_millis(250);
+/// A small frame counts as this many bytes, because each one costs CPU time.
+const FRAME_BYTES_MIN: usize = 256;
+
+#[derive(Debug)]
+struct Entry {
+    from: IpAddr,
+    /// The key that the endpoint proved, if it has logged in.
+    key: Option<PublicKey>,
+    /// Dropping this sender ends the connection.
+    _keep: oneshot::Sender<Infallible>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Slots {
+    /// The connections by number, which counts up.
+    entries: BTreeMap<u64, Entry>,
+    next: u64,
+    members: Vec<PublicKey>,
+    /// The time until which each member's share, and that of strangers, has been used.
+    used_until: BTreeMap<Option<PublicKey>, Instant>,
+}
+
+impl Slots {
+    pub(super) fn set_members(&mut self, members: &[PublicKey]) {
+        self.members = members.to_vec();
+        self.used_until.retain(|key, _| key.is_none_or(|key| members.contains(&key)));
+    }
+
+    fn member(&self, entry: &Entry) -> Option<PublicKey> {
+        entry.key.filter(|key| self.members.contains(key))
+    }
+
+    /// Returns the address and number of each connection that `is_wanted`, oldest first.
+    fn select(&self, is_wanted: impl Fn(&Entry) -> bool) -> Vec<(IpAddr, u64)> {
+        let wanted = self.entries.iter().filter(|(_, entry)| is_wanted(entry));
+        wanted.map(|(number, entry)| (entry.from, *number)).collect()
+    }
+
+    /// Takes a slot for a new connection. It may be a member's, so it is never refused. An older
+    /// one that has not logged in yet gives way instead.
+    pub(super) fn take(shared: &Arc<Mutex<Self>>, from: IpAddr) -> Slot {
+        let (mut slots, from) = (lock(shared), network(from));
+        let waiting = slots.select(|entry| entry.key.is_none());
+        if waiting.len() >= LOGINS_MAX {
+            let own_oldest = waiting.iter().find(|(other, _)| *other == from).unwrap_or(&waiting[0]).1;
+            slots.entries.remove(&eviction_victim(&waiting, from).unwrap_or(own_oldest));
+        }
+        let ((keep, evicted), number) = (oneshot::channel(), slots.next);
+        slots.next += 1;
+        slots.entries.insert(number, Entry { from, key: None, _keep: keep });
+        Slot { slots: Arc::clone(shared), number, evicted: Some(evicted) }
+    }
+}
+
+/// One connection's slot, which is released on drop.
+#[derive(Debug)]
+pub(super) struct Slot {
+    slots: Arc<Mutex<Slots>>,
+    number: u64,
+    /// `None` once the eviction has been noticed.
+    evicted: Option<oneshot::Receiver<Infallible>>,
+}
+
+impl Slot {
+    /// Records the key that the endpoint proved. Returns whether it is a member's, or `None` if
+    /// there is no room.
+    pub(super) fn identify(&self, key: PublicKey) -> Option<bool> {
+        let mut slots = lock(&self.slots);
+        let (from, is_member) = (slots.entries.get(&self.number)?.from, slots.members.contains(&key));
+        let same_key = slots.select(|entry| entry.key == Some(key));
+        let strangers = slots.select(|entry| entry.key.is_some() && slots.member(entry).is_none());
+        if same_key.len() >= PER_KEY_MAX {
+            slots.entries.remove(&same_key[0].1);
+        } else if !is_member && strangers.len() >= STRANGERS_MAX {
+            slots.entries.remove(&eviction_victim(&strangers, from)?);
+        }
+        slots.entries.get_mut(&self.number)?.key = Some(key);
+        Some(is_member)
+    }
+
+    /// Counts a received frame. Returns the time until which reading must pause, if any.
+    pub(super) fn charge(&self, bytes: usize) -> Option<Instant> {
+        let (mut slots, now) = (lock(&self.slots), Instant::now());
+        let share = slots.entries.get(&self.number).and_then(|entry| slots.member(entry));
+        let cost = Duration::from_secs(bytes.max(FRAME_BYTES_MIN) as u64) / BYTES_PER_SECOND;
+        let used_until = slots.used_until.entry(share).or_insert(now);
+        *used_until = now.max(*used_until) + cost;
+        (*used_until > now + BURST).then(|| *used_until - BURST)
+    }
+
+    /// Returns true if the connection must end to make room, and otherwise wakes `cx` when it must.
+    pub(super) fn is_evicted(&mut self, cx: &mut Context<'_>) -> bool {
+        self.evicted.take_if(|evicted| matches!(std::pin::Pin::new(evicted).poll(cx), Poll::Ready(_)));
+        self.evicted.is_none()
+    }
+}
+
+impl Drop for Slot {
+    fn drop(&mut self) {
+        lock(&self.slots).entries.remove(&self.number);
+    }
+}

@@ -1,0 +1,151 @@
+//! The relays that an endpoint may use, and what it knows about each.
+
+use crate::error::OverlayError;
+use iroh::defaults::prod::default_relay_map;
+use iroh::{RelayConfig, RelayUrl};
+use outvote_transport::overlay::RelayState;
+use outvote_types::Digest;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+/// Stands for the public relays of n0.computer, the makers of iroh.
+pub const PUBLIC_RELAYS: &str = "public";
+/// The longest URL of a relay: a scheme, the longest host name and a port.
+const URL_BYTES_MAX: usize = 280;
+/// How often a relay is checked. Public relays are checked less often, because they are shared.
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
+const PUBLIC_CHECK_INTERVAL: Duration = Duration::from_secs(300);
+
+/// Validates a relay, and returns it in its shortest form.
+///
+/// # Errors
+/// Fails if the text is neither [`PUBLIC_RELAYS`] nor the URL of a host.
+pub fn parse_relay(text: &str) -> Result<String, OverlayError> {
+    if text == PUBLIC_RELAYS {
+        return Ok(text.into());
+    }
+    Ok(parse_url(text)?.origin().ascii_serialization())
+}
+
+fn parse_url(text: &str) -> Result<RelayUrl, OverlayError> {
+    let invalid = |why: &str| OverlayError::Relay { relay: text.chars().take(80).collect(), why: why.into() };
+    if text.len() > URL_BYTES_MAX {
+        return Err(invalid("it is too long"));
+    }
+    let url: RelayUrl = text.parse().map_err(|_| invalid("it is not a URL"))?;
+    if !["https", "http"].contains(&url.scheme()) {
+        return Err(invalid("it must start with https:// or http://"));
+    }
+    if url.as_str() != format!("{}/", url.origin().ascii_serialization()) {
+        return Err(invalid("it must have only a host and a port"));
+    }
+    if url.domain().is_some_and(|host| host.trim_end_matches('.').ends_with(".alt")) {
+        return Err(invalid("a relay needs a host name or an IP address, not a key address"));
+    }
+    Ok(url)
+}
+
+/// Returns the bearer token of a cluster's relays. It keeps out casual use, but it is no secret
+/// from anybody who knows the cluster ID.
+pub(crate) fn bearer_token(cluster: Digest) -> String {
+    Digest::of(&[b"outvote relay token v1".as_slice(), &cluster.0].concat()).to_hex()
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Origin {
+    Public,
+    Configured,
+    Member,
+}
+
+#[derive(Clone, Debug)]
+struct Entry {
+    origin: Origin,
+    check_started: Option<Instant>,
+    outcome: Option<Result<(), String>>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct RelayList {
+    token: String,
+    entries: BTreeMap<RelayUrl, Entry>,
+    /// The relay at which the endpoint waits for connections.
+    pub(crate) home: Option<RelayUrl>,
+}
+
+impl RelayList {
+    pub(crate) fn new(cluster: Digest) -> Self {
+        Self { token: bearer_token(cluster), entries: BTreeMap::new(), home: None }
+    }
+
+    pub(crate) fn add(&mut self, relay: &str) -> Result<(), OverlayError> {
+        if relay == PUBLIC_RELAYS {
+            default_relay_map().urls::<Vec<_>>().into_iter().for_each(|url| self.insert(url, Origin::Public));
+        } else {
+            self.insert(parse_url(relay)?, Origin::Configured);
+        }
+        Ok(())
+    }
+
+    fn insert(&mut self, url: RelayUrl, origin: Origin) {
+        self.entries.entry(url).or_insert(Entry { origin, check_started: None, outcome: None });
+    }
+
+    /// Replaces the members' relays. Invalid ones are skipped, because a liar may announce anything.
+    pub(crate) fn set_members(&mut self, relays: &[String]) {
+        let urls: Vec<_> = relays.iter().filter_map(|relay| parse_url(relay).ok()).collect();
+        self.entries.retain(|url, entry| entry.origin != Origin::Member || urls.contains(url));
+        urls.into_iter().for_each(|url| self.insert(url, Origin::Member));
+    }
+
+    pub(crate) fn configs(&self) -> Vec<Arc<RelayConfig>> {
+        self.entries.iter().map(|(url, entry)| self.config(url, entry.origin)).collect()
+    }
+
+    fn config(&self, url: &RelayUrl, origin: Origin) -> Arc<RelayConfig> {
+        let mut config = RelayConfig::from(url.clone());
+        // Address discovery needs the relay's certificate.
+        config.quic = config.quic.filter(|_| url.scheme() == "https");
+        config.auth_token = (origin != Origin::Public).then(|| self.token.clone());
+        Arc::new(config)
+    }
+
+    /// Returns the relays that are due for a check, and notes that their checks have started.
+    pub(crate) fn start_checks(&mut self) -> Vec<Arc<RelayConfig>> {
+        let mut due = Vec::new();
+        for (url, entry) in &mut self.entries {
+            let is_working_public = entry.origin == Origin::Public && entry.outcome == Some(Ok(()));
+            let interval = if is_working_public { PUBLIC_CHECK_INTERVAL } else { CHECK_INTERVAL };
+            if entry.check_started.is_none_or(|started| started.elapsed() >= interval) {
+                entry.check_started = Some(Instant::now());
+                due.push((url.clone(), entry.origin));
+            }
+        }
+        due.iter().map(|(url, origin)| self.config(url, *origin)).collect()
+    }
+
+    /// Records the outcome of a check, and logs when a relay fails or recovers.
+    pub(crate) fn finish_check(&mut self, url: &RelayUrl, outcome: Result<(), String>) {
+        let Some(entry) = self.entries.get_mut(url) else { return };
+        match (matches!(entry.outcome, Some(Err(_))), &outcome) {
+            (false, Err(error)) => tracing::warn!(relay = %url, "cannot use a relay: {error}"),
+            (true, Ok(())) => tracing::info!(relay = %url, "the relay works again"),
+            _ => {}
+        }
+        entry.outcome = Some(outcome);
+    }
+
+    pub(crate) fn states(&self) -> Vec<RelayState> {
+        let state = |(url, entry): (&RelayUrl, &Entry)| {
+            let mut state = RelayState::default();
+            state.url = url.origin().ascii_serialization();
+            state.is_public = entry.origin == Origin::Public;
+            state.is_home = self.home.as_ref() == Some(url);
+            state.is_checked = entry.outcome.is_some();
+            state.error = entry.outcome.clone().and_then(Result::err);
+            state
+        };
+        self.entries.iter().map(state).collect()
+    }
+}

@@ -1,0 +1,72 @@
+//! The streams that the transport gets from the overlay.
+
+use iroh::endpoint::{RecvStream, SendStream};
+use outvote_transport::overlay::OverlayStream;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::{fmt, io};
+use tokio::io::{AsyncRead, AsyncWrite, Join, ReadBuf};
+
+/// The buffer in each direction of a replica's stream to itself.
+const LOCAL_BUFFER_BYTES: usize = 128 * 1024;
+
+/// Counts the open streams of a connection: each of them holds a clone.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct StreamCount(Arc<()>);
+
+impl StreamCount {
+    pub(crate) fn is_zero(&self) -> bool {
+        Arc::strong_count(&self.0) == 1
+    }
+}
+
+#[derive(Debug)]
+struct Stream<T> {
+    io: T,
+    prioritize: fn(&T),
+    _count: StreamCount,
+}
+
+/// Wraps the two halves of a QUIC stream.
+pub(crate) fn over_quic(
+    (send, receive): (SendStream, RecvStream),
+    count: StreamCount,
+) -> Box<dyn OverlayStream> {
+    // Setting the priority fails only on a closed stream, which the next write reports.
+    let prioritize = |io: &Join<RecvStream, SendStream>| drop(io.writer().set_priority(1));
+    Box::new(Stream { io: tokio::io::join(receive, send), prioritize, _count: count })
+}
+
+/// Returns both ends of a stream in memory. A replica is also its own client, and iroh cannot dial
+/// its own key.
+pub(crate) fn local_pair() -> [Box<dyn OverlayStream>; 2] {
+    let ends: [_; 2] = tokio::io::duplex(LOCAL_BUFFER_BYTES).into();
+    ends.map(|io| Box::new(Stream { io, prioritize: |_| (), _count: StreamCount::default() }) as _)
+}
+
+impl<T: AsyncRead + AsyncWrite + fmt::Debug + Send + Sync + Unpin> OverlayStream for Stream<T> {
+    fn prioritize(&self) {
+        (self.prioritize)(&self.io);
+    }
+}
+
+impl<T: AsyncRead + Unpin> AsyncRead for Stream<T> {
+    fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, out: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.get_mut().io).poll_read(cx, out)
+    }
+}
+
+impl<T: AsyncWrite + Unpin> AsyncWrite for Stream<T> {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.get_mut().io).poll_write(cx, bytes)
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.get_mut().io).poll_flush(cx)
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.get_mut().io).poll_shutdown(cx)
+    }
+}

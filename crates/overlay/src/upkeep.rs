@@ -1,0 +1,103 @@
+//! The periodic work of an endpoint: it follows the list of relays, checks them, and saves
+//! addresses.
+
+use crate::error::with_causes;
+use crate::mdns;
+use crate::peers::{Peers, rank};
+use crate::shared::{Shared, Socket};
+use iroh::{Endpoint, RelayConfig, RelayMap, SecretKey, Watcher as _};
+use iroh_relay::client::ClientBuilder;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+const RELAY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
+/// How many of this machine's own addresses are saved, besides loopback.
+const OWN_ADDRESSES_MAX: usize = 7;
+
+/// Runs until it is aborted. `relays` is the map that `endpoint` uses.
+pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap) {
+    let mut saved = Peers::default();
+    let (mut needs_mdns, mut has_warned) = (shared.settings.mdns, false);
+    loop {
+        // Multicast fails until the machine has joined a network.
+        match needs_mdns.then(|| mdns::start(&endpoint, shared.is_replica)) {
+            Some(Err(error)) if !std::mem::replace(&mut has_warned, true) => {
+                tracing::warn!("cannot look for replicas on the local network yet: {error}");
+            }
+            Some(Ok(())) => needs_mdns = false,
+            _ => {}
+        }
+        follow_relays(&shared, &endpoint, &relays).await;
+        let home = endpoint.home_relay_status().get().into_iter().find(|status| status.is_connected());
+        let is_settled = relays.is_empty() || home.is_some();
+        shared.relays().home = home.map(|status| status.url().clone());
+        let addresses = own_addresses(&endpoint);
+        if shared.is_replica {
+            for relay in shared.relays().start_checks() {
+                let (shared, endpoint) = (Arc::clone(&shared), endpoint.clone());
+                tokio::spawn(async move {
+                    let outcome = check_relay(&endpoint, &relay).await;
+                    shared.relays().finish_check(&relay.url, outcome);
+                });
+            }
+            save_addresses(&shared, &addresses, &mut saved).await;
+        }
+        shared.socket.send_replace(Socket::Open { addresses, is_settled });
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+/// Gives iroh the relays that were added to the list, and takes away those that were removed.
+async fn follow_relays(shared: &Shared, endpoint: &Endpoint, relays: &RelayMap) {
+    let (given, wanted) = (relays.relays::<Vec<_>>(), shared.relays().configs());
+    for relay in given.iter().filter(|relay| !wanted.contains(relay)) {
+        endpoint.remove_relay(&relay.url).await;
+    }
+    for relay in wanted.iter().filter(|relay| !given.contains(relay)) {
+        endpoint.insert_relay(relay.url.clone(), Arc::clone(relay)).await;
+    }
+}
+
+/// Logs in at a relay, with a new key so that the endpoint's own connection stays in place.
+async fn check_relay(endpoint: &Endpoint, relay: &RelayConfig) -> Result<(), String> {
+    let resolver = endpoint.dns_resolver().map_err(|error| with_causes(&error))?.clone();
+    let mut client = ClientBuilder::new(relay.url.clone(), SecretKey::generate(), resolver)
+        .tls_client_config(endpoint.tls_config().clone());
+    if let Some(token) = &relay.auth_token {
+        client = client.auth_token(token);
+    }
+    let connected = tokio::time::timeout(RELAY_CHECK_TIMEOUT, client.connect()).await;
+    connected.map_err(|_| "it does not answer")?.map(drop).map_err(|error| with_causes(&error))
+}
+
+/// Returns this endpoint's direct addresses. Loopback comes last, for clients on this machine.
+fn own_addresses(endpoint: &Endpoint) -> Vec<SocketAddr> {
+    let mut addresses: Vec<_> = endpoint.addr().ip_addrs().copied().collect();
+    addresses.sort_by_key(rank);
+    addresses.truncate(OWN_ADDRESSES_MAX);
+    let local = endpoint.bound_sockets().into_iter().min_by_key(SocketAddr::is_ipv6).map(|bound| {
+        if bound.ip().is_unspecified() { (Ipv4Addr::LOCALHOST, bound.port()).into() } else { bound }
+    });
+    addresses.extend(local.filter(|local| !addresses.contains(local)));
+    addresses
+}
+
+/// Records this endpoint's addresses and those at which members are connected, and writes them to
+/// the file if they differ from `saved`.
+async fn save_addresses(shared: &Shared, own: &[SocketAddr], saved: &mut Peers) {
+    let members = shared.connections().member_addresses();
+    let current = {
+        let mut peers = shared.peers();
+        peers.set(shared.key(), own.iter().copied());
+        members.into_iter().for_each(|(key, address)| peers.set(key, [address]));
+        peers.clone()
+    };
+    let Some(path) = shared.settings.peers_file.clone().filter(|_| current != *saved) else { return };
+    saved.clone_from(&current);
+    // The write waits for the disk, which must not delay packets.
+    if let Ok(Err(error)) = tokio::task::spawn_blocking(move || current.merge_into(&path)).await {
+        tracing::warn!("{error}");
+    }
+}

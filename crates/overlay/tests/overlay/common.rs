@@ -1,0 +1,100 @@
+//! Members with key addresses, in place of the transport tests' members with TCP addresses.
+
+pub(crate) use crate::tcp::{Member, PATIENCE, limits, within};
+
+use crate::tcp;
+use outvote_crypto::KeyPair;
+use outvote_overlay::{Endpoint, Settings};
+use outvote_transport::overlay::{Overlay, install_for_clients, install_for_replica, key_address};
+use outvote_transport::{Limits, LinkKey};
+use outvote_types::{Digest, PublicKey};
+use std::cell::RefCell;
+use std::net::SocketAddr;
+use std::sync::{Arc, LazyLock};
+use std::time::Duration;
+
+pub(crate) const CLUSTER: Digest = Digest([7; 32]);
+
+/// The endpoint through which all clients in this process dial.
+static CLIENTS: LazyLock<Arc<Endpoint>> = LazyLock::new(|| {
+    let endpoint = Arc::new(Endpoint::for_client(settings()));
+    install_for_clients(endpoint.clone());
+    endpoint
+});
+
+thread_local! {
+    /// The UDP addresses of the members that this test has started.
+    static STARTED: RefCell<Vec<(PublicKey, Vec<SocketAddr>)>> = RefCell::default();
+}
+
+pub(crate) fn settings() -> Settings {
+    Settings::new(SocketAddr::from(([127, 0, 0, 1], 0)), CLUSTER)
+}
+
+/// Each test has its own keys, because endpoints are installed by key for the whole process.
+pub(crate) fn key_pair(seed: u8) -> KeyPair {
+    KeyPair::from_seed(Digest::of(format!("{:?} {seed}", std::thread::current().name()).as_bytes()).0)
+}
+
+pub(crate) fn public(seed: u8) -> PublicKey {
+    key_pair(seed).public_key()
+}
+
+/// Returns the members with the keys 1 and 2, at their key addresses.
+pub(crate) fn two_members() -> Vec<(u8, String)> {
+    [1, 2].map(|seed| (seed, key_address(&public(seed)))).into()
+}
+
+/// Starts the member `me` on an endpoint that the caller has set up.
+pub(crate) fn start_on(endpoint: Arc<Endpoint>, me: u16, members: &[(u8, String)], limits: Limits) -> Member {
+    let mut config = tcp::config(me, members, limits);
+    config.members.iter_mut().zip(members).for_each(|(member, (seed, _))| member.link_key = public(*seed));
+    let own = key_pair(members[usize::from(me)].0);
+    let overlay: Arc<dyn Overlay> = endpoint;
+    install_for_replica(own.public_key(), &overlay);
+    Member::start(config, &LinkKey::new(own), tcp::loopback().0)
+}
+
+/// Starts a member at a new UDP port. It knows the earlier members' addresses, but they do not know
+/// its address.
+async fn start(me: u16, members: &[(u8, String)], limits: Limits) -> Member {
+    let own = key_pair(members[usize::from(me)].0);
+    let endpoint = Arc::new(Endpoint::for_replica(&own, settings()));
+    let addresses = endpoint.bind().await.unwrap();
+    CLIENTS.set_addresses(own.public_key(), &addresses);
+    STARTED.with_borrow_mut(|started| {
+        started.iter().for_each(|(key, addresses)| endpoint.set_addresses(*key, addresses));
+        started.push((own.public_key(), addresses));
+    });
+    start_on(endpoint, me, members, limits)
+}
+
+pub(crate) async fn pair(limits: Limits) -> (Member, Member, Vec<(u8, String)>) {
+    let members = two_members();
+    let mut a = start(0, &members, limits.clone()).await;
+    let mut b = start(1, &members, limits).await;
+    a.until_up(1).await;
+    b.until_up(0).await;
+    (a, b, members)
+}
+
+pub(crate) async fn restart(me: u16, members: &[(u8, String)]) -> Member {
+    start(me, members, limits()).await
+}
+
+pub(crate) async fn with_clients() -> (Member, String) {
+    (start(0, &two_members(), limits()).await, key_address(&public(1)))
+}
+
+/// Waits until `find` returns a value.
+pub(crate) async fn until<T>(mut find: impl FnMut() -> Option<T>) -> T {
+    let finding = async {
+        loop {
+            match find() {
+                Some(found) => return found,
+                None => tokio::time::sleep(Duration::from_millis(5)).await,
+            }
+        }
+    };
+    within(PATIENCE, finding).await.unwrap()
+}

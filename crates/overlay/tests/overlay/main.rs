@@ -1,0 +1,12 @@
+//! The overlay on loopback: links, clients, relays and their bounds. `cargo xtask nat` tests it
+//! behind NAT.
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
+
+#[path = "../../../transport/tests/transport/any_carrier.rs"]
+mod any_carrier;
+mod common;
+mod links;
+mod relays;
+mod settings;
+#[path = "../../../transport/tests/transport/common/mod.rs"]
+mod tcp;
