@@ -34,6 +34,10 @@ pub struct Rules {
     licences: BTreeSet<String>,
     /// What to use in its place, or why it is forbidden, by name.
     bans: BTreeMap<String, String>,
+    /// The banned crates that NAT traversal may use.
+    overlay_crates: BTreeSet<String>,
+    /// The further licences that one of NAT traversal's crates may have, by crate.
+    overlay_licences: BTreeMap<String, Vec<Value>>,
 }
 
 impl Rules {
@@ -53,7 +57,29 @@ impl Rules {
         if licences.is_empty() || bans.is_empty() {
             return Err("the file must allow at least one licence and ban at least one crate".to_owned());
         }
-        Ok(Self { licences, bans })
+        let name = |entry: &Value| Some(entry.get("name")?.as_str()?.to_owned());
+        let wrapped = list("bans", "deny").into_iter().filter(|entry| entry.get("wrappers").is_some());
+        let overlay_crates = wrapped.filter_map(|entry| name(&entry)).collect();
+        let exception = |entry: &Value| Some((name(entry)?, entry.get("allow")?.as_array()?.clone()));
+        let overlay_licences = list("licenses", "exceptions").iter().filter_map(exception).collect();
+        Ok(Self { licences, bans, overlay_crates, overlay_licences })
+    }
+
+    /// Checks the dependencies of a build with NAT traversal, for which `deny.toml` has exceptions.
+    /// `shipped` leaves out the dependencies of tests, whose licences do not matter.
+    #[must_use]
+    pub fn check_with_overlay(&self, shipped: &[Dependency], all: &[Dependency]) -> Vec<String> {
+        let mut problems = Vec::new();
+        for dependency in shipped {
+            let mut rules = self.clone();
+            let further = self.overlay_licences.get(&dependency.name).into_iter().flatten();
+            rules.licences.extend(further.filter_map(Value::as_str).map(str::to_owned));
+            problems.extend(rules.unlicensed(std::slice::from_ref(dependency)));
+        }
+        let others: Vec<_> =
+            all.iter().filter(|one| !self.overlay_crates.contains(&one.name)).cloned().collect();
+        problems.extend(self.banned(&others));
+        problems
     }
 
     /// Dependencies whose licences are not all allowed.

@@ -17,6 +17,9 @@ const ADVISORY_DATABASE: &str = "https://github.com/rustsec/advisory-db";
 /// What becomes part of a program, and what tests and tools have besides.
 const SHIPPED: &str = "normal,build";
 const ALL: &str = "normal,build,dev";
+/// The two builds that are checked. The exceptions in the rules apply only to the second.
+const WITHOUT_OVERLAY: &[&str] = &["--exclude", "outvote-overlay", "--no-default-features"];
+const WITH_OVERLAY: &[&str] = &["--all-features"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let rules = match Rules::read(&tree.read(RULES).unwrap_or_default()) {
@@ -24,10 +27,14 @@ pub(crate) fn run(tree: &Tree) -> Report {
         Err(why) => return Report::one_failed(format!("{RULES}: {why}")),
     };
     let mut report = Report::default();
-    match (dependencies(tree, SHIPPED), dependencies(tree, ALL)) {
-        (Ok(shipped), Ok(all)) => {
-            report.check(rules.unlicensed(&shipped));
-            report.check(rules.banned(&all));
+    let both = |build| {
+        dependencies(tree, build, SHIPPED).and_then(|shipped| Ok((shipped, dependencies(tree, build, ALL)?)))
+    };
+    match (both(WITHOUT_OVERLAY), both(WITH_OVERLAY)) {
+        (Ok(without), Ok(with)) => {
+            report.check(rules.unlicensed(&without.0));
+            report.check(rules.banned(&without.1));
+            report.check(rules.check_with_overlay(&with.0, &with.1));
         }
         (Err(why), _) | (_, Err(why)) => report.failures.push(why),
     }
@@ -40,11 +47,10 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// What the workspace's crates depend on with all features, on any system.
-fn dependencies(tree: &Tree, edges: &str) -> Result<Vec<Dependency>, String> {
-    let selection =
-        ["tree", "--locked", "--workspace", "--all-features", "--target", "all", "--edges", edges];
-    let arguments = [&selection[..], &["--prefix", "none", "--format", "{p}|{l}"]].concat();
+/// What the workspace's crates depend on in one build, on any system.
+fn dependencies(tree: &Tree, build: &[&str], edges: &str) -> Result<Vec<Dependency>, String> {
+    let selection = ["tree", "--locked", "--workspace", "--target", "all", "--edges", edges];
+    let arguments = [&selection[..], build, &["--prefix", "none", "--format", "{p}|{l}"]].concat();
     match run_program(tree.root(), &cargo(), &arguments) {
         Ok(finished) if finished.success => Ok(read_dependencies(&finished.stdout)),
         Ok(finished) => Err(format!("cargo tree failed\n{}", finished.tail())),

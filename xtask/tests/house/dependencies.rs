@@ -54,3 +54,17 @@ fn a_manifest_names_versions() {
     let text = "members = [\"crates/*\"]\n# \"*\"\na = \"1\"\nb = { version = \"*\" }\n";
     assert_eq!(any_version(text), [4]);
 }
+
+#[test]
+fn exceptions_apply_only_to_the_named_crates_and_only_with_the_overlay() {
+    let text = r#"
+        licenses = { allow = ["MIT"], exceptions = [{ name = "roots", allow = ["MPL-2.0"] }] }
+        bans.deny = [{ name = "ring", wrappers = ["rustls"] }, { name = "openssl" }]
+    "#;
+    let rules = Rules::read(text).expect("rules");
+    let excepted = [of("roots", "MPL-2.0"), of("ring", "MIT")];
+    assert_eq!(rules.check_with_overlay(&excepted, &excepted), Vec::<String>::new());
+    assert_eq!((rules.unlicensed(&excepted).len(), rules.banned(&excepted).len()), (1, 1));
+    let others = [of("roots", "GPL-3.0"), of("other", "MPL-2.0"), of("openssl", "MIT")];
+    assert_eq!(rules.check_with_overlay(&others, &others).len(), 3);
+}
