@@ -109,7 +109,8 @@ enum Attempt {
 struct Driver<'a> {
     shared: &'a Arc<Shared>,
     endpoint: &'a iroh::Endpoint,
-    /// The relays that iroh knows. If it dialled another one, it would keep trying without the token.
+    /// The relays that iroh knows. If it dialled another one, it would keep trying without the
+    /// token.
     relays: RelayMap,
     /// The callers that wait for each key that is being dialled. They share one attempt.
     waiting: BTreeMap<PublicKey, Vec<oneshot::Sender<Result<(), String>>>>,

@@ -92,7 +92,8 @@ impl RelayList {
         self.entries.entry(url).or_insert(Entry { origin, check_started: None, outcome: None });
     }
 
-    /// Replaces the members' relays. Invalid ones are skipped, because a liar may announce anything.
+    /// Replaces the members' relays. Invalid ones are skipped, because a liar may announce
+    /// anything.
     pub(crate) fn set_members(&mut self, relays: &[String]) {
         let urls: Vec<_> = relays.iter().filter_map(|relay| parse_url(relay).ok()).collect();
         self.entries.retain(|url, entry| entry.origin != Origin::Member || urls.contains(url));

@@ -131,8 +131,8 @@ pub fn install_for_clients(overlay: Arc<dyn Overlay>) {
     drop(replaced);
 }
 
-/// Like [`install_for_clients`], but calls `make` to create the endpoint when a client first dials a
-/// key address. Its error becomes the reason why the address is unreachable.
+/// Like [`install_for_clients`], but calls `make` to create the endpoint when a client first dials
+/// a key address. Its error becomes the reason why the address is unreachable.
 pub fn install_for_clients_on_demand(make: impl Fn() -> Result<Arc<dyn Overlay>, String> + Send + 'static) {
     let replaced = {
         let mut installed = installed();
