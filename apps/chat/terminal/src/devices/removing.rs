@@ -87,8 +87,8 @@ fn vote_command<'a>(keys: impl Iterator<Item = &'a PublicKey>) -> String {
     format!("`outvote chat devices vote {}`", keys.map(short_key).collect::<Vec<_>>().join(" "))
 }
 
-/// Returns a warning about those recovery codes in `removed` that can still sign an override, because
-/// only one device revoked them.
+/// Returns a warning about those recovery codes in `removed` that can still sign an override,
+/// because only one device revoked them.
 pub(super) fn active_code_warning(chain: &Chain, removed: &[PublicKey], now: WallTime) -> Option<String> {
     let votes =
         |key: &&PublicKey| chain.key(key).is_some_and(|known| known.is_code) && chain.has_vote(key, now);
