@@ -33,8 +33,7 @@ pub async fn fetch_committee_file(
     search.ask(replicas.iter().cloned().map(Source::Replica)).await;
     if let Some(url) = web_app.filter(|_| search.found.is_empty()) {
         let guess = guess_replica_address(url).filter(|_| replicas.is_empty());
-        let plain_http = url.starts_with("http://").then(|| Source::WebApp(url.into()));
-        search.ask(guess.map(Source::Replica).into_iter().chain(plain_http)).await;
+        search.ask(guess.map(Source::Replica).into_iter().chain([Source::WebApp(url.into())])).await;
     }
     search.ask(search.addresses().into_iter().map(Source::Replica)).await;
     // A liar could omit handovers, or present a cluster that has since been replaced.
@@ -116,7 +115,7 @@ impl Search {
 
 /// Links from older versions only name the web app, which usually runs beside a replica.
 fn guess_replica_address(url: &str) -> Option<String> {
-    let (host, port, _) = directory::split_url(url)?;
+    let (host, port) = directory::split_host_and_port(url)?;
     let port = port.map_or(Some(USUAL_PORT), |port| port.checked_add(PORT_OFFSET))?;
     Some(format!("{host}:{port}"))
 }

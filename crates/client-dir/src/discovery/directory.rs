@@ -16,14 +16,14 @@ use std::time::Duration;
 /// How long one server may take to respond.
 const TIMEOUT: Duration = Duration::from_secs(8);
 /// The largest HTTP response that is read.
-const RESPONSE_BYTES_MAX: u64 = 4 << 20;
+const RESPONSE_BYTES_MAX: usize = 4 << 20;
 
 /// A server that can be asked for a directory.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     /// A replica's public port, `HOST:PORT`.
     Replica(String),
-    /// The `http://` URL of a web app.
+    /// The `http://` or `https://` URL of a web app.
     WebApp(String),
 }
 
@@ -89,11 +89,9 @@ async fn from_replica(address: &str) -> Result<Directory, String> {
 }
 
 async fn from_web_app(url: &str) -> Result<Directory, String> {
-    let (host, port, path) = split_url(url).ok_or("this is not a valid URL")?;
-    let (host, path) = (format!("{host}:{}", port.unwrap_or(80)), format!("{path}/api/v1/cluster"));
-    let response = http::get(&host, &path, RESPONSE_BYTES_MAX).await.map_err(|error| error.to_string())?;
-    let body = response.split_once("\r\n\r\n").and_then(|(_, body)| serde_json::from_str(body).ok());
-    let body: Value = body.unwrap_or_default();
+    split_host_and_port(url).ok_or("this is not a valid URL")?;
+    let body = http::fetch(&format!("{url}/api/v1/cluster"), RESPONSE_BYTES_MAX).await;
+    let body: Value = serde_json::from_slice(&body.map_err(|error| error.to_string())?).unwrap_or_default();
     let error = body["error"]["message"].as_str().unwrap_or("it did not list the members");
     let text = body["committee_file"].as_str().ok_or(error)?;
     let file = CommitteeFile::parse(text).map_err(|error| error.to_string())?;
@@ -102,13 +100,13 @@ async fn from_web_app(url: &str) -> Result<Directory, String> {
     Directory::new(None, text, file.committee.members.iter().map(|one| one.link_key).zip(member_info))
 }
 
-/// Splits a URL into its host, its port if it has one, and its path.
-pub(super) fn split_url(url: &str) -> Option<(&str, Option<u16>, &str)> {
+/// Returns a URL's host, and its port if it has one.
+pub(super) fn split_host_and_port(url: &str) -> Option<(&str, Option<u16>)> {
     let (_, rest) = url.split_once("://")?;
-    let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    let authority = rest.split('/').next()?;
     let with_port = authority.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse().ok()?)));
     let (host, port) = with_port.map_or((authority, None), |(host, port)| (host, Some(port)));
-    is_plain_address(&format!("{host}:0")).then_some((host, port, path))
+    is_plain_address(&format!("{host}:0")).then_some((host, port))
 }
 
 /// Drops the handovers that `first` does not prove. The salt of a cluster's first committee is the
