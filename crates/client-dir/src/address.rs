@@ -34,6 +34,16 @@ impl PublicAddress {
         Ok(Self { text: text.into(), ip, port })
     }
 
+    /// Parses a web app's address: `HOST:PORT`, or `https://HOST`, whose port defaults to 443.
+    pub fn parse_web(text: &str) -> Result<Self, String> {
+        let Some(host) = text.strip_prefix("https://") else { return Self::parse(text) };
+        let host = host.trim_end_matches('/');
+        Self::parse(host).or_else(|_| Self::parse(&format!("{host}:443"))).map_err(|_| {
+            "the URL must be https://HOST or https://HOST:PORT without a path, such as https://chat.example.org"
+                .into()
+        })
+    }
+
     /// Returns true if the address is reachable only from the same machine.
     pub fn is_loopback(&self) -> bool {
         self.ip.is_some_and(|ip| ip.is_loopback())

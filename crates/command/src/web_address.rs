@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::home_folder::HomeFolder;
 use outvote::{CommitteeFile, Home, NodeConfig};
 use outvote_client_dir::connection;
+use outvote_node::web_url;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 /// Where a replica serves the web app on its own machine by default.
@@ -12,14 +13,23 @@ pub const DEFAULT_URL: &str = "http://127.0.0.1:4000";
 
 /// The URL of the web app that belongs to this directory. In order of preference, it is served by
 /// the directory's own replica, by the machine that the user's invitation led to, or by any member.
-/// Among several candidates, those that are known to be stopped come last.
+/// Among several candidates, those that are known to be stopped come last. A member that serves
+/// HTTPS is preferred to one that does not, and to an address that works only on this machine.
 pub fn of_folder(folder: &HomeFolder) -> Result<Option<String>, Failure> {
     let file = folder.committee()?;
     let mut urls: Vec<String> =
         folder.homes().into_iter().filter_map(|home| of_replica(&Home::new(home), &file)).collect();
-    if urls.is_empty() {
+    let members = file.http.iter().filter(|http| !http.is_empty()).map(|http| web_url(http));
+    let (secure, plain): (Vec<String>, Vec<String>) = members.partition(|url| url.starts_with("https://"));
+    let has_replica = !urls.is_empty();
+    if !has_replica {
         urls.extend(folder.dir().web_address());
-        urls.extend(file.http.iter().filter(|http| !http.is_empty()).map(|http| format!("http://{http}")));
+    }
+    if urls.iter().all(|url| is_local(url)) {
+        urls.splice(..0, secure);
+    }
+    if !has_replica {
+        urls.extend(plain);
     }
     let is_stopped = |url: &String| url.strip_prefix("http://").is_some_and(connection::is_stopped);
     Ok(urls.iter().find(|url| !is_stopped(url)).or(urls.first()).cloned())
@@ -32,7 +42,7 @@ fn of_replica(home: &Home, file: &CommitteeFile) -> Option<String> {
     let network = NodeConfig::load(&home.config()).ok()?.network;
     let announced = file.http.get(id).filter(|http| !http.is_empty() && !is_loopback_address(http));
     let public = outvote_node::public_url(&network, file.addresses.get(id)?);
-    public.or(announced.map(|http| format!("http://{http}"))).or_else(|| Some(local_url(network.http)))
+    public.or(announced.map(|http| web_url(http))).or_else(|| Some(local_url(network.http)))
 }
 
 /// The URL at which a browser on this machine reaches a web server that listens here.

@@ -28,7 +28,7 @@ mod sync;
 pub mod probes;
 
 #[doc(hidden)]
-pub use http::{PublicSite, TlsListener};
+pub use http::{PublicSite, TlsListener, web_url};
 #[doc(hidden)]
 pub use serving::recorder;
 #[doc(hidden)]

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use outvote_node::schema::{count, flag, hexadecimal, list, maybe, object, one_of, text};
-use outvote_node::{Home, NodeHandle, Route, demo_directory, newcomer_code};
+use outvote_node::{Home, NodeHandle, Route, demo_directory, newcomer_code, web_url};
 use outvote_session::committee_file::machine_names;
 use outvote_types::{Digest, Domain, Kind, Member, Quorum, encode};
 use serde_json::{Value, json};
@@ -84,7 +84,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
                 "link_key": member.link_key.to_hex(),
                 "address": file.addresses.get(id).map_or("", String::as_str),
                 // A replica that serves no web app has no URL.
-                "http": if http.is_empty() { Value::Null } else { format!("http://{http}").into() },
+                "http": if http.is_empty() { Value::Null } else { web_url(http).into() },
                 "may_vote": report.replicas.get(id).and_then(|entry| entry.may_vote),
             })
         })

@@ -14,7 +14,7 @@ use outvote_session::handovers::{handovers_in, with_handovers};
 use serde_json::{Value, json};
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 
 const HOUR_US: u64 = 3_600_000_000;
 
@@ -45,6 +45,7 @@ fn a_link_is_enough_to_join_whatever_happens_to_it_and_to_the_members() {
 
     // Of the three replicas in the link, the first is replaced and the second goes offline.
     let _newcomer = replace_first_member(&stage);
+    let _restarted = a_removed_members_web_app_stays_allowed_for_90_days(&stage, port, running.remove(1));
     running.remove(0).stop();
     stage.done_at_last(&["join", &link, "--as", "gus", "--home", "gus"]);
     assert_eq!(committee_in(&stage, "gus").committee.epoch().0, 1);
@@ -78,7 +79,7 @@ fn later_commands_find_the_directory(stage: &Stage, link: &str) {
 /// Released versions made links that only name the web app.
 fn links_without_replicas_still_work(stage: &Stage, link: &str, port: u16) {
     let secret = Invitation::parse(link).unwrap().to_string();
-    // The client speaks no HTTPS, so this one only works through the replica's public port.
+    // Nothing serves HTTPS at this address, so the link only works through the replica's public port.
     done(stage, &["join", &format!("https://127.0.0.1:{port}/#{secret}"), "--as", "hal", "--home", "hal"]);
     let bare = stage.run(&["join", &secret, "--as", "ivy", "--home", "ivy"]);
     assert!(bare.code == 2 && bare.err.contains("--from HOST:PORT"), "{bare:?}");
@@ -146,6 +147,33 @@ fn false_addresses_are_outvoted(stage: &Stage, link: &str) {
     assert!(refused.code == 1 && refused.err.contains("serves a different chat"), "{refused:?}");
     let refused = stage.run(&["join", &other, "--setup-only", "--home", "jo"]);
     assert!(refused.code == 2 && refused.err.contains("for another chat"), "{refused:?}");
+}
+
+/// `replica` is replica 2, which is restarted.
+fn a_removed_members_web_app_stays_allowed_for_90_days(
+    stage: &Stage,
+    port: u16,
+    replica: Running,
+) -> Running {
+    let is_allowed = || {
+        let mut stream =
+            until("the replica listens", PATIENCE, || TcpStream::connect(("127.0.0.1", port + 2)).ok());
+        let head =
+            format!("GET /livez HTTP/1.0\r\nHost: 127.0.0.1\r\nOrigin: http://127.0.0.1:{port}\r\n\r\n");
+        stream.write_all(head.as_bytes()).unwrap();
+        std::io::read_to_string(stream).unwrap().contains("access-control-allow-origin")
+    };
+    assert!(is_allowed());
+    let path = stage.path("net/replica-2/data/former-web-addresses");
+    let saved = fs::read_to_string(&path).unwrap();
+    let (address, until_us) = saved.trim().split_once(' ').unwrap();
+    assert_eq!((until_us.parse::<u64>().unwrap() - now_us()) / HOUR_US, 90 * 24 - 1);
+    fs::write(path, format!("a damaged line\n{address} {}\n", now_us())).unwrap();
+    replica.stop();
+    let restarted = Running::start(stage, "net/replica-2");
+    assert!(!is_allowed());
+    all_reach_each_other(stage, "net/replica-2");
+    restarted
 }
 
 fn replace_first_member(stage: &Stage) -> Running {

@@ -13,8 +13,9 @@
 //!
 //! A request is therefore accepted if it satisfies either of two rules:
 //!
-//! 1. Its `Origin` is trusted: it is a committee member's web app, or its host is in `http_hosts`
-//!    (on any port). The browser guarantees this header, even if a proxy rewrites `Host`.
+//! 1. Its `Origin` is trusted: it is the web app of a committee member or of a member that left in
+//!    the last 90 days, or its host is in `http_hosts` (on any port). The browser guarantees this
+//!    header, even if a proxy rewrites `Host`.
 //! 2. Its `Host` is an IP address, `localhost` or a name in `http_hosts`, none of which an attacker
 //!    can control. In addition, either its `Origin` matches `Host`, or it has no `Origin` and was
 //!    not triggered by another site's page.
@@ -24,14 +25,17 @@
 //! set it.
 
 use super::error::ApiError;
+use super::former_members::{self, FormerAddress};
 use super::health;
-use super::host::{Origin, is_address, named, plain};
+use super::host::{Origin, is_address, named, plain, web_url};
+use crate::process::Clock;
 use crate::serving::NodeHandle;
 use axum::extract::{Request, State};
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use outvote_types::{Epoch, WallTime};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// Maintains the `Guard` for the current members' web addresses.
@@ -39,27 +43,36 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub(crate) struct Guards {
     handle: NodeHandle,
     hosts: Vec<String>,
-    /// The cached guard, and the members' HTTP addresses for which it was built.
-    latest: Mutex<(Vec<String>, Arc<Guard>)>,
+    latest: Mutex<Option<CachedGuard>>,
+}
+
+/// A guard, with the epoch and the members' HTTP addresses for which it was built.
+#[derive(Debug)]
+struct CachedGuard {
+    epoch: Epoch,
+    pages: Vec<String>,
+    guard: Arc<Guard>,
 }
 
 impl Guards {
     /// Creates guards that accept `hosts` in addition to loopback names and IP addresses.
     pub(crate) fn new(handle: &NodeHandle, hosts: &[String]) -> Self {
         let hosts: Vec<String> = hosts.iter().filter_map(|host| listed(host)).collect();
-        let latest = Mutex::new((Vec::new(), Arc::new(Guard::new(&hosts, &[]))));
-        Self { handle: handle.clone(), hosts, latest }
+        Self { handle: handle.clone(), hosts, latest: Mutex::default() }
     }
 
     fn present(&self) -> Arc<Guard> {
-        // Both parts are updated in a single step, so the value is valid even if the mutex is
-        // poisoned.
+        // The value is replaced in a single step, so it is valid even if the mutex is poisoned.
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        let pages = &self.handle.committee().http;
-        if latest.0 != *pages {
-            *latest = (pages.clone(), Arc::new(Guard::new(&self.hosts, pages)));
+        let file = self.handle.committee();
+        let (epoch, pages) = (file.committee.epoch(), &file.http);
+        if let Some(cached) = latest.as_ref().filter(|cached| cached.epoch == epoch && cached.pages == *pages)
+        {
+            return Arc::clone(&cached.guard);
         }
-        Arc::clone(&latest.1)
+        let guard = Arc::new(Guard::new(&self.hosts, pages, &former_members::load(self.handle.home())));
+        *latest = Some(CachedGuard { epoch, pages: pages.clone(), guard: Arc::clone(&guard) });
+        guard
     }
 }
 
@@ -68,17 +81,18 @@ impl Guards {
 struct Guard {
     hosts: Vec<String>,
     origins: Vec<Origin>,
+    /// The origins of removed members, each with the time until which it is allowed.
+    former_origins: Vec<(Origin, WallTime)>,
     policy: HeaderValue,
 }
 
 impl Guard {
     /// Builds a guard. `pages` are the members' HTTP addresses, such as `127.0.0.1:4001`.
-    fn new(hosts: &[String], pages: &[String]) -> Self {
+    fn new(hosts: &[String], pages: &[String], former: &[FormerAddress]) -> Self {
         let pages = pages.iter().filter(|http| !http.is_empty());
-        let origins: Vec<String> = pages.map(|http| format!("http://{http}")).collect();
+        let origins: Vec<String> = pages.flat_map(|http| origins_of(http)).collect();
         // Trusted Types: only the web app's framework may build HTML from strings, and it does so
-        // only from its own templates. The second policy creates the URL of the script that shows
-        // notifications.
+        // only from its own templates. The second policy creates the URL of the service worker.
         let policy = format!(
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self' {}; \
              manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; \
@@ -87,7 +101,11 @@ impl Guard {
         );
         let policy = HeaderValue::from_str(&policy).unwrap_or(HeaderValue::from_static("default-src 'none'"));
         let origins = origins.iter().filter_map(|origin| Origin::parse(origin)).collect();
-        Self { hosts: hosts.to_vec(), origins, policy }
+        let former_origins = former.iter().flat_map(|former| {
+            let origins = origins_of(&former.http).into_iter();
+            origins.filter_map(|origin| Some((Origin::parse(&origin)?, former.allowed_until)))
+        });
+        Self { hosts: hosts.to_vec(), origins, former_origins: former_origins.collect(), policy }
     }
 
     fn is_listed(&self, host: &str) -> bool {
@@ -96,7 +114,9 @@ impl Guard {
 
     /// Returns true if the origin satisfies rule 1 in the module documentation.
     fn is_trusted(&self, origin: &Origin) -> bool {
-        self.origins.contains(origin) || self.is_listed(&origin.host)
+        self.origins.contains(origin)
+            || self.is_listed(&origin.host)
+            || self.former_origins.iter().any(|(former, until)| former == origin && Clock::wall() < *until)
     }
 
     /// Returns true if `host` is allowed. DNS rebinding affects names but not IP addresses, so only
@@ -130,6 +150,15 @@ impl Guard {
         };
         (!is_allowed).then(|| foreign_origin(origin.flatten().as_ref()))
     }
+}
+
+/// Returns the origins under which a browser may use the web app announced as `HOST:PORT`. A host
+/// name may serve HTTPS on any port, which the announcement cannot express, so it gets both schemes.
+fn origins_of(address: &str) -> Vec<String> {
+    let url = web_url(address);
+    let is_name = |(host, _): (&str, &str)| !is_address(host) && !host.eq_ignore_ascii_case("localhost");
+    let may_use_https = url.starts_with("http://") && address.rsplit_once(':').is_some_and(is_name);
+    std::iter::once(url).chain(may_use_https.then(|| format!("https://{address}"))).collect()
 }
 
 /// Normalises an entry of `http_hosts`. Logs a warning and returns `None` if the entry could never
@@ -167,7 +196,9 @@ fn host(request: &Request) -> Option<Authority> {
 fn is_for_another_site(headers: &HeaderMap) -> bool {
     let says = |name: &str, word: &str| headers.get(name).is_some_and(|value| value == word);
     let is_elsewhere = says("sec-fetch-site", "cross-site") || says("sec-fetch-site", "same-site");
-    is_elsewhere && !says("sec-fetch-dest", "document")
+    // A navigation has no destination after the web app's own service worker has forwarded it.
+    let is_forwarded = says("sec-fetch-mode", "navigate") && says("sec-fetch-dest", "empty");
+    is_elsewhere && !says("sec-fetch-dest", "document") && !is_forwarded
 }
 
 fn foreign_host(host: Option<&Authority>) -> ApiError {

@@ -34,6 +34,13 @@ impl Origin {
     }
 }
 
+/// Returns the URL of a web app that a member announced as `HOST:PORT`. Committee files have no
+/// field for the scheme, so port 443 means HTTPS.
+#[must_use]
+pub fn web_url(address: &str) -> String {
+    address.strip_suffix(":443").map_or_else(|| format!("http://{address}"), |host| format!("https://{host}"))
+}
+
 fn address(host: &str) -> Option<IpAddr> {
     host.trim_matches(['[', ']']).parse().ok()
 }

@@ -4,6 +4,7 @@
 mod body_budget;
 mod connection_permits;
 mod error;
+mod former_members;
 mod guard;
 mod health;
 mod host;
@@ -22,7 +23,9 @@ mod tls;
 
 pub(crate) use connection_permits::Caller;
 pub use error::ApiError;
+pub(crate) use former_members::record_former_members;
 pub(crate) use host::named as host_in_setting;
+pub use host::web_url;
 pub use openapi::Route;
 pub(crate) use public_site::serve_all;
 pub use public_site::{PublicSite, TlsListener};

@@ -8,6 +8,7 @@ use super::logs::{OpenLog, executed_in};
 use super::maintenance::MembershipMaintenance;
 use super::membership_files::{OfflineSince, identity_in, save_current_committee};
 use crate::execution::{ExecutionJob, LookupCallback, with_ledger};
+use crate::http::record_former_members;
 use crate::ordering::{CoreEvent, EpochEvent};
 use crate::process::{EvidenceReport, Identity, NOT_A_MEMBER, NodeError, Report};
 use crate::serving::NodeStatus;
@@ -98,6 +99,7 @@ impl Epochs {
             // time to send its last messages.
             blocking(&resources, move |resources| {
                 resources.logs.data_dir.raise_version()?;
+                record_former_members(resources.state.identity(), &identity);
                 save_current_committee(&resources.home, &identity, &names)
             })
             .await?;

@@ -39,7 +39,9 @@ impl Application for Silent {
 
 fn side() -> HttpSide {
     let file = CommitteeFile::parse(include_str!("../../../../docs/receipt-example-committee.toml")).unwrap();
-    let file = file.with_http(["127.0.0.1:4000", "127.0.0.1:4001", "ada.example.net:80"].map(String::from));
+    let file = file.with_http(
+        ["127.0.0.1:4000", "127.0.0.1:4001", "ada.example.net:80", "ben.example.net:443"].map(String::from),
+    );
     let config = ExecutorConfig::new(&file.committee);
     let executor = Executor::open(Box::new(MemoryBackend::new()), Box::new(Silent), config).unwrap();
     let hosts = HOSTS.map(String::from);
@@ -75,6 +77,12 @@ async fn pages_of_listed_hosts_may_ask_whatever_host_their_proxy_names_and_no_ot
         (OWN, "http://127.0.0.1:4001", IN),
         ("198.51.100.1", "http://198.51.100.1", IN),
         (OWN, "http://ada.example.net", IN),
+        // Port 443 means HTTPS, and a host name may serve HTTPS on its announced port.
+        (OWN, "https://ben.example.net", IN),
+        (OWN, "https://ada.example.net:80", IN),
+        (OWN, "http://ben.example.net", ORIGIN),
+        (OWN, "http://ben.example.net:443", ORIGIN),
+        (OWN, "https://ada.example.net", ORIGIN),
         // Behind a proxy that passes the name on, or its own idea of it, or an upstream's name; on
         // another port.
         ("chat.example.org", "https://chat.example.org", IN),
@@ -149,6 +157,28 @@ async fn a_name_is_served_if_no_stranger_can_have_it_and_health_is_told_under_an
     assert!(foreign.contains(ORIGIN), "{foreign}");
     let picture = answer(&side, "GET /livez HTTP/1.1|Host: 127.0.0.1|Sec-Fetch-Site: cross-site").await;
     assert!(picture.contains(ORIGIN), "{picture}");
+}
+
+#[tokio::test]
+async fn the_web_app_may_connect_to_members_that_serve_https() {
+    let response = answer(&side(), "GET /status HTTP/1.1|Host: localhost").await;
+    let sources = "connect-src 'self' http://127.0.0.1:4000 http://127.0.0.1:4001 http://ada.example.net:80 \
+                   https://ada.example.net:80 https://ben.example.net;";
+    assert!(response.contains(sources), "{response}");
+}
+
+#[tokio::test]
+async fn a_link_from_another_site_may_pass_through_the_service_worker() {
+    let side = side();
+    for (mode, destination, expected) in
+        [("navigate", "empty", IN), ("navigate", "iframe", ORIGIN), ("no-cors", "empty", ORIGIN)]
+    {
+        let head = format!(
+            "GET /status HTTP/1.1|Host: localhost|Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: {mode}|\
+             Sec-Fetch-Dest: {destination}"
+        );
+        assert!(answer(&side, &head).await.contains(expected), "{head}");
+    }
 }
 
 #[tokio::test]

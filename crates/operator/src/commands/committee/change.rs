@@ -315,8 +315,8 @@ pub struct Announce {
     #[arg(value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
     address: PublicAddress,
     /// The address at which others can reach this replica's HTTP server. Defaults to the current
-    /// address.
-    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    /// address. Port 443 means HTTPS, and can also be written as `https://HOST`.
+    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse_web)]
     http: Option<PublicAddress>,
     #[command(flatten)]
     folder: HomeFolder,
