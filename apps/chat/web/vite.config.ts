@@ -3,6 +3,7 @@ import { svelte } from '@sveltejs/vite-plugin-svelte';
 import { defineConfig } from 'vite';
 import { manual } from './manual.ts';
 import { precompress } from './precompress.ts';
+import { serviceWorker } from './service-worker.ts';
 import { readDocuments } from './src/lib/stage/documents.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -11,7 +12,7 @@ const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.m
 // security policy allows only scripts and styles from the web app's own origin.
 export default defineConfig({
   base: './',
-  plugins: [svelte(), manual(read), precompress()],
+  plugins: [svelte(), manual(read), precompress(), serviceWorker()],
   define: { STAGE_DOCUMENTS: JSON.stringify(readDocuments(read)) },
   build: {
     outDir: '../dist',

@@ -1,6 +1,7 @@
 <script lang="ts">
   import ChatPage from './components/ChatPage.svelte';
   import { escapeName } from './lib/escape.ts';
+  import { storeApp } from './lib/service-worker.ts';
   import { lazy } from './state/lazy.svelte.ts';
   import { Startup } from './state/startup.svelte.ts';
 
@@ -9,14 +10,27 @@
 
   void startup.start();
   lazy.loadWhenIdle();
+
+  // Store the web app after it has loaded, and check for updates whenever the user returns to it.
+  let visibility = $state<DocumentVisibilityState>('visible');
+  $effect(() => {
+    if (phase.kind === 'ready' && visibility === 'visible') {
+      void storeApp();
+    }
+  });
 </script>
+
+<svelte:document bind:visibilityState={visibility} />
 
 {#if phase.kind === 'starting'}
   <main class="alone" aria-busy="true"><span class="sr">Connecting …</span></main>
-{:else if phase.kind === 'failed'}
+{:else if phase.kind === 'unreachable' && lazy.parts !== null}
+  <lazy.parts.ServerDown description={phase.description} onretry={() => startup.start()} />
+{:else if phase.kind === 'failed' || phase.kind === 'unreachable'}
+  {@const reason = phase.kind === 'failed' ? phase.reason : `${location.host} is not responding`}
   <main class="alone">
     <h1>The chat could not be loaded</h1>
-    <p>Try again, or open the chat at another machine’s address. Reason: {escapeName(phase.reason)}.</p>
+    <p>Try again, or open the chat at another machine’s address. Reason: {escapeName(reason)}.</p>
     <button class="btn main" onclick={() => startup.start()}>Try again</button>
   </main>
 {:else if phase.kind === 'waiting'}

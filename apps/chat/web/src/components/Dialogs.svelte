@@ -18,6 +18,7 @@
   import MessageMenu from './MessageMenu.svelte';
   import MessageText from './MessageText.svelte';
   import Change from './machines/Change.svelte';
+  import Move from './machines/Move.svelte';
   import NewRoom from './NewRoom.svelte';
   import NotificationHelp from './NotificationHelp.svelte';
   import Person from './Person.svelte';
@@ -72,6 +73,8 @@
     <Profile />
   {:else if dialog?.kind === 'add-device'}
     <AddDevice />
+  {:else if dialog?.kind === 'move'}
+    <Move />
   {:else if dialog?.kind === 'remove-device'}
     <RemoveDevice key={dialog.key} />
   {:else if dialog?.kind === 'recovery'}

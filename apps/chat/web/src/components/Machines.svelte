@@ -45,13 +45,19 @@
 
   let lost = $derived(committee.demo ? replicas.filter((replica) => cluster.isLost(replica)) : []);
 
+  let isServerDown = $derived(cluster.shown?.isServerDown === true);
   let title = $derived(
-    agreeing === committee.n
-      ? `${capital(committee.n)} machine${committee.n === 1 ? ' runs' : 's run'} this chat`
-      : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are online' : 'agree'}`,
+    isServerDown
+      ? (cluster.shown?.trust.ariaLabel ?? '')
+      : agreeing === committee.n
+        ? `${capital(committee.n)} machine${committee.n === 1 ? ' runs' : 's run'} this chat`
+        : `${capital(agreeing)} of ${number(committee.n)} machines ${cluster.sides.every((side) => side === 'agrees' || side === 'away') ? 'are online' : 'agree'}`,
   );
   let about = $derived.by(() => {
     const { n, quorum } = committee;
+    if (isServerDown) {
+      return 'It is the only machine that this browser can reach, so the state of the others is unknown. If other websites work, tell its owner. A second machine with HTTPS would keep you connected.';
+    }
     if (agreeing === n || (committee.mode === 'federated' && cluster.sides.includes('lies'))) {
       return describeFaultTolerance(committee);
     }
@@ -120,7 +126,7 @@
 
 {#snippet list()}
   <p class="t13 dim about">{about}</p>
-  <ul class="rows">
+  <ul class="rows" hidden={isServerDown}>
     {#each replicas as replica (replica.id)}
       {@const side = cluster.side(replica)}
       <li data-replica={replica.id} data-side={side}>

@@ -48,6 +48,7 @@
   /** An imported message is shown under the nickname that its author had in the original chat. */
   let nick = $derived(item.kind === 'message' ? item.nick : undefined);
   let isOwn = $derived(item.key === chat.me && nick === undefined);
+  let founding = $derived(chat.committee.past[0]);
   let isRevealed = $state(false);
   let isBlocked = $derived(blocked.has(item.key) && !isRevealed);
   let name = $derived(chat.people.nameOf(item.key) || item.author || 'Somebody');
@@ -193,3 +194,4 @@
     {#if isActive && !isOwn}{@render actions(item)}{/if}
   </div>
 {/if}
+{#if founding?.committee.n === 1 && lazy.parts !== null}<lazy.parts.FounderNotice {room} {item} {items} {founding} />{/if}

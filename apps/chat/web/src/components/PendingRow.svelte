@@ -66,6 +66,8 @@
         {@const { nonce } = one}
         <button class="link" onclick={() => (view.dialog = { kind: 'refusal', nonce })}>Proof</button>
       {/if}
+    {:else if chat.cluster.shown?.isServerDown === true}
+      <Icon name="clock" small />Will be sent when the machine is back
     {:else if isOffline}
       <Icon name="clock" small />Will be sent when you are back online
     {:else if trust?.isEnough === false}

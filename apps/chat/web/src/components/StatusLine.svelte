@@ -59,8 +59,16 @@
     <span class="phone">The machines contradict each other.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if chat.committeeFollower.hasLeft}
-    <span>The machine at this address has left the chat.</span>
-    <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
+    <span class="desk">The machine at this address has left the chat.</span>
+    <span class="phone">This machine has left.</span>
+    {#if chat.hasDevices}
+      <button class="link" onclick={() => (view.dialog = { kind: 'move' })}>Move to another machine</button>
+    {:else}
+      <button class="link" onclick={() => (view.isAskingMachines = true)}>What to do</button>
+    {/if}
+  {:else if shown?.isServerDown === true}
+    <Icon name="off" small /><span>{shown.trust.ariaLabel}.</span>
+    <span class="desk">What you write will be sent when it is back.</span>
   {:else if shown?.trust.label === 'Offline'}
     <Icon name="off" small />Offline. What you write will be sent later.
   {:else if chat.rooms.isBehind || (room.error !== '' && !room.isClosed)}
@@ -74,7 +82,7 @@
     <span class="phone">Now connected to {other}.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if shown !== null && lying > chat.committee.f}
-    <span class="desk">{shown.trust.ariaLabel}. Other people may see different messages.</span>
+    <span class="desk">{shown.trust.ariaLabel}.</span>
     <span class="phone">{shown.trust.short}: others may see different messages.</span>
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if cluster.noticed !== null}

@@ -26,6 +26,8 @@ export { finishSignIn } from '../state/devices/sign-in.svelte.ts';
 export { RoomHistory } from '../state/room-history.svelte.ts';
 export { DeviceSync } from '../state/devices/sync.ts';
 export { default as ApprovalPrompt } from './machines/ApprovalPrompt.svelte';
+export { default as FounderNotice } from './machines/FounderNotice.svelte';
+export { default as ServerDown } from './machines/ServerDown.svelte';
 // These are imported on demand. Fetching them now keeps them available if the server fails.
 export { statusChanges } from '../lib/status-changes.ts';
 export { followEpochChanges } from '../lib/verify/epoch-change.ts';

@@ -9,6 +9,9 @@ import { listIn, textIn } from './verify/attestation.ts';
 
 export type NameOf = (id: number) => string;
 
+/** The name of the serving replica while no signature shows which member it is. */
+export const SERVING_MACHINE = 'The machine at this address';
+
 export const replicaName: NameOf = (id) => (id === NO_REPLICA_ID ? 'A former machine' : `Machine ${id}`);
 
 /**

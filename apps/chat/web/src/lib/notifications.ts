@@ -5,26 +5,18 @@
 import type { MessageAddress } from './chat/content.ts';
 import { baseUrl } from './base-url.ts';
 import { scoped } from './scope.ts';
+import { registerWorker } from './service-worker.ts';
 
 export type Notice = MessageAddress & { title: string; body: string; hasSound: boolean };
 
 /** The lock that the focused tab holds. While it is held, no tab shows notifications. */
 const FOCUS = scoped('outvote.focus');
-/**
- * The Trusted Types policy that the content security policy allows for the service worker's URL.
- */
-const POLICY = 'outvote-worker';
-
-type Policies = {
-  createPolicy(name: string, rules: { createScriptURL: () => string }): { createScriptURL(url: string): string };
-};
 
 const tagOf = ({ room, index }: MessageAddress) => scoped(`${index} ${room}`);
 
 export class Notifications {
   readonly #onPress: (line: MessageAddress) => void;
   readonly #shown = new Map<string, Notification>();
-  #script: string | undefined;
   /** Serializes operations, so that a notification cannot be withdrawn before it is shown. */
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -81,21 +73,8 @@ export class Notifications {
       };
     } catch {
       // Browsers on phones refuse the constructor.
-      const registration = await navigator.serviceWorker.register(this.#scriptAddress());
-      // `serviceWorker.ready` would accept the worker of another chat, served from a parent path.
-      const worker = registration.installing ?? registration.waiting;
-      while (registration.active === null && worker !== null && worker.state !== 'redundant') {
-        await new Promise((resolve) => worker.addEventListener('statechange', resolve, { once: true }));
-      }
-      await registration.showNotification(title, options);
+      await (await registerWorker()).showNotification(title, options);
     }
-  }
-
-  #scriptAddress(): string {
-    const url = `${baseUrl()}/notifications.js`;
-    const { trustedTypes } = globalThis as { trustedTypes?: Policies };
-    this.#script ??= trustedTypes?.createPolicy(POLICY, { createScriptURL: () => url }).createScriptURL(url) ?? url;
-    return this.#script;
   }
 }
 

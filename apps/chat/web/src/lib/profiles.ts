@@ -5,6 +5,8 @@
 
 import { NO_REPLICA_ID } from './current-committee.ts';
 import { count, field, type Json, type JsonObject } from './json.ts';
+import { webUrl } from './replicas.ts';
+import { readSetting, saveSetting } from './settings.ts';
 import { attestedIn, keysOf, listIn, textIn } from './verify/attestation.ts';
 import type { Committee } from './verify/committee.ts';
 
@@ -25,6 +27,15 @@ export type Profile = {
 export type Profiles = Readonly<Record<string, Profile | undefined>>;
 
 const MAX_ADDRESSES = 32;
+
+/** Returns the verified profiles that this browser has stored for the cluster with this ID. */
+export function storedProfiles(cluster: string): Profiles {
+  return (readSetting(`outvote.profiles.${cluster}`) as Profiles | null) ?? {};
+}
+
+export function storeProfiles(cluster: string, profiles: Profiles): void {
+  saveSetting(`outvote.profiles.${cluster}`, profiles);
+}
 
 /** Adds the valid profiles in a response of `/api/v1/profiles`. The newest one is kept. */
 export async function withProfiles(known: () => Profiles, response: Json, committee: Committee): Promise<Profiles> {
@@ -75,7 +86,7 @@ export function confirmed(description: Json, committee: Committee, profiles: Pro
     return {
       id: BigInt(id),
       name: profile !== undefined && name === profile.name ? plainName(profile.name) : '',
-      http: profile?.http && http === `http://${profile.http}` ? http : null,
+      http: profile?.http && http === webUrl(profile.http) ? http : null,
     };
   });
   const me = count(field(description, 'me')) ?? NO_REPLICA_ID;

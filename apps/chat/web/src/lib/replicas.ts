@@ -3,6 +3,7 @@
  * if it does not respond.
  */
 
+import { isLocal } from './base-url.ts';
 import { field, type Json, JsonError, parseJson } from './json.ts';
 
 export { field };
@@ -125,13 +126,26 @@ export function different(origins: readonly Origin[]): Origin[] {
 
 const LOOPBACK = ['localhost', '127.0.0.1', '[::1]'];
 
+/** Returns the URL of a web app that a member announced as `host:port`. Port 443 means HTTPS. */
+export function webUrl(address: string): string {
+  return address.endsWith(':443') ? `https://${address.slice(0, -4)}` : `http://${address}`;
+}
+
 /**
  * Returns the origins that a web app at `here` may contact. For a remote user, a loopback address
- * would point to the user's own computer.
+ * would point to the user's own computer. Browsers forbid a page on HTTPS to use plain HTTP, so it
+ * tries HTTPS on the other ports of host names, after the members that are known to serve HTTPS.
  */
 export function reachableFrom(here: string, origins: readonly Origin[]): Origin[] {
-  const isLoopback = (url: string) => /^https?:\/\/(localhost|127(\.\d+){3}|\[::1\])([:/]|$)/.test(url);
-  return origins.filter(({ url }) => isLoopback(here) || !isLoopback(url));
+  const usable = origins.filter(({ url }) => isLocal(here) || !isLocal(url));
+  if (!here.startsWith('https:')) {
+    return usable;
+  }
+  const named = usable.filter(({ url }) => /^http:\/\/(?![\d.]+(:|$)|\[)/.test(url) && !isLocal(url));
+  return [
+    ...usable.filter(({ url }) => url.startsWith('https:') || isLocal(url)),
+    ...named.map(({ id, url }) => ({ id, url: url.replace('http', 'https') })),
+  ];
 }
 
 /**
@@ -158,11 +172,17 @@ export class Replicas {
   readonly #fetch: Fetch;
   /** The time at which each replica last failed to respond or lied. */
   readonly #failedMs = new Map<number, number>();
+  readonly #hasResponded = new Set<string>();
   readonly #posts = new Map<number, { running: number; waiting: (() => void)[] }>();
 
   constructor(origins: Origin[], fetching: Fetch = (url, init) => fetch(url, init)) {
     this.origins = origins;
     this.#fetch = fetching;
+  }
+
+  /** The replicas that have responded at least once since the web app was loaded. */
+  get responsive(): Origin[] {
+    return this.origins.filter(({ url }) => this.#hasResponded.has(url));
   }
 
   /** Returns the replicas in the order in which to ask them, with recently failed ones last. */
@@ -192,8 +212,10 @@ export class Replicas {
     }
   }
 
-  getFrom(origin: Origin, path: string, timeoutMs = TIMEOUT_MS): Promise<Json> {
-    return ask(this.#fetch, origin.url + path, {}, timeoutMs);
+  async getFrom(origin: Origin, path: string, timeoutMs = TIMEOUT_MS): Promise<Json> {
+    const json = await ask(this.#fetch, origin.url + path, {}, timeoutMs);
+    this.#hasResponded.add(origin.url);
+    return json;
   }
 
   async post(origin: Origin, path: string, body: unknown, timeoutMs: number): Promise<Json> {

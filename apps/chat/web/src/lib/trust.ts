@@ -41,6 +41,11 @@ export type Trust = { label: string; short: string; ariaLabel: string; isEnough:
 
 export const OFFLINE: Trust = { label: 'Offline', short: 'Offline', ariaLabel: 'You are offline', isEnough: false };
 
+/** The status while the only replica that this browser can use, which has this name, is down. */
+export function serverDown(name: string): Trust {
+  return { label: 'Not connected', short: 'Waiting', ariaLabel: `${name} is not responding`, isEnough: false };
+}
+
 export type Sizes = Pick<Committee, 'mode' | 'n' | 'f' | 'quorum'>;
 
 export function trust(sides: readonly ReplicaState[], { mode, n, f, quorum }: Sizes): Trust {
@@ -59,7 +64,7 @@ export function trust(sides: readonly ReplicaState[], { mode, n, f, quorum }: Si
     return {
       label: liars,
       short: 'Careful',
-      ariaLabel: `${liarsLabel} too many to be outvoted. New messages may be delayed, or the chat may split`,
+      ariaLabel: `${capital(lying)} machines are lying, but the others can outvote only ${number(f)}. New messages may be delayed, or people may see different messages`,
       isEnough: false,
     };
   }

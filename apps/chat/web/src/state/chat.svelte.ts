@@ -96,6 +96,7 @@ export class Chat {
     cluster.nameOf = (id) => namesOf(this.description, committee.demo, () => this.ownMachine)(id);
     cluster.suspect = (replica, reason, accuse) => this.committeeFollower.suspect(replica, reason, accuse);
     cluster.isAtOwnAddress = (replica) => this.committeeFollower.isAtOwnAddress(replica);
+    cluster.hasFallback = () => this.replicas.responsive.some(({ url }) => url !== baseUrl());
     cluster.currentBlock = () => this.#statements.current();
     this.committee = committee;
     this.key = key;

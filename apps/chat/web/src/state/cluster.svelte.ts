@@ -7,11 +7,21 @@ import { SvelteMap } from 'svelte/reactivity';
 import { fromHex, toHex } from '../lib/bytes.ts';
 import type { StatusChange } from '../lib/status-changes.ts';
 import { field, type Json } from '../lib/json.ts';
-import { replicaName } from '../lib/machine-names.ts';
+import { replicaName, SERVING_MACHINE } from '../lib/machine-names.ts';
 import type { Origin } from '../lib/replicas.ts';
 import type { Statements } from '../lib/statements.ts';
 import { type ReplicaStatus, type Status, statusOf } from '../lib/status.ts';
-import { isLying, type Mark, markOf, OFFLINE, type ReplicaState, replicaStateOf, type Trust, trust } from '../lib/trust.ts';
+import {
+  isLying,
+  type Mark,
+  markOf,
+  OFFLINE,
+  type ReplicaState,
+  replicaStateOf,
+  serverDown,
+  type Trust,
+  trust,
+} from '../lib/trust.ts';
 import { keysOf } from '../lib/verify/attestation.ts';
 import { lineageOf } from '../lib/verify/lineage.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -49,7 +59,7 @@ const MAX_STATUS_CHANGES = 8;
 /** Problems that last less than this are not shown. */
 const TROUBLE_MS = 2_000;
 
-export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean };
+export type Shown = { trust: Trust; marks: readonly Mark[]; isOwnSilent: boolean; isServerDown: boolean };
 
 export class Cluster {
   status = $state.raw<Status | null>(null);
@@ -68,6 +78,8 @@ export class Cluster {
   me = 0;
   /** Whether a member signed that the address at which this page asks it is its own. */
   isAtOwnAddress = (_replica: number): boolean => false;
+  /** Whether a replica other than the serving one has responded during this visit. */
+  hasFallback = (): boolean => true;
   /** Resolves to a block that current responses must have reached. */
   currentBlock = (): Promise<number> => Promise.resolve(0);
   /** The status to display. It is debounced, so that brief problems do not make it flicker. */
@@ -169,8 +181,12 @@ export class Cluster {
     // statement.
     const here = this.status?.replicas.filter(({ reachable }) => reachable).length ?? 0;
     const isOnline = isLive && navigator.onLine && here > 0;
+    // If several replicas fall silent together, the user's own connection is the likely cause.
+    const isServerDown = !isOnline && navigator.onLine && !this.hasFallback();
+    const server = this.serving === null ? SERVING_MACHINE : this.nameOf(this.serving);
     const next = {
-      trust: isOnline ? trust(sides, committee) : OFFLINE,
+      isServerDown,
+      trust: isOnline ? trust(sides, committee) : isServerDown ? serverDown(server) : OFFLINE,
       marks: isOnline ? sides.map(markOf) : committee.members.map((): Mark => 'away'),
       isOwnSilent: isOnline && isOwnSilent && here > committee.f,
     };

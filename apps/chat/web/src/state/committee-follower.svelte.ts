@@ -10,8 +10,9 @@ import { baseUrl } from '../lib/base-url.ts';
 import { count, field, type Json, type JsonObject } from '../lib/json.ts';
 import { keepDescription, pin } from '../lib/pinned-committee.ts';
 import { confirmed, serves } from '../lib/profiles.ts';
-import { type Origin, originsIn, type Replicas } from '../lib/replicas.ts';
+import { type Origin, originsIn, reachableFrom, type Replicas } from '../lib/replicas.ts';
 import { Pins } from '../lib/scope.ts';
+import { storeApp } from '../lib/service-worker.ts';
 import { keysOf } from '../lib/verify/attestation.ts';
 import type { Fork } from '../lib/verify/lineage.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -140,7 +141,7 @@ export class CommitteeFollower {
     this.description = { ...(description as JsonObject), me: BigInt(me), standing };
     const before = this.#present;
     [this.#present, this.#crossedMs] = [committee, Date.now()];
-    this.#replicas.renumber([{ id: me, url: baseUrl() }, ...originsIn(description)]);
+    this.#replicas.renumber([{ id: me, url: baseUrl() }, ...reachableFrom(baseUrl(), originsIn(description))]);
     try {
       const pins = new Pins(localStorage);
       pin(committee, pins);
@@ -150,6 +151,8 @@ export class CommitteeFollower {
       // proofs.
     }
     void this.profiles.refresh();
+    // The stored web app needs a content security policy that lists the new members.
+    void storeApp();
     this.#onEpochChange(before);
   }
 }

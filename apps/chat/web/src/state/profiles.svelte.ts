@@ -1,8 +1,7 @@
 /** Fetches the machines' signed profiles, and keeps them so that an offline machine has a name. */
 
 import { toHex } from '../lib/bytes.ts';
-import { saveSetting, readSetting } from '../lib/settings.ts';
-import { type Profiles, withProfiles } from '../lib/profiles.ts';
+import { type Profiles, storedProfiles, storeProfiles, withProfiles } from '../lib/profiles.ts';
 import type { Replicas } from '../lib/replicas.ts';
 import { keysOf } from '../lib/verify/attestation.ts';
 import type { Committee } from '../lib/verify/committee.ts';
@@ -14,13 +13,11 @@ export class KnownProfiles {
   all = $state.raw<Profiles>({});
   readonly #replicas: Replicas;
   readonly #committee: Committee;
-  readonly #place: string;
   #retry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(replicas: Replicas, committee: Committee) {
     [this.#replicas, this.#committee] = [replicas, committee];
-    this.#place = `outvote.profiles.${toHex(committee.cluster)}`;
-    this.all = (readSetting(this.#place) as Profiles | null) ?? {};
+    this.all = storedProfiles(toHex(committee.cluster));
   }
 
   /** Asks one replica after the other until every member's profile is known. */
@@ -29,7 +26,7 @@ export class KnownProfiles {
     for (const origin of [...this.#replicas.origins]) {
       const response = await this.#replicas.getFrom(origin, '/api/v1/profiles').catch(() => null);
       this.all = await withProfiles(() => this.all, response, this.#committee);
-      saveSetting(this.#place, this.all);
+      storeProfiles(toHex(this.#committee.cluster), this.all);
       if (response !== null && keysOf(this.#committee).every((key) => key in this.all)) {
         return;
       }

@@ -6,7 +6,17 @@ import { followHandover } from '../lib/handover.ts';
 import { baseUrl } from '../lib/base-url.ts';
 import { type Json, type JsonObject, parseJson } from '../lib/json.ts';
 import { checkPin, COMMITTEE, DESCRIPTION, keepDescription, type PinCheck, trust } from '../lib/pinned-committee.ts';
-import { field, type Origin, originsIn, otherLoopback, reachableFrom, Replicas } from '../lib/replicas.ts';
+import { continueFrom } from '../lib/remembered-cluster.ts';
+import {
+  field,
+  HttpError,
+  type Origin,
+  originsIn,
+  otherLoopback,
+  reachableFrom,
+  Replicas,
+  UnreachableError,
+} from '../lib/replicas.ts';
 import { Pins } from '../lib/scope.ts';
 import type { Committee } from '../lib/verify/committee.ts';
 import { Chat } from './chat.svelte.ts';
@@ -17,25 +27,24 @@ import { Chat } from './chat.svelte.ts';
 const START_MS = 20_000;
 /** The delay before the replicas known from the last visit are also asked for the committee. */
 const OTHERS_MS = 500;
+/** While no replica responds, the delay before the user is told, and the pause between attempts. */
+const [SILENCE_MS, RETRY_MS] = [3_000, 3_000];
 const CLUSTER = '/api/v1/cluster';
 const pins = new Pins(localStorage);
 
+const storedDescription = () => parseJson(pins.getItem(DESCRIPTION) ?? 'null');
+
 /**
- * Returns the cluster description from the last visit, once another replica confirms that its
- * committee is still current.
+ * Returns the cluster description from the last visit, once another replica confirms its committee
+ * or proves a later one.
  */
 async function describedBefore(isWanted: () => boolean): Promise<Json> {
   await new Promise((resolve) => setTimeout(resolve, OTHERS_MS));
-  const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
+  const before = storedDescription();
   const others = new Replicas(
     isWanted() ? reachableFrom(baseUrl(), originsIn(before)).filter(({ url }) => url !== baseUrl()) : [],
   );
-  return others.first(async (origin) => {
-    if (field(await others.getFrom(origin, CLUSTER), 'committee') !== field(before, 'committee')) {
-      throw new Error('it belongs to a different set of machines');
-    }
-    return before;
-  });
+  return others.first(async (origin) => continueFrom(before, await others.getFrom(origin, CLUSTER), baseUrl()));
 }
 
 /**
@@ -60,7 +69,7 @@ async function latest(description: Json): Promise<[Json, Committee]> {
   const pinned = pins.getItem(COMMITTEE);
   if (pinned !== null && pinned !== field(description, 'committee')) {
     try {
-      const before = parseJson(pins.getItem(DESCRIPTION) ?? 'null');
+      const before = storedDescription();
       const known = await verifyCommitteeChain(before);
       if (
         field(before, 'committee') === pinned &&
@@ -93,6 +102,8 @@ async function enter(description: Json, committee: Committee, wasReset: boolean)
 export type Phase =
   | { kind: 'starting' }
   | { kind: 'failed'; reason: string }
+  /** No replica responds. `description` is the one from the last visit. */
+  | { kind: 'unreachable'; description: Json }
   | { kind: 'alarm'; change: PinCheck & { kind: 'changed' }; cluster: Json }
   /** The serving replica has not joined the committee yet. */
   | { kind: 'waiting'; description: Json; committee: Committee }
@@ -100,11 +111,18 @@ export type Phase =
 
 export class Startup {
   phase = $state.raw<Phase>({ kind: 'starting' });
+  /** Counts the calls of `start`, so that only the latest one opens the chat. */
+  #attempt = 0;
 
   async start(): Promise<void> {
     this.phase = { kind: 'starting' };
     try {
-      const [cluster, shown] = await latest(await describe());
+      const description = await this.#waitForReplica((this.#attempt += 1));
+      if (description === undefined) {
+        return;
+      }
+      this.phase = { kind: 'starting' };
+      const [cluster, shown] = await latest(description);
       if (this.#moveToOwnAddress(cluster)) {
         return;
       }
@@ -127,6 +145,36 @@ export class Startup {
     } catch (error) {
       this.phase = { kind: 'failed', reason: error instanceof Error ? error.message : String(error) };
     }
+  }
+
+  /**
+   * Returns the cluster's description, or `undefined` if a later attempt has begun. A browser that
+   * knows the cluster keeps trying while no replica responds, and tells the user meanwhile.
+   */
+  async #waitForReplica(attempt: number): Promise<Json | undefined> {
+    const isKnown = pins.getItem(DESCRIPTION) !== null;
+    const report = () => {
+      if (isKnown && attempt === this.#attempt) {
+        this.phase = { kind: 'unreachable', description: storedDescription() };
+      }
+    };
+    while (attempt === this.#attempt) {
+      const silence = setTimeout(report, SILENCE_MS);
+      try {
+        const description = await describe();
+        return attempt === this.#attempt ? description : undefined;
+      } catch (error) {
+        const isDown = error instanceof UnreachableError || (error instanceof HttpError && error.status >= 502);
+        if (attempt === this.#attempt && !(isKnown && isDown)) {
+          throw error;
+        }
+        report();
+      } finally {
+        clearTimeout(silence);
+      }
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+    return undefined;
   }
 
   /**

@@ -155,11 +155,13 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
     await expect(composer(jonas)).toHaveValue('half a sentence');
     await post(jonas, 'after the change');
     expect(await jonas.evaluate(() => Reflect.get(window, 'isSameVisit') as unknown)).toBe(true);
-    // Her machine is slow, so her page asks those that it knew. The one that left is blocked.
+    // Her machine is silent, so her page asks those that it knew. The one that left is blocked, and
+    // the others then prove the later committee.
     const blocked = expectBlocked(`${cluster.url(3)}/api/v1/cluster`);
-    await tove.route(`${cluster.url(2)}/api/v1/cluster`, (route) => blocked.then(() => route.continue()), { times: 1 });
+    await tove.route('**/api/v1/cluster', (route) => blocked.then(() => route.continue()));
+    await tove.route(`${cluster.url(2)}/api/v1/cluster`, () => undefined, { times: 1 });
     await tove.goto(address);
-    await blocked;
+    await expect(composer(tove)).toBeVisible();
     await expect(sam.locator('.slot')).toContainText('has left the chat');
     await post(sam, 'through a machine that has left');
     const all = ['before the change', 'at the border', 'after the change', 'through a machine that has left'];
@@ -189,7 +191,9 @@ test('three owners replace a machine, and open pages go on', async ({ cluster, v
       committeeFile(await verifyCommitteeChain(description), description, {}),
     );
     expect(await cluster.run('committee', 'show', '--home', later, '--output', 'json')).toMatch(/"epoch": ?1/);
-    await expect((await openMachines(sam)).getByRole('link')).toHaveCount(4);
+    await press(sam, 'Move to another machine');
+    await expect(dialog(sam).getByRole('listitem')).toHaveCount(4);
+    await sam.keyboard.press('Escape');
     for (const page of [mira, jonas, tove, sam]) {
       await expect(await openMachines(page)).not.toContainText('Caught');
     }

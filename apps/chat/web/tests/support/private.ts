@@ -13,23 +13,25 @@ import { closePages, expectNoProblems, openPage } from './page.ts';
 import { freePorts } from './ports.ts';
 
 const START_MS = 120_000;
-const ALL = [0, 1, 2, 3];
 
 export class PrivateCluster {
   readonly folder: string;
   /** The links that let each machine's owner in. */
   links: string[] = [];
   readonly #port: number;
-  #replicas: ChildProcess[] = [];
+  readonly #ids: number[];
+  /** The running processes, by their directories. */
+  readonly #replicas = new Map<string, ChildProcess>();
 
-  private constructor(folder: string, port: number) {
+  private constructor(folder: string, port: number, count: number) {
     [this.folder, this.#port] = [folder, port];
+    this.#ids = Array.from({ length: count }, (_, id) => id);
   }
 
-  static async start(): Promise<PrivateCluster> {
-    const cluster = new PrivateCluster(await mkdtemp(join(tmpdir(), 'outvote-page-')), await freePorts());
+  static async start(count = 4): Promise<PrivateCluster> {
+    const cluster = new PrivateCluster(await mkdtemp(join(tmpdir(), 'outvote-page-')), await freePorts(), count);
     try {
-      await cluster.#begin('first');
+      await cluster.#begin('first', ...(count < 4 ? ['--mode', 'federated', '--replicas', String(count)] : []));
     } catch (error) {
       await cluster.stop();
       throw error;
@@ -49,24 +51,44 @@ export class PrivateCluster {
   async #begin(name: string, ...more: string[]): Promise<void> {
     const home = join(this.folder, name);
     await this.run('testnet', '-o', home, '--starting-port', String(this.#port), ...more);
-    const greetings = ALL.map((id) => {
-      const words = ['start', '--home', join(home, `replica-${id}`), '--output', 'json', '--with-parent'];
-      const replica = spawn(Demo.program(), words);
-      this.#replicas.push(replica);
-      let said = '';
-      replica.stderr.on('data', (data: Buffer) => (said = (said + data.toString()).slice(-5_000)));
-      return new Promise<string>((resolve, reject) => {
-        createInterface(replica.stdout).once('line', (line) => resolve((JSON.parse(line) as { link: string }).link));
-        replica.once('exit', () => reject(new Error(`replica ${id} ended; it said:\n${said}`)));
-      });
-    });
-    this.links = await Promise.all(greetings);
+    this.links = await Promise.all(this.#ids.map((id) => this.startReplica(this.home(id, name))));
     const isReady = (id: number) =>
       fetch(`${this.url(id)}/readyz`).then(
         ({ ok }) => ok,
         () => false,
       );
-    await expect.poll(() => Promise.all(ALL.map(isReady))).toEqual(ALL.map(() => true));
+    await expect.poll(() => Promise.all(this.#ids.map(isReady))).toEqual(this.#ids.map(() => true));
+  }
+
+  home(id: number, cluster = 'first'): string {
+    return join(this.folder, cluster, `replica-${id}`);
+  }
+
+  /** Starts or restarts the replica in this directory, and returns its owner's link. */
+  async startReplica(home: string, ...options: string[]): Promise<string> {
+    await this.#stopReplica(home);
+    const replica = spawn(Demo.program(), ['start', '--home', home, '--output', 'json', '--with-parent', ...options]);
+    this.#replicas.set(home, replica);
+    let stderr = '';
+    replica.stderr.on('data', (data: Buffer) => (stderr = (stderr + data.toString()).slice(-5_000)));
+    return new Promise<string>((resolve, reject) => {
+      createInterface(replica.stdout).once('line', (line) => resolve((JSON.parse(line) as { link: string }).link));
+      replica.once('exit', () => reject(new Error(`the replica in ${home} ended; it printed:\n${stderr}`)));
+    });
+  }
+
+  signal(id: number, signal: NodeJS.Signals): void {
+    this.#replicas.get(this.home(id))?.kill(signal);
+  }
+
+  async #stopReplica(home: string): Promise<void> {
+    const replica = this.#replicas.get(home);
+    if (replica?.exitCode === null && replica.signalCode === null) {
+      replica.kill('SIGTERM');
+      // A suspended process handles no signal.
+      replica.kill('SIGCONT');
+      await once(replica, 'exit');
+    }
   }
 
   /** The chat goes on at the same addresses, under a new committee. */
@@ -78,8 +100,7 @@ export class PrivateCluster {
   }
 
   async #end(): Promise<void> {
-    const running = this.#replicas.splice(0).filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
-    await Promise.all(running.map((replica) => (replica.kill('SIGTERM'), once(replica, 'exit'))));
+    await Promise.all([...this.#replicas.keys()].map((home) => this.#stopReplica(home)));
   }
 
   async stop(): Promise<void> {

@@ -3,9 +3,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { latestCommitteeOf, verifyCommitteeChain } from '../../src/lib/current-committee.ts';
+import { latestCommitteeOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from '../../src/lib/current-committee.ts';
 import { bytesOf, toHex } from '../../src/lib/bytes.ts';
 import { checkPin, COMMITTEE } from '../../src/lib/pinned-committee.ts';
+import { field } from '../../src/lib/json.ts';
+import { continueFrom } from '../../src/lib/remembered-cluster.ts';
+import { originsIn } from '../../src/lib/replicas.ts';
 import { followEpochChanges, readEpochChangeProof } from '../../src/lib/verify/epoch-change.ts';
 import { CommitteeError } from '../../src/lib/verify/committee.ts';
 import { lineageOf } from '../../src/lib/verify/lineage.ts';
@@ -69,4 +72,31 @@ test('of two borders of one epoch neither is followed', async () => {
   const latest = latestCommitteeOf(first, [one, other]);
   assert.ok('fork' in latest && latest.fork.committee.epoch === 0n && latest.fork.signedBoth.length > first.f);
   assert.equal(checkPin(described(second), storeWith(one.bytes), other).kind, 'changed');
+});
+
+// H12, H22
+test('without its own replica, the web app starts from a later committee only if that is proven', async () => {
+  const replaced = named('one is replaced');
+  const [first, later] = await Promise.all([follow({ ...replaced, proofs: [] }), follow(replaced)]);
+  const left = later.members.findIndex((_, id) => placeIn(first, later, id) === NO_REPLICA_ID);
+  const membersAt = (domain: string) => first.members.map((_, id) => ({ id: BigInt(id), http: `https://${id}.${domain}` }));
+  const stored = { committee: replaced.first, me: BigInt(left), members: membersAt('example') };
+  const reported = { ...described(replaced), me: 0n, members: membersAt('liar.example') };
+  const here = `https://${left}.example`;
+
+  assert.equal(await continueFrom(stored, { committee: replaced.first }, here), stored);
+  const continued = await continueFrom(stored, reported, here);
+  assert.deepEqual(
+    ['committee', 'me', 'standing'].map((name) => field(continued, name)),
+    [replaced.present, BigInt(NO_REPLICA_ID), 'former'],
+  );
+  const invented = originsIn(continued).filter(({ url }) => url.includes('liar'));
+  assert.deepEqual(invented, [{ id: left, url: `https://${left}.liar.example` }], 'known members keep their addresses');
+  const takenOver = await continueFrom(stored, { ...reported, members: membersAt('example') }, here);
+  assert.deepEqual([field(takenOver, 'me'), field(takenOver, 'standing')], [BigInt(left), 'member']);
+
+  await assert.rejects(continueFrom(stored, { ...reported, borders: [] }, here), CommitteeError);
+  await assert.rejects(continueFrom(reported, stored, here), /different set of machines/);
+  const otherCluster = described(named('one, three, four that outvote a liar, three'));
+  await assert.rejects(continueFrom(stored, otherCluster, here), /different set of machines/);
 });

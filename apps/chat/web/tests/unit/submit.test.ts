@@ -5,7 +5,7 @@ import { fromHex, toHex, utf8 } from '../../src/lib/bytes.ts';
 import { checkPin, committeeIn, trust } from '../../src/lib/pinned-committee.ts';
 import { parseJson } from '../../src/lib/json.ts';
 import { freeNonce, type OutboxEntry } from '../../src/lib/outbox.ts';
-import { different, originsIn, otherLoopback, reachableFrom, type HttpError, Replicas } from '../../src/lib/replicas.ts';
+import { different, originsIn, otherLoopback, reachableFrom, webUrl, type HttpError, Replicas } from '../../src/lib/replicas.ts';
 import { requestBody, signRequest } from '../../src/lib/request.ts';
 import { submit } from '../../src/lib/submit.ts';
 import { digest } from '../../src/lib/verify/digest.ts';
@@ -307,6 +307,23 @@ test('a page that several members name is asked once', () => {
 test('a page that came from elsewhere asks nothing of the visitor’s own computer', () => {
   const urls = ['http://127.0.0.1:4001', 'http://localhost:4002', 'http://[::1]:4003', 'http://127.0.0.1.example.org'];
   const origins = urls.map((url, id) => ({ id, url }));
-  assert.deepEqual(reachableFrom('https://chat.example.org', origins), origins.slice(3));
+  assert.deepEqual(reachableFrom('http://chat.example.org', origins), origins.slice(3));
   assert.deepEqual(reachableFrom('http://127.0.0.1:4000', origins), origins);
+});
+
+test('a web app on HTTPS contacts members only over HTTPS, starting with those that announced port 443', () => {
+  const announced = [
+    'ada.example:8443',
+    '192.0.2.7:4000',
+    '[2001:db8::1]:4000',
+    'localhost:4000',
+    'ben.example:443',
+    '192.0.2.8:443',
+  ];
+  const origins = announced.map((address, id) => ({ id, url: webUrl(address) }));
+  assert.deepEqual(reachableFrom('https://chat.example.org', origins), [
+    { id: 4, url: 'https://ben.example' },
+    { id: 5, url: 'https://192.0.2.8' },
+    { id: 0, url: 'https://ada.example:8443' },
+  ]);
 });

@@ -97,7 +97,7 @@ test('liars are counted in one and the same words', () => {
   assert.equal(spoken(1, four), 'One machine lies and is outvoted');
   assert.equal(
     spoken(2, four),
-    'Two machines lie and are too many to be outvoted. New messages may be delayed, or the chat may split',
+    'Two machines are lying, but the others can outvote only one. New messages may be delayed, or people may see different messages',
   );
   assert.equal(spoken(2, { ...four, mode: 'federated', f: 0 }), 'Two machines lie and are believed');
 });

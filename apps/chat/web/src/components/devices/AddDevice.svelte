@@ -4,12 +4,17 @@
   import { escapeName } from '../../lib/escape.ts';
   import { isLocal } from '../../lib/base-url.ts';
   import { linkAddress } from '../../lib/link-address.ts';
+  import { midSentence } from '../../lib/machine-names.ts';
   import { getChat } from '../../state/context.ts';
   import { LinkOffer } from '../../state/devices/link-offer.svelte.ts';
   import { view } from '../../state/view.svelte.ts';
   import Dialog from '../Dialog.svelte';
   import Qr from '../Qr.svelte';
   import CodeDisplay from './CodeDisplay.svelte';
+
+  /** `moveTo` is set if the new device is this browser, at another machine's address. */
+  let { moveTo }: { moveTo?: { url: string; name: string } } = $props();
+  let hasMoved = $state(false);
 
   const chat = getChat();
   const offering = new LinkOffer(chat);
@@ -22,24 +27,39 @@
     return () => offering.end();
   });
 
-  const back = () => (view.dialog = { kind: 'profile' });
+  const back = () => (view.dialog = { kind: moveTo === undefined ? 'profile' : 'move' });
 
   async function confirm() {
-    if ((await offering.confirm()) && view.dialog?.kind === 'add-device') {
+    const isAdded = await offering.confirm();
+    hasMoved = isAdded && moveTo !== undefined;
+    if (isAdded && view.dialog?.kind === 'add-device') {
       back();
     }
   }
+
+  let title = $derived.by(() => {
+    if (moveTo !== undefined) {
+      return `${hasMoved ? 'You have moved' : 'Move'} to ${midSentence(moveTo.name)}`;
+    }
+    return asking === null ? 'Link a new device' : `Is this your new ${deviceTypeOf(asking.label)}?`;
+  });
 </script>
 
-<Dialog
-  title={asking === null ? 'Link a new device' : `Is this your new ${deviceTypeOf(asking.label)}?`}
-  step={asking?.device ?? ''}
->
-  {#if asking !== null}
+<Dialog {title} step={hasMoved ? 'moved' : (asking?.device ?? '')}>
+  {#if moveTo !== undefined && hasMoved}
     <p>
-      <bdi>{deviceName(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this
-      number:
+      From now on, open the chat at <a href={moveTo.url} target="_blank" rel="noreferrer">{moveTo.url}</a>, and update your
+      bookmark. Keep this tab open until your encrypted rooms appear there.
     </p>
+  {:else if asking !== null}
+    {#if moveTo !== undefined}
+      <p>Check that the new tab shows this number:</p>
+    {:else}
+      <p>
+        <bdi>{deviceName(asking)}</bdi> wants to sign in as <bdi>{escapeName(chat.name ?? '')}</bdi>. Check that it shows this
+        number:
+      </p>
+    {/if}
     <CodeDisplay signs={asking.digits} kind="digits" />
     {#if errorText !== ''}<p role="alert">{escapeName(errorText)}</p>{/if}
     <div class="ends">
@@ -54,7 +74,20 @@
       {/if}
     </div>
   {:else if offering.isAnswered}
-    <p role="status">A device has entered the code. Keep the chat open on both devices until they show a number.</p>
+    <p role="status">
+      {moveTo === undefined
+        ? 'A device has entered the code. Keep the chat open on both devices until they show a number.'
+        : 'Switch to the new tab and back, until both tabs show a number.'}
+    </p>
+  {:else if moveTo !== undefined}
+    <p>Open the new address in a new tab. Then return to this tab, and compare the numbers that the two tabs show.</p>
+    <div class="ends">
+      {#if code === ''}
+        <button class="btn main" disabled>Please wait …</button>
+      {:else}
+        <a class="btn main" href="{moveTo.url}/#device={code}" target="_blank" rel="noreferrer">Open the new address</a>
+      {/if}
+    </div>
   {:else}
     <div class="invite">
       {#if isLocal(url)}

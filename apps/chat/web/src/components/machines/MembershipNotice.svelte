@@ -1,10 +1,9 @@
 <script lang="ts">
   import { NO_REPLICA_ID, placeIn } from '../../lib/current-committee.ts';
-  import { baseUrl } from '../../lib/base-url.ts';
   import { midSentence } from '../../lib/machine-names.ts';
-  import { originsIn, reachableFrom } from '../../lib/replicas.ts';
   import { fullTime } from '../../lib/times.ts';
   import { getChat } from '../../state/context.ts';
+  import { view } from '../../state/view.svelte.ts';
 
   /** Reports the latest membership change, a fork, or the removal of this replica. */
   const chat = getChat();
@@ -12,8 +11,8 @@
   const NEWS_US = 7 * 24 * 3_600e6;
 
   const ERASE =
-    'The disk of a machine that has left should be erased, but not yet: its directory may hold its owner’s only chat key, ' +
-    'and browser keys only work at its address. Everyone who used it must first link a device at another address or save a recovery code, ' +
+    'Do not erase the removed machine’s disk yet, because it may hold its owner’s only chat key. ' +
+    'Everyone who opened the chat at its address must first move to another machine or save a recovery code, ' +
     'or they will lose their account.';
 
   let last = $derived(committee.past.slice(-1).find(({ timeUs }) => Date.now() * 1_000 - Number(timeUs) < NEWS_US));
@@ -26,7 +25,8 @@
       ? 'The machines changed'
       : `${joined.map((id, at) => (at === 0 ? cluster.nameOf(id) : midSentence(cluster.nameOf(id)))).join(' and ')} ${gone > 0 ? 'took over' : 'joined'}`,
   );
-  let pages = $derived(reachableFrom(baseUrl(), originsIn(chat.description)));
+
+  const move = () => ([view.isAskingMachines, view.dialog] = [false, { kind: 'move' }]);
 </script>
 
 {#if committeeFollower.fork !== null}
@@ -39,17 +39,19 @@
   </p>
 {:else if committeeFollower.hasLeft}
   <p class="t13 about">
-    The machine that serves this page has left the chat. Your browser keeps your key for this address only, so
-    <b>you will lose your account and your private rooms when the machine is switched off</b>, unless you have another device or a
-    recovery code. Open your profile now to link a device or save a recovery code, then continue at another machine{pages.length >
-    0
-      ? ':'
-      : '.'}
-    {#each pages as { id, url } (id)}<br /><a href={url} target="_blank" rel="noreferrer">{cluster.nameOf(id)}</a>{/each}
+    The machine that serves this page has left the chat. Your browser keeps your key for this address only, so <b>
+      you will lose your account and your private rooms when this address stops working
+    </b>, unless you move now, have another device or have a recovery code.
   </p>
 {:else if last !== undefined}
   <p class="t13 about">
     {what}, {fullTime(Number(last.timeUs))}.
     {gone > 0 && chat.ownMachine !== null ? ERASE : ''}
+  </p>
+{/if}
+{#if chat.hasDevices && committeeFollower.fork === null && (committeeFollower.hasLeft || cluster.shown?.isOwnSilent === true)}
+  <p class="t13 about">
+    {committeeFollower.hasLeft ? '' : 'The machine at this address is not responding, so you are connected through another one.'}
+    <button class="link t13" onclick={move}>Move to another machine</button>
   </p>
 {/if}

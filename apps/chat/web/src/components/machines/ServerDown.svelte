@@ -1,0 +1,36 @@
+<script lang="ts">
+  import { baseUrl } from '../../lib/base-url.ts';
+  import { toHex } from '../../lib/bytes.ts';
+  import { NO_REPLICA_ID } from '../../lib/current-committee.ts';
+  import { field, type Json } from '../../lib/json.ts';
+  import { namesOf, SERVING_MACHINE } from '../../lib/machine-names.ts';
+  import { committeeIn } from '../../lib/pinned-committee.ts';
+  import { confirmed, storedProfiles } from '../../lib/profiles.ts';
+
+  /** Shown if no replica responds at startup. `description` is the one from the last visit. */
+  let { description, onretry }: { description: Json; onretry: () => void } = $props();
+  let isOnline = $state(navigator.onLine);
+
+  let name = $derived.by(() => {
+    const committee = committeeIn(description);
+    const signed = confirmed(description, committee, storedProfiles(toHex(committee.cluster)), baseUrl());
+    const me = Number(field(signed, 'me'));
+    return me === NO_REPLICA_ID ? SERVING_MACHINE : namesOf(signed, committee.demo, () => null)(me);
+  });
+</script>
+
+<svelte:window bind:online={isOnline} />
+
+<main class="alone">
+  {#if isOnline}
+    <h1>{name} is not responding</h1>
+    <p>
+      It serves the chat at {location.host}, and this browser cannot reach another machine. If other websites work, tell the
+      machine’s owner.
+    </p>
+  {:else}
+    <h1>You are offline</h1>
+  {/if}
+  <p>Your account and your unsent messages are safe. The chat opens as soon as a machine responds.</p>
+  <button class="btn main" onclick={onretry}>Try again</button>
+</main>

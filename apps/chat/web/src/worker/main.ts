@@ -1,0 +1,28 @@
+/** The service worker. It handles clicks on notifications, and keeps a copy of the web app. */
+
+import { openNotification } from './notification-click.ts';
+import { type Build, StoredApp } from './stored-app.ts';
+
+declare const self: ServiceWorkerGlobalScope;
+/** `service-worker.ts` defines this when it builds the worker. */
+declare const BUILD: Build;
+
+self.addEventListener('install', () => void self.skipWaiting());
+self.addEventListener('notificationclick', (event) => {
+  event.notification.close();
+  event.waitUntil(openNotification(self, event.notification.data));
+});
+
+// Without HTTPS the server is on the user's own machine, where other programs use the port, too.
+if (self.location.protocol === 'https:') {
+  const app = new StoredApp(self.registration.scope, BUILD);
+  self.addEventListener('install', (event) => event.waitUntil(app.store()));
+  self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim()));
+  self.addEventListener('message', (event) => event.data === 'store' && event.waitUntil(app.store()));
+  self.addEventListener('fetch', (event) => {
+    const response = app.respond(event.request);
+    if (response !== null) {
+      event.respondWith(response);
+    }
+  });
+}

@@ -1,0 +1,56 @@
+/** A certificate for test servers, and a browser that trusts it and reaches them by name. */
+
+import { execFile } from 'node:child_process';
+import { createHash, X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type Browser, chromium, expect, type LaunchOptions, type Page } from '@playwright/test';
+
+/** The paths of a certificate and of its private key. */
+export type Certificate = { cert: string; key: string };
+
+/** Creates a self-signed certificate for these host names and for 127.0.0.1. */
+export async function createCertificate(folder: string, hosts: readonly string[]): Promise<Certificate> {
+  const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
+  await promisify(execFile)('openssl', [
+    ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj /CN=outvote-test'.split(' '),
+    ...['-addext', `subjectAltName=${hosts.map((host) => `DNS:${host},`).join('')}IP:127.0.0.1`],
+    ...['-addext', 'basicConstraints=critical,CA:FALSE', '-out', cert, '-keyout', key],
+  ]);
+  return { cert, key };
+}
+
+/**
+ * Starts a browser in which port 443 of each host leads to the given loopback port. It resolves no
+ * other name.
+ */
+export async function launchBrowser(
+  options: LaunchOptions,
+  { cert }: Certificate,
+  ports: Record<string, number>,
+): Promise<Browser> {
+  const publicKey = new X509Certificate(await readFile(cert)).publicKey.export({ type: 'spki', format: 'der' });
+  const rules = Object.entries(ports).map(([host, port]) => `MAP ${host}:443 127.0.0.1:${port}`);
+  const args = [
+    `--ignore-certificate-errors-spki-list=${createHash('sha256').update(publicKey).digest('base64')}`,
+    `--host-resolver-rules=${[...rules, 'MAP * ~NOTFOUND', 'EXCLUDE 127.0.0.1'].join(', ')}`,
+    '--no-proxy-server',
+  ];
+  return chromium.launch({ ...options, args: [...(options.args ?? []), ...args] });
+}
+
+/** Returns the IDs of the builds that the service worker has stored completely, oldest first. */
+export function storedBuilds(page: Page): Promise<string[]> {
+  return page.evaluate(async () => {
+    const names = await caches.keys();
+    const startPages = await Promise.all(names.map((cacheName) => caches.match('./', { cacheName, ignoreVary: true })));
+    return names.filter((_, at) => startPages[at] !== undefined).map((name) => name.split(' ').at(-1) ?? '');
+  });
+}
+
+/** Waits until the service worker has stored the web app and controls this page. */
+export async function expectStored(page: Page): Promise<void> {
+  await expect.poll(() => storedBuilds(page)).not.toEqual([]);
+  await expect.poll(() => page.evaluate(() => navigator.serviceWorker.controller?.state)).toBe('activated');
+}
