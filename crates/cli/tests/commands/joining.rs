@@ -79,7 +79,7 @@ fn later_commands_find_the_directory(stage: &Stage, link: &str) {
 /// Released versions made links that only name the web app.
 fn links_without_replicas_still_work(stage: &Stage, link: &str, port: u16) {
     let secret = Invitation::parse(link).unwrap().to_string();
-    // Nothing serves HTTPS at this address, so the link only works through the replica's public port.
+    // Nothing serves HTTPS here, so this link only works through the replica's public port.
     done(stage, &["join", &format!("https://127.0.0.1:{port}/#{secret}"), "--as", "hal", "--home", "hal"]);
     let bare = stage.run(&["join", &secret, "--as", "ivy", "--home", "ivy"]);
     assert!(bare.code == 2 && bare.err.contains("--from HOST:PORT"), "{bare:?}");

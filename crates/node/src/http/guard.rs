@@ -153,7 +153,8 @@ impl Guard {
 }
 
 /// Returns the origins under which a browser may use the web app announced as `HOST:PORT`. A host
-/// name may serve HTTPS on any port, which the announcement cannot express, so it gets both schemes.
+/// name may serve HTTPS on any port, which the announcement cannot express, so both schemes
+/// are included.
 fn origins_of(address: &str) -> Vec<String> {
     let url = web_url(address);
     let is_name = |(host, _): (&str, &str)| !is_address(host) && !host.eq_ignore_ascii_case("localhost");
