@@ -22,6 +22,7 @@ const TEXT: &str = "outvote-text";
 const PROTOCOL: &str = "outvote-protocol";
 const CRYPTO: &str = "outvote-crypto";
 const REPLICA: &str = "outvote-replica";
+const APPLICATION: &str = "outvote-application";
 const LEDGER: &str = "outvote-ledger";
 const SESSION: &str = "outvote-session";
 const ADVERSARY: &str = "outvote-adversary";
@@ -59,7 +60,7 @@ pub(crate) const TABLE: &[Row] = &[
     },
     // Means for all: they know nothing of what they bound.
     Row { name: BOUNDS, may_name: &[], may_use: Some(&[]), must_not_reach: &[] },
-    Row { name: FSYNC, may_name: &[], may_use: Some(&["rustix", "thiserror"]), must_not_reach: &[] },
+    Row { name: FSYNC, may_name: &[], may_use: Some(&["libc", "rustix", "thiserror"]), must_not_reach: &[] },
     Row {
         name: TEXT,
         may_name: &[],
@@ -92,7 +93,8 @@ pub(crate) const TABLE: &[Row] = &[
         may_use: None,
         must_not_reach: &[STORAGE, TRANSPORT, LEDGER, NODE, "tokio", "redb", "rustls"],
     },
-    Row { name: LEDGER, may_name: &[TYPES], may_use: None, must_not_reach: &[PROTOCOL, CRYPTO, "tokio"] },
+    Row { name: APPLICATION, may_name: &[TYPES], may_use: Some(&[]), must_not_reach: &[] },
+    Row { name: LEDGER, may_name: &[TYPES, APPLICATION], may_use: None, must_not_reach: &[PROTOCOL, CRYPTO, "tokio"] },
     Row {
         name: SESSION,
         may_name: &[TYPES, CRYPTO, BOUNDS],
@@ -123,7 +125,7 @@ pub(crate) const TABLE: &[Row] = &[
     // A client-only program must not build the server, HTTP or the database.
     Row {
         name: SDK,
-        may_name: &[TYPES, CRYPTO, LEDGER, CLIENT],
+        may_name: &[TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT],
         may_use: None,
         must_not_reach: &[PROTOCOL, NODE, STORAGE, "axum", "hyper", "redb"],
     },

@@ -55,7 +55,8 @@ impl KeyFile {
     /// # Errors
     /// See [`KeyFileError`]. Each error message includes the path and suggests a fix.
     pub fn load(path: &Path, role: KeyRole) -> Result<KeyPair, KeyFileError> {
-        Self::load_as(path, role, rustix::process::geteuid().as_raw())
+        let failed = |source| KeyFileError::Io { path: path.into(), doing: "check the owner of", source };
+        Self::load_as(path, role, effective_user_id().map_err(failed)?)
     }
 
     /// Like [`KeyFile::load`], but expects the file to belong to user ID `us`. This lets root
@@ -167,6 +168,19 @@ impl KeyFile {
         }
         Ok(pair)
     }
+}
+
+/// Returns this process's user ID. The standard library has no `geteuid`, but Linux makes that user
+/// the owner of every new pipe, which saves clients three dependencies.
+#[cfg(target_os = "linux")]
+fn effective_user_id() -> std::io::Result<u32> {
+    let (reader, _) = std::io::pipe()?;
+    Ok(File::from(std::os::fd::OwnedFd::from(reader)).metadata()?.uid())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn effective_user_id() -> std::io::Result<u32> {
+    Ok(rustix::process::geteuid().as_raw())
 }
 
 fn malformed(path: &Path, reason: &'static str) -> KeyFileError {

@@ -1,12 +1,11 @@
 //! The flush calls, and the decision when to fall back to plain `fsync`.
 
-use rustix::io::Errno;
 use std::fs::File;
 use std::io;
 use std::path::Path;
 
 /// The errors with which a file system rejects a flush command that it does not implement.
-const UNSUPPORTED: [Errno; 4] = [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL];
+const UNSUPPORTED: [i32; 4] = [libc::ENOTSUP, libc::EOPNOTSUPP, libc::ENOTTY, libc::EINVAL];
 
 /// Flushes a file's contents and metadata, like [`File::sync_all`].
 ///
@@ -32,13 +31,20 @@ pub fn sync_directory(path: &Path) -> io::Result<()> {
 /// Returns every other error of the flush unchanged, and any error of the fallback.
 pub fn with_fallback(flushed: io::Result<()>, fallback: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
     match flushed {
-        Err(error) if Errno::from_io_error(&error).is_some_and(|code| UNSUPPORTED.contains(&code)) => {
+        Err(error) if error.raw_os_error().is_some_and(|code| UNSUPPORTED.contains(&code)) => {
             fallback()
         }
         other => other,
     }
 }
 
+#[cfg(target_os = "linux")]
+#[allow(clippy::disallowed_methods, reason = "on Linux, the standard library calls plain `fsync`")]
+fn plain_fsync(file: &File) -> io::Result<()> {
+    file.sync_all()
+}
+
+#[cfg(not(target_os = "linux"))]
 fn plain_fsync(file: &File) -> io::Result<()> {
     Ok(rustix::io::retry_on_intr(|| rustix::fs::fsync(file))?)
 }

@@ -45,7 +45,7 @@ pub use transfer::{Transfer, TransferOutput};
 // Former module paths, kept for backward compatibility.
 #[doc(hidden)]
 pub use {
-    execution::{application, executor, sandbox, session},
-    state::{backend, checkpoint, hash_memo, lthash, members},
+    execution::{executor, sandbox, session},
+    state::{backend, checkpoint, hash_memo, lthash},
     steps as ledger,
 };

@@ -2,7 +2,7 @@
 
 use crate::codec::{Codec, CodecError};
 use crate::state_machine::StateMachine;
-use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
+use outvote_application::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::Operation;
 
 /// The code of a rejection whose message is the application's own error, encoded in hexadecimal.

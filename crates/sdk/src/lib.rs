@@ -3,7 +3,7 @@
 //! This crate contains everything in [`outvote`](https://docs.rs/outvote) that does not run a
 //! replica, under the same names. It does not build the consensus engine, the HTTP server or the
 //! database. Use it in a client, and in a crate that shares your [`StateMachine`] between your
-//! client and your replicas.
+//! client and your replicas. The feature `sandbox` adds `TypedSandbox` for unit tests.
 //!
 //! ```no_run
 //! use outvote_sdk::{CommitteeFile, KeyPair, prelude::*};
@@ -52,6 +52,7 @@ pub mod protocol;
 pub mod table;
 
 mod adapter;
+#[cfg(feature = "sandbox")]
 mod sandbox;
 mod state_machine;
 mod typed_client;

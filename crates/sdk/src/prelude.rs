@@ -2,9 +2,12 @@
 //!
 //! To derive `Serialize` and `Deserialize`, your `Cargo.toml` must also list `serde`.
 
+#[cfg(feature = "sandbox")]
+#[doc(no_inline)]
+pub use crate::application::TypedSandbox;
 #[doc(no_inline)]
 pub use crate::{
-    application::{Context, StateMachine, StateReader, StateWriter, TypedSandbox},
+    application::{Context, StateMachine, StateReader, StateWriter},
     client::{CallError, Client, ClientExt, Cursor, TypedClient},
     keys::PublicKey,
     protocol::WallTime,

@@ -2,7 +2,7 @@
 
 use crate::adapter::TypedApplication;
 use crate::codec::{Codec, CodecError, encode_after};
-use outvote_ledger::{Answer, Context, StateReader, StateWriter};
+use outvote_application::{Answer, Context, StateReader, StateWriter};
 use std::fmt::Debug;
 
 /// The first byte of a command's output, and of a query's response. Queries that go through
@@ -22,7 +22,7 @@ const RESPONSE_TAG: u8 = 1;
 /// - Use checked arithmetic on numbers that come from clients, because overflow panics in debug
 ///   builds and wraps in release builds. Functions such as `f64::sin` differ between machines.
 ///
-/// [`TypedSandbox`](crate::TypedSandbox) and debug builds run each command twice and report any
+/// `TypedSandbox` and debug builds run each command twice and report any
 /// difference. Each associated type must derive `Serialize` and `Deserialize`. Use `()` for those
 /// that you do not need.
 ///

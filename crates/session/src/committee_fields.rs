@@ -81,12 +81,13 @@ pub(crate) fn line_at(text: &str, byte: usize) -> usize {
 
 /// Returns a hint for an unknown key: the most similar known key, or the list of all known keys if
 /// none is close.
+#[cfg_attr(not(feature = "suggestions"), allow(unused_variables))]
 fn suggestion(key: &str, known: &[&str]) -> String {
-    let nearest = known.iter().map(|candidate| (strsim::levenshtein(key, candidate), candidate)).min();
-    match nearest {
-        Some((changes, candidate)) if changes <= candidate.len() / 2 => {
-            format!("did you mean `{candidate}`?")
-        }
-        _ => format!("the valid keys here are {}", known.join(", ")),
+    #[cfg(feature = "suggestions")]
+    if let Some((changes, nearest)) = known.iter().map(|name| (strsim::levenshtein(key, name), name)).min()
+        && changes <= nearest.len() / 2
+    {
+        return format!("did you mean `{nearest}`?");
     }
+    format!("the valid keys here are {}", known.join(", "))
 }

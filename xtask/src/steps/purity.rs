@@ -16,6 +16,7 @@ const NO_CLOCK: &[&str] = &[
     "crates/types",
     "crates/protocol",
     "crates/replica",
+    "crates/application",
     "crates/ledger",
     "crates/session",
     "testing/adversary",

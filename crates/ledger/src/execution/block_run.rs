@@ -2,16 +2,17 @@
 
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
-use crate::execution::application::{Application, Context};
+use outvote_application::{Application, Context};
 use crate::execution::session::{Disposition, HeldRequest, Session, SessionError, Sessions};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
 use crate::state::{
-    Authorship, BackendError, FaultCell, MeteredState, StateReader, StateWriter, Store, UndoLog, Writes,
+    Authorship, BackendError, MeteredState, Store, Writes,
 };
+use outvote_application::host::{self, Fault, FaultCell};
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
-    Answer, Blob, Digest, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
+    Answer, Blob, Digest, Nonce, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,
     WallTime, encode,
 };
 use std::any::Any;
@@ -39,8 +40,6 @@ pub(crate) struct BlockRun<'a> {
     /// The block's timestamp as the application sees it.
     pub(crate) time: WallTime,
     pub(crate) room: AnswerBudget,
-    /// The current operation's undo log. It is empty between operations.
-    pub(crate) undo: &'a mut UndoLog,
     pub(crate) results: Vec<ExecutedOperation>,
     /// The digest of each result's leaf.
     pub(crate) leaves: Vec<Digest>,
@@ -176,7 +175,7 @@ impl BlockRun<'_> {
         for (operation, index) in body.operations.iter().zip(0u32..) {
             let position = u32::try_from(self.results.len()).unwrap_or(u32::MAX);
             let context = self.context(body, operation, position);
-            let authorship = Authorship::of(operation, body.nonce, index);
+            let authorship = authorship(operation, body.nonce, index);
             let (answer, is_concealed) = self.apply(Call { context: &context, operation, authorship })?;
             let kind = match answer {
                 Answer::Done(_) => ResultKind::Applied,
@@ -227,7 +226,7 @@ impl BlockRun<'_> {
     /// Asks the application whether to conceal an operation that is not passed to `apply`.
     fn is_concealed(&self, operation: &Operation) -> bool {
         let faults = FaultCell::default();
-        let state = StateReader::new(&*self.store, &faults);
+        let state = host::reader(&*self.store, &faults);
         let conceals = || self.application.conceals(operation, &state);
         // If the application panics, conceal the operation to be safe.
         catch_unwind(AssertUnwindSafe(conceals)).unwrap_or(true)
@@ -254,14 +253,14 @@ impl BlockRun<'_> {
     fn apply(&mut self, call: Call<'_>) -> Result<(Answer, bool), ExecutionError> {
         let (application, room, context) = (self.application, self.room, call.context);
         let done = if self.execute_twice {
-            attempt_twice(application, self.store, call, self.undo, room)?
+            attempt_twice(application, self.store, call, room)?
         } else {
-            attempt(application, self.store, call, self.undo, room)?
+            attempt(application, self.store, call, room)?
         };
         if let Some(what) = done.differs {
             self.alarms.push(Alarm::NotDeterministic { position: context.position, what });
         }
-        self.undo.clear();
+        self.store.end_operation();
         if let Some(message) = done.panic {
             self.alarms.push(Alarm::Panicked { position: context.position, message });
         }
@@ -272,6 +271,11 @@ impl BlockRun<'_> {
 
 fn author(body: &RequestBody, operation: &Operation) -> PublicKey {
     operation.author.as_ref().map_or(body.session, |author| author.key)
+}
+
+/// Returns the author's signature on the operation at `index` of a request, if it carries one.
+pub(crate) fn authorship(operation: &Operation, nonce: Nonce, index: u32) -> Option<Authorship> {
+    operation.author.as_ref().map(|author| Authorship { nonce, index, signature: author.signature })
 }
 
 /// An operation and the context that is passed to the application with it.
@@ -300,7 +304,6 @@ pub(crate) fn attempt(
     application: &dyn Application,
     store: &mut Store,
     call: Call<'_>,
-    undo: &mut UndoLog,
     room: AnswerBudget,
 ) -> Result<Attempt, BackendError> {
     let Call { context, operation, authorship } = call;
@@ -312,12 +315,12 @@ pub(crate) fn attempt(
             // E12: limit the reads of an ordered query, because a request can contain a thousand of
             // them and every replica must answer each before continuing.
             let state = MeteredState::new(&*store, &faults, room.for_reading(), &entries);
-            return application.query(&operation.payload, &StateReader::new(&state, &faults));
+            return application.query(&operation.payload, &host::reader(&state, &faults));
         }
         application.apply(
             context,
             &operation.payload,
-            &mut StateWriter::new(store, undo, &faults, &is_concealed, authorship),
+            &mut host::writer(store, &faults, &is_concealed, authorship),
         )
     }));
     let mut done = judge(outcome, faults)?;
@@ -326,7 +329,7 @@ pub(crate) fn attempt(
     // E12: reject the operation if its result exceeds the budget, before its writes take effect.
     done.answer = room.fit(done.answer);
     if matches!(done.answer, Answer::Refused { .. }) {
-        store.roll_back(undo);
+        store.roll_back();
     }
     Ok(done)
 }
@@ -337,14 +340,13 @@ pub(crate) fn attempt_twice(
     application: &dyn Application,
     store: &mut Store,
     call: Call<'_>,
-    undo: &mut UndoLog,
     room: AnswerBudget,
 ) -> Result<Attempt, BackendError> {
-    let first = attempt(application, store, call, undo, room)?;
-    let effect = store.effect(undo);
-    store.roll_back(undo);
-    let mut again = attempt(application, store, call, undo, room)?;
-    if let Some(key) = first_difference(&effect, &store.effect(undo)) {
+    let first = attempt(application, store, call, room)?;
+    let effect = store.effect();
+    store.roll_back();
+    let mut again = attempt(application, store, call, room)?;
+    if let Some(key) = first_difference(&effect, &store.effect()) {
         // Skip the byte that marks application keys. A typed table's keys start with its name.
         let shown = key.get(1..key.len().min(MAX_SHOWN_KEY_BYTES)).unwrap_or_default();
         again.differs = Some(format!("the write to key \"{}\"", shown.escape_ascii()));
@@ -373,7 +375,7 @@ pub(crate) fn ask(
 ) -> Result<Answer, BackendError> {
     let faults = FaultCell::default();
     let outcome =
-        catch_unwind(AssertUnwindSafe(|| application.query(question, &StateReader::new(store, &faults))));
+        catch_unwind(AssertUnwindSafe(|| application.query(question, &host::reader(store, &faults))));
     judge(outcome, faults).map(|done| done.answer)
 }
 
@@ -382,8 +384,8 @@ const PANICKED: &str = "the application failed on this operation";
 
 fn judge(outcome: Result<Answer, Box<dyn Any + Send>>, faults: FaultCell) -> Result<Attempt, BackendError> {
     let (answer, panic) = match (faults.into_inner(), outcome) {
-        (Some(fault), _) => (bounded(fault.into_answer()?), None),
-        (None, Ok(answer)) => (bounded(answer), None),
+        (Some(Fault::Database(message)), _) => return Err(BackendError(message)),
+        (Some(Fault::Rejected(answer)), _) | (None, Ok(answer)) => (bounded(answer), None),
         // Keep the panic message out of the result, because it may differ between replicas (memory
         // addresses, thread names).
         (None, Err(panic)) => (Answer::refused("application-panicked", PANICKED), Some(message_of(&*panic))),

@@ -8,12 +8,12 @@ pub(crate) use opening::FORMAT;
 
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
-use crate::execution::application::Application;
+use outvote_application::Application;
 use crate::execution::block_run::{BlockRun, ask};
 use crate::execution::session::SessionState;
 use crate::execution::session_cache::SessionCache;
 use crate::result::BlockResult;
-use crate::state::{Backend, CheckpointState, Checkpoints, PendingCheckpoint, Store, UndoLog};
+use crate::state::{Backend, CheckpointState, Checkpoints, PendingCheckpoint, Store};
 use borsh::{BorshDeserialize, BorshSerialize};
 use outvote_types::merkle::Tree;
 use outvote_types::planted::{self, Bug};
@@ -143,8 +143,6 @@ pub struct Executor {
     /// the application is not given a committee.
     committees: Vec<(Sequence, Committee)>,
     is_stopped: bool,
-    /// The undo log for operations, kept here so that its allocation is reused.
-    undo: UndoLog,
 }
 
 impl Executor {
@@ -183,7 +181,6 @@ impl Executor {
             sequence: header.sequence,
             time: self.config.origin.time_of(header.sequence, header.time),
             room: AnswerBudget::of_block(requests.clone().count()),
-            undo: &mut self.undo,
             results: Vec::with_capacity(operations),
             leaves: Vec::with_capacity(operations),
             alarms: Vec::new(),
@@ -202,7 +199,6 @@ impl Executor {
         if header.is_change() {
             self.update_members();
         }
-        self.undo.end_block();
         self.is_stopped = false;
         self.is_checkpoint_due = is_checkpoint;
         Ok(BlockResult {

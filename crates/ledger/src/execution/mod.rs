@@ -6,7 +6,6 @@
 //! durable.
 
 mod answer_budget;
-pub mod application;
 mod block_run;
 pub mod executor;
 mod flush;
@@ -14,7 +13,7 @@ pub mod sandbox;
 pub mod session;
 mod session_cache;
 
-pub use application::{Application, Context};
+pub use outvote_application::{Application, Context};
 pub use executor::{Executor, ExecutorConfig};
 pub use sandbox::Sandbox;
 pub use session::SessionState;

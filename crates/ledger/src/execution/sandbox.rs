@@ -1,10 +1,10 @@
 //! A test harness that runs an application without a cluster.
 
 use crate::execution::answer_budget::AnswerBudget;
-use crate::execution::application::{Application, Context};
-use crate::execution::block_run::{Call, ask, attempt_twice};
+use outvote_application::{Application, Context};
+use crate::execution::block_run::{Call, ask, attempt_twice, authorship};
 use crate::memory::MemoryBackend;
-use crate::state::{Authorship, HashMemo, Members, Store, UndoLog};
+use crate::state::{Authorship, HashMemo, Members, Store};
 use outvote_types::{Answer, Blob, Nonce, Operation, PublicKey, Sequence, WallTime};
 
 /// Runs an application against an in-memory state, for unit tests. Each operation is applied in its
@@ -97,7 +97,7 @@ impl<A: Application> Sandbox<A> {
     /// Panics in the same cases as [`Sandbox::apply`].
     pub fn apply_signed(&mut self, session: PublicKey, nonce: Nonce, operation: &Operation) -> Answer {
         let author = operation.author.as_ref().map_or(session, |author| author.key);
-        self.run(session, author, operation, Authorship::of(operation, nonce, 0))
+        self.run(session, author, operation, authorship(operation, nonce, 0))
     }
 
     fn run(
@@ -111,9 +111,9 @@ impl<A: Application> Sandbox<A> {
         self.context.time = WallTime(context.time.0 + 1);
         self.context.sequence = context.sequence.next();
         let call = Call { context: &context, operation, authorship };
-        let (undo, room) = (&mut UndoLog::default(), AnswerBudget::of_block(1));
-        match attempt_twice(&self.application, &mut self.store, call, undo, room) {
+        match attempt_twice(&self.application, &mut self.store, call, AnswerBudget::of_block(1)) {
             Ok(done) => {
+                self.store.end_operation();
                 if let Some(message) = done.panic {
                     panic!("the application panicked: {message}");
                 }

@@ -239,7 +239,7 @@ impl Sessions<'_> {
     }
 
     fn save_shared(&mut self, shared: &Shared) -> Result<(), SessionError> {
-        self.0.write(&layout::admission(), Some(encode(shared).into()), None).map_err(Some)
+        self.0.write(&layout::admission(), Some(encode(shared).into())).map_err(Some)
     }
 
     /// Applies the rate limit for new sessions. Returns true, and consumes a token, if a session
@@ -284,7 +284,7 @@ impl Sessions<'_> {
         session.held_bytes = session.held_bytes.saturating_add(bytes);
         shared.held_bytes = shared.held_bytes.saturating_add(bytes);
         self.save_shared(&shared)?;
-        self.0.write(&layout::held(key, held.body.nonce), Some(encoded.into()), None).map_err(Some)
+        self.0.write(&layout::held(key, held.body.nonce), Some(encoded.into())).map_err(Some)
     }
 
     /// Removes and returns the held request with the session's next nonce, if there is one.
@@ -303,7 +303,7 @@ impl Sessions<'_> {
         session.held_bytes = session.held_bytes.saturating_sub(bytes);
         shared.held_bytes = shared.held_bytes.saturating_sub(bytes);
         self.save_shared(&shared)?;
-        self.0.write(&layout::held(key, session.next), None, None).map_err(Some)?;
+        self.0.write(&layout::held(key, session.next), None).map_err(Some)?;
         Ok(Some(held))
     }
 }

@@ -15,13 +15,9 @@
 //! served to a peer without reading any other bucket.
 
 use crate::state::key::Key;
-use outvote_types::limits::MAX_KEY_BYTES;
+use outvote_application::MAX_APPLICATION_KEY_BYTES;
 use outvote_types::{Nonce, PublicKey};
 use std::ops::RangeInclusive;
-
-/// Maximum length in bytes of an application's key. It is one less than the wire limit, because
-/// each key gets a one-byte prefix.
-pub const MAX_APPLICATION_KEY_BYTES: usize = MAX_KEY_BYTES - 1;
 
 pub(crate) const FORMAT: &[u8] = b"\x00mformat";
 pub(crate) const GENESIS: &[u8] = b"\x00mgenesis";

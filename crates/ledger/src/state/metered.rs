@@ -1,12 +1,14 @@
 //! The read budget for queries that go through consensus. Every replica performs their reads while
 //! executing the block, so the reads must be limited.
 
-use crate::state::access::{Fault, FaultCell, note};
+use crate::state::application_storage::{read, read_range};
 use crate::state::backend::{BackendError, Value};
 use crate::state::key::Key;
-use crate::state::members::Members;
 use crate::state::merge::{Extent, Pairs};
 use crate::state::state_source::StateSource;
+use crate::state::store::Store;
+use outvote_application::Members;
+use outvote_application::host::{Fault, FaultCell, ReadStorage, Rows};
 use std::cell::Cell;
 
 /// The number of entries that a query may read free of charge, about as many as a typical operation
@@ -22,7 +24,7 @@ const PART_BYTES: usize = 4096;
 
 /// A view of the state that enforces the read budget of an ordered query.
 pub(crate) struct MeteredState<'a> {
-    source: &'a dyn StateSource,
+    source: &'a Store,
     faults: &'a FaultCell,
     /// The maximum number of entries that the query may read.
     most: usize,
@@ -34,7 +36,7 @@ impl<'a> MeteredState<'a> {
     /// Creates a view whose read budget corresponds to `room` bytes of the result budget. If `room`
     /// is `None`, the query may not read at all.
     pub(crate) fn new(
-        source: &'a dyn StateSource,
+        source: &'a Store,
         faults: &'a FaultCell,
         room: Option<usize>,
         entries: &'a Cell<usize>,
@@ -66,19 +68,29 @@ impl<'a> MeteredState<'a> {
     /// Rejects the query, whatever response it returns.
     fn refuse(&self) {
         let message = "the ordered questions of this request, or block, read too much: ask fewer at once";
-        note(self.faults, Fault::Limit("reads-too-much", message));
+        self.faults.record(Fault::rejected("reads-too-much", message));
     }
 }
 
-impl StateSource for MeteredState<'_> {
+impl ReadStorage for MeteredState<'_> {
+    fn read(&self, key: &[u8], is_counted: bool) -> Result<Option<Vec<u8>>, Fault> {
+        if is_counted { read(self, key) } else { read(self.source, key) }
+    }
+
+    fn read_range(&self, from: &[u8], to: &[u8], limit: usize, is_descending: bool) -> Result<Rows, Fault> {
+        read_range(self, from, to, limit, is_descending)
+    }
+
     fn is_ordered(&self) -> bool {
         true
     }
 
     fn members(&self) -> Option<&Members> {
-        self.source.members()
+        self.source.committee()
     }
+}
 
+impl StateSource for MeteredState<'_> {
     fn get(&self, key: &Key) -> Result<Option<Value>, BackendError> {
         if self.left() == 0 {
             self.refuse();
@@ -87,10 +99,6 @@ impl StateSource for MeteredState<'_> {
         let value = self.source.get(key)?;
         let further = value.as_ref().map_or(0, |value| value.len() / PART_BYTES);
         Ok(if self.may_keep(1 + further) { value } else { None })
-    }
-
-    fn get_uncounted(&self, key: &Key) -> Result<Option<Value>, BackendError> {
-        self.source.get_uncounted(key)
     }
 
     fn range(&self, from: &Key, to: &Key, extent: Extent) -> Result<Pairs, BackendError> {

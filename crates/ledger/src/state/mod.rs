@@ -1,11 +1,10 @@
 //! The replicated state: an ordered key-value store, its digest and its checkpoints.
 //!
-//! The application accesses the state through [`StateReader`] and [`StateWriter`] (`access`).
+//! The application accesses the state through [`StateReader`] and [`StateWriter`].
 //! Writes go to an in-memory overlay (`store`) on top of a [`Backend`], and [`lthash`] keeps the
 //! digest up to date. This module knows nothing about executing blocks, requests or peers.
 
-mod access;
-mod authorship;
+mod application_storage;
 pub mod backend;
 mod bucket_set;
 pub mod checkpoint;
@@ -17,7 +16,6 @@ mod key;
 mod key_map;
 pub(crate) mod layout;
 pub mod lthash;
-pub mod members;
 mod merge;
 mod metered;
 mod overlay_entry;
@@ -25,16 +23,12 @@ mod state_source;
 mod store;
 mod undo;
 
-pub use access::{MAX_OPERATION_WRITE_BYTES, MAX_RANGE_BYTES, StateReader, StateWriter};
-pub use authorship::Authorship;
 pub use backend::{Backend, BackendError, BackendSnapshot, HASHES_PER_DISK_ROW, Value, Writes};
 pub use checkpoint::{CheckpointState, MAX_CHUNK_BYTES, MAX_SNAPSHOTS};
 pub use hash_memo::HashMemo;
-pub use layout::MAX_APPLICATION_KEY_BYTES;
 pub use lthash::{LtHash, bucket_of, state_root};
-pub use members::Members;
+pub use outvote_application::{Authorship, MAX_APPLICATION_KEY_BYTES, Members, StateReader, StateWriter};
 
-pub(crate) use access::FaultCell;
 pub(crate) use backend::Row;
 pub(crate) use bucket_set::BucketSet;
 pub(crate) use checkpoint::{Checkpoints, PendingCheckpoint};
@@ -46,4 +40,3 @@ pub(crate) use merge::Pairs;
 pub(crate) use metered::MeteredState;
 pub(crate) use state_source::StateSource;
 pub(crate) use store::Store;
-pub(crate) use undo::UndoLog;

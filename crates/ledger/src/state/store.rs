@@ -11,11 +11,11 @@ use crate::state::key::Key;
 use crate::state::key_map::KeyMap;
 use crate::state::layout;
 use crate::state::lthash::{BUCKET_BYTES, Buckets, LtHash, is_empty_sum};
-use crate::state::members::Members;
 use crate::state::merge::{Extent, Pairs, merge};
 use crate::state::overlay_entry::{Change, OverlayEntry};
 use crate::state::state_source::StateSource;
 use crate::state::undo::UndoLog;
+use outvote_application::Members;
 use outvote_types::Digest;
 use outvote_types::planted::{self, Bug};
 use std::convert::Infallible;
@@ -57,6 +57,8 @@ pub(crate) struct Store {
     /// The committee that the application sees. `None` if it has not been set, as in an
     /// application's unit tests.
     members: Option<Arc<Members>>,
+    /// The current operation's writes. It is empty between operations.
+    undo: UndoLog,
 }
 
 impl Store {
@@ -66,8 +68,8 @@ impl Store {
         let Some(buckets) = read_sums(&*backend)? else { return Ok(None) };
         let (overlay, change) = (KeyMap::default(), Change::default());
         let (is_under_way, kept_bytes, changed) = (false, 0, BucketSet::default());
-        let members = None;
-        Ok(Some(Self { backend, is_under_way, overlay, kept_bytes, change, buckets, changed, memo, members }))
+        let (members, undo) = (None, UndoLog::default());
+        Ok(Some(Self { backend, is_under_way, overlay, kept_bytes, change, buckets, changed, memo, members, undo }))
     }
 
     /// Rolls back to the backend's savepoint and discards all later writes. Returns false if there
@@ -85,6 +87,10 @@ impl Store {
 
     pub(crate) fn set_members(&mut self, members: Members) {
         self.members = Some(Arc::new(members));
+    }
+
+    pub(super) fn committee(&self) -> Option<&Members> {
+        self.members.as_deref()
     }
 
     pub(crate) fn backend(&self) -> &dyn Backend {
@@ -125,22 +131,27 @@ impl Store {
         self.change = Change::default();
     }
 
-    /// Writes to the overlay. If `undo` is given, the write is recorded there so that it can be
-    /// rolled back.
-    pub(crate) fn write(
-        &mut self,
-        key: &Key,
-        value: Option<Value>,
-        undo: Option<&mut UndoLog>,
-    ) -> Result<(), BackendError> {
-        // Look the key up only once, because this is the hottest path in execution.
-        let make = || self.backend.get(key).map(|stored| OverlayEntry::of(key, stored));
-        let at = self.overlay.find_or_make(key, make)?;
-        let before = self.set(at, value);
-        if let Some(undo) = undo {
-            undo.writes.push((at, before));
-        }
+    /// Writes to the overlay. The write cannot be rolled back.
+    pub(crate) fn write(&mut self, key: &Key, value: Option<Value>) -> Result<(), BackendError> {
+        let at = self.position(key)?;
+        self.set(at, value);
         Ok(())
+    }
+
+    /// Writes to the overlay, and records the write in the current operation's undo log.
+    pub(super) fn write_with_undo(&mut self, key: &Key, value: Option<&[u8]>) -> Result<(), BackendError> {
+        let value = value.map(|value| self.undo.value(value));
+        // Look the key up only once, because this is the hottest path in execution.
+        let at = self.position(key)?;
+        let before = self.set(at, value);
+        self.undo.writes.push((at, before));
+        Ok(())
+    }
+
+    /// Returns the position of the overlay entry for `key`, and creates the entry if necessary.
+    fn position(&mut self, key: &Key) -> Result<usize, BackendError> {
+        let make = || self.backend.get(key).map(|stored| OverlayEntry::of(key, stored));
+        self.overlay.find_or_make(key, make)
     }
 
     /// Sets the value of the overlay entry at position `at`, and returns its previous value.
@@ -157,16 +168,21 @@ impl Store {
         self.set(at, Some(value));
     }
 
-    /// Rolls back the writes recorded in `undo`.
-    pub(crate) fn roll_back(&mut self, undo: &mut UndoLog) {
-        while let Some((at, before)) = undo.writes.pop() {
+    /// Makes the current operation's writes final.
+    pub(crate) fn end_operation(&mut self) {
+        self.undo.clear();
+    }
+
+    /// Rolls back the current operation's writes.
+    pub(crate) fn roll_back(&mut self) {
+        while let Some((at, before)) = self.undo.writes.pop() {
             self.set(at, before);
         }
     }
 
-    /// Returns the net effect of the writes recorded in `undo`.
-    pub(crate) fn effect(&mut self, undo: &UndoLog) -> Writes {
-        let written = undo.writes.iter().filter_map(|(at, _)| {
+    /// Returns the net effect of the current operation's writes.
+    pub(crate) fn effect(&mut self) -> Writes {
+        let written = self.undo.writes.iter().filter_map(|(at, _)| {
             let (key, entry) = self.overlay.at(*at)?;
             Some((key.clone(), entry.current.clone()))
         });
@@ -189,6 +205,7 @@ impl Store {
     /// Hashes the keys that have not been written for a while, which leaves less work for the next
     /// flush. Called after each block.
     pub(crate) fn end_block(&mut self) {
+        self.undo.end_block();
         self.fold_listed_before(self.change.writes.saturating_sub(RESTS_WRITES), usize::MAX);
     }
 
@@ -341,10 +358,6 @@ fn read_sums(backend: &dyn Backend) -> Result<Option<Buckets>, BackendError> {
 }
 
 impl StateSource for Store {
-    fn members(&self) -> Option<&Members> {
-        self.members.as_deref()
-    }
-
     fn get(&self, key: &Key) -> Result<Option<Value>, BackendError> {
         match self.overlay.get(key) {
             Some(entry) => Ok(entry.current.clone()),

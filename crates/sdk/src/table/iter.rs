@@ -2,8 +2,7 @@
 
 use crate::codec::Codec;
 use crate::table::{Key, Table};
-use outvote_ledger::StateReader;
-use outvote_ledger::state::MAX_RANGE_BYTES;
+use outvote_application::{MAX_RANGE_BYTES, StateReader};
 use outvote_types::limits::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
 use std::iter::FusedIterator;
 use std::vec;

@@ -9,7 +9,7 @@ pub use iter::Iter;
 pub use key::{AsKey, Key};
 
 use crate::codec::{Codec, with_scratch};
-use outvote_ledger::{StateReader, StateWriter};
+use outvote_application::{StateReader, StateWriter};
 use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Bound;

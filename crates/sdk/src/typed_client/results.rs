@@ -5,7 +5,7 @@ use crate::codec::{Codec, CodecError};
 use crate::state_machine::StateMachine;
 use crate::typed_client::error::CallError;
 use outvote_client::Rejected;
-use outvote_ledger::Answer;
+use outvote_application::Answer;
 
 /// Encodes a command or query. Debug builds also decode it again, because a replica's rejection
 /// does not say why decoding failed, and some unsupported serde attributes only fail then.

@@ -2,9 +2,9 @@
 
 use super::{Executed, Executor, ExecutorConfig};
 use crate::error::ExecutionError;
-use crate::execution::application::Application;
+use outvote_application::Application;
 use crate::execution::session_cache::SessionCache;
-use crate::state::{Backend, BackendError, Checkpoints, HashMemo, Store, UndoLog, Writes, layout};
+use crate::state::{Backend, BackendError, Checkpoints, HashMemo, Store, Writes, layout};
 use borsh::BorshDeserialize;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Origin, Sequence, decode, encode};
@@ -76,7 +76,6 @@ impl Executor {
             outvoted,
             committees: Vec::new(),
             is_stopped: false,
-            undo: UndoLog::default(),
         };
         if executor.executed.is_checkpoint() && executor.installing.is_none() {
             executor.take_snapshot()?;

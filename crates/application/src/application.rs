@@ -1,6 +1,6 @@
 //! The `Application` trait, which users implement to define their replicated state machine.
 
-use crate::state::{StateReader, StateWriter};
+use crate::{StateReader, StateWriter};
 use outvote_types::{Answer, Operation, PublicKey, Sequence, WallTime};
 
 /// The inputs that an application may use besides the operation and the state. All honest replicas
@@ -38,7 +38,7 @@ pub struct Context {
 /// - Use integers and checked arithmetic such as `checked_add`. Overflow panics in some builds and
 ///   wraps in others, and functions such as `f64::sin` differ between machines.
 ///
-/// To find non-determinism, use [`Sandbox`](crate::Sandbox) in your tests, or run replicas built
+/// To find non-determinism, use `Sandbox` in your tests, or run replicas built
 /// with debug assertions, which execute each operation twice and log any difference. If
 /// non-determinism reaches production, a replica that diverges from the others repairs its state
 /// again and again. If all replicas diverge, no request in that block gets an outcome, no matter
@@ -55,7 +55,7 @@ pub struct Context {
 /// Once all replicas run the new program, switch versions with an operation:
 ///
 /// ```
-/// # use outvote_ledger::{Answer, StateWriter};
+/// # use outvote_application::{Answer, StateWriter};
 /// # fn apply_first(_: &[u8], _: &mut StateWriter<'_>) -> Answer { Answer::done(Vec::new()) }
 /// # fn apply_second(_: &[u8], _: &mut StateWriter<'_>) -> Answer { Answer::done(Vec::new()) }
 /// fn apply(operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
@@ -70,7 +70,7 @@ pub struct Context {
 /// # Example
 ///
 /// ```
-/// # use outvote_ledger as outvote;
+/// # use outvote_application as outvote;
 /// use outvote::{Answer, Application, Context, StateReader, StateWriter};
 ///
 /// /// Counts how often it was called.

@@ -1,12 +1,13 @@
 //! An author's signature on an operation, for applications that want to store it.
 
-use outvote_types::{Nonce, Operation, Signature};
+use outvote_types::{Nonce, Signature};
 
 /// The author's signature on the operation being applied, with the nonce and index that it covers
 /// (M10).
 ///
 /// The replicas have already verified the signature. Anyone can verify it again using the
-/// `Context`, the operation's bytes and [`Operation::author_signing_bytes`].
+/// `Context`, the operation's bytes and
+/// [`Operation::author_signing_bytes`](outvote_types::Operation::author_signing_bytes).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Authorship {
     /// The request's nonce.
@@ -15,10 +16,4 @@ pub struct Authorship {
     pub index: u32,
     /// The author's signature.
     pub signature: Signature,
-}
-
-impl Authorship {
-    pub(crate) fn of(operation: &Operation, nonce: Nonce, index: u32) -> Option<Self> {
-        operation.author.as_ref().map(|author| Self { nonce, index, signature: author.signature })
-    }
 }

@@ -1,86 +1,46 @@
 //! The application's interface to the state, which is an ordered key-value store.
 
-use crate::state::authorship::Authorship;
-use crate::state::backend::{BackendError, Value};
-use crate::state::layout::{self, MAX_APPLICATION_KEY_BYTES};
-use crate::state::members::Members;
-use crate::state::merge::Extent;
-use crate::state::state_source::StateSource;
-use crate::state::store::Store;
-use crate::state::undo::UndoLog;
-use outvote_types::Answer;
-use outvote_types::limits::MAX_VALUE_BYTES;
-use std::cell::{Cell, RefCell};
+use crate::host::{Fault, FaultCell, ReadStorage, Rows, WriteStorage};
+use crate::{Authorship, Members};
+use outvote_types::limits::{MAX_KEY_BYTES, MAX_VALUE_BYTES};
+use std::cell::Cell;
 
+/// Maximum length in bytes of an application's key. It is one less than the wire limit, because
+/// each key gets a one-byte prefix.
+pub const MAX_APPLICATION_KEY_BYTES: usize = MAX_KEY_BYTES - 1;
 /// Maximum number of bytes that one operation may write, counting both keys and values.
 pub const MAX_OPERATION_WRITE_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum number of bytes that one range read may return.
 pub const MAX_RANGE_BYTES: usize = 16 * 1024 * 1024;
 
-/// An error during the application's access to the state. Only an operation's first error is kept.
-pub(crate) enum Fault {
-    /// The operation exceeded a limit, so every replica rejects it with this code and message.
-    Limit(&'static str, &'static str),
-    /// The application called [`StateReader::reject`] with this rejection.
-    Rejected(Answer),
-    /// This replica's database failed, so the replica must stop.
-    Backend(BackendError),
-}
-
-impl Fault {
-    /// Converts an exceeded limit to a rejection, and returns a database failure as an error.
-    pub(crate) fn into_answer(self) -> Result<Answer, BackendError> {
-        match self {
-            Self::Limit(code, message) => Ok(Answer::refused(code, message)),
-            Self::Rejected(answer) => Ok(answer),
-            Self::Backend(error) => Err(error),
-        }
-    }
-}
-
-/// Holds an operation's first fault until the operation returns.
-pub(crate) type FaultCell = RefCell<Option<Fault>>;
-
-/// Records `fault` unless an earlier one has been recorded.
-pub(crate) fn note(cell: &FaultCell, fault: Fault) {
-    cell.borrow_mut().get_or_insert(fault);
-}
-
 /// Read-only access to the application's state, which is a key-value store. Keys are byte strings
 /// in lexicographic order.
 #[derive(Clone, Copy)]
 pub struct StateReader<'a> {
-    source: &'a dyn StateSource,
-    faults: &'a FaultCell,
+    pub(crate) storage: &'a dyn ReadStorage,
+    pub(crate) faults: &'a FaultCell,
 }
 
 impl<'a> StateReader<'a> {
-    pub(crate) fn new(source: &'a dyn StateSource, faults: &'a FaultCell) -> Self {
-        Self { source, faults }
-    }
-
     /// Returns the committee that runs the application, including its public keys. Like the state,
-    /// it is the same on every replica. Returns `None` in a [`Sandbox`](crate::Sandbox) that was
-    /// not given a committee.
+    /// it is the same on every replica. Returns `None` in a `Sandbox` that was not given
+    /// a committee.
     #[must_use]
     pub fn members(&self) -> Option<&'a Members> {
-        self.source.members()
+        self.storage.members()
     }
 
     /// Returns true while answering a query that went through consensus. The response to such a
     /// query is stored in a block, where any client can read it for as long as the block is kept.
     #[must_use]
     pub fn is_ordered(&self) -> bool {
-        self.source.is_ordered()
+        self.storage.is_ordered()
     }
 
     /// Returns the value stored under `key`, if there is one.
     #[must_use]
     pub fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        if key.len() > MAX_APPLICATION_KEY_BYTES {
-            return None;
-        }
-        self.checked(self.source.get(&layout::application(key)))?.map(|value| value.to_vec())
+        self.read(key, true)
     }
 
     /// Like [`get`](Self::get), but does not count against the read limit for queries that go
@@ -91,10 +51,14 @@ impl<'a> StateReader<'a> {
     /// does not.
     #[must_use]
     pub fn get_uncounted(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.read(key, false)
+    }
+
+    fn read(&self, key: &[u8], is_counted: bool) -> Option<Vec<u8>> {
         if key.len() > MAX_APPLICATION_KEY_BYTES {
             return None;
         }
-        self.checked(self.source.get_uncounted(&layout::application(key)))?.map(|value| value.to_vec())
+        self.checked(self.storage.read(key, is_counted))?
     }
 
     /// Returns the first `limit` key-value pairs with `from <= key < to`, in ascending key order.
@@ -105,29 +69,22 @@ impl<'a> StateReader<'a> {
     /// `range-too-large`. Use a smaller `limit` to avoid that.
     #[must_use]
     pub fn range(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        self.read_range(from, to, Extent { limit, bytes_max: MAX_RANGE_BYTES, is_descending: false })
+        self.read_range(from, to, limit, false)
     }
 
     /// Like [`range`](Self::range), but returns the last `limit` pairs, in descending key order.
     #[must_use]
     pub fn range_rev(&self, from: &[u8], to: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        self.read_range(from, to, Extent { limit, bytes_max: MAX_RANGE_BYTES, is_descending: true })
+        self.read_range(from, to, limit, true)
     }
 
-    fn read_range(&self, from: &[u8], to: &[u8], extent: Extent) -> Vec<(Vec<u8>, Vec<u8>)> {
+    fn read_range(&self, from: &[u8], to: &[u8], limit: usize, is_descending: bool) -> Rows {
         // A rejected operation's deletions may be ignored, so a loop that deletes the first entry
         // until none is left would never end. Ordered queries are still charged for their reads.
-        if self.faults.borrow().is_some() && !self.is_ordered() {
+        if self.faults.has_fault() && !self.is_ordered() {
             return Vec::new();
         }
-        let upper = if to.is_empty() { layout::application_end() } else { layout::application_bound(to) };
-        let found = self.source.range(&layout::application_bound(from), &upper, extent);
-        let Some(pairs) = self.checked(found) else { return Vec::new() };
-        if pairs.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>() > MAX_RANGE_BYTES {
-            note(self.faults, Fault::Limit("range-too-large", "one range holds more than 16 MiB"));
-            return Vec::new();
-        }
-        pairs.into_iter().map(|(key, value)| (key[1..].to_vec(), value.to_vec())).collect()
+        self.checked(self.storage.read_range(from, to, limit, is_descending)).unwrap_or_default()
     }
 
     /// Returns the first `limit` key-value pairs whose keys start with `prefix`, in ascending key
@@ -141,13 +98,13 @@ impl<'a> StateReader<'a> {
     /// to return. This is for helper functions that cannot return an error to their caller. If it
     /// is called several times, or a limit was exceeded before, the first rejection is used.
     pub fn reject(&self, code: &str, message: &str) {
-        note(self.faults, Fault::Rejected(Answer::refused(code, message)));
+        self.faults.record(Fault::rejected(code, message));
     }
 
-    fn checked<T>(&self, result: Result<T, BackendError>) -> Option<T> {
-        // On a database error the application sees no value. That is harmless, because the recorded
+    fn checked<T>(&self, result: Result<T, Fault>) -> Option<T> {
+        // After an error the application sees no value. That is harmless, because the recorded
         // fault discards the operation's result.
-        result.map_err(|error| note(self.faults, Fault::Backend(error))).ok()
+        result.map_err(|fault| self.faults.record(fault)).ok()
     }
 }
 
@@ -171,25 +128,15 @@ fn behind_prefix(prefix: &[u8]) -> Vec<u8> {
 /// operation may write at most [`MAX_OPERATION_WRITE_BYTES`] in total. An operation that exceeds a
 /// limit is rejected and rolled back, whatever result it returns.
 pub struct StateWriter<'a> {
-    store: &'a mut Store,
-    undo: &'a mut UndoLog,
-    faults: &'a FaultCell,
-    is_concealed: &'a Cell<bool>,
-    authorship: Option<Authorship>,
-    written_bytes: usize,
+    // The `'static` bound keeps this type covariant in `'a`.
+    pub(crate) storage: &'a mut (dyn WriteStorage + 'static),
+    pub(crate) faults: &'a FaultCell,
+    pub(crate) is_concealed: &'a Cell<bool>,
+    pub(crate) authorship: Option<Authorship>,
+    pub(crate) written_bytes: usize,
 }
 
-impl<'a> StateWriter<'a> {
-    pub(crate) fn new(
-        store: &'a mut Store,
-        undo: &'a mut UndoLog,
-        faults: &'a FaultCell,
-        is_concealed: &'a Cell<bool>,
-        authorship: Option<Authorship>,
-    ) -> Self {
-        Self { store, undo, faults, is_concealed, authorship, written_bytes: 0 }
-    }
-
+impl StateWriter<'_> {
     /// Returns the author's signature on this operation, if it carries one. Store the signature if
     /// readers must be able to verify for themselves who wrote something.
     #[must_use]
@@ -210,7 +157,7 @@ impl<'a> StateWriter<'a> {
     /// Returns a read-only view of the state, so that operations and queries can share code.
     #[must_use]
     pub fn reader(&self) -> StateReader<'_> {
-        StateReader::new(&*self.store, self.faults)
+        StateReader { storage: &*self.storage, faults: self.faults }
     }
 
     /// Returns the value stored under `key`, if there is one.
@@ -243,10 +190,9 @@ impl<'a> StateWriter<'a> {
     /// Stores `value` under `key`, replacing any previous value.
     pub fn put(&mut self, key: &[u8], value: &[u8]) {
         if value.len() > MAX_VALUE_BYTES {
-            note(self.faults, Fault::Limit("value-too-long", "a value exceeds 1 MiB"));
+            self.faults.record(Fault::rejected("value-too-long", "a value exceeds 1 MiB"));
             return;
         }
-        let value = self.undo.value(value);
         self.write(key, Some(value));
     }
 
@@ -255,18 +201,18 @@ impl<'a> StateWriter<'a> {
         self.write(key, None);
     }
 
-    fn write(&mut self, key: &[u8], value: Option<Value>) {
+    fn write(&mut self, key: &[u8], value: Option<&[u8]>) {
         if key.len() > MAX_APPLICATION_KEY_BYTES {
-            note(self.faults, Fault::Limit("key-too-long", "a key exceeds 1023 bytes"));
+            self.faults.record(Fault::rejected("key-too-long", "a key exceeds 1023 bytes"));
             return;
         }
-        self.written_bytes += key.len() + value.as_ref().map_or(0, |value| value.len());
+        self.written_bytes += key.len() + value.map_or(0, <[u8]>::len);
         if self.written_bytes > MAX_OPERATION_WRITE_BYTES {
-            note(self.faults, Fault::Limit("too-much-written", "one operation writes more than 16 MiB"));
+            self.faults.record(Fault::rejected("too-much-written", "one operation writes more than 16 MiB"));
             return;
         }
-        if let Err(error) = self.store.write(&layout::application(key), value, Some(self.undo)) {
-            note(self.faults, Fault::Backend(error));
+        if let Err(fault) = self.storage.write_undoable(key, value) {
+            self.faults.record(fault);
         }
     }
 }

@@ -1,0 +1,22 @@
+//! The interface between a replicated application and the replica that runs it. This crate is
+//! internal to Outvote; applications should depend on `outvote` instead.
+//!
+//! An [`Application`] reads and writes its state through a [`StateReader`] or a [`StateWriter`],
+//! which enforce the size limits. The ledger provides the storage behind them by implementing the
+//! traits in [`host`]. A client can therefore name an application's types without building the
+//! ledger.
+
+pub mod host;
+
+mod access;
+mod application;
+mod authorship;
+mod members;
+
+pub use access::{
+    MAX_APPLICATION_KEY_BYTES, MAX_OPERATION_WRITE_BYTES, MAX_RANGE_BYTES, StateReader, StateWriter,
+};
+pub use application::{Application, Context};
+pub use authorship::Authorship;
+pub use members::Members;
+pub use outvote_types::Answer;

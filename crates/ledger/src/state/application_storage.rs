@@ -1,0 +1,59 @@
+//! Gives the application access to its part of the key space.
+
+use crate::state::backend::BackendError;
+use crate::state::layout;
+use crate::state::merge::Extent;
+use crate::state::state_source::StateSource;
+use crate::state::store::Store;
+use outvote_application::host::{Fault, ReadStorage, Rows, WriteStorage};
+use outvote_application::{MAX_RANGE_BYTES, Members};
+
+impl ReadStorage for Store {
+    fn read(&self, key: &[u8], _: bool) -> Result<Option<Vec<u8>>, Fault> {
+        read(self, key)
+    }
+
+    fn read_range(&self, from: &[u8], to: &[u8], limit: usize, is_descending: bool) -> Result<Rows, Fault> {
+        read_range(self, from, to, limit, is_descending)
+    }
+
+    fn is_ordered(&self) -> bool {
+        false
+    }
+
+    fn members(&self) -> Option<&Members> {
+        self.committee()
+    }
+}
+
+impl WriteStorage for Store {
+    fn write_undoable(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), Fault> {
+        self.write_with_undo(&layout::application(key), value).map_err(database_fault)
+    }
+}
+
+/// Reads the value of one of the application's keys.
+pub(super) fn read(source: &impl StateSource, key: &[u8]) -> Result<Option<Vec<u8>>, Fault> {
+    Ok(source.get(&layout::application(key)).map_err(database_fault)?.map(|value| value.to_vec()))
+}
+
+/// Reads a range of the application's keys. An empty `to` means that there is no upper bound.
+pub(super) fn read_range(
+    source: &impl StateSource,
+    from: &[u8],
+    to: &[u8],
+    limit: usize,
+    is_descending: bool,
+) -> Result<Rows, Fault> {
+    let upper = if to.is_empty() { layout::application_end() } else { layout::application_bound(to) };
+    let extent = Extent { limit, bytes_max: MAX_RANGE_BYTES, is_descending };
+    let pairs = source.range(&layout::application_bound(from), &upper, extent).map_err(database_fault)?;
+    if pairs.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>() > MAX_RANGE_BYTES {
+        return Err(Fault::rejected("range-too-large", "one range holds more than 16 MiB"));
+    }
+    Ok(pairs.into_iter().map(|(key, value)| (key[1..].to_vec(), value.to_vec())).collect())
+}
+
+fn database_fault(error: BackendError) -> Fault {
+    Fault::Database(error.0)
+}
