@@ -55,6 +55,7 @@ impl<'a> StateReader<'a> {
     }
 
     fn read(&self, key: &[u8], is_counted: bool) -> Option<Vec<u8>> {
+        self.faults.on_access();
         if key.len() > MAX_APPLICATION_KEY_BYTES {
             return None;
         }
@@ -79,8 +80,9 @@ impl<'a> StateReader<'a> {
     }
 
     fn read_range(&self, from: &[u8], to: &[u8], limit: usize, is_descending: bool) -> Rows {
-        // A rejected operation's deletions may be ignored, so a loop that deletes the first entry
-        // until none is left would never end. Ordered queries are still charged for their reads.
+        self.faults.on_access();
+        // A rejected operation's result is already decided, so skip the work. Ordered queries are
+        // still charged for their reads.
         if self.faults.has_fault() && !self.is_ordered() {
             return Vec::new();
         }
@@ -127,6 +129,10 @@ fn behind_prefix(prefix: &[u8]) -> Vec<u8> {
 /// A key may have at most [`MAX_APPLICATION_KEY_BYTES`] bytes and a value at most 1 MiB. One
 /// operation may write at most [`MAX_OPERATION_WRITE_BYTES`] in total. An operation that exceeds a
 /// limit is rejected and rolled back, whatever result it returns.
+///
+/// After such a rejection your code keeps running, but its writes may be ignored. If it uses the
+/// state more than 256 further times, the replica stops it by unwinding, as a panic would. A loop
+/// that waits for one of its own writes therefore cannot hang the replicas.
 pub struct StateWriter<'a> {
     // The `'static` bound keeps this type covariant in `'a`.
     pub(crate) storage: &'a mut (dyn WriteStorage + 'static),
@@ -189,10 +195,6 @@ impl StateWriter<'_> {
 
     /// Stores `value` under `key`, replacing any previous value.
     pub fn put(&mut self, key: &[u8], value: &[u8]) {
-        if value.len() > MAX_VALUE_BYTES {
-            self.faults.record(Fault::rejected("value-too-long", "a value exceeds 1 MiB"));
-            return;
-        }
         self.write(key, Some(value));
     }
 
@@ -202,6 +204,11 @@ impl StateWriter<'_> {
     }
 
     fn write(&mut self, key: &[u8], value: Option<&[u8]>) {
+        self.faults.on_access();
+        if value.is_some_and(|value| value.len() > MAX_VALUE_BYTES) {
+            self.faults.record(Fault::rejected("value-too-long", "a value exceeds 1 MiB"));
+            return;
+        }
         if key.len() > MAX_APPLICATION_KEY_BYTES {
             self.faults.record(Fault::rejected("key-too-long", "a key exceeds 1023 bytes"));
             return;

@@ -5,6 +5,10 @@ use crate::{Authorship, Members, StateReader, StateWriter};
 use outvote_types::Answer;
 use std::cell::{Cell, RefCell};
 
+/// How often an operation may use the state after a fault before it is stopped. Most operations
+/// return well before that, and so keep their chance to call [`StateWriter::conceal`].
+const MAX_ACCESSES_AFTER_FAULT: u32 = 256;
+
 /// Keys with their values.
 pub type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
@@ -60,6 +64,7 @@ impl Fault {
 #[derive(Debug, Default)]
 pub struct FaultCell {
     first: RefCell<Option<Fault>>,
+    accesses_after_fault: Cell<u32>,
 }
 
 impl FaultCell {
@@ -72,6 +77,27 @@ impl FaultCell {
     #[must_use]
     pub fn into_inner(self) -> Option<Fault> {
         self.first.into_inner()
+    }
+
+    /// Returns true if the operation was stopped because it kept using the state after a fault.
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        self.accesses_after_fault.get() > MAX_ACCESSES_AFTER_FAULT
+    }
+
+    /// Called before each read and write. After a fault, writes may be ignored and reads may find
+    /// nothing, so a loop that waits for the state to change would never end. This unwinds out of
+    /// such a loop. The operation's result is its first fault, wherever it is stopped.
+    pub(crate) fn on_access(&self) {
+        if !self.has_fault() {
+            return;
+        }
+        self.accesses_after_fault.update(|count| count.saturating_add(1));
+        // A destructor may use the state, and unwinding out of it a second time would abort.
+        if self.is_stopped() && !std::thread::panicking() {
+            // Unlike `panic!`, this does not call the panic hook, so clients cannot flood the log.
+            std::panic::resume_unwind(Box::new("the operation was stopped after its rejection"));
+        }
     }
 
     pub(crate) fn has_fault(&self) -> bool {

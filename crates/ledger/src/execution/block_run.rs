@@ -225,11 +225,7 @@ impl BlockRun<'_> {
 
     /// Asks the application whether to conceal an operation that is not passed to `apply`.
     fn is_concealed(&self, operation: &Operation) -> bool {
-        let faults = FaultCell::default();
-        let state = host::reader(&*self.store, &faults);
-        let conceals = || self.application.conceals(operation, &state);
-        // If the application panics, conceal the operation to be safe.
-        catch_unwind(AssertUnwindSafe(conceals)).unwrap_or(true)
+        conceals(self.application, self.store, operation)
     }
 
     /// Marks the most recent operation's payload as concealed if `is_concealed` is true.
@@ -271,6 +267,13 @@ impl BlockRun<'_> {
 
 fn author(body: &RequestBody, operation: &Operation) -> PublicKey {
     operation.author.as_ref().map_or(body.session, |author| author.key)
+}
+
+fn conceals(application: &dyn Application, store: &Store, operation: &Operation) -> bool {
+    let faults = FaultCell::default();
+    let state = host::reader(store, &faults);
+    // If the application panics, conceal the operation to be safe.
+    catch_unwind(AssertUnwindSafe(|| application.conceals(operation, &state))).unwrap_or(true)
 }
 
 /// Returns the author's signature on the operation at `index` of a request, if it carries one.
@@ -323,14 +326,16 @@ pub(crate) fn attempt(
             &mut host::writer(store, &faults, &is_concealed, authorship),
         )
     }));
+    let is_stopped = faults.is_stopped();
     let mut done = judge(outcome, faults)?;
     done.reading = MeteredState::room_of(entries.get());
-    done.is_concealed = is_concealed.get();
     // E12: reject the operation if its result exceeds the budget, before its writes take effect.
     done.answer = room.fit(done.answer);
     if matches!(done.answer, Answer::Refused { .. }) {
         store.roll_back();
     }
+    // A stopped operation may not have reached its call to `conceal`.
+    done.is_concealed = is_concealed.get() || (is_stopped && conceals(application, store, operation));
     Ok(done)
 }
 

@@ -68,7 +68,8 @@ impl ReadState for StateWriter<'_> {
 /// | `unreadable-table` | A stored key or value does not match the table's types |
 ///
 /// Your code keeps running after such a failure, but further writes may be ignored and iterators
-/// may end early.
+/// may end early. If it keeps using the state, the replica soon stops it by unwinding, so a loop
+/// such as "remove entries until none is left" always ends.
 ///
 /// # Layout
 ///

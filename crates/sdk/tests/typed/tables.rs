@@ -120,21 +120,70 @@ fn data_that_does_not_fit_its_type_is_rejected_with_the_name_of_the_table() {
     assert_eq!(rejection(&units), ("unwritable-table", expected));
 }
 
+/// Repeats `step` until it returns false. A panic would be hidden by the rejection, so an endless
+/// loop is reported through `is_endless`.
+fn repeat_while(is_endless: &AtomicBool, mut step: impl FnMut() -> bool) {
+    is_endless.fetch_or((0..100_000).all(|_| step()), Ordering::Relaxed);
+}
+
+/// Reads the state when it is dropped, which also happens while a command is being stopped.
+struct ReadOnDrop<'a, 'b>(&'a mut StateWriter<'b>);
+
+impl Drop for ReadOnDrop<'_, '_> {
+    fn drop(&mut self) {
+        let _ = NUMBERS.get(self.0, &1);
+    }
+}
+
 #[test]
-fn a_loop_that_empties_a_table_ends_when_the_write_limit_is_exceeded() {
+fn loops_that_wait_for_their_own_writes_end_when_the_write_limit_is_exceeded() {
     static IS_ENDLESS: AtomicBool = AtomicBool::new(false);
-    let answer = run(|state| {
-        NUMBERS.insert(state, &1, &1);
-        let megabyte = vec![0; 1 << 20];
-        (0..16).for_each(|key| state.put(&[key], &megabyte));
-        for _ in 0..2 {
-            let Some((key, _)) = NUMBERS.iter(state).next() else { return };
-            NUMBERS.remove(state, &key);
-        }
-        // A panic would be hidden by the rejection, so report the endless loop in another way.
-        IS_ENDLESS.store(true, Ordering::Relaxed);
-    });
-    assert_eq!(rejection(&answer).0, "too-much-written");
+    let steps: [fn(&mut StateWriter<'_>) -> bool; 4] = [
+        |state| NUMBERS.iter(state).next().map(|(key, _)| NUMBERS.remove(state, &key)).is_some(),
+        |state| NUMBERS.get(state, &1).map(|_| NUMBERS.remove(state, &1)).is_some(),
+        |state| (!NUMBERS.contains_key(state, &2)).then(|| NUMBERS.insert(state, &2, &2)).is_some(),
+        |state| {
+            state.put(b"forever", b"");
+            true
+        },
+    ];
+    for (number, step) in steps.into_iter().enumerate() {
+        let mut sandbox = TypedSandbox::new(Script(
+            move |_, state: &mut StateWriter<'_>| {
+                NUMBERS.insert(state, &1, &1);
+                let megabyte = vec![0; 1 << 20];
+                (0..16).for_each(|key| state.put(&[key], &megabyte));
+                let state = ReadOnDrop(state);
+                repeat_while(&IS_ENDLESS, || step(state.0));
+            },
+            |_, state: &StateReader<'_>| state.range(b"", b"", 1).len() as u64,
+        ));
+        let answer = sandbox.untyped().apply(ADA, &[0]);
+        assert!(!IS_ENDLESS.load(Ordering::Relaxed), "loop {number} does not end");
+        assert_eq!(rejection(&answer), ("too-much-written", "one operation writes more than 16 MiB"));
+        assert_eq!(sandbox.query(0), Ok(0), "the writes of loop {number} were not rolled back");
+    }
+}
+
+#[test]
+fn loops_end_after_every_other_kind_of_rejection() {
+    static IS_ENDLESS: AtomicBool = AtomicBool::new(false);
+    let store_until_present = |key: Vec<u8>, value: Vec<u8>| {
+        run(move |state| {
+            repeat_while(&IS_ENDLESS, || state.get(&key).is_none().then(|| state.put(&key, &value)).is_some());
+        })
+    };
+    assert_eq!(rejection(&store_until_present(vec![0; 1024], vec![])).0, "key-too-long");
+    assert_eq!(rejection(&store_until_present(vec![0], vec![0; (1 << 20) + 1])).0, "value-too-long");
+
+    let mut sandbox = TypedSandbox::new(Script(
+        |_, _: &mut StateWriter<'_>| (),
+        |_, state: &StateReader<'_>| {
+            repeat_while(&IS_ENDLESS, || NUMBERS.get(state, &1).is_none());
+            0
+        },
+    ));
+    assert_eq!(rejection(&ordered_query(&mut sandbox, &[0])).0, "reads-too-much");
     assert!(!IS_ENDLESS.load(Ordering::Relaxed));
 }
 
