@@ -68,7 +68,9 @@ impl Key {
         // Include the key's last bytes, because long keys often share a prefix.
         let end = self.last_chunk().unwrap_or(&self.head);
         let words = self.head.as_chunks::<8>().0.iter().chain(end.as_chunks().0);
-        words.copied().fold(0, mix)
+        // One round carries only the first six bytes of a word into the low bits. Without another,
+        // keys that end in consecutive big-endian numbers would all share one slot.
+        mix(words.copied().fold(0, mix), [0; 8])
     }
 }
 
