@@ -19,9 +19,9 @@ impl Client {
     /// Executes one command exactly once and returns the application's result.
     ///
     /// Commands that are waiting at the same moment, from any task or clone of this client, are
-    /// sent under one signature. The client never waits for more commands, so a single command is
-    /// as fast as with [`Client::submit`]. A command that is rejected, too large or cancelled does
-    /// not affect the others.
+    /// sent under one signature. The client waits for more commands only while 16 batches are in
+    /// flight, so a single command is as fast as with [`Client::submit`]. A command that is
+    /// rejected, too large or cancelled does not affect the others.
     ///
     /// The client keeps retrying, also across leader changes, until the timeout. The default is 30
     /// seconds. Change it with [`Execution::timeout`] for one command, or with

@@ -8,11 +8,13 @@ const MAX_COMMANDS: usize = 256;
 /// The maximum size of a batch's commands. A session has at most 64 requests in flight, so it holds
 /// at most 16 MiB of commands.
 pub(super) const MAX_BYTES: usize = 256 << 10;
-/// From this number of commands in flight, the session counts as heavily loaded.
-const HEAVY_LOAD_COMMANDS: usize = 512;
-/// The maximum number of batches in flight under heavy load. Throughput is then limited by CPU
-/// time, so fewer and larger batches are faster.
-const HEAVY_LOAD_BATCHES: usize = 32;
+/// From this number of batches in flight, the session counts as heavily loaded. Throughput is then
+/// limited by CPU time, so fewer and larger batches are faster.
+const HEAVY_LOAD_BATCHES: usize = 16;
+/// Under heavy load, a batch must add at least one command for this many in flight. Callers that
+/// received their results together issue their next commands one by one, and would otherwise use up
+/// the session's window with tiny batches. Only this small share of the commands is ever held back.
+const IN_FLIGHT_PER_NEW_COMMAND: usize = 8;
 /// The expected size of a batch's results stays below half of the limit for one request (E12).
 const RESULT_BYTES_PER_BATCH: usize = MAX_ANSWER_BYTES / 2;
 /// The expected size of all results in flight stays well below the limit for one block (E12).
@@ -28,12 +30,17 @@ pub(super) struct Load {
 }
 
 impl Load {
+    /// Returns the number of commands that must be queued before the next batch is sent.
+    pub(super) fn batch_minimum(&self) -> usize {
+        if self.batches < HEAVY_LOAD_BATCHES {
+            return 0;
+        }
+        (self.commands / IN_FLIGHT_PER_NEW_COMMAND).min(self.batch_limit())
+    }
+
     /// Returns the maximum number of commands for the next batch, or 0 if it has to wait for an
     /// earlier batch to finish.
     pub(super) fn batch_limit(&self) -> usize {
-        if self.commands >= HEAVY_LOAD_COMMANDS && self.batches >= HEAVY_LOAD_BATCHES {
-            return 0;
-        }
         let result_bytes = self.result_bytes.clamp(1, MAX_ANSWER_BYTES);
         let per_batch = (RESULT_BYTES_PER_BATCH / result_bytes).clamp(1, MAX_COMMANDS);
         per_batch.min((RESULT_BYTES_IN_FLIGHT / result_bytes).saturating_sub(self.commands))

@@ -2,8 +2,8 @@
 //!
 //! 1. `Client::execute` appends the command to its session's `queue` and returns an `Execution`.
 //! 2. The driver takes commands from the front of the queue and signs them as one request
-//!    (`sending`). It takes whatever is there and never waits for more. `limits` decides how many
-//!    commands may be taken.
+//!    (`sending`). It takes whatever is there, unless many batches are already in flight. `limits`
+//!    decides how many commands may be taken.
 //! 3. When `f + 1` replicas agree on the request's results, each caller receives its own result.
 //!
 //! Commands keep their order because batches receive consecutive nonces, and replicas execute a

@@ -33,10 +33,18 @@ pub(crate) struct CommandQueues(Mutex<Queues>);
 #[derive(Debug, Default)]
 struct Queues {
     /// A session has an entry here, possibly an empty one, until the driver finds nothing more to
-    /// take. Only the caller that creates the entry needs to wake the driver.
-    sessions: BTreeMap<PublicKey, BTreeMap<u64, (Payload, Caller)>>,
+    /// take.
+    sessions: BTreeMap<PublicKey, Queue>,
     next_id: u64,
     is_closed: bool,
+}
+
+#[derive(Debug, Default)]
+struct Queue {
+    commands: BTreeMap<u64, (Payload, Caller)>,
+    /// The length at which a caller must wake the driver. `None` if the driver has been woken, or
+    /// is waiting for a batch to finish.
+    wake_at: Option<usize>,
 }
 
 /// Commands taken from the front of a queue.
@@ -63,26 +71,32 @@ impl CommandQueues {
         if queues.is_closed {
             return (id, false);
         }
-        let must_wake = !queues.sessions.contains_key(&session);
-        queues.sessions.entry(session).or_default().insert(id, (payload, Caller { id, resends: 0, reply }));
-        (id, must_wake)
+        let queue = queues.sessions.entry(session).or_insert_with(|| Queue { wake_at: Some(1), ..Queue::default() });
+        queue.commands.insert(id, (payload, Caller { id, resends: 0, reply }));
+        (id, queue.wake_at.take_if(|length| queue.commands.len() >= *length).is_some())
     }
 
     /// Returns a command to its original place, ahead of all commands that were issued after it.
     pub(super) fn put_back(&self, session: PublicKey, payload: Payload, caller: Caller) {
-        self.lock().sessions.entry(session).or_default().insert(caller.id, (payload, caller));
+        self.lock().sessions.entry(session).or_default().commands.insert(caller.id, (payload, caller));
     }
 
     /// Removes a command if it has not been sent yet.
     pub(super) fn cancel(&self, session: &PublicKey, id: u64) {
-        let removed = self.lock().sessions.get_mut(session).and_then(|queue| queue.remove(&id));
+        let removed = self.lock().sessions.get_mut(session).and_then(|queue| queue.commands.remove(&id));
         drop(removed);
     }
 
-    /// Takes the session's next batch, with at most `limit` commands.
-    pub(super) fn take(&self, session: &PublicKey, limit: usize) -> Consumed {
+    /// Takes the session's next batch, with at most `limit` commands. If fewer than `minimum` are
+    /// queued, takes none, and has the caller that reaches `minimum` wake the driver.
+    pub(super) fn take(&self, session: &PublicKey, minimum: usize, limit: usize) -> Consumed {
         let mut queues = self.lock();
         let Some(queue) = queues.sessions.get_mut(session) else { return Consumed::default() };
+        queue.wake_at = (queue.commands.len() < minimum).then_some(minimum);
+        if queue.wake_at.is_some() {
+            return Consumed { has_more: true, ..Consumed::default() };
+        }
+        let queue = &mut queue.commands;
         let capacity = limit.min(queue.len());
         let (mut operations, mut callers) = (Vec::with_capacity(capacity), Vec::with_capacity(capacity));
         let mut bytes = 0;

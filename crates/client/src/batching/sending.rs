@@ -73,15 +73,16 @@ impl Batches {
             if limit == 0 {
                 return true;
             }
-            let taken = self.queues.take(session, limit);
-            if !taken.callers.is_empty() {
-                match pool.submit_batch(now, session, taken.operations) {
-                    Ok(request_id) => {
-                        load.on_sent(taken.callers.len());
-                        self.in_flight.insert(request_id, taken.callers);
-                    }
-                    Err(error) => report(taken.callers, &BatchError::Client(error.into())),
+            let taken = self.queues.take(session, load.batch_minimum(), limit);
+            if taken.callers.is_empty() {
+                return taken.has_more;
+            }
+            match pool.submit_batch(now, session, taken.operations) {
+                Ok(request_id) => {
+                    load.on_sent(taken.callers.len());
+                    self.in_flight.insert(request_id, taken.callers);
                 }
+                Err(error) => report(taken.callers, &BatchError::Client(error.into())),
             }
             if !taken.has_more {
                 return false;

@@ -5,7 +5,7 @@ use outvote::{
     Answer, Application, Client, ClientError, Cluster, Context, ExecuteError, Executed, Execution, KeyPair,
     Nonce, Outcome, ReplicaId, StateReader, StateWriter, Tunables,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -238,7 +238,32 @@ async fn commands_wait_during_an_outage_and_resume_without_executing_twice() {
     client.links().await.unwrap();
     drop(sent);
     assert_eq!(next_count(&client).await, 315);
+
+    commands_that_trickle_in_form_growing_batches(&mut cluster).await;
     cluster.stop().await;
+}
+
+/// Issues commands one by one while no batch can finish, and lets the driver see each of them.
+async fn commands_that_trickle_in_form_growing_batches(cluster: &mut Cluster) {
+    let client = client_with(cluster, &new_key(), Tunables::default()).await;
+    let before = next_count(&client).await;
+    for id in [2, 3] {
+        cluster.stop_replica(ReplicaId(id)).await.unwrap();
+    }
+    let mut issued = Vec::new();
+    for number in 0..300 {
+        issued.extend(issue(&client, &format!("trickle {number}"), 1));
+        client.links().await.unwrap();
+    }
+    for id in [2, 3] {
+        cluster.start_replica(ReplicaId(id)).await.unwrap();
+    }
+    let mut sizes = BTreeMap::new();
+    for executed in expect_in_order(issued, before).await {
+        *sizes.entry(executed.request_id).or_insert(0) += 1;
+    }
+    let sizes: Vec<usize> = sizes.into_values().collect();
+    assert!(sizes.len() < 48 && sizes.iter().all(|size| *size <= 300 / 8), "{sizes:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
