@@ -1,8 +1,9 @@
 //! The state machine, which applies operations and answers queries.
 
 use crate::answer::KvAnswer;
-use crate::operation::{KvOperation, KvQuestion};
+use crate::operation::{KvOperation, KvQuestion, borrow_put};
 use outvote_sdk::{Answer, Application, Codec, CodecError, Context, StateMachine, StateReader, StateWriter};
+use outvote_types::encode;
 
 /// The name that is recorded in each replica's directory.
 const NAME: &str = "kv";
@@ -85,6 +86,11 @@ impl StateMachine for Kv {
 /// Lets programs pass `Kv` to a replica without calling `into_application`.
 impl Application for Kv {
     fn apply(&self, context: &Context, operation: &[u8], state: &mut StateWriter<'_>) -> Answer {
+        // Most operations are puts, so store their bytes without copying them into vectors first.
+        if let Some((key, value)) = borrow_put(operation) {
+            state.put(key, value);
+            return Answer::done(encode(&KvAnswer::Stored));
+        }
         self.into_application().apply(context, operation, state)
     }
 

@@ -66,3 +66,16 @@ impl KvQuestion {
         encode(self)
     }
 }
+
+/// Returns the key and the value if `bytes` is exactly the encoding of a [`KvOperation::Put`].
+pub(crate) fn borrow_put(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (key, rest) = split_byte_string(bytes.strip_prefix(&[0])?)?;
+    let (value, rest) = split_byte_string(rest)?;
+    rest.is_empty().then_some((key, value))
+}
+
+/// Splits off a byte string that starts with its length.
+fn split_byte_string(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, rest) = bytes.split_first_chunk()?;
+    rest.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)
+}
