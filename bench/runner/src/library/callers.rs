@@ -27,6 +27,19 @@ pub(super) enum Caller {
     Typed(TypedClient<TypedChat>),
 }
 
+/// The commands that a variant has executed, and the time that it took.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Work {
+    commands: usize,
+    time: Duration,
+}
+
+impl Work {
+    pub(super) fn per_second(self) -> f64 {
+        self.commands as f64 / self.time.as_secs_f64()
+    }
+}
+
 /// One caller per variant. Each has its own client, which it keeps for all rounds.
 pub(super) struct Callers {
     pub(super) submit: Caller,
@@ -70,10 +83,9 @@ impl Callers {
 }
 
 impl Caller {
-    /// Keeps `plan.tasks` commands in flight for one phase, and returns the commands per second.
-    /// The time runs until the last result, so no variant gains from work that it leaves
-    /// unfinished.
-    pub(super) async fn throughput(&self, plan: Plan) -> Result<f64, BenchError> {
+    /// Keeps `plan.tasks` commands in flight for `duration`, and adds the work to `total`. The
+    /// time runs until the last result, so no variant gains from work that it leaves unfinished.
+    pub(super) async fn take_turn(&self, plan: Plan, duration: Duration, total: &mut Work) -> Result<(), BenchError> {
         let per_call = if matches!(self, Self::ByHand(_)) { HAND_BATCH } else { 1 };
         let start = Instant::now();
         let mut tasks = JoinSet::new();
@@ -81,18 +93,18 @@ impl Caller {
             let caller = self.clone();
             tasks.spawn(async move {
                 let mut calls = 0;
-                while calls == 0 || start.elapsed() < plan.phase {
+                while calls == 0 || start.elapsed() < duration {
                     caller.send(first + calls * plan.tasks).await?;
                     calls += 1;
                 }
                 Ok::<_, BenchError>(calls * per_call)
             });
         }
-        let mut commands = 0;
         while let Some(finished) = tasks.join_next().await {
-            commands += finished.map_err(failed)??;
+            total.commands += finished.map_err(failed)??;
         }
-        Ok(commands as f64 / start.elapsed().as_secs_f64())
+        total.time += start.elapsed();
+        Ok(())
     }
 
     /// Sends post `number`, or a batch that starts with it, and decodes the results.

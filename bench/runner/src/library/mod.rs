@@ -17,8 +17,12 @@ pub use report::{Comparison, LibraryReport, Round};
 use crate::document::load_average;
 use crate::error::BenchError;
 use crate::measurements::{MeasurementFuture, Progress};
-use callers::{Caller, Callers};
+use callers::{Caller, Callers, Work};
 use std::time::Duration;
+
+/// The order in which two compared variants take turns. Both then see the same machine, even if its
+/// speed drifts during the round, and each follows the other equally often.
+const TURNS: [usize; 8] = [0, 1, 1, 0, 1, 0, 0, 1];
 
 /// The size of a benchmark run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +31,7 @@ pub struct Plan {
     pub rounds: usize,
     /// The number of tasks that share one client, each with one command in flight.
     pub tasks: usize,
-    /// How long each variant runs in each round.
+    /// How long each variant runs in each round, over all of its turns.
     pub phase: Duration,
 }
 
@@ -35,7 +39,7 @@ impl Plan {
     /// Returns the plan behind the published figures, with the given number of rounds.
     #[must_use]
     pub const fn with_rounds(rounds: usize) -> Self {
-        Self { rounds, tasks: 3200, phase: Duration::from_secs(2) }
+        Self { rounds, tasks: 3200, phase: Duration::from_secs(4) }
     }
 }
 
@@ -63,8 +67,8 @@ pub fn measure<'a>(
     })
 }
 
-/// Measures each variant once. Every other round runs them in reverse, so that background work left
-/// by one variant does not always slow down the same successor.
+/// Measures each variant. Every other round starts each comparison with its other variant, so that
+/// background work left by the previous comparison does not always slow down the same one.
 async fn run_round(
     clusters: &Clusters,
     callers: &Callers,
@@ -72,30 +76,44 @@ async fn run_round(
     is_reversed: bool,
     progress: Progress<'_>,
 ) -> Result<Round, BenchError> {
-    let mut round = Round::default();
-    let mut variants: [(&str, &Caller, &mut f64); 5] = [
-        ("submit", &callers.submit, &mut round.submit_ops_per_s),
-        ("execute", &callers.execute, &mut round.execute_ops_per_s),
-        ("batching by hand", &callers.by_hand, &mut round.by_hand_ops_per_s),
-        ("bytes", &callers.bytes, &mut round.bytes_ops_per_s),
-        ("typed", &callers.typed, &mut round.typed_ops_per_s),
-    ];
-    if is_reversed {
-        variants.reverse();
-    }
-    for (name, caller, result) in variants {
-        *result = caller.throughput(plan).await?;
-        clusters.settle().await?;
+    let report = |name: &str, work: Work| {
         let warning = match clusters.view_changes() {
             0 => String::new(),
             count => format!(" (the machine is overloaded: {count} view changes so far)"),
         };
-        progress(&format!("{name}: {result:.0} commands/s{warning}"));
-    }
+        progress(&format!("{name}: {:.0} commands/s{warning}", work.per_second()));
+        work.per_second()
+    };
+    let (mut round, mut submit) = (Round::default(), Work::default());
+    callers.submit.take_turn(plan, plan.phase, &mut submit).await?;
+    clusters.settle().await?;
+    round.submit_ops_per_s = report("submit", submit);
+    let [execute, by_hand] = compare(clusters, [&callers.execute, &callers.by_hand], plan, is_reversed).await?;
+    round.execute_ops_per_s = report("execute", execute);
+    round.by_hand_ops_per_s = report("batching by hand", by_hand);
+    let [bytes, typed] = compare(clusters, [&callers.bytes, &callers.typed], plan, is_reversed).await?;
+    round.bytes_ops_per_s = report("bytes", bytes);
+    round.typed_ops_per_s = report("typed", typed);
     (round.submit_p50_ms, round.execute_p50_ms) = callers.latencies(plan).await?;
     progress(&format!(
         "single caller: submit {:.3} ms, execute {:.3} ms",
         round.submit_p50_ms, round.execute_p50_ms
     ));
     Ok(round)
+}
+
+/// Lets two variants take turns until each has run for one phase.
+async fn compare(
+    clusters: &Clusters,
+    callers: [&Caller; 2],
+    plan: Plan,
+    is_reversed: bool,
+) -> Result<[Work; 2], BenchError> {
+    let duration = plan.phase / (TURNS.len() / 2) as u32;
+    let mut totals = [Work::default(); 2];
+    for variant in TURNS.map(|variant| variant ^ usize::from(is_reversed)) {
+        callers[variant].take_turn(plan, duration, &mut totals[variant]).await?;
+        clusters.settle().await?;
+    }
+    Ok(totals)
 }

@@ -144,7 +144,7 @@ pub(crate) struct Bench {
     #[arg(long, requires = "readers")]
     proofs: bool,
     /// Measures the library instead: automatic batching against batching by hand, and the typed
-    /// layer against bytes, in this many rounds of 14 seconds (7 if no number is given). Other
+    /// layer against bytes, in this many rounds of 30 seconds (7 if no number is given). Other
     /// settings are ignored.
     #[arg(long, value_name = "ROUNDS", num_args = 0..=1, default_missing_value = "7", conflicts_with_all = ["kill_leader", "freeze_leader", "first_commit", "idle", "timeline", "pages", "readers"], value_parser = clap::value_parser!(u16).range(1..))]
     library: Option<u16>,
