@@ -125,7 +125,7 @@ pub(crate) const TABLE: &[Row] = &[
     // A client-only program must not build the server, HTTP or the database.
     Row {
         name: SDK,
-        may_name: &[TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT],
+        may_name: &[FSYNC, TYPES, CRYPTO, APPLICATION, LEDGER, CLIENT],
         may_use: None,
         must_not_reach: &[PROTOCOL, NODE, STORAGE, "axum", "hyper", "redb"],
     },

@@ -59,6 +59,25 @@ impl KeyFile {
         Self::load_as(path, role, effective_user_id().map_err(failed)?)
     }
 
+    /// Loads a key, or generates one and saves it if there is no file at `path`. A file that cannot
+    /// be loaded is an error and is never replaced. The file's directory must exist.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`KeyFile::load`] and [`KeyFile::save`].
+    pub fn load_or_create(path: impl AsRef<Path>, role: KeyRole) -> Result<KeyPair, KeyFileError> {
+        let path = path.as_ref();
+        match Self::load(path, role) {
+            Err(KeyFileError::Missing { .. }) => {}
+            loaded => return loaded,
+        }
+        let pair = KeyPair::generate().map_err(|error| KeyFileError::Io {
+            path: path.into(),
+            doing: "generate a key for",
+            source: std::io::Error::other(error.to_string()),
+        })?;
+        Self::save(path, role, &pair).map(|()| pair)
+    }
+
     /// Like [`KeyFile::load`], but expects the file to belong to user ID `us`. This lets root
     /// inspect the keys of a service that runs as another user.
     ///

@@ -6,7 +6,7 @@
 //! client and your replicas. The feature `sandbox` adds `TypedSandbox` for unit tests.
 //!
 //! ```no_run
-//! use outvote_sdk::{CommitteeFile, KeyPair, prelude::*};
+//! use outvote_sdk::{KeyFile, KeyRole, prelude::*, read_committee};
 //! use std::{error::Error, sync::Arc};
 //!
 //! const TOTAL: Table<(), u64> = Table::new("total");
@@ -32,8 +32,8 @@
 //! }
 //!
 //! # async fn run() -> Result<(), Box<dyn Error>> {
-//! let committee = CommitteeFile::parse(&std::fs::read_to_string("committee.toml")?)?;
-//! let key = Arc::new(KeyPair::generate()?);
+//! let committee = read_committee("committee.toml")?;
+//! let key = Arc::new(KeyFile::load_or_create("user.key", KeyRole::Client)?);
 //! let sum = Client::builder(committee).identity(key).connect().await?.typed::<Sum>();
 //! sum.execute(5).await?;
 //! println!("the total is {}", sum.query(()).await?);
@@ -52,6 +52,7 @@ pub mod protocol;
 pub mod table;
 
 mod adapter;
+mod committee_loading;
 #[cfg(feature = "sandbox")]
 mod sandbox;
 mod state_machine;
