@@ -1,5 +1,6 @@
 //! An in-process cluster for experiments and for users' tests.
 
+pub(crate) mod lies;
 pub(crate) mod ports;
 
 use outvote_client::{Client, ClientError, CommitteeFile, MemberEntry, SessionKey};
@@ -352,6 +353,7 @@ impl Cluster {
     /// Makes a replica lie. `behaviour` is a name that `outvote traitor` accepts, such as `mute`,
     /// `equivocate` or `corrupt-answers`, or `honest` to stop lying. The error for an unknown name
     /// lists all valid names. Requires the `demo` feature: see [`testing`](crate::testing).
+    /// [`start_lying`](Self::start_lying) does the same with typed names.
     ///
     /// # Errors
     /// Fails if the replica is not running or refuses the behaviour.

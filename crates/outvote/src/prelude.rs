@@ -11,7 +11,7 @@ pub use crate::{
     protocol::WallTime,
     replica::Embedded,
     table::{ReadState, Table},
-    testing::Cluster,
+    testing::{Cluster, Lie},
 };
 #[doc(no_inline)]
 pub use outvote_sdk::prelude::{Deserialize, Serialize};

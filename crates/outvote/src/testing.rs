@@ -1,11 +1,13 @@
 //! Test your application on real replicas, with keys, TLS, disks and votes, in one process.
 //!
-//! One line makes a replica lie:
+//! One line makes a replica lie, and another checks that it did:
 //!
 //! ```no_run
 //! # use outvote::prelude::*;
-//! # fn run(cluster: Cluster) -> Result<(), outvote::ClusterError> {
-//! cluster.behave(ReplicaId(0), "corrupt-answers")?;
+//! # async fn run(cluster: Cluster) -> Result<(), outvote::ClusterError> {
+//! cluster.start_lying(ReplicaId(0), Lie::CorruptAnswers)?;
+//! // Execute commands here, and check that their results are correct.
+//! assert!(cluster.has_lied(ReplicaId(0), Lie::CorruptAnswers).await);
 //! # Ok(()) }
 //! ```
 //!
@@ -19,4 +21,5 @@
 //!
 //! For unit tests without replicas, use [`TypedSandbox`](crate::application::TypedSandbox).
 
+pub use crate::cluster::lies::Lie;
 pub use crate::cluster::{Cluster, ClusterBuilder, ClusterError};

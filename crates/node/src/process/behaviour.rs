@@ -4,6 +4,24 @@
 //! The core and both parts of the gateway each have their own `DemoBehaviour`, and all three are
 //! switched together.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// How often each behaviour has altered, added or withheld messages. Clones share the counts.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LieCounts(Arc<Mutex<BTreeMap<&'static str, u64>>>);
+
+impl LieCounts {
+    pub(crate) fn get(&self, behaviour: &str) -> u64 {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(behaviour).copied().unwrap_or(0)
+    }
+
+    #[cfg(feature = "demo")]
+    fn add(&self, behaviour: &'static str) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(behaviour).or_default() += 1;
+    }
+}
+
 /// A callback that receives the result of a request to switch behaviour. It must not block.
 pub(crate) type OnBehaved = Box<dyn FnOnce(Result<(), String>) + Send>;
 
@@ -60,11 +78,13 @@ mod honest {
 /// to real connections.
 #[cfg(feature = "demo")]
 mod liar {
+    use super::LieCounts;
     use crate::process::Identity;
     use outvote_adversary::{Adversary, Behaviour};
     use outvote_crypto::Scheme;
     use outvote_replica::{Action, Event};
     use outvote_types::{Instant, ToClient};
+    use std::collections::BTreeSet;
     use std::sync::Arc;
 
     const IMPOSSIBLE: &str = "this cluster is not a demo, so its replicas cannot be made to lie";
@@ -73,6 +93,7 @@ mod liar {
         /// `None` unless the genesis enables demo mode, so that other clusters' replicas can never
         /// be made to lie.
         adversary: Option<Adversary>,
+        counts: LieCounts,
     }
 
     impl DemoBehaviour {
@@ -80,7 +101,7 @@ mod liar {
             let (committee, me) = (&identity.committee.committee, identity.me);
             let seed = u64::from(me.0) + 1;
             let make = || Adversary::new(Behaviour::Honest, Arc::clone(scheme), committee, me, seed).ok();
-            Self { adversary: committee.demo.then(make).flatten() }
+            Self { adversary: committee.demo.then(make).flatten(), counts: identity.lies.clone() }
         }
 
         pub(crate) fn name(&self) -> &'static str {
@@ -109,24 +130,47 @@ mod liar {
         }
 
         pub(crate) fn hear(&mut self, now: Instant, event: Event) -> Option<Event> {
-            match &mut self.adversary {
-                Some(adversary) => adversary.hear(now, event),
-                None => Some(event),
-            }
+            let Some(adversary) = self.liar() else { return Some(event) };
+            let heard = adversary.hear(now, event);
+            self.count_if(heard.is_none());
+            heard
         }
 
         pub(crate) fn distort(&mut self, now: Instant, actions: Vec<Action>) -> Vec<Action> {
-            match &mut self.adversary {
-                Some(adversary) => adversary.act(now, actions),
-                None => actions,
-            }
+            let honest = self.liar().map(|_| frames(&actions));
+            // An adversary that is honest again may still have delayed messages to send.
+            let Some(adversary) = &mut self.adversary else { return actions };
+            let actions = adversary.act(now, actions);
+            self.count_if(honest.is_some_and(|honest| honest != frames(&actions)));
+            actions
         }
 
         pub(crate) fn answer(&mut self, answer: ToClient) -> Option<ToClient> {
-            match &mut self.adversary {
-                Some(adversary) => adversary.answer(answer),
-                None => Some(answer),
+            let Some(adversary) = self.liar() else { return Some(answer) };
+            let sent = adversary.answer(answer.clone());
+            self.count_if(sent.as_ref() != Some(&answer));
+            sent
+        }
+
+        /// Returns the adversary, unless it currently follows the protocol.
+        fn liar(&mut self) -> Option<&mut Adversary> {
+            self.adversary.as_mut().filter(|adversary| !adversary.hears_all())
+        }
+
+        fn count_if(&self, is_lie: bool) {
+            if is_lie {
+                self.counts.add(self.name());
             }
         }
+    }
+
+    /// Returns the distinct messages that `actions` send. Sending the same message to each peer
+    /// separately is not a lie.
+    fn frames(actions: &[Action]) -> BTreeSet<Arc<[u8]>> {
+        let frame = |action: &Action| match action {
+            Action::Send { frame, .. } => Some(Arc::clone(frame)),
+            _ => None,
+        };
+        actions.iter().filter_map(frame).collect()
     }
 }

@@ -1,5 +1,6 @@
 //! This replica's identity: its committee and its position in that committee.
 
+use crate::process::LieCounts;
 use outvote_crypto::{Lineage, Scheme};
 use outvote_replica::ReplySigner;
 use outvote_session::CommitteeFile;
@@ -24,6 +25,8 @@ pub(crate) struct Identity {
     pub(crate) handovers: Handovers,
     /// The replica directory.
     pub(crate) home: PathBuf,
+    /// The lies that a demo replica has told in this epoch.
+    pub(crate) lies: LieCounts,
 }
 
 impl Identity {

@@ -228,6 +228,13 @@ impl NodeHandle {
         self.state.status.executed()
     }
 
+    /// Returns how often a demo replica has altered, added or withheld messages because of the
+    /// behaviour with this name, since it started or the membership last changed.
+    #[must_use]
+    pub fn lies_told(&self, behaviour: &str) -> u64 {
+        self.state.identity().lies.get(behaviour)
+    }
+
     /// Returns the response that a demo replica forwards instead of `answered` if it was told to
     /// corrupt responses. It contains the replica's own lie and signature, next to the other
     /// replicas' signatures, which no longer match. Returns `None` on every other replica.

@@ -125,7 +125,8 @@ pub(super) fn identity_in(
 ) -> Identity {
     let (lineage, committee) =
         (Arc::clone(&known.lineage), known.addresses.file_of(known.lineage.present()).0);
-    let identity = Identity { me: NOT_A_MEMBER, committee, lineage, handovers, home: home.root().into() };
+    let (home, lies) = (home.root().into(), Default::default());
+    let identity = Identity { me: NOT_A_MEMBER, committee, lineage, handovers, home, lies };
     Identity { me: identity.place_of(key).unwrap_or(NOT_A_MEMBER), ..identity }
 }
 
