@@ -73,7 +73,3 @@ pub use state::{
     Batch, Change, KEY_MAX_BYTES, PAGE_MAX_BYTES, PAGE_MAX_ENTRIES, Page, Snapshot, StateOptions,
     StateReader, StateStore,
 };
-
-// The former name, kept for compatibility with released code.
-#[doc(hidden)]
-pub use LogEntry as Entry;

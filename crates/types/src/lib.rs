@@ -75,7 +75,3 @@ pub use status_statement::{Challenge, StatusStatement};
 pub use verified::Verified;
 pub use view_change::{NewView, NewViewBody, Suspect, TimeoutCertificate, ViewChange, ViewChangeHead};
 pub use vote::{Certificate, Phase, Vote};
-
-// The module's former name, kept for backward compatibility.
-#[doc(hidden)]
-pub use ordered as ledger;
