@@ -94,7 +94,12 @@ pub(crate) const TABLE: &[Row] = &[
         must_not_reach: &[STORAGE, TRANSPORT, LEDGER, NODE, "tokio", "redb", "rustls"],
     },
     Row { name: APPLICATION, may_name: &[TYPES], may_use: Some(&[]), must_not_reach: &[] },
-    Row { name: LEDGER, may_name: &[TYPES, APPLICATION], may_use: None, must_not_reach: &[PROTOCOL, CRYPTO, "tokio"] },
+    Row {
+        name: LEDGER,
+        may_name: &[TYPES, APPLICATION],
+        may_use: None,
+        must_not_reach: &[PROTOCOL, CRYPTO, "tokio"],
+    },
     Row {
         name: SESSION,
         may_name: &[TYPES, CRYPTO, BOUNDS],
@@ -246,7 +251,7 @@ pub(crate) const TABLE: &[Row] = &[
         name: "outvote-fuzzing",
         may_name: &[
             TYPES, CRYPTO, PROTOCOL, REPLICA, LEDGER, SESSION, ADVERSARY, STORAGE, TRANSPORT, NODE, SIM,
-            CHAT, KV, HTTPS,
+            CHAT, KV, HTTPS, SDK,
         ],
         may_use: None,
         must_not_reach: &[],

@@ -3,7 +3,7 @@
 use crate::targets::{
     applications, archive, certificates, client_messages, committee, frames, handshake, http, https, import,
     log, messages, operations, peer, receipts, records, requests, snapshots, state, text_files, tls,
-    transfer,
+    transfer, typed,
 };
 
 /// How much one execution does.
@@ -70,6 +70,8 @@ pub const DECODERS: &[Target] = &[
     decoder("receipts", receipts::run, receipts::seeds),
     decoder("evidence_files", receipts::run_evidence, receipts::evidence_seeds),
     decoder("operations", operations::run, operations::seeds),
+    decoder("typed_values", typed::run_values, typed::value_seeds),
+    decoder("table_keys", typed::run_keys, typed::key_seeds),
 ];
 
 /// All others.

@@ -222,6 +222,16 @@ fn a_snapshot_that_is_read_to_its_end_is_the_signed_state() {
 }
 
 #[test]
+fn typed_values_are_encoded_and_decoded_like_the_reference_implementation() {
+    try_out("typed_values");
+}
+
+#[test]
+fn table_keys_have_one_encoding_that_sorts_like_the_keys() {
+    try_out("table_keys");
+}
+
+#[test]
 fn every_target_is_tried_out_here() {
     let source = include_str!("corpus.rs");
     for target in all() {

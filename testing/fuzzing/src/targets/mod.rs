@@ -22,6 +22,7 @@ pub(crate) mod state;
 pub(crate) mod text_files;
 pub(crate) mod tls;
 pub(crate) mod transfer;
+pub(crate) mod typed;
 
 /// Splits off the first byte, which chooses among so many.
 fn choice(input: &[u8], count: u8) -> Option<(u8, &[u8])> {
