@@ -31,9 +31,7 @@ pub fn sync_directory(path: &Path) -> io::Result<()> {
 /// Returns every other error of the flush unchanged, and any error of the fallback.
 pub fn with_fallback(flushed: io::Result<()>, fallback: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
     match flushed {
-        Err(error) if error.raw_os_error().is_some_and(|code| UNSUPPORTED.contains(&code)) => {
-            fallback()
-        }
+        Err(error) if error.raw_os_error().is_some_and(|code| UNSUPPORTED.contains(&code)) => fallback(),
         other => other,
     }
 }

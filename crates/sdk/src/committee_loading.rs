@@ -41,7 +41,8 @@ pub fn read_committee(path: impl AsRef<Path>) -> Result<CommitteeFile, ReadCommi
     let path = if path.is_dir() { path.join("committee.toml") } else { path.into() };
     let source = match text_file::read(&path, MAX_BYTES) {
         Ok(text) => {
-            return CommitteeFile::parse(&text).map_err(|source| ReadCommitteeError::Invalid { path, source });
+            return CommitteeFile::parse(&text)
+                .map_err(|source| ReadCommitteeError::Invalid { path, source });
         }
         Err(TextFileError::System(error)) => error,
         Err(error) => io::Error::new(io::ErrorKind::InvalidData, error),

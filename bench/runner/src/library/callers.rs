@@ -85,7 +85,12 @@ impl Callers {
 impl Caller {
     /// Keeps `plan.tasks` commands in flight for `duration`, and adds the work to `total`. The
     /// time runs until the last result, so no variant gains from work that it leaves unfinished.
-    pub(super) async fn take_turn(&self, plan: Plan, duration: Duration, total: &mut Work) -> Result<(), BenchError> {
+    pub(super) async fn take_turn(
+        &self,
+        plan: Plan,
+        duration: Duration,
+        total: &mut Work,
+    ) -> Result<(), BenchError> {
         let per_call = if matches!(self, Self::ByHand(_)) { HAND_BATCH } else { 1 };
         let start = Instant::now();
         let mut tasks = JoinSet::new();

@@ -88,7 +88,8 @@ async fn run_round(
     callers.submit.take_turn(plan, plan.phase, &mut submit).await?;
     clusters.settle().await?;
     round.submit_ops_per_s = report("submit", submit);
-    let [execute, by_hand] = compare(clusters, [&callers.execute, &callers.by_hand], plan, is_reversed).await?;
+    let [execute, by_hand] =
+        compare(clusters, [&callers.execute, &callers.by_hand], plan, is_reversed).await?;
     round.execute_ops_per_s = report("execute", execute);
     round.by_hand_ops_per_s = report("batching by hand", by_hand);
     let [bytes, typed] = compare(clusters, [&callers.bytes, &callers.typed], plan, is_reversed).await?;

@@ -71,7 +71,8 @@ impl CommandQueues {
         if queues.is_closed {
             return (id, false);
         }
-        let queue = queues.sessions.entry(session).or_insert_with(|| Queue { wake_at: Some(1), ..Queue::default() });
+        let queue =
+            queues.sessions.entry(session).or_insert_with(|| Queue { wake_at: Some(1), ..Queue::default() });
         queue.commands.insert(id, (payload, Caller { id, resends: 0, reply }));
         (id, queue.wake_at.take_if(|length| queue.commands.len() >= *length).is_some())
     }

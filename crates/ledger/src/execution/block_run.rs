@@ -2,14 +2,12 @@
 
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
-use outvote_application::{Application, Context};
 use crate::execution::session::{Disposition, HeldRequest, Session, SessionError, Sessions};
 use crate::execution::session_cache::CachedSession;
 use crate::result::{Alarm, ExecutedOperation};
-use crate::state::{
-    Authorship, BackendError, MeteredState, Store, Writes,
-};
+use crate::state::{Authorship, BackendError, MeteredState, Store, Writes};
 use outvote_application::host::{self, Fault, FaultCell};
+use outvote_application::{Application, Context};
 use outvote_types::limits::MAX_VALUE_BYTES;
 use outvote_types::{
     Answer, Blob, Digest, Nonce, Operation, Origin, PublicKey, RequestBody, ResultKind, ResultLeaf, Sequence,

@@ -8,13 +8,13 @@ pub(crate) use opening::FORMAT;
 
 use crate::error::ExecutionError;
 use crate::execution::answer_budget::AnswerBudget;
-use outvote_application::Application;
 use crate::execution::block_run::{BlockRun, ask};
 use crate::execution::session::SessionState;
 use crate::execution::session_cache::SessionCache;
 use crate::result::BlockResult;
 use crate::state::{Backend, CheckpointState, Checkpoints, PendingCheckpoint, Store};
 use borsh::{BorshDeserialize, BorshSerialize};
+use outvote_application::Application;
 use outvote_types::merkle::Tree;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{

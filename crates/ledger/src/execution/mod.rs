@@ -13,8 +13,8 @@ pub mod sandbox;
 pub mod session;
 mod session_cache;
 
-pub use outvote_application::{Application, Context};
 pub use executor::{Executor, ExecutorConfig};
+pub use outvote_application::{Application, Context};
 pub use sandbox::Sandbox;
 pub use session::SessionState;
 

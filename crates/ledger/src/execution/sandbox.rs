@@ -1,10 +1,10 @@
 //! A test harness that runs an application without a cluster.
 
 use crate::execution::answer_budget::AnswerBudget;
-use outvote_application::{Application, Context};
 use crate::execution::block_run::{Call, ask, attempt_twice, authorship};
 use crate::memory::MemoryBackend;
 use crate::state::{Authorship, HashMemo, Members, Store};
+use outvote_application::{Application, Context};
 use outvote_types::{Answer, Blob, Nonce, Operation, PublicKey, Sequence, WallTime};
 
 /// Runs an application against an in-memory state, for unit tests. Each operation is applied in its

@@ -69,7 +69,18 @@ impl Store {
         let (overlay, change) = (KeyMap::default(), Change::default());
         let (is_under_way, kept_bytes, changed) = (false, 0, BucketSet::default());
         let (members, undo) = (None, UndoLog::default());
-        Ok(Some(Self { backend, is_under_way, overlay, kept_bytes, change, buckets, changed, memo, members, undo }))
+        Ok(Some(Self {
+            backend,
+            is_under_way,
+            overlay,
+            kept_bytes,
+            change,
+            buckets,
+            changed,
+            memo,
+            members,
+            undo,
+        }))
     }
 
     /// Rolls back to the backend's savepoint and discards all later writes. Returns false if there

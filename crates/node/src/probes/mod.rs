@@ -40,7 +40,14 @@ fn first_member(committee: CommitteeFile, home: PathBuf) -> Arc<ServingState> {
         unreachable!("tests provide a valid committee of the first epoch");
     };
     let membership = SharedMembership::new(Arc::clone(&lineage), AddressBook::default());
-    let identity = Identity { me: ReplicaId(0), committee, lineage, handovers: Handovers::default(), home, lies: Default::default() };
+    let identity = Identity {
+        me: ReplicaId(0),
+        committee,
+        lineage,
+        handovers: Handovers::default(),
+        home,
+        lies: Default::default(),
+    };
     Arc::new(ServingState::new(&Arc::new(identity), membership))
 }
 

@@ -4,8 +4,8 @@ use crate::adapter::APPLICATION_ERROR;
 use crate::codec::{Codec, CodecError};
 use crate::state_machine::StateMachine;
 use crate::typed_client::error::CallError;
-use outvote_client::Rejected;
 use outvote_application::Answer;
+use outvote_client::Rejected;
 
 /// Encodes a command or query. Debug builds also decode it again, because a replica's rejection
 /// does not say why decoding failed, and some unsupported serde attributes only fail then.

@@ -3,8 +3,8 @@
 use crate::codec::CodecError;
 use crate::typed_client::cursor::Cursor;
 use futures_core::Stream;
-use outvote_client::{Client, ClientError, CommittedBlock, Follow};
 use outvote_application::Answer;
+use outvote_client::{Client, ClientError, CommittedBlock, Follow};
 use outvote_types::client::StreamedOperation;
 use outvote_types::{PublicKey, ResultKind, Sequence, WallTime};
 use std::fmt;

@@ -170,7 +170,9 @@ fn loops_end_after_every_other_kind_of_rejection() {
     static IS_ENDLESS: AtomicBool = AtomicBool::new(false);
     let store_until_present = |key: Vec<u8>, value: Vec<u8>| {
         run(move |state| {
-            repeat_while(&IS_ENDLESS, || state.get(&key).is_none().then(|| state.put(&key, &value)).is_some());
+            repeat_while(&IS_ENDLESS, || {
+                state.get(&key).is_none().then(|| state.put(&key, &value)).is_some()
+            });
         })
     };
     assert_eq!(rejection(&store_until_present(vec![0; 1024], vec![])).0, "key-too-long");

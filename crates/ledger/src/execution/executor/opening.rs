@@ -2,10 +2,10 @@
 
 use super::{Executed, Executor, ExecutorConfig};
 use crate::error::ExecutionError;
-use outvote_application::Application;
 use crate::execution::session_cache::SessionCache;
 use crate::state::{Backend, BackendError, Checkpoints, HashMemo, Store, Writes, layout};
 use borsh::BorshDeserialize;
+use outvote_application::Application;
 use outvote_types::planted::{self, Bug};
 use outvote_types::{BoundedVec, CheckpointCertificate, Digest, Origin, Sequence, decode, encode};
 
