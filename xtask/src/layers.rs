@@ -222,7 +222,7 @@ pub(crate) const TABLE: &[Row] = &[
     },
     Row {
         name: TERMINAL,
-        may_name: &[OUTVOTE, TYPES, CRYPTO, CLIENT_DIR, COMMAND, CHAT, CHAT_CLIENT],
+        may_name: &[OUTVOTE, TYPES, CRYPTO, CLIENT_DIR, COMMAND, OPERATOR, CHAT, CHAT_CLIENT],
         may_use: None,
         must_not_reach: &[SIM, BENCH],
     },

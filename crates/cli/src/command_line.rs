@@ -3,13 +3,15 @@
 use crate::home_folder::default_client_home;
 use clap::{Arg, Command, Error, FromArgMatches};
 use outvote_operator::arguments::prepared;
+use outvote_operator::overlay;
 use std::ffi::OsString;
 
 /// The commands that also work in the directory that `outvote join` creates. `chat` chooses its own
 /// default.
 const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "committee"];
 
-/// Parses the arguments `words` with the clap definition `command`.
+/// Parses the arguments `words` with the clap definition `command`. Clients then dial key addresses
+/// with the relays that the command's directory knows.
 pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
     words: impl IntoIterator<Item = OsString>,
@@ -19,6 +21,7 @@ pub(crate) fn parse<T: FromArgMatches>(
         if CLIENT_COMMANDS.contains(&one.get_name()) { with_default_home(one, client_home) } else { one }
     });
     let matches = command.try_get_matches_from_mut(words)?;
+    overlay::dial_from(overlay::home_in(&matches).unwrap_or_else(|| client_home.into()));
     T::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 

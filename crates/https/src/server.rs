@@ -71,6 +71,12 @@ impl Server {
         self.tls.as_ref().map(|(_, resolver)| Arc::clone(resolver) as _)
     }
 
+    /// Returns the address of the HTTPS listener, or `None` behind a reverse proxy.
+    #[must_use]
+    pub fn local_address(&self) -> Option<std::net::SocketAddr> {
+        self.tls.as_ref()?.0.socket.local_addr().ok()
+    }
+
     /// Adds routes under the public address. They bypass the cross-site guard, the body limits and
     /// the timeout, and an upgraded connection no longer counts towards the connection limits. The
     /// routes must therefore enforce their own limits.

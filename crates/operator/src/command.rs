@@ -7,6 +7,7 @@ use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
 use outvote_command::home_folder::DEFAULT_HOME;
 use outvote_command::output::Output;
 use outvote_command::program_name::{default_home_of, renamed};
+use std::path::PathBuf;
 
 /// The ID of the `--output` option. It is unusual so that it cannot clash with the program's IDs.
 const OUTPUT: &str = "outvote_output";
@@ -51,6 +52,7 @@ const OUTPUT: &str = "outvote_output";
 pub struct Command {
     pub(crate) commands: Commands<NoOptions>,
     pub(crate) output: Output,
+    pub(crate) home: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -62,6 +64,7 @@ impl FromArgMatches for Command {
         Ok(Self {
             commands: Commands::from_arg_matches(matches)?,
             output: output.copied().unwrap_or_default(),
+            home: crate::overlay::home_in(matches),
         })
     }
 

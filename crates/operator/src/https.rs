@@ -1,5 +1,6 @@
 //! The options that make a replica serve its web app over HTTPS.
 
+use crate::overlay::Endpoint;
 use clap::Args;
 use outvote::{Home, Node};
 use outvote_command::failure::Failure;
@@ -108,10 +109,12 @@ fn accept_terms(home: &Home, config: &mut HttpsConfig) -> Result<(), Failure> {
     if config.accept_acme_terms { Ok(()) } else { Err(failure(Error::TermsNotAccepted(terms))) }
 }
 
-/// Opens the HTTPS port if the replica directory has HTTPS settings, and makes the node serve it.
-pub(crate) fn attach(node: Node, home: &Home) -> Result<Node, Failure> {
-    let Some(server) = Server::open(home).map_err(failure)? else { return Ok(node) };
+/// Opens the HTTPS port if the replica directory has HTTPS settings, and makes the node serve it,
+/// together with a relay for the cluster.
+pub(crate) fn attach(node: Node, home: &Home, endpoint: &mut Endpoint) -> Result<Node, Failure> {
+    let Some(mut server) = Server::open(home).map_err(failure)? else { return Ok(node) };
     tracing::info!("the public address is {}", server.host().url());
+    endpoint.mount_relay(&mut server, home);
     Ok(server.attach(node))
 }
 

@@ -41,6 +41,9 @@
 //! for a program named `my-chat`, unless `--home` or the environment variable `OUTVOTE_HOME`
 //! selects another directory. Clients need only `committee.toml`.
 //!
+//! With the Cargo feature `overlay`, replicas need no public address: leave out `--address`, and
+//! pass `--relays` to `init`. The machines then connect through their home routers or a relay.
+//!
 //! The exit code is 0 on success, 1 if the command failed, and 2 for wrong arguments or settings.
 
 mod command;
@@ -69,6 +72,8 @@ pub mod hooks;
 pub mod memory;
 #[doc(hidden)]
 pub mod mode_option;
+#[doc(hidden)]
+pub mod overlay;
 #[doc(hidden)]
 pub mod proof_file;
 #[doc(hidden)]

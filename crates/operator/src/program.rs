@@ -84,6 +84,9 @@ impl Program {
         program_name::set(self.name);
         memory::protect_secrets();
         pid1::handle_signals();
+        if let Some(home) = command.home {
+            crate::overlay::dial_from(home);
+        }
         let hooks: Arc<dyn Hooks> = Arc::new(self.hooks);
         // Tokio panics if a runtime is started on a thread that already drives one.
         let thread = thread::Builder::new().name("operator".into()).stack_size(STACK_BYTES);

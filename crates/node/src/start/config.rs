@@ -4,6 +4,7 @@
 use super::config_keys::{self, explain};
 use super::environment;
 use super::https_config::HttpsConfig;
+use super::overlay_config::OverlayConfig;
 use super::text_file::read_of_home;
 use crate::process::NodeError;
 use serde::{Deserialize, Serialize};
@@ -244,9 +245,7 @@ pub(super) struct ConfigFile {
     limits: Limits,
     log: LogConfig,
     pub(super) https: Option<HttpsConfig>,
-    /// The NAT traversal settings, which the operator commands read and validate.
-    #[serde(rename = "overlay")]
-    _overlay: Table,
+    pub(super) overlay: Option<OverlayConfig>,
 }
 
 impl ConfigFile {

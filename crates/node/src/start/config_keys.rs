@@ -1,6 +1,7 @@
 //! Documents each key of `config.toml` in the generated file, and suggests corrections for misspelt
 //! keys.
 
+use super::overlay_config::OVERLAY_KEYS;
 use outvote_session::PARAMETERS;
 use toml::Table;
 
@@ -129,7 +130,8 @@ pub(super) fn explain(message: &str) -> String {
             .replace("expected a sequence", "expected a list, such as [\"chat.example.org\"]");
     };
     let names = KEYS.iter().flat_map(|(section, key, _)| [*section, *key]);
-    let names = names.chain(HTTPS_KEYS.iter().map(|(key, _)| *key)).chain(["https"]);
+    let names =
+        names.chain(HTTPS_KEYS.iter().chain(OVERLAY_KEYS).map(|(key, _)| *key)).chain(["https", "overlay"]);
     let best = names.map(|name| (strsim::levenshtein(unknown, name), name)).min();
     match best {
         Some((distance, name)) if distance <= TYPOS_MAX => {

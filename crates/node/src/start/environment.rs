@@ -3,6 +3,7 @@
 
 use super::config::{ConfigFile, NodeConfig};
 use super::config_keys::explain;
+use super::overlay_config::OverlayConfig;
 use crate::process::NodeError;
 use std::collections::BTreeMap;
 use toml::{Table, Value};
@@ -44,7 +45,8 @@ pub(super) fn overridden(
     let trimmed = variables.into_iter().map(|(name, value)| (name, value.trim().to_string()));
     let wanted = trimmed.filter(|(name, value)| is_setting(name) && !value.is_empty());
     let mut table: Table = toml::from_str(text).unwrap_or_default();
-    let defaults = NodeConfig::default().values();
+    let mut defaults = NodeConfig::default().values();
+    defaults.extend(Value::try_from(OverlayConfig::default()).map(|section| ("overlay".into(), section)));
     // Sort the variables, so that the same error is reported first on every run.
     let mut wanted: Vec<(String, String)> = wanted.collect::<BTreeMap<_, _>>().into_iter().collect();
     // The `[https]` section is invalid without its host.

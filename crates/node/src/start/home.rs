@@ -13,6 +13,7 @@ use outvote_session::CommitteeFile;
 use outvote_session::borders::{self, lineage_in, with_lineage};
 use outvote_session::handovers::{handovers_in, with_handovers};
 use outvote_storage::{DataDir, Log, LogOptions};
+use outvote_transport::overlay::key_in_address;
 use outvote_types::{Digest, Epoch, Handovers, PublicKey, Rank, Sequence, View, WallTime, encode};
 use std::fs;
 use std::io;
@@ -90,6 +91,13 @@ impl Home {
     #[must_use]
     pub fn has_address(&self) -> bool {
         self.address_file().exists()
+    }
+
+    /// Returns true if [`Home::note_address`] recorded a key address, which has no host.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_key_address(&self) -> bool {
+        self.own_place().is_some_and(|own| key_in_address(&own.place.address).is_some())
     }
 
     pub(super) fn own_place(&self) -> Option<SavedAddress> {

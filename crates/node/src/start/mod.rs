@@ -24,6 +24,7 @@ mod membership_files;
 pub mod new_folder;
 mod node;
 mod operator;
+mod overlay_config;
 mod public_url;
 mod running;
 mod seeding;
@@ -42,6 +43,7 @@ pub use liar_limit::{LiarRefusal, demo_directory, liar_refusal, lock_liar_change
 pub use node::{Listeners, Node};
 pub use operator::Operator;
 pub use outvote_fsync::atomic_file;
+pub use overlay_config::{OVERLAY_KEYS, OverlayConfig};
 pub use public_url::public_url;
 pub use running::RunningNode;
 pub use seeding::{SeedError, seed_directories};

@@ -1,5 +1,6 @@
 //! `outvote config`: checks, shows and explains a replica's local configuration.
 
+use crate::overlay::read_config;
 use clap::{Args, Subcommand};
 use outvote::{Home, NodeConfig};
 use outvote_command::failure::Failure;
@@ -7,7 +8,7 @@ use outvote_command::files;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::Output;
 use outvote_crypto::shell::shell_word;
-use outvote_node::{HTTPS_KEYS, HttpsConfig};
+use outvote_node::{HTTPS_KEYS, HttpsConfig, OVERLAY_KEYS, OverlayConfig};
 use outvote_session::PARAMETERS;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -57,6 +58,7 @@ impl Config {
                 let paths = config_files(&check.folder)?;
                 for path in &paths {
                     NodeConfig::load(path)?;
+                    read_config(path)?;
                 }
                 let files: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
                 output.print(&json!({"valid": true, "files": files}), |_| {
@@ -100,7 +102,11 @@ impl Show {
                 shell_word(self.folder.path().join("replica-0"))
             )));
         };
-        let settings = Settings { node: NodeConfig::load(path)?, https: HttpsConfig::load(path)? };
+        let settings = Settings {
+            node: NodeConfig::load(path)?,
+            https: HttpsConfig::load(path)?,
+            overlay: OverlayConfig::load(path)?,
+        };
         output.print(&settings, |settings| toml::to_string(settings).unwrap_or_default())
     }
 }
@@ -112,13 +118,20 @@ struct Settings {
     node: NodeConfig,
     #[serde(skip_serializing_if = "Option::is_none")]
     https: Option<HttpsConfig>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    overlay: Option<OverlayConfig>,
 }
 
 impl Explain {
     fn run(self, output: Output) -> Result<(), Failure> {
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
         let text = NodeConfig::commented(address(4100), address(4000));
-        let settings: Vec<Value> = explained(&text).into_iter().chain(https()).chain(agreed()).collect();
+        let settings: Vec<Value> = explained(&text)
+            .into_iter()
+            .chain(optional("https", HTTPS_KEYS))
+            .chain(optional("overlay", OVERLAY_KEYS))
+            .chain(agreed())
+            .collect();
         let wanted: Vec<&Value> = settings
             .iter()
             .filter(|setting| {
@@ -146,11 +159,9 @@ impl Explain {
     }
 }
 
-/// Describes the HTTPS settings, which are absent until `start --https` saves them.
-fn https() -> impl Iterator<Item = Value> {
-    HTTPS_KEYS
-        .iter()
-        .map(|(key, about)| json!({"key": format!("https.{key}"), "default": "(not set)", "about": about}))
+/// Describes the settings of a section that is absent until an option such as `--https` saves it.
+fn optional(section: &str, keys: &[(&str, &str)]) -> impl Iterator<Item = Value> {
+    keys.iter().map(move |(key, about)| json!({"key": format!("{section}.{key}"), "default": "(not set)", "about": about}))
 }
 
 /// Describes the cluster-wide parameters, which are set in the committee file instead of the

@@ -3,8 +3,9 @@
 mod pasted;
 
 use crate::hooks::Hooks;
+use crate::overlay::{self, OverlayConfig, RelayOptions, key_address};
 use clap::Args;
-use outvote::{Home, NodeConfig, NodeError};
+use outvote::{Home, HomeKeys, NodeConfig, NodeError};
 use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
 use outvote_command::files;
@@ -13,8 +14,9 @@ use outvote_command::output::Output;
 use outvote_node::new_folder::{self, NewDirectory};
 use outvote_session::committee_file::is_machine_name;
 use outvote_text::escape;
+use outvote_types::PublicKey;
 use serde::{Deserialize, Serialize};
-use std::net::SocketAddr;
+use std::net::{Ipv6Addr, SocketAddr};
 use std::num::NonZeroU16;
 use std::path::Path;
 
@@ -22,6 +24,9 @@ use std::path::Path;
 const IDENTITY_BYTES_MAX: u64 = 64 << 10;
 /// How many characters of an invalid public identity an error message quotes.
 const SHOWN_CHARACTERS: usize = 80;
+
+/// Where a replica without a public address listens.
+const DEFAULT_LISTEN: SocketAddr = SocketAddr::new(std::net::IpAddr::V6(Ipv6Addr::UNSPECIFIED), 4100);
 
 /// The prefix of the last field in the one-line form of a public identity.
 const RULES_FIELD: &str = "@rules=";
@@ -36,11 +41,12 @@ pub struct Init {
     #[command(flatten)]
     folder: HomeFolder,
     /// The host name or IP address, and the port, at which other replicas and clients can reach
-    /// this replica.
+    /// this replica. Leave it out behind a home router: the others then find this replica by its
+    /// key, through a relay.
     #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
-    address: PublicAddress,
+    address: Option<PublicAddress>,
     /// The local address to listen on. Defaults to all network interfaces, with the port of
-    /// --address.
+    /// --address or 4100.
     #[arg(long, value_name = "IP:PORT")]
     listen: Option<SocketAddr>,
     /// The local address of this replica's HTTP server, which serves metrics and any web app.
@@ -52,6 +58,8 @@ pub struct Init {
     /// Prints this replica's public identity again without generating new keys.
     #[arg(long, conflicts_with_all = ["listen", "http"])]
     again: bool,
+    #[command(flatten)]
+    relays: RelayOptions,
 }
 
 /// A replica's public identity, which its operator sends to the others. It contains no secrets.
@@ -77,9 +85,10 @@ pub(crate) struct PublicIdentity {
 impl Init {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         let rules = hooks.newest_rules();
-        let name = self.name.unwrap_or_default();
-        let note = |home: &Home, http: SocketAddr| {
-            home.note_address(self.address.as_str(), &http.to_string(), &name)
+        let name = self.name.clone().unwrap_or_default();
+        let overlay = self.overlay_config()?;
+        let note = |home: &Home, link_key: PublicKey, http: SocketAddr| {
+            home.note_address(&self.address_of(link_key), &http.to_string(), &name)
         };
         let (keys, http, new_directory) = if self.again {
             let home = Home::new(self.folder.path());
@@ -89,21 +98,24 @@ impl Init {
             new_folder::confirm(home.root());
             let http = NodeConfig::load_with(&home.config(), [])?.network.http;
             if home.has_address() {
-                note(&home, http)?;
+                note(&home, keys.link.public_key(), http)?;
             }
+            self.relays.save(&home)?;
             (keys, http, None)
         } else {
-            let listen = self.listen.unwrap_or_else(|| self.address.listen());
-            let (_, keys, new_directory) =
-                Home::make_with(self.folder.path(), listen, self.http, |home, _| note(home, self.http))
-                    .map_err(refused)?;
+            let listen =
+                self.listen.or(self.address.as_ref().map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
+            let note = |home: &Home, keys: &HomeKeys| note(home, keys.link.public_key(), self.http);
+            let (home, keys, new_directory) =
+                Home::make_with(self.folder.path(), listen, self.http, note).map_err(refused)?;
+            overlay.iter().try_for_each(|overlay| overlay::save_config(&home, overlay))?;
             (keys, self.http, Some(new_directory))
         };
         let public = PublicIdentity {
             name,
             consensus_key: keys.consensus.public_key().to_hex(),
             link_key: keys.link.public_key().to_hex(),
-            address: self.address.as_str().into(),
+            address: self.address_of(keys.link.public_key()),
             http: http.to_string(),
             rules: NonZeroU16::new(rules),
         };
@@ -117,6 +129,34 @@ impl Init {
         // retry of this command fail.
         new_directory.map(NewDirectory::keep);
         Ok(())
+    }
+
+    fn address_of(&self, link_key: PublicKey) -> String {
+        self.address.as_ref().map_or_else(|| key_address(&link_key), |address| address.as_str().into())
+    }
+
+    /// Validates the options for NAT traversal. Returns `None` if a new replica needs no settings
+    /// for it.
+    fn overlay_config(&self) -> Result<Option<OverlayConfig>, Failure> {
+        let mut config = OverlayConfig::default();
+        self.relays.apply(&mut config)?;
+        if self.address.is_some() {
+            return Ok(Some(config).filter(|config| *config != OverlayConfig::default()));
+        }
+        overlay::require()?;
+        if self.again {
+            // A forgotten option must not replace a public address.
+            if !Home::new(self.folder.path()).has_key_address() {
+                return Err(Failure::usage("this replica has a public address. Pass it with --address"));
+            }
+        } else if !self.relays.is_given() {
+            return Err(Failure::usage(
+                "other machines need a way to reach this replica. Pass its public address with --address \
+                 HOST:PORT. If it has none, pass --relays with a relay's URL, with `public` for the relays of \
+                 n0.computer, or with `none` if another member has a public address",
+            ));
+        }
+        Ok(Some(config))
     }
 }
 

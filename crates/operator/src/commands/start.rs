@@ -4,6 +4,7 @@ use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::{Hooks, Invitation};
 use crate::https::{self, HttpsOptions};
 use crate::log_writer::{FlushGuard, LogWriter};
+use crate::overlay::{Endpoint, LOG_FILTER, RelayOptions};
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
 use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
@@ -42,6 +43,8 @@ pub struct Start {
     #[arg(long, hide = true)]
     with_parent: bool,
     #[command(flatten)]
+    relays: RelayOptions,
+    #[command(flatten)]
     https: HttpsOptions,
 }
 
@@ -49,6 +52,7 @@ impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         SnapshotMarker::check(self.folder.path(), self.anyway)?;
         let home = Home::new(self.folder.path());
+        self.relays.save(&home)?;
         self.https.save(&home)?;
         let node = self.https.withdraw_address(hooks.open_node(home.clone())?);
         let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
@@ -59,7 +63,6 @@ impl Start {
                  directory to a local disk"
             );
         }
-        let node = https::attach(node, &home)?;
         let has_https = HttpsConfig::load(&home.config())?.is_some_and(|https| !https.behind_proxy);
         let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
         raise_open_files(BASE_OPEN_FILES + https_files + node.config().limits.client_connections as u64);
@@ -79,7 +82,9 @@ impl Start {
         // Read the keys before starting, because a removed replica deletes its key. Any error is
         // deferred, because the node reports it more clearly.
         let own = self.own();
-        let mut running = node.start().await?;
+        let home = Home::new(self.folder.path());
+        let mut endpoint = Endpoint::start(&home, node.config()).await?;
+        let mut running = https::attach(node, &home, &mut endpoint)?.start().await?;
         // Install the signal handlers before announcing the start, so that a signal sent in
         // response is handled.
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
@@ -93,6 +98,7 @@ impl Start {
         if let Some(found) = public_demo_warning(running.handle().committee()) {
             tracing::warn!("use this cluster only for testing: {found}");
         }
+        endpoint.follow(&handle);
         let invitation = hooks.owner_invitation(&handle, &own, &network).await;
         if output == Output::Json {
             self.greet(&running, &own, http, invitation.as_ref())?;
@@ -220,7 +226,7 @@ fn start_logging(level: &str, format: LogFormat) -> Result<Option<FlushGuard>, F
     if tracing::dispatcher::has_been_set() {
         return Ok(None);
     }
-    let filter = EnvFilter::try_new(level).map_err(|error| {
+    let filter = EnvFilter::try_new(format!("{LOG_FILTER},{level}")).map_err(|error| {
         Failure::usage(format!(
             "log.level = \"{level}\" is not a valid log filter: {error}. Use a level such as \"info\""
         ))

@@ -1,0 +1,67 @@
+//! The `[overlay]` section of `config/config.toml`.
+
+use super::config::ConfigFile;
+use super::{config_section, environment};
+use crate::process::NodeError;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+
+/// The keys of the section, which the generated file does not contain, and their descriptions.
+pub const OVERLAY_KEYS: &[(&str, &str)] = &[
+    (
+        "relays",
+        "The relays that carry encrypted traffic when two machines cannot connect directly: URLs, or \
+         \"public\" for those of n0.computer. Members with --https are always used too.",
+    ),
+    ("mdns", "True to announce this replica on the local network, and to find the others there."),
+    ("port_mapping", "True to ask the router to forward the UDP port (UPnP, PCP or NAT-PMP)."),
+    ("relay_ca", "A PEM file with root certificates for relays that have no publicly trusted one."),
+];
+
+/// How a replica reaches members that have no public address. Everything is off by default. The
+/// operator commands apply these settings.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct OverlayConfig {
+    /// The relays to use besides those of members: URLs, or `public`.
+    pub relays: Vec<String>,
+    /// Whether to find members on the local network with multicast DNS.
+    pub mdns: bool,
+    /// Whether to ask the router to forward the UDP port.
+    pub port_mapping: bool,
+    /// A PEM file with further root certificates for relays.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub relay_ca: Option<PathBuf>,
+}
+
+impl OverlayConfig {
+    /// Reads the section from a configuration file and the environment, if either has it.
+    ///
+    /// # Errors
+    /// See [`NodeConfig::load`](super::NodeConfig::load).
+    pub fn load(path: &Path) -> Result<Option<Self>, NodeError> {
+        Ok(ConfigFile::load(path, environment::settings()?)?.overlay)
+    }
+
+    /// Like [`Self::load`], but ignores the environment, so that the result can be saved again.
+    ///
+    /// # Errors
+    /// See [`NodeConfig::load`](super::NodeConfig::load).
+    pub fn load_saved(path: &Path) -> Result<Option<Self>, NodeError> {
+        Ok(ConfigFile::load(path, [])?.overlay)
+    }
+
+    /// Writes the section to an existing configuration file, and keeps the rest of it.
+    ///
+    /// # Errors
+    /// Fails if the file is invalid or cannot be written.
+    pub fn save(&self, path: &Path) -> Result<(), NodeError> {
+        let invalid = |error: toml::ser::Error| NodeError::Config {
+            path: path.into(),
+            line: 0,
+            message: error.to_string(),
+        };
+        config_section::replace(path, "overlay", Some(&toml::to_string(self).map_err(invalid)?))
+    }
+}

@@ -1,0 +1,91 @@
+//! The `[overlay]` section of `config.toml`, and the options that change it.
+
+use super::{parse_relay, require};
+use clap::Args;
+use outvote::Home;
+use outvote_command::failure::Failure;
+use outvote_node::OverlayConfig;
+use std::path::{Path, PathBuf};
+
+const NO_RELAYS: &str = "none";
+pub(super) const RELAYS_MAX: usize = 8;
+
+fn check(config: &OverlayConfig) -> Result<(), String> {
+    if config.relays.len() > RELAYS_MAX {
+        return Err(format!("there are more than {RELAYS_MAX} relays; remove some"));
+    }
+    config.relays.iter().try_for_each(|relay| parse_relay(relay).map(drop))
+}
+
+/// Reads and validates the section in a configuration file, if it has one.
+pub(crate) fn read_config(path: &Path) -> Result<Option<OverlayConfig>, Failure> {
+    let config = OverlayConfig::load(path)?;
+    let invalid = |why| Failure::usage(format!("{}: overlay.relays: {why}", path.display()));
+    config.iter().try_for_each(check).map_err(invalid)?;
+    Ok(config)
+}
+
+/// Reads a replica's settings.
+pub fn load_config(home: &Home) -> Result<OverlayConfig, Failure> {
+    Ok(read_config(&home.config())?.unwrap_or_default())
+}
+
+/// Saves a replica's settings, and keeps the rest of its configuration file.
+pub fn save_config(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
+    check(config).map_err(Failure::usage)?;
+    Ok(config.save(&home.config())?)
+}
+
+// The options that choose relays. This is not a doc comment, because clap would use one as the
+// description of the command.
+#[derive(Clone, Debug, Default, Args)]
+pub struct RelayOptions {
+    /// The relays for machines that cannot connect directly: URLs separated by commas, `public` for
+    /// those of n0.computer, or `none`. Relays see addresses and traffic volume, but no content.
+    /// Members with --https are always relays. The choice is saved.
+    #[arg(long, value_name = "public|none|URL", value_delimiter = ',', value_parser = relay_or_none)]
+    relays: Vec<String>,
+    /// A PEM file with the root certificate of relays that have no publicly trusted one.
+    #[arg(long, value_name = "FILE")]
+    relay_ca: Option<PathBuf>,
+}
+
+fn relay_or_none(text: &str) -> Result<String, String> {
+    if text == NO_RELAYS { Ok(text.into()) } else { parse_relay(text) }
+}
+
+impl RelayOptions {
+    /// Returns true if `--relays` was given.
+    pub fn is_given(&self) -> bool {
+        !self.relays.is_empty()
+    }
+
+    /// Changes the settings for which an option was given.
+    pub fn apply(&self, config: &mut OverlayConfig) -> Result<(), Failure> {
+        if self.relays.len() > 1 && self.relays.iter().any(|relay| relay == NO_RELAYS) {
+            return Err(Failure::usage(
+                "--relays none cannot be combined with a relay. Give one or the other",
+            ));
+        }
+        if self.is_given() {
+            config.relays = self.relays.iter().filter(|relay| *relay != NO_RELAYS).cloned().collect();
+        }
+        if let Some(path) = &self.relay_ca {
+            require()?;
+            super::implementation::check_roots(path)?;
+            config.relay_ca = Some(std::path::absolute(path).map_err(Failure::usage)?);
+        }
+        check(config).map_err(Failure::usage)
+    }
+
+    /// Saves the given options in a replica's configuration. Does nothing if they change nothing.
+    pub fn save(&self, home: &Home) -> Result<(), Failure> {
+        if !self.is_given() && self.relay_ca.is_none() {
+            return Ok(());
+        }
+        let saved = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
+        let mut config = saved.clone();
+        self.apply(&mut config)?;
+        if config == saved { Ok(()) } else { save_config(home, &config) }
+    }
+}

@@ -1,0 +1,70 @@
+//! The overlay's interface in a program that was built without it.
+
+use super::{Contact, NOT_AVAILABLE, OverlayConfig, key_in_address, read_config, require};
+use outvote::{Home, NodeConfig, NodeHandle};
+use outvote_command::failure::Failure;
+use outvote_command::home_folder::HomeFolder;
+use outvote_https::Server;
+use outvote_types::{Digest, PublicKey};
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+/// Whether this program has NAT traversal.
+pub const IS_AVAILABLE: bool = false;
+
+/// Stands in for the endpoint of a replica that uses only TCP.
+#[derive(Debug)]
+pub struct Endpoint(());
+
+impl Endpoint {
+    /// Fails if the replica needs NAT traversal.
+    pub async fn start(home: &Home, _: &NodeConfig) -> Result<Self, Failure> {
+        let is_configured =
+            read_config(&home.config())?.is_some_and(|config| config != OverlayConfig::default());
+        // The replica itself reports an unusable committee file.
+        let addresses = HomeFolder { home: home.root().into() }.committee().map(|file| file.addresses);
+        if is_configured
+            || home.has_key_address()
+            || addresses.is_ok_and(|all| all.iter().any(|one| key_in_address(one).is_some()))
+        {
+            require()?;
+        }
+        Ok(Self(()))
+    }
+
+    /// Does nothing, because this program has no relay.
+    pub(crate) fn mount_relay(&mut self, _: &mut Server, _: &Home) {}
+
+    /// Returns at once, because there is no relay to wait for.
+    pub async fn until_reachable(&self) {}
+
+    /// Does nothing, because no relay can be used.
+    pub fn follow(&mut self, _: &NodeHandle) {}
+}
+
+/// Fails, because no relay can be used.
+pub fn parse_relay(_: &str) -> Result<String, String> {
+    Err(NOT_AVAILABLE.into())
+}
+
+pub(super) fn check_roots(_: &Path) -> Result<(), Failure> {
+    require()
+}
+
+/// Returns no relays and no addresses.
+pub fn contact_of(_: &Path, _: PublicKey) -> Result<Contact, Failure> {
+    Ok(Contact::default())
+}
+
+/// Fails, because no key address can be dialled.
+pub(super) fn save_addresses(_: &Path, _: PublicKey, _: &[SocketAddr]) -> Result<(), Failure> {
+    require()
+}
+
+/// Fails, because no key address can be dialled.
+pub fn dial_with(_: &OverlayConfig, _: Digest, _: PublicKey, _: &[SocketAddr]) -> Result<(), Failure> {
+    require()
+}
+
+/// Does nothing. Dialling a key address then fails with an explanation.
+pub fn dial_from(_: PathBuf) {}

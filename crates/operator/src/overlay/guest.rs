@@ -1,0 +1,94 @@
+//! How a guest, who has only an invitation link, reaches replicas that have key addresses.
+
+use super::config::RELAYS_MAX;
+use super::implementation::save_addresses;
+use super::{
+    Files, OverlayConfig, RelayOptions, contact_of, dial_from, dial_with, key_in_address, parse_relay,
+};
+use outvote_command::failure::Failure;
+use outvote_command::files;
+use outvote_command::output::confirm;
+use outvote_types::{Digest, PublicKey};
+use std::net::SocketAddr;
+use std::path::Path;
+
+const RELAY: &str = "relay=";
+const UDP: &str = "udp=";
+const PUBLIC: &str = "public";
+/// Every hint makes the link longer.
+const HINTED_RELAYS_MAX: usize = 3;
+const ADDRESSES_MAX: usize = 2;
+
+/// The relays in an invitation link, and the direct addresses of its first key address.
+#[derive(Debug)]
+pub struct GuestRoutes {
+    config: OverlayConfig,
+    replica: Option<PublicKey>,
+    addresses: Vec<SocketAddr>,
+}
+
+fn first_key(replicas: &[String]) -> Option<PublicKey> {
+    replicas.iter().find_map(|address| key_in_address(address))
+}
+
+impl GuestRoutes {
+    /// Returns the hints for a link that lists `replicas`. Host addresses need none.
+    pub fn hints(directory: &Path, replicas: &[String]) -> Result<Vec<String>, Failure> {
+        let Some(key) = first_key(replicas) else { return Ok(Vec::new()) };
+        let contact = contact_of(directory, key)?;
+        let relays = contact.relays.iter().take(HINTED_RELAYS_MAX).map(|relay| format!("{RELAY}{relay}"));
+        let addresses = contact.addresses.iter().take(ADDRESSES_MAX).map(|address| format!("{UDP}{address}"));
+        Ok(relays.chain(addresses).collect())
+    }
+
+    /// Lets this process dial the replicas in a link. `options` replace the link's relays. Without
+    /// them, the guest is asked before the public relays are used.
+    pub fn dial(
+        cluster: Digest,
+        replicas: &[String],
+        hints: &[String],
+        options: &RelayOptions,
+    ) -> Result<Self, Failure> {
+        let values = |prefix| hints.iter().filter_map(move |hint| hint.strip_prefix(prefix));
+        let addresses: Vec<_> =
+            values(UDP).filter_map(|text| text.parse().ok()).take(ADDRESSES_MAX).collect();
+        let mut config = OverlayConfig::default();
+        config.relays = values(RELAY).filter_map(|text| parse_relay(text).ok()).take(RELAYS_MAX).collect();
+        options.apply(&mut config)?;
+        if !options.is_given() && config.relays.iter().any(|relay| relay == PUBLIC) {
+            consent_to_public_relays()?;
+        }
+        let replica = first_key(replicas);
+        if let Some(key) = replica.filter(|_| super::IS_AVAILABLE) {
+            dial_with(&config, cluster, key, &addresses)?;
+        }
+        Ok(Self { config, replica, addresses })
+    }
+
+    /// Saves the routes in the guest's directory, which must have its committee file by now.
+    pub fn save(&self, directory: &Path) -> Result<(), Failure> {
+        let replica = self.replica.filter(|_| super::IS_AVAILABLE && !self.addresses.is_empty());
+        if self.config != OverlayConfig::default() || replica.is_some() {
+            let Files { config, peers } = Files::of_guest(directory);
+            config.parent().map_or(Ok(()), files::create_private_folder)?;
+            files::replace(&config, b"# How this directory reaches replicas without a public address.\n")?;
+            self.config.save(&config)?;
+            replica.map_or(Ok(()), |key| save_addresses(&peers, key, &self.addresses))?;
+        }
+        // The committee file names the members' relays too.
+        dial_from(directory.into());
+        Ok(())
+    }
+}
+
+fn consent_to_public_relays() -> Result<(), Failure> {
+    let question = "This group uses the public relays of n0.computer. They see addresses and traffic volume, \
+                    but no content. Use them?";
+    if confirm(question) == Some(true) {
+        return Ok(());
+    }
+    Err(Failure::usage(
+        "this group uses the public relays of n0.computer. To agree, run `outvote join` with --relays public. \
+         To try without them, pass --relays none",
+    ))
+}
