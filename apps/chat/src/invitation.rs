@@ -111,8 +111,22 @@ impl Invitation {
     /// included, so that a command-line client can join without reaching the web app.
     #[must_use]
     pub fn link(&self, web_address: &str, title: &str, replicas: &[String]) -> String {
+        self.link_with_hints(web_address, title, replicas, &[])
+    }
+
+    /// Like [`Self::link`], with hints on how to reach replicas behind NAT. A hint has the form
+    /// `NAME=VALUE` and no comma. Readers of the addresses stop at the first hint.
+    #[must_use]
+    pub fn link_with_hints(
+        &self,
+        web_address: &str,
+        title: &str,
+        replicas: &[String],
+        hints: &[String],
+    ) -> String {
         let secret = if title.is_empty() { self.to_string() } else { self.with_title(title) };
-        let list: String = replicas.iter().take(REPLICAS_MAX).map(|address| format!("{address},")).collect();
+        let list: String =
+            replicas.iter().take(REPLICAS_MAX).chain(hints).map(|entry| format!("{entry},")).collect();
         let separator = if list.is_empty() { "" } else { "." };
         format!("{}/#{secret}{separator}{}", web_address.trim_end_matches('/'), to_base32(list.as_bytes()))
     }
@@ -135,16 +149,17 @@ impl Invitation {
     /// none, and a truncated link yields those that are complete.
     #[must_use]
     pub fn replicas_in(link: &str) -> Vec<String> {
-        let after = Parts::find(link).map(|parts| parts.after.replace(' ', "")).unwrap_or_default();
-        let rest = after.strip_prefix('-').map_or(after.as_str(), |title| split_letters(title).1);
-        let bytes = decode_prefix(rest.strip_prefix('.').unwrap_or_default());
-        let is_address = |text: &&str| {
+        let is_address = |text: &String| {
             text.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_:[]".contains(sign))
                 && text.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok())
         };
-        let list = String::from_utf8_lossy(&bytes);
-        let complete = list.split_inclusive(',').map_while(|entry| entry.strip_suffix(','));
-        complete.take_while(is_address).take(REPLICAS_MAX).map(String::from).collect()
+        entries_in(link).into_iter().take_while(is_address).take(REPLICAS_MAX).collect()
+    }
+
+    /// The unverified hints that [`Self::link_with_hints`] put into a link.
+    #[must_use]
+    pub fn hints_in(link: &str) -> Vec<String> {
+        entries_in(link).into_iter().filter(|entry| entry.contains('=')).collect()
     }
 
     /// The URL of the web app that a link leads to, without a trailing slash.
@@ -163,6 +178,15 @@ impl Invitation {
         let is_valid = !rest.is_empty() && rest.chars().all(|sign| is_in_url(sign) || "[]".contains(sign));
         is_valid.then(|| format!("{}://{rest}", scheme.to_ascii_lowercase()))
     }
+}
+
+/// Returns the complete entries of a link's list of replicas.
+fn entries_in(link: &str) -> Vec<String> {
+    let after = Parts::find(link).map(|parts| parts.after.replace(' ', "")).unwrap_or_default();
+    let rest = after.strip_prefix('-').map_or(after.as_str(), |title| split_letters(title).1);
+    let bytes = decode_prefix(rest.strip_prefix('.').unwrap_or_default());
+    let list = String::from_utf8_lossy(&bytes);
+    list.split_inclusive(',').map_while(|entry| entry.strip_suffix(',')).map(String::from).collect()
 }
 
 fn is_in_url(sign: char) -> bool {

@@ -11,6 +11,7 @@ use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::home_folder::HomeFolder;
 use outvote_command::output::Output;
+use outvote_operator::overlay::RelayOptions;
 use std::path::PathBuf;
 
 /// Reads and writes the group chat from the command line.
@@ -79,8 +80,13 @@ impl Chat {
 ///
 /// # Errors
 /// When the link is incomplete, or too few replicas of its chat can be reached.
-pub async fn set_up_folder(folder: &HomeFolder, link: &str, replicas: &[String]) -> Result<(), Failure> {
-    Ok(set_up_from_link(folder, link, replicas).await?)
+pub async fn set_up_folder(
+    folder: &HomeFolder,
+    link: &str,
+    replicas: &[String],
+    relays: &RelayOptions,
+) -> Result<(), Failure> {
+    Ok(set_up_from_link(folder, link, replicas, relays).await?)
 }
 
 /// Checks that the link is for the chat that this directory belongs to.

@@ -8,6 +8,7 @@ use crate::output::{Output, note};
 use clap::Args;
 use outvote_chat_terminal::{Chat, set_up_folder};
 use outvote_crypto::shell::shell_word;
+use outvote_operator::overlay::RelayOptions;
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -34,13 +35,15 @@ pub(crate) struct Join {
     /// invitation link to the chat works, even an expired one.
     #[arg(long, conflicts_with = "name")]
     setup_only: bool,
+    #[command(flatten)]
+    relays: RelayOptions,
 }
 
 impl Join {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let (link, folder) = (self.link.join(" "), HomeFolder { home: self.home });
         let replicas: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
-        runtime()?.block_on(set_up_folder(&folder, &link, &replicas))?;
+        runtime()?.block_on(set_up_folder(&folder, &link, &replicas, &self.relays))?;
         let is_default = HomeFolder::for_clients().home == folder.home;
         let option = if is_default { String::new() } else { format!(" --home {}", shell_word(&folder.home)) };
         let directory = folder.home.display();

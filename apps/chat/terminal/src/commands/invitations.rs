@@ -16,6 +16,7 @@ use outvote_command::address::{addresses_for_link, is_loopback_address};
 use outvote_command::output::note;
 use outvote_command::time_format::format_duration;
 use outvote_command::web_address;
+use outvote_operator::overlay::GuestRoutes;
 use outvote_types::{Digest, PublicKey, WallTime};
 use serde_json::json;
 use std::time::Duration;
@@ -125,7 +126,9 @@ impl Invite {
         let invitation = Invitation { cluster: file.committee.cluster_id(), ticket: keys, inviter };
         let title = context.require_keyring()?.title(&room).map(|shown| shown.title).unwrap_or_default();
         let own = replica_keys(context.folder.path(), &file.committee).first().map(KeyPair::public_key);
-        let link = invitation.link(&page, &title, &addresses_for_link(&file, own));
+        let replicas = addresses_for_link(&file, own);
+        let hints = GuestRoutes::hints(context.folder.path(), &replicas)?;
+        let link = invitation.link_with_hints(&page, &title, &replicas, &hints);
         if web_address::is_local(&page) && !file.addresses.iter().all(|address| is_loopback_address(address))
         {
             note(

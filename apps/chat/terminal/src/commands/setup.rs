@@ -3,9 +3,11 @@
 use super::invitations;
 use crate::error::CommandError;
 use outvote::Home;
+use outvote_chat::Invitation;
 use outvote_chat_client::rooms::{install_committee, parse_link};
 use outvote_command::home_folder::{HomeFolder, JOINED_HOME};
 use outvote_command::output::note;
+use outvote_operator::overlay::{GuestRoutes, RelayOptions};
 use std::path::PathBuf;
 
 /// Lets `outvote chat join LINK` work on a new machine, like `outvote join`. Sets `home` to the
@@ -17,7 +19,7 @@ pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str)
         return Ok(());
     }
     let folder = HomeFolder { home: home.get_or_insert_with(|| JOINED_HOME.into()).clone() };
-    set_up_from_link(&folder, room_or_link, &[]).await
+    set_up_from_link(&folder, room_or_link, &[], &RelayOptions::default()).await
 }
 
 /// Fetches the committee file of the link's chat into the directory, unless it already has one.
@@ -25,12 +27,16 @@ pub(crate) async fn set_up_from_link(
     folder: &HomeFolder,
     link: &str,
     replicas: &[String],
+    relays: &RelayOptions,
 ) -> Result<(), CommandError> {
-    parse_link(link)?;
+    let cluster = parse_link(link)?.cluster;
     // A replica directory gets its committee file from its operator.
     if folder.has_committee()? || Home::new(folder.path()).config().exists() {
         return Ok(());
     }
+    let known = [Invitation::replicas_in(link).as_slice(), replicas].concat();
+    let routes = GuestRoutes::dial(cluster, &known, &Invitation::hints_in(link), relays)?;
     note("Contacting the chat's replicas...");
-    Ok(install_committee(&folder.dir(), link, replicas).await?)
+    install_committee(&folder.dir(), link, replicas).await?;
+    Ok(routes.save(folder.path())?)
 }
