@@ -9,7 +9,7 @@ use iroh::{Endpoint, RelayConfig, RelayMap, SecretKey, Watcher as _};
 use iroh_relay::client::ClientBuilder;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const RELAY_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -20,6 +20,7 @@ const OWN_ADDRESSES_MAX: usize = 7;
 pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMap) {
     let mut saved = Peers::default();
     let (mut needs_mdns, mut has_warned) = (shared.settings.mdns, false);
+    let started = Instant::now();
     loop {
         // Multicast fails until the machine has joined a network.
         match needs_mdns.then(|| mdns::start(&endpoint, shared.is_replica)) {
@@ -34,7 +35,8 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
         let is_settled = relays.is_empty() || home.is_some();
         shared.relays().home = home.map(|status| status.url().clone());
         let addresses = own_addresses(&endpoint);
-        if shared.is_replica {
+        // The first check waits, because this replica's own relay starts after its endpoint.
+        if shared.is_replica && started.elapsed() >= INTERVAL {
             for relay in shared.relays().start_checks() {
                 let (shared, endpoint) = (Arc::clone(&shared), endpoint.clone());
                 tokio::spawn(async move {
@@ -42,6 +44,8 @@ pub(crate) async fn run(shared: Arc<Shared>, endpoint: Endpoint, relays: RelayMa
                     shared.relays().finish_check(&relay.url, outcome);
                 });
             }
+        }
+        if shared.is_replica {
             save_addresses(&shared, &addresses, &mut saved).await;
         }
         shared.socket.send_replace(Socket::Open { addresses, is_settled });

@@ -31,6 +31,7 @@ mod hosts_option;
 mod https;
 mod input_limits;
 mod joining;
+mod key_addresses;
 mod kv;
 mod liars;
 mod members;

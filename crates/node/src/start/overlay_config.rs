@@ -11,14 +11,19 @@ pub const OVERLAY_KEYS: &[(&str, &str)] = &[
     (
         "relays",
         "The relays that carry encrypted traffic when two machines cannot connect directly: URLs, or \
-         \"public\" for those of n0.computer. Members with --https are always used too.",
+         \"public\" for those of n0.computer. Members with --https are used too.",
+    ),
+    (
+        "ignore_member_relays",
+        "True to use only the relays in `relays`. Otherwise, any member can name a host that this \
+         replica then contacts.",
     ),
     ("mdns", "True to announce this replica on the local network, and to find the others there."),
     ("port_mapping", "True to ask the router to forward the UDP port (UPnP, PCP or NAT-PMP)."),
     ("relay_ca", "A PEM file with root certificates for relays that have no publicly trusted one."),
 ];
 
-/// How a replica reaches members that have no public address. Everything is off by default. The
+/// How a replica reaches members that have no public address. Nothing is on by default. The
 /// operator commands apply these settings.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -26,6 +31,9 @@ pub const OVERLAY_KEYS: &[(&str, &str)] = &[
 pub struct OverlayConfig {
     /// The relays to use besides those of members: URLs, or `public`.
     pub relays: Vec<String>,
+    /// Whether to leave out the relays that members announce.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub ignore_member_relays: bool,
     /// Whether to find members on the local network with multicast DNS.
     pub mdns: bool,
     /// Whether to ask the router to forward the UDP port.

@@ -2,8 +2,10 @@
 
 use crate::fork::Fork;
 use crate::membership;
+use crate::overlay::{Paths, key_in_address};
 use crate::votes::{QuorumStatus, Votes};
 use clap::Args;
+use outvote::Home;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::following;
@@ -24,8 +26,10 @@ pub struct Status {
 
 impl Status {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (_, report) = runtime()?.block_on(following::survey_and_save(&self.folder))?;
-        output.print(&report, to_text)
+        let (latest, mut report) = runtime()?.block_on(following::survey_and_save(&self.folder))?;
+        let paths = Paths::of(&Home::new(self.folder.path()), &latest.file, &report);
+        paths.iter().for_each(|paths| paths.add_to(&mut report));
+        output.print(&report, |report| to_text(report, paths.as_ref()))
     }
 }
 
@@ -37,7 +41,15 @@ pub(crate) fn fault_tolerance(report: &Value) -> String {
     quorum.map(|quorum| quorum.to_string()).unwrap_or_default()
 }
 
-fn to_text(report: &Value) -> String {
+/// Shortens a key address to the width of its column.
+fn short_address(address: &str) -> String {
+    match address.get(..7).filter(|_| key_in_address(address).is_some()) {
+        Some(start) => format!("{start}...outvote.alt"),
+        None => address.into(),
+    }
+}
+
+fn to_text(report: &Value, paths: Option<&Paths>) -> String {
     let cluster = report["cluster"].as_str().unwrap_or_default();
     let mut text =
         format!("cluster {}: {}\n\n", cluster.get(..16).unwrap_or_default(), fault_tolerance(report));
@@ -65,13 +77,15 @@ fn to_text(report: &Value) -> String {
             replica["committed"].to_string(),
             replica["executed"].to_string(),
             replica["behaviour"].as_str().unwrap_or_default(),
-            replica["address"].as_str().unwrap_or_default(),
+            short_address(replica["address"].as_str().unwrap_or_default()),
             escape_name(replica["name"].as_str().unwrap_or_default()),
         );
         text.push_str(row.trim_end());
         text.push('\n');
     }
-    for remark in remarks(report) {
+    let paths =
+        paths.and_then(|paths| Some(format!("paths from replica {} {}", paths.own, paths.to_text()?)));
+    for remark in paths.into_iter().chain(remarks(report)) {
         text.push_str(&format!("\n{remark}"));
     }
     text

@@ -42,7 +42,7 @@ pub fn save_config(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
 pub struct RelayOptions {
     /// The relays for machines that cannot connect directly: URLs separated by commas, `public` for
     /// those of n0.computer, or `none`. Relays see addresses and traffic volume, but no content.
-    /// Members with --https are always relays. The choice is saved.
+    /// Members with --https are relays too. The choice is saved.
     #[arg(long, value_name = "public|none|URL", value_delimiter = ',', value_parser = relay_or_none)]
     relays: Vec<String>,
     /// A PEM file with the root certificate of relays that have no publicly trusted one.

@@ -1,9 +1,8 @@
 //! The overlay's interface in a program that was built without it.
 
-use super::{Contact, NOT_AVAILABLE, OverlayConfig, key_in_address, read_config, require};
+use super::{Contact, NOT_AVAILABLE, OverlayConfig, read_config, require};
 use outvote::{Home, NodeConfig, NodeHandle};
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::HomeFolder;
 use outvote_https::Server;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
@@ -21,12 +20,9 @@ impl Endpoint {
     pub async fn start(home: &Home, _: &NodeConfig) -> Result<Self, Failure> {
         let is_configured =
             read_config(&home.config())?.is_some_and(|config| config != OverlayConfig::default());
-        // The replica itself reports an unusable committee file.
-        let addresses = HomeFolder { home: home.root().into() }.committee().map(|file| file.addresses);
-        if is_configured
-            || home.has_key_address()
-            || addresses.is_ok_and(|all| all.iter().any(|one| key_in_address(one).is_some()))
-        {
+        // Another member's key address must not stop this replica, because a liar may announce one.
+        // Each attempt to dial it is logged with an explanation.
+        if is_configured || home.has_key_address() {
             require()?;
         }
         Ok(Self(()))

@@ -1,12 +1,14 @@
 //! Sets up the endpoints of `outvote-overlay` from a directory's files.
 
+use super::paths::{RelayReport, SavedPaths};
 use super::{Contact, Files, OverlayConfig, key_in_address, read_config};
 use outvote::{CommitteeFile, Home, NodeConfig, NodeHandle};
 use outvote_command::failure::Failure;
+use outvote_command::files;
 use outvote_command::home_folder::HomeFolder;
 use outvote_https::Server;
 use outvote_overlay::{AddressDiscovery, DISCOVERY_PORT, Peers, Relay, Settings};
-use outvote_transport::overlay::{Overlay, install_for_clients, install_for_replica};
+use outvote_transport::overlay::{Overlay, RelayState, install_for_clients, install_for_replica};
 use outvote_types::{Digest, PublicKey};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -27,7 +29,10 @@ fn committee_in(directory: &Path) -> Result<CommitteeFile, Failure> {
 }
 
 /// A member whose web app is on port 443 serves HTTPS, and therefore a relay.
-fn member_relays(file: &CommitteeFile) -> Vec<String> {
+fn member_relays(config: &OverlayConfig, file: &CommitteeFile) -> Vec<String> {
+    if config.ignore_member_relays {
+        return Vec::new();
+    }
     let hosts = file.http.iter().filter_map(|address| address.strip_suffix(":443"));
     hosts.filter_map(|host| parse_relay(&format!("https://{host}")).ok()).collect()
 }
@@ -53,6 +58,7 @@ fn client_listen(known: impl IntoIterator<Item = SocketAddr>) -> SocketAddr {
 #[derive(Debug, Default)]
 pub struct Endpoint {
     inner: Option<Arc<outvote_overlay::Endpoint>>,
+    config: OverlayConfig,
     is_bound: bool,
     relay: Option<Relay>,
     discovery: Option<AddressDiscovery>,
@@ -68,21 +74,25 @@ impl Endpoint {
         let (Ok(keys), Ok(file)) = (home.keys(), committee_in(home.root())) else {
             return Ok(Self::default());
         };
-        let is_bound = config.is_some()
-            || home.has_key_address()
-            || file.addresses.iter().any(|one| key_in_address(one).is_some());
+        let is_required = config.is_some() || home.has_key_address();
+        let is_bound = is_required || file.addresses.iter().any(|one| key_in_address(one).is_some());
         let config = config.unwrap_or_default();
         let settings = settings(&config, node.network.listen, file.committee.cluster_id())?;
         let settings = settings.port_mapping(config.port_mapping).peers_file(Files::of_replica(home).peers);
         let endpoint = Arc::new(outvote_overlay::Endpoint::for_replica(&keys.link, settings));
-        endpoint.set_member_relays(&member_relays(&file));
-        if is_bound {
-            endpoint.bind().await.map_err(Failure::failed)?;
+        endpoint.set_member_relays(&member_relays(&config, &file));
+        if is_bound && let Err(error) = endpoint.bind().await {
+            // Another member's key address must not stop this replica, because a liar may announce
+            // one.
+            if is_required {
+                return Err(Failure::failed(error));
+            }
+            tracing::warn!("members with key addresses are unreachable: {error}");
         }
         let overlay: Arc<dyn Overlay> = endpoint.clone();
         install_for_replica(keys.link.public_key(), &overlay);
         install_for_clients(overlay);
-        Ok(Self { inner: Some(endpoint), is_bound, relay: None, discovery: None, following: None })
+        Ok(Self { inner: Some(endpoint), config, is_bound, relay: None, discovery: None, following: None })
     }
 
     /// Serves a relay for the cluster on the replica's HTTPS listener.
@@ -105,17 +115,24 @@ impl Endpoint {
         }
     }
 
-    /// From now on, follows the running replica's members and the relays that they announce.
+    /// From now on, follows the running replica's members and the relays that they announce, and
+    /// saves its paths.
     pub fn follow(&mut self, handle: &NodeHandle) {
         let Some(endpoint) = self.inner.clone() else { return };
-        let (relay, handle) = (self.relay.clone(), handle.clone());
+        let (config, relay, handle) = (self.config.clone(), self.relay.clone(), handle.clone());
         self.following = Some(tokio::spawn(async move {
+            let mut saved = SavedPaths { pid: std::process::id(), ..SavedPaths::default() };
             loop {
                 let file = handle.committee();
-                endpoint.set_member_relays(&member_relays(file));
+                endpoint.set_member_relays(&member_relays(&config, file));
                 if let Some(relay) = &relay {
                     let keys: Vec<_> = file.committee.members.iter().map(|member| member.link_key).collect();
                     relay.set_members(&keys);
+                }
+                let current = paths_of(&endpoint, file);
+                if current != saved {
+                    save_paths(&Home::new(handle.home()), &current).await;
+                    saved = current;
                 }
                 tokio::time::sleep(FOLLOW_INTERVAL).await;
             }
@@ -130,6 +147,28 @@ impl Drop for Endpoint {
     }
 }
 
+/// A cluster of host addresses has neither paths nor relays here, so it writes no file.
+fn paths_of(endpoint: &outvote_overlay::Endpoint, file: &CommitteeFile) -> SavedPaths {
+    let keys = file.committee.members.iter().map(|member| member.link_key);
+    let paths = keys.filter_map(|key| Some((key.to_hex(), endpoint.path(&key)?.to_string()))).collect();
+    let report = |state: RelayState| RelayReport {
+        url: state.url,
+        public: state.is_public,
+        reachable: state.is_checked.then_some(state.error.is_none()),
+        error: state.error,
+    };
+    let is_used = file.addresses.iter().any(|address| key_in_address(address).is_some());
+    let relays = endpoint.relays().into_iter().filter(|_| is_used).map(report).collect();
+    SavedPaths { pid: std::process::id(), paths, relays }
+}
+
+async fn save_paths(home: &Home, paths: &SavedPaths) {
+    let (file, json) = (SavedPaths::file(home), serde_json::to_vec(paths).unwrap_or_default());
+    if let Ok(Err(error)) = tokio::task::spawn_blocking(move || files::replace(&file, &json)).await {
+        tracing::warn!("`outvote status` may show outdated paths: {error}");
+    }
+}
+
 /// Validates `public` or a relay's URL, and returns it in its shortest form.
 pub fn parse_relay(text: &str) -> Result<String, String> {
     outvote_overlay::parse_relay(text).map_err(|error| error.to_string())
@@ -141,8 +180,9 @@ pub(super) fn check_roots(path: &Path) -> Result<(), Failure> {
 
 /// Returns how the replica with the link key `key` can be reached, as far as `directory` knows.
 pub fn contact_of(directory: &Path, key: PublicKey) -> Result<Contact, Failure> {
-    let (files, OverlayConfig { mut relays, .. }) = files_in(directory)?;
-    for relay in member_relays(&committee_in(directory)?) {
+    let (files, config) = files_in(directory)?;
+    let mut relays = config.relays.clone();
+    for relay in member_relays(&config, &committee_in(directory)?) {
         if !relays.contains(&relay) {
             relays.push(relay);
         }
@@ -198,6 +238,6 @@ fn client_endpoint(directory: &Path) -> Result<outvote_overlay::Endpoint, Failur
     let listen = client_listen(Peers::load(&files.peers).best_addresses());
     let settings = settings(&config, listen, file.committee.cluster_id())?;
     let endpoint = outvote_overlay::Endpoint::for_client(settings.peers_file(files.peers));
-    endpoint.set_member_relays(&member_relays(&file));
+    endpoint.set_member_relays(&member_relays(&config, &file));
     Ok(endpoint)
 }

@@ -8,6 +8,7 @@ use super::{
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::output::confirm;
+use outvote_crypto::shell::shell_word;
 use outvote_types::{Digest, PublicKey};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -42,7 +43,7 @@ impl GuestRoutes {
     }
 
     /// Lets this process dial the replicas in a link. `options` replace the link's relays. Without
-    /// them, the guest is asked before the public relays are used.
+    /// them, the guest is asked before any relay is used.
     pub fn dial(
         cluster: Digest,
         replicas: &[String],
@@ -55,8 +56,8 @@ impl GuestRoutes {
         let mut config = OverlayConfig::default();
         config.relays = values(RELAY).filter_map(|text| parse_relay(text).ok()).take(RELAYS_MAX).collect();
         options.apply(&mut config)?;
-        if !options.is_given() && config.relays.iter().any(|relay| relay == PUBLIC) {
-            consent_to_public_relays()?;
+        if !options.is_given() && !config.relays.is_empty() {
+            ask_for_consent(&config.relays)?;
         }
         let replica = first_key(replicas);
         if let Some(key) = replica.filter(|_| super::IS_AVAILABLE) {
@@ -81,14 +82,21 @@ impl GuestRoutes {
     }
 }
 
-fn consent_to_public_relays() -> Result<(), Failure> {
-    let question = "This group uses the public relays of n0.computer. They see addresses and traffic volume, \
-                    but no content. Use them?";
-    if confirm(question) == Some(true) {
+/// The inviter chose these relays, and cannot consent for the guest.
+fn ask_for_consent(relays: &[String]) -> Result<(), Failure> {
+    let name = |relay: &String| {
+        if relay == PUBLIC { "the public relays of n0.computer".into() } else { relay.clone() }
+    };
+    let names = relays.iter().map(name).collect::<Vec<String>>().join(" and ");
+    let question = format!(
+        "This group connects through {names}. Relays see addresses and traffic volume, but no content. Go on?"
+    );
+    if confirm(&question) == Some(true) {
         return Ok(());
     }
-    Err(Failure::usage(
-        "this group uses the public relays of n0.computer. To agree, run `outvote join` with --relays public. \
-         To try without them, pass --relays none",
-    ))
+    Err(Failure::usage(format!(
+        "this group connects through {names}. To agree, run `outvote join` with --relays {}. To try without a \
+         relay, pass --relays none",
+        shell_word(relays.join(","))
+    )))
 }

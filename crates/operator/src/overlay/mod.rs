@@ -9,6 +9,7 @@ mod guest;
 #[cfg_attr(feature = "overlay", path = "enabled.rs")]
 #[cfg_attr(not(feature = "overlay"), path = "disabled.rs")]
 mod implementation;
+mod paths;
 
 use outvote::Home;
 use outvote_command::failure::Failure;
@@ -22,6 +23,7 @@ pub use guest::GuestRoutes;
 pub use implementation::{Endpoint, IS_AVAILABLE, contact_of, dial_from, dial_with, parse_relay};
 pub use outvote_node::OverlayConfig;
 pub use outvote_transport::overlay::{key_address, key_in_address};
+pub(crate) use paths::{Paths, RelayReport};
 
 /// How others can reach a replica that has a key address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

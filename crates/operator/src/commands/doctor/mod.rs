@@ -2,11 +2,14 @@
 
 mod cluster;
 mod https;
+mod paths;
 mod replica_dir;
 
 use crate::cluster_dir::ClusterDir;
 use crate::hooks::Hooks;
+use crate::overlay::Paths;
 use clap::Args;
+use outvote::Home;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::following;
@@ -89,6 +92,9 @@ impl Doctor {
         match survey {
             Ok((latest, report)) => {
                 cluster::examine(&latest.file, &report, self.folder.path(), &mut findings);
+                if let Some(paths) = Paths::of(&Home::new(self.folder.path()), &latest.file, &report) {
+                    paths::examine(&paths, &mut findings);
+                }
                 names = latest.names;
             }
             // The check of the replica directory has already reported this error.
