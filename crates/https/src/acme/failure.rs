@@ -7,6 +7,19 @@ use serde::{Deserialize, Serialize};
 /// The most characters of an authority's message that are logged and saved.
 const DETAIL_CHARACTERS_MAX: usize = 500;
 
+/// The error that ended an order.
+pub(super) struct OrderError {
+    pub(super) error: Error,
+    /// True if the authority tried to verify the host and failed.
+    pub(super) is_validation: bool,
+}
+
+impl From<Error> for OrderError {
+    fn from(error: Error) -> Self {
+        Self { error, is_validation: false }
+    }
+}
+
 /// A failed attempt to get a certificate.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Failure {
@@ -32,21 +45,12 @@ impl Failure {
     }
 
     /// Describes an error in an order for `host`.
-    pub(super) fn of_order(host: &HttpsHost, error: &Error) -> Self {
+    pub(super) fn of_order(host: &HttpsHost, OrderError { error, is_validation }: &OrderError) -> Self {
         let name = host.name();
         let (problem, fix) = match problem_type(error) {
             Some("dns") => (
                 format!("the certificate authority found no address for {name} in DNS"),
                 format!("create an A or AAAA record for {name} with this machine's public address"),
-            ),
-            // Authorities differ in which of these types they use for which cause.
-            Some("connection" | "tls" | "unauthorized" | "incorrectResponse") => (
-                format!("the certificate authority did not reach this replica at {name}"),
-                format!(
-                    "check that {name} points to this machine's public address, including any AAAA record, \
-                     and that your router and firewall let TCP port 443 through. If a proxy handles TLS \
-                     for that host, start with --behind-proxy"
-                ),
             ),
             Some("caa") => (
                 format!("a CAA record in DNS forbids this authority to issue certificates for {name}"),
@@ -56,6 +60,15 @@ impl Failure {
                 "the certificate authority's rate limit is reached".into(),
                 "wait for the next attempt. Do not delete keys/https/, which would order more certificates"
                     .into(),
+            ),
+            // Authorities differ in which error type they use for which cause.
+            kind if *is_validation && kind != Some("serverInternal") => (
+                format!("the certificate authority did not reach this replica at {name}"),
+                format!(
+                    "check that {name} points to this machine's public address, including any AAAA record, \
+                     and that your router and firewall let TCP port 443 through. If a proxy handles TLS \
+                     for that host, start with --behind-proxy"
+                ),
             ),
             _ => (
                 format!("the order for {name} failed"),

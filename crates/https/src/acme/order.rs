@@ -1,6 +1,6 @@
 //! Orders one certificate: proves control of the host, and sends the certificate request.
 
-use super::failure::problem_type;
+use super::failure::{OrderError, problem_type};
 use crate::resolver::Resolver;
 use instant_acme::{
     Account, AuthorizationStatus, CertificateIdentifier, ChallengeType, Error, Identifier, NewOrder, Order,
@@ -25,7 +25,7 @@ pub(super) async fn order(
     host: &HttpsHost,
     replaces: Option<CertificateIdentifier<'_>>,
     resolver: &Resolver,
-) -> Result<String, Error> {
+) -> Result<String, OrderError> {
     let mut order = create(account, host, replaces).await?;
     let validated = validate(&mut order, host, resolver).await;
     resolver.set_challenge(None);
@@ -59,7 +59,7 @@ async fn create(
 }
 
 /// Answers the order's challenge, and waits until the authority has verified it.
-async fn validate(order: &mut Order, host: &HttpsHost, resolver: &Resolver) -> Result<(), Error> {
+async fn validate(order: &mut Order, host: &HttpsHost, resolver: &Resolver) -> Result<(), OrderError> {
     // An order for one host has one authorization, which may still be valid from an earlier order.
     if let Some(mut authorization) = order.authorizations().next().await.transpose()?
         && authorization.status == AuthorizationStatus::Pending
@@ -82,9 +82,9 @@ async fn validate(order: &mut Order, host: &HttpsHost, resolver: &Resolver) -> R
         && let Ok(state) = authorization.refresh().await
         && let Some(problem) = state.challenges.iter().find_map(|challenge| challenge.error.clone())
     {
-        return Err(problem.into());
+        return Err(OrderError { error: problem.into(), is_validation: true });
     }
-    Err(error)
+    Err(error.into())
 }
 
 /// Builds the self-signed certificate that contains the digest of the key authorization.

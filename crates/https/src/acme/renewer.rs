@@ -99,7 +99,7 @@ impl Renewer {
         tracing::info!("ordering a certificate for {} from {}", self.host.name(), self.authority.directory);
         let pem =
             order(&account, &self.host, self.certificate_id(), &self.resolver).await.map_err(|error| {
-                if problem_type(&error) == Some("accountDoesNotExist") {
+                if problem_type(&error.error) == Some("accountDoesNotExist") {
                     self.store.forget_account();
                 }
                 Failure::of_order(&self.host, &error)

@@ -60,8 +60,8 @@ pub(crate) async fn serve_all(local: TcpListener, router: Router, site: Option<P
     tokio::join!(serve(local, router, None), https);
 }
 
-/// Answers public requests for `/metrics` with 404. The metrics show when and how much the group
-/// writes, and rendering them is expensive.
+/// Answers public requests for `/metrics` with 404. The metrics are for the operator, and would
+/// show an attacker which limits a flood is reaching.
 fn hide_metrics(
     router: Router,
     is_public: impl Fn(&Request) -> bool + Clone + Send + Sync + 'static,

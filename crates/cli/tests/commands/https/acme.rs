@@ -117,11 +117,12 @@ fn pebble_renews_a_certificate_without_closing_a_connection() {
 #[test]
 #[ignore = "needs a host with Pebble: run `cargo xtask acme`"]
 fn pebble_cannot_validate_a_name_that_points_elsewhere_and_restarts_keep_the_pause() {
-    for (address, problem) in [("127.0.0.2", "did not reach this replica at chat.test"), ("", "chat.test")] {
+    let problem = "did not reach this replica at chat.test";
+    for (address, detail) in [("127.0.0.2", "Failed to connect to 127.0.0.2"), ("", "Could not resolve")] {
         let site = Site::new(1);
         let pebble = Pebble::start(&site, address, &[("default", 90 * DAY)]);
         let replica = site.start(&format!("{} {}", site.serving("chat.test"), pebble.options));
-        replica.says(&["cannot get an HTTPS certificate", problem, "this machine's public address"]);
+        replica.says(&["cannot get an HTTPS certificate", problem, detail, "this machine's public address"]);
         assert_mentions(
             &site.finding("HTTPS certificate"),
             &["\"ok\":false", problem, "The next attempt is at"],

@@ -4,6 +4,7 @@ use super::client::{Authority, get, plain, presented};
 use super::site::{HOME, Site, assert_mentions};
 use crate::common::running::Running;
 use crate::common::until_is;
+use outvote::{Home, Node};
 use serde_json::Value;
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpListener;
@@ -26,6 +27,7 @@ fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
     let _peer = Running::start(&site.stage, "net/replica-1");
     let replica = site.start(&format!("{} --cert chat.crt --key chat.key", site.serving("chat.test")));
 
+    let mut silent = plain(site.https).unwrap();
     let mut open = site.connect("chat.test", &root);
     assert_eq!(presented(&open), first);
     assert_eq!(get(&mut open, "/", HOST).0, 200);
@@ -50,6 +52,7 @@ fn a_certificate_from_files_is_served_announced_reloaded_and_remembered() {
     let second = authority.issue(&stem, "chat.test", 2999);
     until_is(&second, || presented(&site.connect("chat.test", &root)));
     assert_eq!(get(&mut open, "/livez", HOST).0, 200, "the old connection stays open");
+    assert_eq!(silent.read(&mut [0]).unwrap(), 0, "a connection without a handshake is closed");
 
     replica.stop();
     let replica = site.start("");
@@ -83,6 +86,25 @@ fn doctor_checks_the_certificate_and_an_expired_one_does_not_stop_the_replica() 
     authority.issue(&other.stage.path("own"), "127.0.0.1", 2999);
     let _other = other.start(&format!("{} --cert own.crt --key own.key", other.serving(&host)));
     assert_mentions(&other.finding("HTTPS address"), &["\"ok\":false", "does not present this replica's"]);
+}
+
+#[test]
+fn a_program_with_its_own_node_serves_https_with_one_call() {
+    let (site, authority) = (Site::new(1), Authority::new());
+    let home = Home::new(site.stage.path(HOME));
+    authority.issue(&home.root().join("keys/web"), "chat.test", 2999);
+    let section = format!(
+        "[https]\nhost = 'chat.test'\nlisten = '127.0.0.1:{}'\ncert = 'keys/web.crt'\nkey = 'keys/web.key'\n",
+        site.https
+    );
+    std::fs::write(home.config(), site.config() + &section).unwrap();
+
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let node = outvote_https::enable(Node::open(home, outvote_chat::Chat).unwrap()).unwrap();
+    let running = runtime.block_on(node.start()).unwrap();
+    assert_eq!(get(&mut site.connect("chat.test", &authority.root()), "/status", HOST).0, 200);
+    runtime.block_on(running.stop());
+    TcpListener::bind(("127.0.0.1", site.https)).expect("stopping the replica frees the port");
 }
 
 #[test]
