@@ -7,7 +7,11 @@ use outvote_types::{PublicKey, ReplicaId};
 
 #[test]
 fn a_key_address_holds_its_key_and_has_a_fixed_form() {
-    assert_eq!(key_address(&PublicKey([0; 32])), format!("{}.outvote.alt:4100", "a".repeat(52)));
+    let known = PublicKey(std::array::from_fn(|at| 224 + u8::try_from(at).unwrap()));
+    assert_eq!(key_address(&known), "4dq6fy7e4xtop2hj5lv6z3po57ypd4xt6t27n57y7h5px7h5737q.outvote.alt:4100");
+    for last in ["b", "1"] {
+        assert_eq!(key_in_address(&format!("{}{last}.outvote.alt:4100", "a".repeat(51))), None);
+    }
     let address = key_address(&public(1));
     assert_eq!(key_in_address(&address), Some(public(1)));
     assert_eq!(key_in_address(&address.to_uppercase()), Some(public(1)));
