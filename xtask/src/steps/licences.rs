@@ -17,9 +17,15 @@ const ADVISORY_DATABASE: &str = "https://github.com/rustsec/advisory-db";
 /// What becomes part of a program, and what tests and tools have besides.
 const SHIPPED: &str = "normal,build";
 const ALL: &str = "normal,build,dev";
-/// The two builds that are checked. The exceptions in the rules apply only to the second.
-const WITHOUT_OVERLAY: &[&str] = &["--exclude", "outvote-overlay", "--no-default-features"];
-const WITH_OVERLAY: &[&str] = &["--all-features"];
+/// A build without NAT traversal must need none of the rules' exceptions on a supported system.
+const WITHOUT_OVERLAY: &[&str] = &[
+    "--exclude=outvote-overlay",
+    "--no-default-features",
+    "--target=x86_64-unknown-linux-gnu",
+    "--target=aarch64-unknown-linux-gnu",
+    "--target=aarch64-apple-darwin",
+];
+const WITH_OVERLAY: &[&str] = &["--all-features", "--target=all"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let rules = match Rules::read(&tree.read(RULES).unwrap_or_default()) {
@@ -47,9 +53,9 @@ pub(crate) fn run(tree: &Tree) -> Report {
     report
 }
 
-/// What the workspace's crates depend on in one build, on any system.
+/// What the workspace's crates depend on in one build.
 fn dependencies(tree: &Tree, build: &[&str], edges: &str) -> Result<Vec<Dependency>, String> {
-    let selection = ["tree", "--locked", "--workspace", "--target", "all", "--edges", edges];
+    let selection = ["tree", "--locked", "--workspace", "--edges", edges];
     let arguments = [&selection[..], build, &["--prefix", "none", "--format", "{p}|{l}"]].concat();
     match run_program(tree.root(), &cargo(), &arguments) {
         Ok(finished) if finished.success => Ok(read_dependencies(&finished.stdout)),
