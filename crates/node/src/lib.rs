@@ -30,7 +30,7 @@ pub mod probes;
 #[doc(hidden)]
 pub use http::{PublicSite, TlsListener, web_url};
 #[doc(hidden)]
-pub use serving::recorder;
+pub use serving::{joining, recorder};
 #[doc(hidden)]
 pub use start::{
     HTTPS_KEYS, HttpsConfig, HttpsHost, OVERLAY_KEYS, OverlayConfig, atomic_file, config_section, new_folder,

@@ -54,7 +54,8 @@ impl Pool {
             | ToClient::StreamGone { .. }
             | ToClient::Behaved { .. }
             | ToClient::News(_)
-            | ToClient::Copied(_) => {}
+            | ToClient::Copied(_)
+            | ToClient::Applied(_) => {}
         }
     }
 

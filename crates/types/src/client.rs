@@ -4,6 +4,7 @@ use crate::block::SignedHeader;
 use crate::bounded::{Blob, BoundedVec};
 use crate::digest::Digest;
 use crate::id::{Epoch, Nonce, Sequence, View};
+use crate::joining::{JoinRequest, JoinResponse};
 use crate::limits::{MAX_OPERATION_BYTES, MAX_OPERATIONS_PER_REQUEST, MAX_QUESTION_BYTES};
 use crate::merkle::{MultiProof, Path};
 use crate::news::{CopyRequest, CopyResponse, GossipResponse, MembershipGossip};
@@ -139,6 +140,9 @@ pub enum ToReplica {
     /// A member's or learner's request to copy blocks or state. The response is
     /// [`ToClient::Copied`].
     Copy(alloc::boxed::Box<CopyRequest>),
+    /// Applies for membership with a join token. The response is [`ToClient::Applied`]. A replica
+    /// that predates join tokens closes the connection, and is not otherwise affected.
+    Apply(alloc::boxed::Box<JoinRequest>),
 }
 
 impl ToReplica {
@@ -398,4 +402,6 @@ pub enum ToClient {
         /// The responses, in the same order as `outcomes`.
         answers: BoundedVec<Answer, MAX_QUERY_RESPONSES>,
     },
+    /// The response to [`ToReplica::Apply`].
+    Applied(alloc::boxed::Box<JoinResponse>),
 }

@@ -8,7 +8,8 @@
 //! Start reading with [`id`], [`digest`], [`quorum`] and [`signing`]. Then read the messages in the
 //! order in which a replica encounters them: [`request`], [`block`], [`vote`], [`view_change`],
 //! [`checkpoint`], [`ordered`], [`reply`], [`evidence`], [`fetch`], [`reminder`], [`approval`],
-//! [`message`], [`client`], [`status_statement`], [`change`], [`epoch_change`], [`handover`].
+//! [`message`], [`client`], [`status_statement`], [`change`], [`epoch_change`], [`handover`],
+//! [`joining`].
 #![no_std]
 
 extern crate alloc;
@@ -38,6 +39,7 @@ pub mod epoch_change;
 pub mod evidence;
 pub mod fetch;
 pub mod handover;
+pub mod joining;
 pub mod message;
 pub mod news;
 pub mod ordered;

@@ -11,6 +11,7 @@ use crate::digest::Digest;
 use crate::epoch_change::EpochChangeProof;
 use crate::fetch::{Data, Fetch};
 use crate::id::{Epoch, ReplicaId, Sequence, WallTime};
+use crate::joining::Applicant;
 use crate::limits::MAX_REPLICAS;
 use crate::signing::{Domain, Kind, PublicKey, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -131,6 +132,13 @@ pub enum MembershipStatement {
         committee: Digest,
         /// The ID of the change.
         change: Digest,
+    },
+    /// Asks to be put on the waiting list of the replica that issued a join token (H27).
+    Application {
+        /// The link key of that replica.
+        to: PublicKey,
+        /// The signer's public identity.
+        applicant: Applicant,
     },
 }
 

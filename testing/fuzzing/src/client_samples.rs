@@ -2,14 +2,15 @@
 
 use crate::samples::{blob, bounded_list, certificate, committee, fetches, header, request, signed, stable};
 use outvote_types::client::{Bundle, Hint, OperationOutcome, ProvenResult, ReceiptParts, StreamedOperation};
+use outvote_types::joining::{Applicant, JoinPlan, JoinRequest, JoinResponse, SignedApplicant, WaitingList};
 use outvote_types::news::{
     Address, CopyRequest, CopyResponse, GossipResponse, MembershipGossip, OpenChange, SignedAddress,
 };
 use outvote_types::reply::QueryResponses;
 use outvote_types::{
-    Answer, Change, Digest, Epoch, EpochChangeProof, Nonce, PayloadLeaf, Phase, PublicKey, QueryResponse,
-    ReplicaId, Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient, ToReplica, View,
-    WallTime, merkle,
+    Answer, Change, Digest, Epoch, EpochChangeProof, Member, Mode, Nonce, PayloadLeaf, Phase, PublicKey,
+    QueryResponse, ReplicaId, Reply, ResultKind, ResultLeaf, Sequence, Signature, Signed, ToClient,
+    ToReplica, View, WallTime, merkle,
 };
 
 const SESSION: PublicKey = PublicKey([1; 32]);
@@ -38,7 +39,22 @@ pub fn to_replica() -> Vec<ToReplica> {
             fetch: fetches().pop(),
             signature: SIGNATURE,
         })),
+        ToReplica::Apply(Box::new(JoinRequest {
+            secret: [3; 16],
+            applicant: Some(SignedApplicant { applicant: applicant(), signature: SIGNATURE }),
+        })),
     ]
+}
+
+fn applicant() -> Applicant {
+    let member = Member { consensus_key: SESSION, link_key: PublicKey([5; 32]) };
+    Applicant { member, address: blob(b"eve.example.org:4100"), http: blob(b""), name: blob(b"eve") }
+}
+
+fn waiting_list() -> WaitingList {
+    let come = bounded_list(vec![applicant()]);
+    let plan = JoinPlan { mode: Mode::Byzantine, leave: Some(ReplicaId(3)), come, is_confirmed: true };
+    WaitingList { committee: Digest([4; 32]), applicants: plan.come.clone(), plan: Some(plan) }
 }
 
 fn gossip() -> MembershipGossip {
@@ -160,5 +176,6 @@ pub fn to_client() -> Vec<ToClient> {
         })),
         ToClient::Copied(Box::new(CopyResponse::Digest(sequence, Digest([4; 32])))),
         ToClient::Answers { outcomes, answers: bounded_list(vec![answer]) },
+        ToClient::Applied(Box::new(JoinResponse::Waiting(waiting_list()))),
     ]
 }

@@ -189,7 +189,8 @@ impl World {
             | ToReplica::Behave { .. }
             | ToReplica::AskNews { .. }
             | ToReplica::Bring(_)
-            | ToReplica::Copy(_) => {}
+            | ToReplica::Copy(_)
+            | ToReplica::Apply(_) => {}
         }
     }
 

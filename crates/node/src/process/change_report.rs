@@ -57,7 +57,7 @@ pub struct NewcomerReport {
     pub waits_for: String,
     /// The same reason as a code: `connecting`, `unreachable`, `wrong-machine`,
     /// `lost-voting-state`, `needs-snapshot`, `different-state`, `too-slow`,
-    /// `cannot-reach-members`, `few-members-reach-it`, `copying` or `catching-up`.
+    /// `cannot-reach-members`, `few-members-reach-it`, `unconfirmed`, `copying` or `catching-up`.
     pub obstacle: &'static str,
     /// What an operator can do about that reason. Empty if no action is needed.
     pub remedy: &'static str,

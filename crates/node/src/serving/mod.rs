@@ -34,7 +34,7 @@ pub(crate) use membership::{
     AddressBook, CopyProgress, GossipPeer, MembershipService, MembershipState, NodeAddress, NodeStatus,
     PeerConnection, SavedAddress, SharedMembership, run_gossip,
 };
-pub use membership::{ChangeRefusal, Newcomer, Proposal, Wish, newcomer_code};
+pub use membership::{ChangeRefusal, Newcomer, Proposal, Wish, joining, newcomer_code};
 pub(crate) use orderer::Orderer;
 pub(crate) use recorder::Recorder;
 pub(crate) use replies::{Replies, reply_on};

@@ -13,6 +13,7 @@ use crate::execution::{ExecutionJob, LookupCallback};
 use crate::ordering::EpochEvent;
 use crate::process::NOT_A_MEMBER;
 use crate::serving::CopyProgress;
+use crate::serving::joining::Confirmation;
 use outvote_ledger::{ExecutionError, Ledger, Transfer};
 use outvote_types::{
     Data, Digest, EpochBase, FromLedger, Member, OrderedBlock, PublicKey, Quorum, Sequence, ToLedger,
@@ -350,19 +351,25 @@ impl Copier {
     /// different block, so each digest is compared at its own block.
     async fn consent(&mut self) {
         self.compare_digests().await;
-        self.show_progress(false);
         if !self.is_shown(DigestComparison::Equal) {
-            return;
+            return self.show_progress(false);
         }
         self.states_fetched = 0;
         let (membership, own) = (&self.resources.state.changes, self.resources.own());
+        if !membership.known().awaits_consent_of(&own) {
+            return self.show_progress(false);
+        }
+        // H29: read the file each time, because the owner confirms while this node runs.
+        let confirmation = Confirmation::load(self.resources.home.root());
         let is_due = {
-            let (known, key) = (membership.known(), &own.consensus_key);
+            let mut known = membership.known();
+            let is_confirmed = known.changes_to_consent_to(&own, &confirmation).next().is_some();
+            known.copy = if is_confirmed { CopyProgress::Verified } else { CopyProgress::Unconfirmed };
             // H14: without its voting state it would become a member that can never vote.
-            known.own.may_vote && known.awaits_consent_of(&own) && known.is_reached_by_quorum(key)
+            is_confirmed && known.own.may_vote && known.is_reached_by_quorum(&own.consensus_key)
         };
         if is_due && ledger(&self.resources, flush_state).await {
-            membership.consent(&*self.resources.scheme, own);
+            membership.consent(&*self.resources.scheme, own, &confirmation);
         }
     }
 

@@ -100,6 +100,13 @@ impl Home {
         self.own_place().is_some_and(|own| key_in_address(&own.place.address).is_some())
     }
 
+    /// Returns the address, HTTP address and name that [`Home::note_address`] has recorded.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn noted_address(&self) -> Option<(String, String, String)> {
+        self.own_place().map(|saved| (saved.place.address, saved.place.http, saved.place.name))
+    }
+
     pub(super) fn own_place(&self) -> Option<SavedAddress> {
         let text = text_file::read_small(&self.address_file()).ok()?;
         let mut lines = text.lines().map(String::from);

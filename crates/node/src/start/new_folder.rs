@@ -29,6 +29,12 @@ pub fn abandon(root: &Path) -> Result<(), NodeError> {
     File::create(&path).map(drop).map_err(|source| NodeError::Write { path, source })
 }
 
+/// Returns true if the creation of this directory was interrupted, or is still in progress.
+#[must_use]
+pub fn is_unfinished(root: &Path) -> bool {
+    root.join(MARK).exists()
+}
+
 /// Removes the "unfinished" marker from a directory that is complete and in use. The process that
 /// created the directory may have been killed just before removing it.
 pub fn confirm(root: &Path) {

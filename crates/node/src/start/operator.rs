@@ -25,6 +25,8 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct Operator {
     membership: SharedMembership,
     key: Ed25519,
+    /// If set, the only address that is contacted.
+    through: Option<String>,
 }
 
 impl Operator {
@@ -36,7 +38,16 @@ impl Operator {
         Ok(Self {
             membership: LoadedMembership::load(home)?.membership,
             key: Ed25519::new(home.keys()?.consensus),
+            through: None,
         })
+    }
+
+    /// Contacts only the replica at this address, which passes everything on to the others. A
+    /// machine cannot always reach its own replica at the address that the committee lists.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn through(self, address: String) -> Self {
+        Self { through: Some(address), ..self }
     }
 
     /// Returns the latest known committee: the one in the replica directory, or a later one that
@@ -173,7 +184,8 @@ impl Operator {
             .await;
             response.unwrap_or_else(|_| Err(format!("{address} does not answer")))
         };
-        let answers = join_all(file.addresses.iter().map(tell)).await;
+        let addresses = self.through.as_ref().map_or(&file.addresses[..], std::slice::from_ref);
+        let answers = join_all(addresses.iter().map(tell)).await;
         let is_member = |key| {
             self.lineage()
                 .present()

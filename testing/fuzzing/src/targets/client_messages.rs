@@ -27,7 +27,11 @@ pub(crate) fn run(input: &[u8]) {
 }
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {
-    let to_replica = client_samples::to_replica().into_iter().map(|word| chosen(0, encode(&word)));
+    // Seeds are saved by number, so later additions go to the end.
+    let (later, first): (Vec<_>, Vec<_>) =
+        client_samples::to_replica().into_iter().partition(|message| matches!(message, ToReplica::Apply(_)));
+    let to_replica =
+        |messages: Vec<ToReplica>| messages.into_iter().map(|message| chosen(0, encode(&message)));
     let to_client = client_samples::to_client().into_iter().map(|word| chosen(1, encode(&word)));
-    to_replica.chain(to_client).collect()
+    to_replica(first).chain(to_client).chain(to_replica(later)).collect()
 }

@@ -126,6 +126,7 @@ const OBSTACLES = new Map([
   ['different-state', 'the new machine’s copy of the chat differs from the others'],
   ['too-slow', 'the new machine copies the chat too slowly'],
   ['few-members-reach-it', 'too few machines can reach the new machine'],
+  ['unconfirmed', 'the new machine’s owner has not confirmed the list of machines'],
   ['cannot-reach-members', 'the new machine cannot reach enough of the others'],
   ['copying', 'the new machine is copying the chat'],
   ['catching-up', 'the new machine is catching up'],

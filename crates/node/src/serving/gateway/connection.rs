@@ -196,7 +196,7 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
                 let now = Instant::now();
                 wait = pace.charge(now, 1).max(submitter.ask(now, session, nonce));
             }
-            about @ (ToReplica::AskNews { .. } | ToReplica::Bring(_) | ToReplica::Copy(_)) => {
+            about if MembershipService::handles(&about) => {
                 wait = pace.charge(Instant::now(), LOOKUP_COST);
                 let Ok(answer) = context.ports.service.answer(about, bytes).await else {
                     return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await;
@@ -225,7 +225,8 @@ fn dispatch(id: ConnectionId, message: ToReplica, turn: OwnedSemaphorePermit, co
         | ToReplica::Query { .. }
         | ToReplica::AskNews { .. }
         | ToReplica::Bring(_)
-        | ToReplica::Copy(_) => return,
+        | ToReplica::Copy(_)
+        | ToReplica::Apply(_) => return,
         ToReplica::Watch(sessions) => {
             let _ =
                 context.ports.gateway.send(GatewayJob::Watch { id, sessions: sessions.into_inner(), turn });

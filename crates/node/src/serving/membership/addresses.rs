@@ -35,12 +35,12 @@ impl NodeAddress {
     }
 
     fn of(announced: &Address) -> Option<Self> {
+        Self::parse(&announced.address, &announced.http, &announced.name)
+    }
+
+    pub(super) fn parse(address: &[u8], http: &[u8], name: &[u8]) -> Option<Self> {
         let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).ok();
-        let place = Self {
-            address: text(&announced.address)?,
-            http: text(&announced.http)?,
-            name: text(&announced.name)?,
-        };
+        let place = Self { address: text(address)?, http: text(http)?, name: text(name)? };
         place.is_sound().then_some(place)
     }
 }

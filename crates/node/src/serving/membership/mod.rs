@@ -5,6 +5,7 @@
 mod addresses;
 mod contacts;
 mod gossip;
+pub mod joining;
 mod obstacles;
 mod open;
 mod peer_connection;

@@ -24,6 +24,7 @@ pub(crate) enum NewcomerObstacle {
     TooSlow,
     CannotReachMembers,
     FewMembersReachIt,
+    Unconfirmed,
     #[default]
     Copying,
     CatchingUp,
@@ -68,6 +69,8 @@ pub(crate) enum CopyProgress {
     Different,
     /// Its state digest equals the digest of `f + 1` members.
     Verified,
+    /// H29: like `Verified`, but its owner has confirmed none of the changes that wait for it.
+    Unconfirmed,
 }
 
 impl CopyProgress {
@@ -80,6 +83,7 @@ impl CopyProgress {
             Self::Repeating => NewcomerObstacle::TooSlow,
             Self::Different => NewcomerObstacle::DifferentState,
             Self::Verified => NewcomerObstacle::FewMembersReachIt,
+            Self::Unconfirmed => NewcomerObstacle::Unconfirmed,
         }
     }
 }
@@ -106,6 +110,7 @@ impl NewcomerObstacle {
             Self::TooSlow,
             Self::CannotReachMembers,
             Self::FewMembersReachIt,
+            Self::Unconfirmed,
         ];
         known.into_iter().find(|obstacle| obstacle.words().0 == code).unwrap_or_default()
     }
@@ -164,6 +169,12 @@ impl NewcomerObstacle {
                 "has the state, but fewer than a quorum of the members have reached it at ADDRESS",
                 "If this lasts, check that the address and the firewall let every member connect. To correct the address, run \
                  `outvote committee address HOST:PORT` on the new machine",
+            ),
+            Self::Unconfirmed => (
+                "unconfirmed",
+                "waits for its owner to confirm the members and the mode that this change produces",
+                "Its owner runs `outvote gather` on the new machine and compares the codes. If the owner \
+                 was shown other machines or another mode, withdraw this change",
             ),
             Self::Copying => ("copying", "is copying the state", ""),
             Self::CatchingUp => ("catching-up", "is catching up with the latest blocks", ""),

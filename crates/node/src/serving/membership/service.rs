@@ -1,6 +1,7 @@
-//! Serves membership gossip and copy requests on the client port.
+//! Serves membership gossip, copy requests and join requests on the client port.
 
 use super::Forged;
+use super::joining::WaitingRoom;
 use crate::execution::{ExecutionJob, with_ledger};
 use crate::serving::ServingState;
 use outvote_bounds::Budget;
@@ -43,6 +44,8 @@ pub(crate) struct MembershipService {
     /// B3: each requester is served one request at a time, regardless of how many connections it
     /// uses.
     turns: Mutex<BTreeMap<PublicKey, RequesterLock>>,
+    /// B3: join requests are served one at a time.
+    waiting_room: Arc<tokio::sync::Mutex<WaitingRoom>>,
 }
 
 impl MembershipService {
@@ -53,7 +56,9 @@ impl MembershipService {
         link_key: PublicKey,
     ) -> Self {
         let (state, checking) = (Arc::clone(state), Arc::new(Semaphore::new(1)));
+        let waiting_room = Arc::new(WaitingRoom::new(state.identity().home.clone(), link_key).into());
         Self {
+            waiting_room,
             state,
             execution,
             archive,
@@ -62,6 +67,14 @@ impl MembershipService {
             brought: Budget::new(GOSSIP_BYTES_MAX),
             turns: Mutex::default(),
         }
+    }
+
+    /// Returns true if the message concerns membership.
+    pub(crate) const fn handles(message: &ToReplica) -> bool {
+        matches!(
+            message,
+            ToReplica::AskNews { .. } | ToReplica::Bring(_) | ToReplica::Copy(_) | ToReplica::Apply(_)
+        )
     }
 
     /// Handles a message of size `bytes` if it concerns membership, and returns the response if
@@ -90,6 +103,12 @@ impl MembershipService {
                 Ok(None)
             }
             ToReplica::Copy(question) => Ok(Some(ToClient::Copied(Box::new(self.copy(*question).await?)))),
+            ToReplica::Apply(request) => {
+                let (mut room, state) =
+                    (Arc::clone(&self.waiting_room).lock_owned().await, Arc::clone(&self.state));
+                let response = spawn_blocking(move || room.answer(&state.changes, *request)).await;
+                Ok(Some(ToClient::Applied(Box::new(response.unwrap_or(Err(Forged))?))))
+            }
             _ => Ok(None),
         }
     }

@@ -1,6 +1,7 @@
 //! Signs this node's proposals, approvals, withdrawals, addresses and consents. Each is then
 //! processed like a statement received from any other node.
 
+use super::joining::Confirmation;
 use super::open::{OPEN_FOR_US, withdrawal_bytes};
 use super::{MembershipState, NodeAddress, SavedAddress, SharedMembership};
 use crate::process::Clock;
@@ -119,6 +120,17 @@ fn unsigned(change: &Change) -> OpenChange {
 }
 
 impl MembershipState {
+    /// H29: returns the open changes that add this machine, lack its consent and may get it.
+    pub(crate) fn changes_to_consent_to(
+        &self,
+        own: &Member,
+        confirmation: &Confirmation,
+    ) -> impl Iterator<Item = &Change> {
+        let waiting = self.open.wanted().filter(|entry| !entry.has_consent(&own.consensus_key));
+        let changes = waiting.map(|entry| &entry.change).filter(|change| change.come.contains(own));
+        changes.filter(|change| confirmation.allows(change, self.lineage.present()))
+    }
+
     /// Names the other machine that has this address. The key that answers there overrides the
     /// announced addresses, so a liar cannot reserve an address by announcing it.
     fn address_owner(&self, me: &PublicKey, address: &str, answered: Option<PublicKey>) -> Option<String> {
@@ -311,16 +323,13 @@ impl SharedMembership {
         }
     }
 
-    /// H3: signs this new machine's consent to each open change that adds it.
-    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member) {
+    /// H3: signs this new machine's consent to each open change that adds it, if its owner's
+    /// confirmation allows that change (H29).
+    pub(crate) fn consent(&self, key: &dyn Scheme, own: Member, confirmation: &Confirmation) {
         let of = own.consensus_key;
         let (present, changes) = {
             let known = self.known();
-            let waiting = known
-                .open
-                .wanted()
-                .filter(|entry| entry.change.come.contains(&own) && !entry.has_consent(&of));
-            let changes: Vec<Change> = waiting.map(|entry| entry.change.clone()).collect();
+            let changes: Vec<Change> = known.changes_to_consent_to(&own, confirmation).cloned().collect();
             (known.lineage.present().clone(), changes)
         };
         let consent = |change: &Change| {

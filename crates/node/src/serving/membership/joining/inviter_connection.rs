@@ -1,0 +1,73 @@
+//! The applicant's side of the waiting list: its signed identity, and its connection to the
+//! inviter.
+
+use crate::serving::membership::{Newcomer, NodeAddress, PeerConnection};
+use outvote_crypto::Scheme;
+use outvote_types::joining::{Applicant, JoinRequest, JoinResponse, SignedApplicant};
+use outvote_types::news::MembershipStatement;
+use outvote_types::{Blob, Digest, Domain, PublicKey, ToClient, ToReplica};
+use std::time::Duration;
+
+/// The timeout for one request, including the time to connect.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A connection to the replica that issued a join token. It reconnects when necessary.
+#[derive(Debug)]
+pub struct InviterConnection {
+    address: String,
+    link_key: PublicKey,
+    connection: PeerConnection,
+}
+
+impl InviterConnection {
+    /// Refers to the replica with this link key at this address, without connecting yet.
+    #[must_use]
+    pub fn new(address: String, link_key: PublicKey) -> Self {
+        Self { address, link_key, connection: PeerConnection::default() }
+    }
+
+    /// H26: sends a request, but only after the replica has proved that it has the inviter's key.
+    ///
+    /// # Errors
+    /// Returns a sentence that says why no response arrived.
+    pub async fn ask(&mut self, request: &JoinRequest) -> Result<JoinResponse, String> {
+        let message = [ToReplica::Apply(Box::new(request.clone()))];
+        match self.connection.ask_of(&self.address, self.link_key, &message, REQUEST_TIMEOUT).await? {
+            ToClient::Applied(response) => Ok(*response),
+            _ => Err(format!("{} sent an unexpected response", self.address)),
+        }
+    }
+}
+
+/// Converts a machine's identity to its wire format. Returns `None` if a text is too long.
+#[must_use]
+pub fn applicant_of(newcomer: &Newcomer) -> Option<Applicant> {
+    let Newcomer { member, address, http, name } = newcomer.clone();
+    let (address, http) = (Blob::new(address.into())?, Blob::new(http.into())?);
+    Some(Applicant { member, address, http, name: Blob::new(name.into())? })
+}
+
+/// Converts an identity from its wire format. Returns `None` if the name or an address would not be
+/// valid in a committee file.
+#[must_use]
+pub fn newcomer_of(applicant: &Applicant) -> Option<Newcomer> {
+    let NodeAddress { address, http, name } =
+        NodeAddress::parse(&applicant.address, &applicant.http, &applicant.name)?;
+    Some(Newcomer { member: applicant.member, address, http, name })
+}
+
+/// Signs an application to the replica with the link key `inviter`.
+#[must_use]
+pub fn sign_application(
+    key: &dyn Scheme,
+    cluster: &Digest,
+    inviter: PublicKey,
+    applicant: Applicant,
+) -> SignedApplicant {
+    SignedApplicant { signature: key.sign(&application_bytes(cluster, inviter, &applicant)), applicant }
+}
+
+pub(super) fn application_bytes(cluster: &Digest, inviter: PublicKey, applicant: &Applicant) -> [u8; 65] {
+    let statement = MembershipStatement::Application { to: inviter, applicant: applicant.clone() };
+    statement.signing_bytes(&Domain::clients(cluster))
+}

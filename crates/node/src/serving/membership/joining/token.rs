@@ -1,0 +1,116 @@
+//! The join token: the text that an inviter sends to the owners of new machines (H26).
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use data_encoding::BASE32_DNSSEC;
+use outvote_session::committee_file::is_plain_address;
+use outvote_types::joining::JoinSecret;
+use outvote_types::{BoundedVec, Digest, PublicKey, WallTime, decode, encode};
+use std::fmt;
+use std::net::SocketAddr;
+
+/// The start of every token. The digit is the version of the format.
+const PREFIX: &str = "ov1-";
+const CHECKSUM_BYTES: usize = 4;
+/// The maximum length of a token in characters.
+const CHARACTERS_MAX: usize = 4096;
+/// The maximum length of a relay's URL in bytes.
+const RELAY_BYTES_MAX: usize = 300;
+
+/// Everything that a new machine needs to find the inviter and to apply for membership.
+#[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct JoinToken {
+    /// The cluster ID, against which the new machine verifies the committee.
+    pub cluster: Digest,
+    /// The link key that the inviter must prove before it is sent the secret.
+    pub inviter: PublicKey,
+    /// The secret that admits a machine to the waiting list.
+    pub secret: JoinSecret,
+    /// The time after which the inviter refuses the token.
+    pub expires: WallTime,
+    /// How to reach the inviter.
+    pub route: InviterRoute,
+    /// The relays of outside operators that the group uses: `public`, or URLs.
+    pub outside_relays: BoundedVec<String, 4>,
+    /// The URLs of the relays that members run.
+    pub member_relays: BoundedVec<String, 4>,
+}
+
+/// The way to an inviter's replica.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub enum InviterRoute {
+    /// The replica accepts TCP connections at this `host:port`.
+    Host(String),
+    /// The replica is dialled by its link key, at these UDP addresses or through a relay.
+    Key(BoundedVec<SocketAddr, 4>),
+}
+
+/// The reason why a text is not a join token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum TokenError {
+    /// The text does not start like a token.
+    #[error("this is not a join token, which starts with `{PREFIX}`. Ask the inviter for the whole line")]
+    NotAToken,
+    /// The token has a later format.
+    #[error("this join token comes from a newer version of the program. Upgrade the program on this machine")]
+    NewerFormat,
+    /// The token is too long, or its checksum or its contents are wrong.
+    #[error("the join token is mistyped or incomplete. Copy the whole line from the inviter's message again")]
+    Damaged,
+}
+
+impl JoinToken {
+    /// Parses a token. Letter case and white space are ignored, because messengers wrap long lines.
+    ///
+    /// # Errors
+    /// Fails if the text is not a complete and unaltered token.
+    pub fn parse(text: &str) -> Result<Self, TokenError> {
+        let characters = text.chars().filter(|character| !character.is_whitespace());
+        let text = characters.take(CHARACTERS_MAX + 1).collect::<String>().to_ascii_lowercase();
+        let Some(digits) = text.strip_prefix(PREFIX) else {
+            let version = text.strip_prefix("ov").and_then(|rest| rest.split_once('-')?.0.parse::<u8>().ok());
+            return Err(if version > Some(1) { TokenError::NewerFormat } else { TokenError::NotAToken });
+        };
+        if text.len() > CHARACTERS_MAX {
+            return Err(TokenError::Damaged);
+        }
+        let bytes = BASE32_DNSSEC.decode(digits.as_bytes()).map_err(|_| TokenError::Damaged)?;
+        let (body, sum) = bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(TokenError::Damaged)?;
+        let token = (checksum(body) == *sum).then(|| decode::<Self>(body).ok()).flatten();
+        token.filter(Self::is_sound).ok_or(TokenError::Damaged)
+    }
+
+    /// Returns the token as text, which contains the secret.
+    #[must_use]
+    pub fn to_text(&self) -> String {
+        let mut bytes = encode(self);
+        bytes.extend(checksum(&bytes));
+        format!("{PREFIX}{}", BASE32_DNSSEC.encode(&bytes))
+    }
+
+    /// Anybody can compute a checksum, so the texts are checked before they are displayed or saved.
+    fn is_sound(&self) -> bool {
+        let is_relay = |relay: &String| {
+            (1..=RELAY_BYTES_MAX).contains(&relay.len()) && relay.bytes().all(|byte| byte.is_ascii_graphic())
+        };
+        let has_route = match &self.route {
+            InviterRoute::Host(address) => is_plain_address(address),
+            InviterRoute::Key(_) => true,
+        };
+        has_route && self.outside_relays.iter().chain(self.member_relays.iter()).all(is_relay)
+    }
+}
+
+impl fmt::Debug for JoinToken {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("JoinToken")
+            .field("cluster", &self.cluster)
+            .field("route", &self.route)
+            .finish_non_exhaustive()
+    }
+}
+
+fn checksum(body: &[u8]) -> [u8; CHECKSUM_BYTES] {
+    let [a, b, c, d, ..] = Digest::of_parts(&[PREFIX.as_bytes(), body]).0;
+    [a, b, c, d]
+}
