@@ -21,6 +21,7 @@ const EXECUTIONS: u64 = 1_000_000;
 const SLOWER: &[(&str, u64)] = &[
     ("text_files", 20),
     ("https", 20),
+    ("join_tokens", 20),
     ("chat_import", 20),
     ("applications", 100),
     ("log", 50),

@@ -2,8 +2,8 @@
 
 use crate::targets::{
     applications, archive, certificates, client_messages, committee, frames, handshake, http, https, import,
-    log, messages, operations, peer, receipts, records, requests, snapshots, state, text_files, tls,
-    transfer, typed,
+    join_tokens, log, messages, operations, peer, receipts, records, requests, snapshots, state, text_files,
+    tls, transfer, typed,
 };
 
 /// How much one execution does.
@@ -78,6 +78,7 @@ pub const DECODERS: &[Target] = &[
 const OTHERS: &[Target] = &[
     decoder("text_files", text_files::run, text_files::seeds),
     decoder("https", https::run, https::seeds),
+    decoder("join_tokens", join_tokens::run, join_tokens::seeds),
     decoder("chat_import", import::run, import::seeds),
     machine("applications", &["F-M01", "F-M07"], applications::run, applications::seeds),
     machine("log", &["F-M01", "F-M10"], log::run, log::seeds),

@@ -169,6 +169,12 @@ fn a_foreign_log_is_read_line_by_line_and_nothing_in_it_is_obeyed() {
 
 // Faults: F-M01, F-M07
 #[test]
+fn any_text_is_a_valid_join_token_or_an_error() {
+    try_out("join_tokens");
+}
+
+// Faults: F-M01, F-M07
+#[test]
 fn applications_take_any_bytes_and_answer_in_their_own_words() {
     try_out("applications");
 }

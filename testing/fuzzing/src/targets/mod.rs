@@ -10,6 +10,7 @@ pub(crate) mod handshake;
 pub(crate) mod http;
 pub(crate) mod https;
 pub(crate) mod import;
+pub(crate) mod join_tokens;
 pub(crate) mod log;
 pub(crate) mod messages;
 pub(crate) mod operations;
