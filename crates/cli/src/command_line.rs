@@ -1,6 +1,6 @@
 //! Parses the command line, with the default directory that suits each command.
 
-use crate::home_folder::default_client_home;
+use crate::home_folder::{default_client_home, default_replica_home};
 use clap::{Arg, Command, Error, FromArgMatches};
 use outvote_operator::arguments::prepared;
 use outvote_operator::overlay;
@@ -9,6 +9,8 @@ use std::ffi::OsString;
 /// The commands that also work in the directory that `outvote join` creates. `chat` chooses its own
 /// default.
 const CLIENT_COMMANDS: [&str; 5] = ["status", "doctor", "receipt", "evidence", "committee"];
+/// The other commands that work in the directory that `outvote gather` creates.
+const REPLICA_COMMANDS: [&str; 5] = ["start", "service", "config", "snapshot", "kv"];
 
 /// Parses the arguments `words` with the clap definition `command`. Clients then dial key addresses
 /// with the relays that the command's directory knows.
@@ -16,9 +18,11 @@ pub(crate) fn parse<T: FromArgMatches>(
     command: Command,
     words: impl IntoIterator<Item = OsString>,
 ) -> Result<T, Error> {
-    let client_home = default_client_home();
-    let mut command = prepared(command).mut_subcommands(|one| {
-        if CLIENT_COMMANDS.contains(&one.get_name()) { with_default_home(one, client_home) } else { one }
+    let (client_home, replica_home) = (default_client_home(), default_replica_home());
+    let mut command = prepared(command).mut_subcommands(|one| match one.get_name() {
+        name if CLIENT_COMMANDS.contains(&name) => with_default_home(one, client_home),
+        name if REPLICA_COMMANDS.contains(&name) => with_default_home(one, replica_home),
+        _ => one,
     });
     let matches = command.try_get_matches_from_mut(words)?;
     overlay::dial_from(overlay::home_in(&matches).unwrap_or_else(|| client_home.into()));
@@ -37,7 +41,7 @@ pub(crate) fn with_help_last(mut words: Vec<OsString>) -> Vec<OsString> {
 
 fn with_default_home(command: Command, home: &'static str) -> Command {
     let has_default =
-        |argument: &Arg| argument.get_id() == "home" && !argument.get_default_values().is_empty();
+        |argument: &Arg| argument.get_long() == Some("home") && !argument.get_default_values().is_empty();
     command
         .mut_args(|argument| if has_default(&argument) { argument.default_value(home) } else { argument })
         .mut_subcommands(|one| with_default_home(one, home))

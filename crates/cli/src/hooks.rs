@@ -19,7 +19,7 @@ use std::sync::Arc;
 const BROWSER_KEYS: &str = "Anyone who uses the web app at this machine's address loses their name and rooms when it \
     stops, unless they first link a device at another machine or save a recovery code";
 
-/// The `--app` option of `start` and `testnet`.
+/// The `--app` option of `gather`, `start` and `testnet`.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct AppOption {
     /// The application to run. By default, a replica directory keeps the application that ran in it

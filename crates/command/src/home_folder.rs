@@ -12,11 +12,14 @@ use outvote_crypto::shell::shell_word;
 use outvote_types::{Handovers, Origin};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// The default directory of the demo.
 pub const DEFAULT_HOME: &str = "outvote-demo";
 /// The default directory that `outvote join` creates.
 pub const JOINED_HOME: &str = "outvote-chat";
+/// The default directory that `outvote gather` creates.
+pub const GATHERED_HOME: &str = "~/.local/share/outvote";
 
 /// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
@@ -39,13 +42,21 @@ impl Default for HomeFolder {
     }
 }
 
+/// The default directory for commands that work on an existing replica: the demo's, unless there is
+/// no demo here and `outvote gather` has created a directory.
+pub fn default_replica_home() -> &'static str {
+    static GATHERED: LazyLock<PathBuf> = LazyLock::new(|| expanded(GATHERED_HOME.into()));
+    let is_gathered = !Path::new(DEFAULT_HOME).exists() && Home::new(&*GATHERED).config().is_file();
+    GATHERED.to_str().filter(|_| is_gathered).unwrap_or(DEFAULT_HOME)
+}
+
 /// The default directory for commands that talk to a cluster: the one that `outvote join` created
-/// here, unless the demo is running here too.
+/// here, unless the demo is running here too. Otherwise it is [`default_replica_home`].
 pub fn default_client_home() -> &'static str {
     let demo = HomeFolder { home: DEFAULT_HOME.into() };
     let is_demo_running = || demo.committee().is_ok_and(|file| !are_all_stopped(&file.addresses));
     let has_joined = Path::new(JOINED_HOME).join("committee.toml").is_file();
-    if has_joined && !is_demo_running() { JOINED_HOME } else { DEFAULT_HOME }
+    if has_joined && !is_demo_running() { JOINED_HOME } else { default_replica_home() }
 }
 
 /// Returns true if an environment variable is set and not empty.

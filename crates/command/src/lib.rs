@@ -29,4 +29,4 @@ pub mod following;
 pub mod members_report;
 pub mod sending;
 
-pub use outvote_client_dir::{address, clock, http, identities, seen};
+pub use outvote_client_dir::{address, clock, discovery, http, identities, seen};

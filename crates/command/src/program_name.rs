@@ -15,6 +15,7 @@ const OPERATOR_COMMANDS: &[&str] = &[
     "config",
     "doctor",
     "evidence",
+    "gather",
     "init",
     "service",
     "snapshot",

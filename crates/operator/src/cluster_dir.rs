@@ -343,13 +343,13 @@ pub fn check_ports(listen_addrs: &[ListenAddresses]) -> Result<(), Failure> {
 }
 
 /// Returns the listen addresses in a replica's configuration file, ignoring environment variables.
-fn configured_addresses(home: &Path) -> Result<ListenAddresses, Failure> {
+pub(crate) fn configured_addresses(home: &Path) -> Result<ListenAddresses, Failure> {
     let network = NodeConfig::load_with(&Home::new(home).config(), [])?.network;
     Ok(ListenAddresses { peer: network.listen, http: network.http })
 }
 
 /// Returns the address with which this machine can connect to a local listen address.
-fn connect_address(address: SocketAddr) -> String {
+pub(crate) fn connect_address(address: SocketAddr) -> String {
     if address.ip().is_unspecified() {
         SocketAddr::from((Ipv4Addr::LOCALHOST, address.port())).to_string()
     } else {
@@ -359,11 +359,18 @@ fn connect_address(address: SocketAddr) -> String {
 
 /// Replaces the listen addresses in a configuration, preserving all other lines, including the
 /// user's edits.
-fn with_addresses(text: &str, ListenAddresses { peer, http }: ListenAddresses) -> String {
-    let lines = text.lines().map(|line| match line.split('=').next().map(str::trim) {
-        Some("listen") => format!("listen = \"{peer}\""),
-        Some("http") => format!("http = \"{http}\""),
-        _ => line.to_string(),
+pub(crate) fn with_addresses(text: &str, ListenAddresses { peer, http }: ListenAddresses) -> String {
+    // The section `[https]` also has a key named `listen`.
+    let mut is_network = true;
+    let lines = text.lines().map(|line| {
+        if let Some(section) = line.trim_start().strip_prefix('[') {
+            is_network = section.trim_start().starts_with("network");
+        }
+        match line.split('=').next().map(str::trim).filter(|_| is_network) {
+            Some("listen") => format!("listen = \"{peer}\""),
+            Some("http") => format!("http = \"{http}\""),
+            _ => line.to_string(),
+        }
     });
     lines.collect::<Vec<_>>().join("\n") + "\n"
 }
@@ -394,16 +401,23 @@ fn addresses(first_port: u16, id: usize) -> Result<ListenAddresses, Failure> {
 }
 
 fn entry(keys: &HomeKeys, address: String) -> MemberEntry {
-    let member = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
-    MemberEntry { member, address }
+    MemberEntry { member: public_keys(keys), address }
+}
+
+pub(crate) fn public_keys(keys: &HomeKeys) -> Member {
+    Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() }
 }
 
 /// Generates the random salt that makes this cluster's ID unique, marked with the application's
 /// initial rules version.
 pub(crate) fn salt(rules: u16) -> Result<[u8; 32], Failure> {
-    let mut salt = [0; 32];
-    getrandom::fill(&mut salt).map_err(|error| {
+    Ok(marked_salt(random_bytes()?, rules))
+}
+
+pub(crate) fn random_bytes<const N: usize>() -> Result<[u8; N], Failure> {
+    let mut bytes = [0; N];
+    getrandom::fill(&mut bytes).map_err(|error| {
         Failure::failed(format!("cannot get random bytes from the operating system: {error}"))
     })?;
-    Ok(marked_salt(salt, rules))
+    Ok(bytes)
 }

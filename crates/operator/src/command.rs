@@ -4,7 +4,7 @@ use crate::arguments::prepared;
 use crate::commands::Commands;
 use clap::builder::{Resettable, StyledStr};
 use clap::{Arg, ArgMatches, Args, FromArgMatches, Subcommand, value_parser};
-use outvote_command::home_folder::DEFAULT_HOME;
+use outvote_command::home_folder::{DEFAULT_HOME, GATHERED_HOME};
 use outvote_command::output::Output;
 use outvote_command::program_name::{default_home_of, renamed};
 use std::path::PathBuf;
@@ -117,7 +117,9 @@ fn adapted(command: clap::Command, name: &str, home: &'static str) -> clap::Comm
         match argument.get_long() {
             // Only the `outvote` program has a command that makes replicas lie.
             Some("demo") => argument.hide(true),
-            _ if argument.get_default_values() == [DEFAULT_HOME] => argument.default_value(home),
+            _ if [[DEFAULT_HOME], [GATHERED_HOME]].iter().any(|own| argument.get_default_values() == own) => {
+                argument.default_value(home)
+            }
             _ => argument,
         }
     };

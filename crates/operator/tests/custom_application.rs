@@ -8,10 +8,11 @@ mod guestbook;
 use clap::{CommandFactory as _, Parser as _};
 use guestbook::Arguments;
 use serde_json::Value;
-use std::io::{Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Child, Command, ExitCode, Stdio};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
 /// If this variable is set, the test process acts as the example with these arguments.
@@ -49,8 +50,10 @@ fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
 
 /// Returns two free ports below the ephemeral range, where no outgoing connection can take them.
 fn free_ports() -> [u16; 2] {
+    static TRIED: AtomicU16 = AtomicU16::new(0);
     let first = 2000 + u16::try_from(std::process::id() % 1500).unwrap();
-    let mut free = (first..4000).filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
+    let ports = std::iter::repeat_with(|| first + TRIED.fetch_add(1, Ordering::Relaxed));
+    let mut free = ports.filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
     [free.next().unwrap(), free.next().unwrap()]
 }
 
@@ -96,6 +99,51 @@ fn a_custom_application_is_set_up_and_started() {
     assert!(verified.contains("`guestbook`"), "{verified}");
     let (report, _) = run(directory, "doctor --output json", 1);
     assert!(report.contains("`guestbook committee ") && !report.contains("`outvote "), "{report}");
+}
+
+/// A running `gather` command, which is killed when the test ends.
+struct Gathering(Child);
+
+impl Gathering {
+    /// Reads the command's JSON lines up to the event with this name.
+    fn event(&mut self, name: &str) -> Value {
+        // The buffer holds one byte, so that it cannot swallow the next event.
+        let lines = BufReader::with_capacity(1, self.0.stdout.as_mut().unwrap()).lines();
+        let mut events = lines.filter_map(|line| serde_json::from_str::<Value>(&line.unwrap()).ok());
+        events.find(|event| event["event"] == name).unwrap()
+    }
+}
+
+impl Drop for Gathering {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn a_custom_application_gathers_from_a_script() {
+    let directories = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    let directories = directories.each_ref().map(tempfile::TempDir::path);
+    let codes = directories.map(|directory| {
+        let [port, http] = free_ports();
+        let prepare = format!("gather --print-code --address 127.0.0.1:{port} --http 127.0.0.1:{http}");
+        run(directory, &prepare, 0).0.trim().to_string()
+    });
+    let gather = |directory, token: &str| {
+        let arguments = format!("gather{token} --expect {} --output json", codes.join(","));
+        Gathering(
+            guestbook(directory, &arguments).stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap(),
+        )
+    };
+    let mut ada = gather(directories[0], "");
+    let token = format!(" {}", ada.event("invited")["token"].as_str().unwrap());
+    let mut machines = [ada, gather(directories[1], &token), gather(directories[2], &token)];
+    for machine in &mut machines {
+        let joined = machine.event("joined");
+        assert!(joined["n"] == 3 && joined["mode"] == "federated", "{joined}");
+    }
+    assert!(run(directories[2], "sign Hello", 0).0.contains("You wrote entry 1."));
 }
 
 #[test]

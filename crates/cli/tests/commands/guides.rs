@@ -2,8 +2,9 @@
 //!
 //! In those documents, a comment such as `<!-- test: every member -->` before each code block says
 //! who runs it. The test only does what the text asks the reader to do by hand: it substitutes the
-//! member's name and the link, and sends the public files between the members. `cargo install` is
-//! replaced by the binary under test. Without systemd, the service's `ExecStart` is run directly.
+//! member's name, the token and the link, compares codes, and sends the public files between the
+//! members. `cargo install` is replaced by the binary under test. Without systemd, the service's
+//! `ExecStart` is run directly.
 
 use crate::common::running::PATIENCE;
 use crate::common::skipped::cannot_be_done_here;
@@ -44,6 +45,7 @@ struct Walkthrough {
     network: Network,
     /// The replica directory, with `ada` standing for the member's name.
     home: &'static str,
+    token: String,
     link: String,
     not_run: Vec<String>,
     was_message_read: bool,
@@ -51,8 +53,8 @@ struct Walkthrough {
 
 impl Walkthrough {
     fn of(markdown: &str, network: Network, home: &'static str) -> Self {
-        let mut walk =
-            Self { network, home, link: String::new(), not_run: Vec::new(), was_message_read: false };
+        let (token, link, not_run) = Default::default();
+        let mut walk = Self { network, home, token, link, not_run, was_message_read: false };
         for block in blocks(markdown) {
             walk.follow(&block);
             walk.send_public_files();
@@ -69,7 +71,8 @@ impl Walkthrough {
                     self.run(name, &code.replace("ada", name));
                 }
             }
-            ("every member", "keeps running") => self.start_replicas(code),
+            (name @ "ada", "gathers") => self.found(name, code),
+            ("every friend", "gathers") => self.join(code),
             ("every member", "service") => {
                 let setting = |key: &str| code.lines().find_map(|line| line.strip_prefix(key)).unwrap();
                 let (umask, user, command) = (setting("UMask="), setting("User="), setting("ExecStart="));
@@ -101,6 +104,42 @@ impl Walkthrough {
         let output = self.network.host(name).run(&code);
         if let Some(link) = output.lines().find(|line| line.starts_with("http") && line.contains("/#")) {
             self.link = link.into();
+        }
+    }
+
+    /// Waits until the terminal of this member shows `text`, and returns everything that it shows.
+    fn until_shown(&mut self, name: &str, text: &str) -> String {
+        let host = self.network.host(name);
+        let shown = || Some(host.background_output()).filter(|output| output.contains(text));
+        until(&format!("{name}'s terminal shows {text:?}"), PATIENCE, shown)
+    }
+
+    fn found(&mut self, name: &str, code: &str) {
+        self.network.host(name).start_in_terminal(code);
+        // These hosts share a local network, and must not use outside services.
+        self.until_shown(name, "Use the public relays of n0.computer?");
+        self.network.host(name).type_line("n");
+        let shown = self.until_shown(name, "1 of 4 machines");
+        self.token = shown.split_whitespace().find(|word| word.starts_with("ov1-")).unwrap().into();
+    }
+
+    /// The friends run the founder's command. All four compare their codes and confirm them.
+    fn join(&mut self, code: &str) {
+        for name in &MEMBERS[1..] {
+            let code = code.replace("ben", name).replace("TOKEN", &self.token);
+            self.network.host(name).start_in_terminal(&code);
+        }
+        let screens = MEMBERS.map(|name| self.until_shown(name, "exactly these codes? [y/n]"));
+        for screen in &screens {
+            let own = screen.lines().find(|line| line.contains("(this machine)")).unwrap();
+            let code = own.split_whitespace().next().unwrap();
+            assert!(screens.iter().all(|other| other.contains(code)), "{screens:?}");
+        }
+        for name in MEMBERS {
+            self.network.host(name).type_line("y");
+        }
+        for name in MEMBERS {
+            self.until_shown(name, "The cluster is byzantine");
         }
     }
 
@@ -144,12 +183,13 @@ fn five_hosts(test: &str, programs: &[&str]) -> Option<Network> {
 
 #[test]
 fn the_readme_leads_from_four_machines_to_a_guests_first_message() {
-    let Some(network) = five_hosts("the_readme_leads_from_four_machines_to_a_guests_first_message", &[])
-    else {
-        return;
-    };
+    let test = "the_readme_leads_from_four_machines_to_a_guests_first_message";
+    if !outvote_operator::overlay::IS_AVAILABLE {
+        return cannot_be_done_here(test, "a build with the feature `overlay`");
+    }
+    let Some(network) = five_hosts(test, &["script"]) else { return };
     let section = README.split("\n## ").find(|section| section.starts_with("On four machines")).unwrap();
-    let walk = Walkthrough::of(section, network, "ada");
+    let walk = Walkthrough::of(section, network, "~/.local/share/outvote");
     assert_eq!(walk.not_run, [""; 0]);
 }
 
@@ -160,7 +200,12 @@ fn the_deployment_guide_leads_to_a_guests_first_message() {
     else {
         return;
     };
-    let mut walk = Walkthrough::of(DEPLOYMENT_GUIDE, network, "/var/lib/outvote");
+    let (with_gather, by_hand) = DEPLOYMENT_GUIDE.split_once("\n## Set up a cluster by hand").unwrap();
+    assert!(
+        blocks(with_gather).iter().all(|block| README.contains(block.code)),
+        "the README's test runs these"
+    );
+    let mut walk = Walkthrough::of(by_hand, network, "/var/lib/outvote");
     assert!(walk.not_run.iter().all(|line| line.starts_with("sudo systemctl enable ")), "{:?}", walk.not_run);
     let public = "https://chat.ada.example.org/#";
     assert!(walk.link.starts_with(public), "{}", walk.link);

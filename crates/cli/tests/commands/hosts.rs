@@ -113,6 +113,17 @@ impl Host {
         self.run("(. ~/.background) >~/.background-output 2>&1 &");
     }
 
+    /// Runs commands in the background on a pseudo-terminal, for `type_line`.
+    pub(crate) fn start_in_terminal(&mut self, code: &str) {
+        self.write_script(".terminal", code);
+        self.run("touch ~/.keys");
+        self.start("tail -f -s 0.1 ~/.keys | SHELL=bash script -qfc '. ~/.terminal' /dev/null");
+    }
+
+    pub(crate) fn type_line(&mut self, line: &str) {
+        self.run(&format!("echo '{line}' >> ~/.keys"));
+    }
+
     pub(crate) fn background_output(&self) -> String {
         fs::read_to_string(self.directory.join(".background-output")).unwrap_or_default()
     }

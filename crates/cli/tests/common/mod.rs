@@ -58,6 +58,8 @@ impl Stage {
             .args(arguments)
             .current_dir(self.folder.path())
             .env_remove("OUTVOTE_HOME")
+            // Otherwise commands would fall back to the developer's own replica.
+            .env("HOME", self.folder.path())
             // The gate has built what is beside it: nothing is built during a test.
             .env_remove("CARGO")
             .stdin(Stdio::null());

@@ -58,6 +58,7 @@ impl Terminal {
             .args(arguments)
             .current_dir(folder)
             .env_remove("OUTVOTE_HOME")
+            .env("HOME", folder)
             .env_remove("NO_COLOR")
             .env("TERM", "xterm-256color")
             .envs(environment.iter().copied());

@@ -7,6 +7,7 @@ mod summary;
 
 use crate::hooks::Hooks;
 use crate::mode_option::ModeOption;
+pub(super) use change::refused;
 use change::{Announce, ChangeArguments, SigningOptions};
 use clap::Subcommand;
 use outvote_command::failure::Failure;

@@ -26,7 +26,8 @@ const IDENTITY_BYTES_MAX: u64 = 64 << 10;
 const SHOWN_CHARACTERS: usize = 80;
 
 /// Where a replica without a public address listens.
-const DEFAULT_LISTEN: SocketAddr = SocketAddr::new(std::net::IpAddr::V6(Ipv6Addr::UNSPECIFIED), 4100);
+pub(super) const DEFAULT_LISTEN: SocketAddr =
+    SocketAddr::new(std::net::IpAddr::V6(Ipv6Addr::UNSPECIFIED), 4100);
 
 /// The prefix of the last field in the one-line form of a public identity.
 const RULES_FIELD: &str = "@rules=";
@@ -53,7 +54,7 @@ pub struct Init {
     #[arg(long, default_value = "127.0.0.1:4000")]
     http: SocketAddr,
     /// A one-word name for this machine that others will see, usually its operator's name.
-    #[arg(long, value_parser = owner)]
+    #[arg(long, value_parser = machine_name)]
     name: Option<String>,
     /// Prints this replica's public identity again without generating new keys.
     #[arg(long, conflicts_with_all = ["listen", "http"])]
@@ -161,7 +162,7 @@ impl Init {
 }
 
 /// Validates a machine name, which must fit into one field of the one-line public identity.
-fn owner(name: &str) -> Result<String, String> {
+pub(super) fn machine_name(name: &str) -> Result<String, String> {
     if is_machine_name(name) && !name.contains(['@', ' ']) {
         return Ok(name.into());
     }

@@ -4,6 +4,7 @@ mod committee;
 mod config;
 mod doctor;
 mod evidence;
+mod gather;
 mod init;
 mod service;
 mod snapshot;
@@ -17,13 +18,21 @@ use outvote_command::failure::Failure;
 use outvote_command::output::Output;
 use std::sync::Arc;
 
-// The operator commands. `E` holds the options that a program adds to `start` and `testnet`. This
-// is not a doc comment, because clap would use one as the description of the whole program.
+// The operator commands. `E` holds the options that a program adds to the commands that run or
+// create replicas. This is not a doc comment, because clap would use one as the description of the
+// whole program.
 #[derive(Debug, Subcommand)]
 pub enum Commands<E: Args> {
     /// Shows which replica leads, and which replicas are behind, offline or lying.
     Status(status::Status),
     Doctor(doctor::Doctor),
+    #[group(skip)]
+    Gather {
+        #[command(flatten)]
+        extra: E,
+        #[command(flatten)]
+        gather: Box<gather::Gather>,
+    },
     /// Creates a replica directory with new keys, and prints its public identity.
     Init(init::Init),
     /// Creates, shows or changes the committee: the set of replicas that vote.
@@ -64,7 +73,9 @@ impl<E: Args> Commands<E> {
     /// Returns the program's extra options, if this command has them.
     pub fn extra(&self) -> Option<&E> {
         match self {
-            Self::Start { extra, .. } | Self::Testnet { extra, .. } => Some(extra),
+            Self::Gather { extra, .. } | Self::Start { extra, .. } | Self::Testnet { extra, .. } => {
+                Some(extra)
+            }
             _ => None,
         }
     }
@@ -73,6 +84,7 @@ impl<E: Args> Commands<E> {
         match self {
             Self::Status(status) => status.run(output),
             Self::Doctor(doctor) => doctor.run(&**hooks, output),
+            Self::Gather { gather, .. } => gather.run(&**hooks, output),
             Self::Init(init) => init.run(&**hooks, output),
             Self::Committee(committee) => committee.run(&**hooks, output),
             Self::Start { start, .. } => start.run(&**hooks, output),

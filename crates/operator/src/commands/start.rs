@@ -1,5 +1,6 @@
 //! `outvote start`: one replica in the foreground.
 
+use crate::cluster_dir::public_keys;
 use crate::file_system::{data_dir, unsuitable_file_system};
 use crate::hooks::{Hooks, Invitation};
 use crate::https::{self, HttpsOptions};
@@ -7,17 +8,18 @@ use crate::log_writer::{FlushGuard, LogWriter};
 use crate::overlay::{Endpoint, LOG_FILTER, RelayOptions};
 use crate::snapshot_marker::SnapshotMarker;
 use clap::Args;
-use outvote::{Home, Member, Node, NodeHandle, newcomer_code};
+use outvote::{Home, Member, Network, Node, NodeHandle, newcomer_code};
 use outvote_command::address::public_demo_warning;
 use outvote_command::failure::Failure;
 use outvote_command::home_folder::{HomeFolder, is_set};
 use outvote_command::output::{Output, line, note};
 use outvote_command::pid1::defer_to_command;
-use outvote_node::{HttpsConfig, LogFormat, RunningNode};
+use outvote_node::{HttpsConfig, LogConfig, LogFormat};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
 use std::io::{IsTerminal as _, Read as _};
 use std::net::SocketAddr;
+use std::path::Path;
 use tokio::signal::unix::{SignalKind, signal};
 use tracing_subscriber::EnvFilter;
 
@@ -48,93 +50,121 @@ pub struct Start {
     https: HttpsOptions,
 }
 
+/// How much a replica logs, unless its configuration sets another level than the default.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum LogDetail {
+    Normal,
+    /// For a command that talks to the user while the replica runs.
+    ProblemsOnly,
+}
+
+/// A replica that runs in this process.
+pub(super) struct StartedReplica {
+    pub(super) handle: NodeHandle,
+    /// The replica's public keys.
+    pub(super) own: Member,
+    pub(super) network: Network,
+    pub(super) endpoint: Endpoint,
+}
+
+/// Runs the replica in `home` until `task` finishes, the replica fails, or a signal stops it.
+pub(super) fn run_replica(
+    home: &Path,
+    hooks: &dyn Hooks,
+    https: &HttpsOptions,
+    detail: LogDetail,
+    task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let node = https.withdraw_address(hooks.open_node(Home::new(home))?);
+    let log = &node.config().log;
+    let is_quiet = detail == LogDetail::ProblemsOnly && log.level == LogConfig::default().level;
+    let _flushed = start_logging(if is_quiet { "warn" } else { &log.level }, log.format)?;
+    if let Some(medium) = unsuitable_file_system(&data_dir(home)) {
+        tracing::warn!(
+            "this replica's data is stored on {medium}. A power failure could erase its persisted \
+             voting state, and it could then never vote with its key again. Move the replica \
+             directory to a local disk"
+        );
+    }
+    let has_https = HttpsConfig::load(&Home::new(home).config())?.is_some_and(|https| !https.behind_proxy);
+    let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
+    raise_open_files(BASE_OPEN_FILES + https_files + node.config().limits.client_connections as u64);
+    // Use few network threads. On a small machine, more would only compete with the replica's
+    // own threads.
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(network_threads())
+        .enable_all()
+        .build()
+        .map_err(Failure::failed)?;
+    runtime.block_on(serve(&Home::new(home), node, task))
+}
+
+async fn serve(
+    home: &Home,
+    node: Node,
+    task: impl AsyncFnOnce(&StartedReplica) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let network = node.config().network.clone();
+    // Read the keys before starting, because a removed replica deletes its key. Any error is
+    // deferred, because the node reports it more clearly.
+    let own = home.keys().map(|keys| public_keys(&keys));
+    let mut endpoint = Endpoint::start(home, node.config()).await?;
+    let mut running = https::attach(node, home, &mut endpoint)?.start().await?;
+    // Install the signal handlers before announcing the start, so that a signal sent in
+    // response is handled.
+    let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
+    let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
+    defer_to_command();
+    endpoint.follow(running.handle());
+    let replica = StartedReplica { handle: running.handle().clone(), own: own?, network, endpoint };
+    if let Some(found) = public_demo_warning(replica.handle.committee()) {
+        tracing::warn!("use this cluster only for testing: {found}");
+    }
+    let mut result = Ok(());
+    tokio::select! {
+        error = running.failure() => result = Err(error.into()),
+        _ = interrupt.recv() => note("stopping"),
+        _ = terminate.recv() => note("stopping"),
+        finished = task(&replica) => result = finished,
+    }
+    running.stop().await;
+    result
+}
+
 impl Start {
     pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
         SnapshotMarker::check(self.folder.path(), self.anyway)?;
-        let home = Home::new(self.folder.path());
-        self.relays.save(&home)?;
-        self.https.save(&home)?;
-        let node = self.https.withdraw_address(hooks.open_node(home.clone())?);
-        let _flushed = start_logging(&node.config().log.level, node.config().log.format)?;
-        if let Some(medium) = unsuitable_file_system(&data_dir(self.folder.path())) {
-            tracing::warn!(
-                "this replica's data is stored on {medium}. A power failure could erase its persisted \
-                 voting state, and it could then never vote with its key again. Move the replica \
-                 directory to a local disk"
-            );
-        }
-        let has_https = HttpsConfig::load(&home.config())?.is_some_and(|https| !https.behind_proxy);
-        let https_files = if has_https { HTTPS_OPEN_FILES } else { 0 };
-        raise_open_files(BASE_OPEN_FILES + https_files + node.config().limits.client_connections as u64);
-        // Use few network threads. On a small machine, more would only compete with the replica's
-        // own threads.
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(network_threads())
-            .enable_all()
-            .build()
-            .map_err(Failure::failed)?;
-        runtime.block_on(self.serve(hooks, node, output))
-    }
-
-    async fn serve(self, hooks: &dyn Hooks, node: Node, output: Output) -> Result<(), Failure> {
-        let network = node.config().network.clone();
-        let http = network.http;
-        // Read the keys before starting, because a removed replica deletes its key. Any error is
-        // deferred, because the node reports it more clearly.
-        let own = self.own();
-        let home = Home::new(self.folder.path());
-        let mut endpoint = Endpoint::start(&home, node.config()).await?;
-        let mut running = https::attach(node, &home, &mut endpoint)?.start().await?;
-        // Install the signal handlers before announcing the start, so that a signal sent in
-        // response is handled.
-        let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
-        let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
-        defer_to_command();
-        let (handle, own) = (running.handle().clone(), own?);
-        match handle.place() {
-            Some(me) => tracing::info!("replica {me} serves http://{http}"),
-            None => note(&membership_status(hooks, &handle, &own)),
-        }
-        if let Some(found) = public_demo_warning(running.handle().committee()) {
-            tracing::warn!("use this cluster only for testing: {found}");
-        }
-        endpoint.follow(&handle);
-        let invitation = hooks.owner_invitation(&handle, &own, &network).await;
-        if output == Output::Json {
-            self.greet(&running, &own, http, invitation.as_ref())?;
-        } else if let Some(invitation) = invitation {
-            note(&invitation.message);
-        }
-        let parent = wait_for_parent_exit(self.with_parent);
-        tokio::select! {
-            error = running.failure() => {
-                running.stop().await;
-                return Err(error.into());
+        self.relays.save(&Home::new(self.folder.path()))?;
+        self.https.save(&Home::new(self.folder.path()))?;
+        run_replica(self.folder.path(), hooks, &self.https, LogDetail::Normal, async |replica| {
+            let StartedReplica { handle, own, network, .. } = replica;
+            match handle.place() {
+                Some(me) => tracing::info!("replica {me} serves http://{}", network.http),
+                None => note(&membership_status(hooks, handle, own)),
             }
-            _ = interrupt.recv() => note("stopping"),
-            _ = terminate.recv() => note("stopping"),
-            () = parent => {}
-            () = report_membership_changes(hooks, &handle, &own) => {}
-        }
-        running.stop().await;
-        Ok(())
-    }
-
-    /// Reads this replica's public keys.
-    fn own(&self) -> Result<Member, Failure> {
-        let keys = Home::new(self.folder.path()).keys()?;
-        Ok(Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() })
+            let invitation = hooks.owner_invitation(handle, own, network).await;
+            if output == Output::Json {
+                self.greet(handle, own, network.http, invitation.as_ref())?;
+            } else if let Some(invitation) = invitation {
+                note(&invitation.message);
+            }
+            tokio::select! {
+                () = wait_for_parent_exit(self.with_parent) => {}
+                () = report_membership_changes(hooks, handle, own) => {}
+            }
+            Ok(())
+        })
     }
 
     /// Prints a JSON line that tells a parent program that the replica is serving.
     fn greet(
         &self,
-        running: &RunningNode,
+        handle: &NodeHandle,
         own: &Member,
         http: SocketAddr,
         invitation: Option<&Invitation>,
     ) -> Result<(), Failure> {
-        let (handle, committee) = (running.handle(), running.handle().committee());
+        let committee = handle.committee();
         let greeting = json!({
             "id": handle.place().map(|me| me.0), "pid": std::process::id(), "home": self.folder.path().to_string_lossy(),
             "cluster": committee.committee.cluster_id().to_hex(), "address": committee.address(handle.me()),
@@ -165,7 +195,7 @@ fn membership_status(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) -> St
 }
 
 /// Prints this replica's membership status after each membership change. Never returns.
-async fn report_membership_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
+pub(super) async fn report_membership_changes(hooks: &dyn Hooks, handle: &NodeHandle, own: &Member) {
     loop {
         handle.until_after(handle.lineage().epoch()).await;
         if handle.place().is_none() && !handle.lineage().base().former_keys.contains(&own.consensus_key) {

@@ -59,6 +59,9 @@ impl GuestRoutes {
         if !options.is_given() && !config.relays.is_empty() {
             ask_for_consent(&config.relays)?;
         }
+        // A group without a relay shares a local network, and the link names only one address.
+        config.mdns =
+            config.relays.is_empty() && addresses.iter().any(|one: &SocketAddr| !one.ip().is_loopback());
         let replica = first_key(replicas);
         if let Some(key) = replica.filter(|_| super::IS_AVAILABLE) {
             dial_with(&config, cluster, key, &addresses)?;

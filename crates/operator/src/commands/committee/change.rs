@@ -289,7 +289,7 @@ fn operator_of(folder: &HomeFolder) -> Result<Operator, Failure> {
     Ok(Operator::of(&home)?)
 }
 
-fn refused(refusal: ChangeRefusal) -> Failure {
+pub(crate) fn refused(refusal: ChangeRefusal) -> Failure {
     match refusal {
         ChangeRefusal::Unheard(_) | ChangeRefusal::TooSoon => Failure::failed(refusal),
         _ => Failure::usage(refusal),

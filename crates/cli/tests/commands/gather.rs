@@ -1,0 +1,216 @@
+//! `outvote gather` in terminals: founding a cluster, resuming after a kill, and inviting.
+
+use crate::common::running::PATIENCE;
+use crate::common::terminal::Terminal;
+use crate::common::{Stage, free_ports, until};
+use serde_json::Value;
+
+const FOUR_CODES: &str = "Did 4 different people read out exactly these codes? [y/n]";
+const BYZANTINE: &str = "The cluster is byzantine: 4 replicas";
+
+/// A friend's machine, whose replica directory has the friend's name.
+pub(crate) struct Machine<'a> {
+    stage: &'a Stage,
+    name: &'static str,
+    pub(crate) address: String,
+    http: String,
+}
+
+impl<'a> Machine<'a> {
+    pub(crate) fn new(stage: &'a Stage, name: &'static str) -> Self {
+        let port = free_ports();
+        Self { stage, name, address: format!("127.0.0.1:{}", port + 100), http: format!("127.0.0.1:{port}") }
+    }
+
+    pub(crate) fn arguments<'b>(&'b self, more: &[&'b str]) -> Vec<&'b str> {
+        let own =
+            ["--home", self.name, "--name", self.name, "--address", &self.address, "--http", &self.http];
+        [&["gather"], more, &own].concat()
+    }
+
+    pub(crate) fn gather(&self, more: &[&str]) -> Terminal {
+        self.terminal(&self.arguments(more))
+    }
+
+    /// Kills the command, and runs it again without any of its earlier arguments.
+    fn kill_and_resume(&self, killed: Terminal) -> Terminal {
+        drop(killed);
+        self.terminal(&["gather", "--home", self.name])
+    }
+
+    fn terminal(&self, arguments: &[&str]) -> Terminal {
+        Terminal::start(self.stage.folder.path(), Some((100, 400)), arguments)
+    }
+
+    fn json(&self, arguments: &[&str]) -> Value {
+        self.stage.json(&[arguments, &["--home", self.name]].concat())
+    }
+
+    fn code(&self) -> String {
+        self.json(&["gather", "--print-code"])["code"].as_str().unwrap().into()
+    }
+
+    fn public_identity(&self) -> String {
+        self.json(&["init", "--again", "--address", &self.address]).to_string()
+    }
+}
+
+/// Waits for a word that starts with `prefix` on a line of its own, after the text `after`.
+fn word_on(terminal: &Terminal, after: &str, prefix: &str) -> String {
+    let find = |screen: &str| {
+        let words = screen.split_once(after)?.1.split_inclusive([' ', '\n']);
+        words
+            .filter_map(|word| word.strip_suffix('\n'))
+            .find(|word| word.starts_with(prefix))
+            .map(String::from)
+    };
+    find(&terminal.until_screen(prefix, |screen| find(screen).is_some())).unwrap()
+}
+
+pub(crate) fn token_on(terminal: &Terminal) -> String {
+    word_on(terminal, "Send this command", "ov1-")
+}
+
+pub(crate) fn answer(terminal: &Terminal, question: &str, line: &str) {
+    terminal.until_shown(question);
+    terminal.type_in(&format!("{line}\n"));
+}
+
+/// Invites `new` beside a member's running replica, and has the other members approve.
+fn invite(inviter: &Machine<'_>, more: &[&str], new: &Machine<'_>, approvers: &[&Machine<'_>]) -> Terminal {
+    let mut inviting = inviter.terminal(&[&["gather", "--invite", "--home", inviter.name], more].concat());
+    let joining = new.gather(&[&token_on(&inviting)]);
+    answer(&joining, FOUR_CODES, "y");
+    answer(&inviting, &format!("read out exactly {}?", new.code()), "y");
+    assert_eq!(inviting.ended(), Some(0), "{}", inviting.shown());
+    let shown = inviting.until_shown("outvote committee approve ");
+    let change = shown.split_once("committee approve ").unwrap().1.trim();
+    for approver in approvers {
+        approver.json(&["committee", "approve", change, "--yes"]);
+    }
+    joining.until_shown(BYZANTINE);
+    joining
+}
+
+/// H29: the founder proposes other changes than the one that the friends have confirmed.
+fn check_that_swaps_get_no_consent(founder: &Machine<'_>, friends: [&Machine<'_>; 3]) {
+    let second_machine = Machine::new(founder.stage, "second");
+    let swapped = second_machine.json(&["init", "--address", &second_machine.address]).to_string();
+    let [ben, cy, dee] = friends.map(Machine::public_identity);
+    for (third, mode) in [(&dee, "federated"), (&swapped, "byzantine")] {
+        founder.json(&["committee", "add", &ben, &cy, third, "--mode", mode, "--yes"]);
+    }
+    let newcomers = until("the friends' machines have the state and refuse", PATIENCE, || {
+        let status = founder.json(&["status"]);
+        let changes = status["changes"].as_array()?.iter();
+        let newcomers: Vec<Value> =
+            changes.flat_map(|change| change["come"].as_array().unwrap().clone()).collect();
+        (newcomers.iter().filter(|new| new["obstacle"] == "unconfirmed").count() == 5).then_some(newcomers)
+    });
+    assert!(newcomers.iter().all(|new| new["consented"] == false), "{newcomers:?}");
+}
+
+// H26, H27, H28, H29
+#[test]
+fn four_commands_give_a_byzantine_cluster_that_outlives_its_founder() {
+    let stage = Stage::new();
+    let [ada, ben, cy, dee, eve] = ["ada", "ben", "cy", "dee", "eve"].map(|name| Machine::new(&stage, name));
+    let at_ada = ada.gather(&[]);
+    let token = token_on(&at_ada);
+    let at_ben = ben.gather(&[&token]);
+    at_ben.until_shown("2 of 4 machines are here (ada, ben)");
+
+    // The token and the waiting list survive, even while the applicant is not running.
+    drop(at_ben);
+    let at_ada = ada.kill_and_resume(at_ada);
+    assert_eq!(token_on(&at_ada), token);
+    at_ada.until_shown("2 of 4 machines are here (ada, ben)");
+
+    let (first_half, second_half) = token.split_at(70);
+    let at_friends = [ben.gather(&[&token]), cy.gather(&[first_half, second_half]), dee.gather(&[&token])];
+    at_ada.until_shown(FOUR_CODES);
+    let codes = [&ada, &ben, &cy, &dee].map(|machine| format!("{}  {}", machine.code(), machine.name));
+    for terminal in at_friends.iter().chain([&at_ada]) {
+        let shown = terminal.until_shown(FOUR_CODES);
+        assert!(codes.iter().all(|code| shown.contains(code)), "{shown}");
+    }
+
+    // Kill the founder and one friend at the question, and another friend after the answer.
+    let [at_ben, at_cy, at_dee] = at_friends;
+    let (at_ada, at_cy) = (ada.kill_and_resume(at_ada), cy.kill_and_resume(at_cy));
+    for terminal in [&at_ben, &at_cy, &at_dee] {
+        answer(terminal, FOUR_CODES, "y");
+        terminal.until_shown("Confirmed.");
+    }
+    let at_ben = ben.kill_and_resume(at_ben);
+    assert!(!at_ben.until_shown("Confirmed.").contains(FOUR_CODES));
+
+    check_that_swaps_get_no_consent(&ada, [&ben, &cy, &dee]);
+    answer(&at_ada, FOUR_CODES, "y");
+    for terminal in [&at_ada, &at_ben, &at_cy, &at_dee] {
+        terminal.until_shown(BYZANTINE);
+    }
+
+    drop(at_ada);
+    let link = word_on(&at_ben, BYZANTINE, "http://");
+    stage.done_at_last(&["join", &link, "--as", "ben", "--home", "bens-phone"]);
+    stage.done_at_last(&["chat", "send", "lobby", "Ada is gone", "--home", "bens-phone"]);
+    assert_eq!(ben.json(&["gather", &token])["mode"], "byzantine", "a finished command only reports");
+
+    let at_eve = invite(&ben, &["--replace", "0"], &eve, &[&cy, &dee]);
+    at_eve.until_shown("This machine is replica 0.");
+}
+
+#[test]
+fn enter_starts_three_crash_tolerant_replicas_and_a_fourth_makes_them_byzantine() {
+    let stage = Stage::new();
+    let [ada, ben, cy, dee] = ["ada", "ben", "cy", "dee"].map(|name| Machine::new(&stage, name));
+    let at_ada = ada.gather(&[]);
+    let token = token_on(&at_ada);
+    let (at_ben, mut at_cy) = (ben.gather(&[&token]), cy.gather(&[&token]));
+    answer(&at_ada, "press Enter to start with three", "");
+    answer(&at_ada, "Start with three machines? [y/N]", "y");
+    let question = "Did 3 different people read out exactly these codes?";
+    answer(&at_ada, question, "y");
+    answer(&at_ben, question, "y");
+
+    // H29: neither a "no" nor a script that expects something else lets the machine join.
+    answer(&at_cy, question, "n");
+    assert_eq!(at_cy.ended(), Some(1));
+    let (expected, swapped) =
+        (format!("{},{}", ada.code(), ben.code()), format!("{},{}", ada.code(), "0".repeat(12)));
+    for (more, code, reason) in [
+        (&["--expect", &swapped][..], 1, "the codes are not the ones that you expected"),
+        (&["--expect", &expected, "--mode", "byzantine"], 1, "the mode federated instead of byzantine"),
+        (&[], 2, "the codes need your confirmation"),
+    ] {
+        let ended = stage.run_once(&cy.arguments(more));
+        assert!(ended.code == code && ended.err.contains(reason), "{ended:?}");
+    }
+
+    let at_ada = ada.kill_and_resume(at_ada);
+    let at_cy = cy.gather(&["--expect", &expected]);
+    for terminal in [&at_ada, &at_ben, &at_cy] {
+        terminal.until_shown("The cluster is federated: 3 replicas");
+    }
+    let late = stage.run_once(&dee.arguments(&[&token]));
+    assert_eq!(late.code, 3, "{late:?}");
+    invite(&cy, &[], &dee, &[&ben]);
+}
+
+#[test]
+fn other_commands_find_the_directory_that_gather_has_created() {
+    let stage = Stage::new();
+    let run = |arguments: &[&str]| {
+        crate::common::ended(stage.command(arguments).env("HOME", stage.path("user")).output().unwrap())
+    };
+    let created = run(&["gather", "--print-code", "--address", "127.0.0.1:4177"]);
+    assert!(stage.path("user/.local/share/outvote/keys").is_dir(), "{created:?}");
+    assert!(run(&["config", "show"]).out.contains("127.0.0.1:4177"));
+    for command in [&["status"][..], &["start"], &["chat", "rooms"]] {
+        let ended = run(command);
+        assert!(ended.err.contains(".local/share/outvote"), "{command:?}: {ended:?}");
+    }
+    std::fs::create_dir(stage.path("outvote-demo")).unwrap();
+    assert!(run(&["status"]).err.contains("outvote-demo"));
+}

@@ -1,0 +1,149 @@
+//! `outvote gather`: starts a cluster on one machine and grows it with a join token.
+//!
+//! Every step is recorded in the replica directory before the next one begins, so running the
+//! command again resumes it.
+
+mod finish;
+mod inviter;
+mod joiner;
+mod laptop;
+mod options;
+mod relays;
+mod replica_dir;
+mod roster;
+mod terminal;
+
+use super::start::{self, LogDetail, StartedReplica};
+use crate::hooks::Hooks;
+use crate::snapshot_marker::SnapshotMarker;
+use inviter::Inviter;
+pub(super) use options::Gather;
+use outvote::{Operator, newcomer_code};
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::output::{Output, note};
+use outvote_node::joining::{JoinToken, OpenInvitation};
+use replica_dir::ReplicaDir;
+use serde_json::json;
+use std::time::Duration;
+use terminal::Terminal;
+
+/// The interval at which the waiting list and the progress of the change are checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(400);
+
+/// What remains to be done in a replica directory.
+enum Role {
+    /// The machine is not a member yet.
+    Joiner(Box<JoinToken>),
+    /// The machine is a member, and waits for further machines.
+    Inviter,
+    /// The machine is a member, and nothing is left to do.
+    Member,
+}
+
+/// The values that all steps of the command use.
+struct Context<'a> {
+    options: &'a Gather,
+    hooks: &'a dyn Hooks,
+    dir: ReplicaDir,
+    terminal: Terminal,
+}
+
+impl Gather {
+    pub(crate) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
+        let token = self.token()?;
+        self.https.check()?;
+        if self.print_code {
+            let code = newcomer_code(&ReplicaDir::open_or_create(&self)?.own);
+            return output.print(&json!({"code": code}), |_| code.clone());
+        }
+        let (dir, role) = self.prepare(hooks, token)?;
+        let context = Context { options: &self, hooks, dir, terminal: Terminal::new(output) };
+        if context.dir.is_replica_running()? {
+            return runtime()?.block_on(context.beside_running_replica(&role));
+        }
+        if !matches!(role, Role::Member) && laptop::is_laptop() {
+            note(laptop::WARNING);
+        }
+        SnapshotMarker::check(&self.home, false)?;
+        let mut wants_service = false;
+        start::run_replica(&self.home, hooks, &self.https, LogDetail::ProblemsOnly, async |replica| {
+            context.with_own_replica(&role, replica).await?;
+            wants_service = finish::offer_service(&context).await;
+            if !wants_service {
+                finish::keep_running(hooks, replica).await;
+            }
+            Ok(())
+        })?;
+        if wants_service { finish::install_service(&self.home) } else { Ok(()) }
+    }
+
+    /// Creates or opens the replica directory, and decides what remains to be done.
+    fn prepare(&self, hooks: &dyn Hooks, token: Option<JoinToken>) -> Result<(ReplicaDir, Role), Failure> {
+        let existing = ReplicaDir::open(self)?;
+        let saved = existing.as_ref().map(ReplicaDir::saved_token).transpose()?.flatten();
+        if let (Some(dir), Some(token)) = (&existing, &token) {
+            dir.check_cluster(token)?;
+        }
+        let dir = match (existing, token.or_else(|| saved.clone())) {
+            (Some(dir), _) if dir.is_member()? => dir,
+            _ if self.invite => {
+                return Err(Failure::usage(format!(
+                    "only a member can invite, and {} is not the directory of a member. Pass the right \
+                     directory with --home, or leave out --invite to start a new cluster",
+                    self.home.display()
+                )));
+            }
+            (Some(dir), Some(token)) if saved.as_ref() == Some(&token) => {
+                return Ok((dir, Role::Joiner(token.into())));
+            }
+            (existing, Some(token)) => {
+                return Ok((joiner::accept_token(self, existing, &token)?, Role::Joiner(token.into())));
+            }
+            (existing, None) => {
+                let dir = existing.map_or_else(|| ReplicaDir::create(self), Ok)?;
+                dir.found_cluster(self, hooks.newest_rules())?;
+                dir
+            }
+        };
+        let present = dir.home.lineage()?.present().clone();
+        let has_invitation =
+            OpenInvitation::load(&self.home).is_some_and(|open| open.committee == present.config_digest());
+        let is_inviter = self.invite || self.new_token || has_invitation || present.members.len() == 1;
+        Ok((dir, if is_inviter { Role::Inviter } else { Role::Member }))
+    }
+}
+
+impl Context<'_> {
+    /// Runs the remaining steps while this process runs the replica.
+    async fn with_own_replica(&self, role: &Role, replica: &StartedReplica) -> Result<(), Failure> {
+        self.dir.announce_changed_address(self.options, &replica.handle);
+        match role {
+            Role::Joiner(token) => joiner::join(self, token, &replica.handle).await?,
+            Role::Inviter => {
+                // The token contains the addresses that the endpoint discovers.
+                replica.endpoint.until_reachable().await;
+                let epoch = replica.handle.lineage().epoch();
+                if replica.handle.committee().addresses.len() == 1 {
+                    finish::report_single_replica(self, replica).await?;
+                }
+                let change = Inviter::open(self).await?.run().await?;
+                finish::wait_for_change(self, &replica.handle, epoch, change).await?;
+            }
+            Role::Member => {}
+        }
+        finish::report_membership(self, replica).await
+    }
+
+    /// Runs the remaining steps while another process, such as a service, runs the replica.
+    async fn beside_running_replica(&self, role: &Role) -> Result<(), Failure> {
+        match role {
+            Role::Joiner(_) => Err(Failure::usage(format!(
+                "the replica in {} is already running. Stop it, and run this command again",
+                self.options.home.display()
+            ))),
+            Role::Inviter => Inviter::open(self).await?.run().await.map(drop),
+            Role::Member => finish::report_running_replica(self, &Operator::of(&self.dir.home)?.committee()),
+        }
+    }
+}

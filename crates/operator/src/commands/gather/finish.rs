@@ -1,0 +1,135 @@
+//! The last steps: wait for the change, print the owner's link, and offer to install a service.
+
+use super::{Context, POLL_INTERVAL};
+use crate::commands::start::{StartedReplica, report_membership_changes};
+use crate::hooks::Hooks;
+use crate::membership::short;
+use outvote::{ChangeReport, CommitteeFile, Digest, NodeHandle};
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use outvote_types::{Epoch, SignedChange};
+use serde_json::{Value, json};
+use std::path::Path;
+
+/// Describes what an open change is waiting for.
+pub(super) fn describe_progress(change: &ChangeReport) -> String {
+    let ChangeReport { id, approved_by, needed, waits_for, remedy, .. } = change;
+    if approved_by.len() < *needed {
+        return format!(
+            "The change has {} of the {needed} approvals that it needs. Members approve it with `outvote \
+             committee approve {}`.",
+            approved_by.len(),
+            short(id)
+        );
+    }
+    let remedy = if remedy.is_empty() { String::new() } else { format!(" {remedy}.") };
+    format!("Waiting: {waits_for}.{remedy}")
+}
+
+/// Waits until the change `id`, which was proposed in `epoch`, has taken effect.
+pub(super) async fn wait_for_change(
+    context: &Context<'_>,
+    handle: &NodeHandle,
+    epoch: Epoch,
+    id: Digest,
+) -> Result<(), Failure> {
+    while tokio::time::timeout(POLL_INTERVAL, handle.until_after(epoch)).await.is_err() {
+        let change = handle.changes().into_iter().find(|change| change.id == id.to_hex());
+        context.terminal.status(change.as_ref().map_or_else(
+            || "The change is no longer open. To propose it again, restart this command.".into(),
+            describe_progress,
+        ));
+    }
+    let lineage = handle.lineage();
+    let mut changes = lineage.proofs().iter().filter_map(|proof| SignedChange::of(proof.border()?));
+    if !changes.any(|signed| signed.change.id() == id) {
+        note(
+            "warning: another membership change took effect first, so the new machine has not joined. Invite it again.",
+        );
+    }
+    Ok(())
+}
+
+/// Tells the founder that the cluster can already be used.
+pub(super) async fn report_single_replica(
+    context: &Context<'_>,
+    replica: &StartedReplica,
+) -> Result<(), Failure> {
+    report(
+        context,
+        replica,
+        json!({"event": "started"}),
+        "The cluster is running, so far only on this machine.",
+    )
+    .await
+}
+
+/// Reports the cluster of which this machine is now a member.
+pub(super) async fn report_membership(
+    context: &Context<'_>,
+    replica: &StartedReplica,
+) -> Result<(), Failure> {
+    context.dir.forget_tokens()?;
+    let (event, text) = describe_membership(context, replica.handle.committee())?;
+    report(context, replica, event, &text).await
+}
+
+pub(super) fn report_running_replica(context: &Context<'_>, file: &CommitteeFile) -> Result<(), Failure> {
+    let (event, text) = describe_membership(context, file)?;
+    let text =
+        format!("{text}\nThe replica is already running. To add a machine, run `outvote gather --invite`.");
+    context.terminal.event(event, &text)
+}
+
+fn describe_membership(context: &Context<'_>, file: &CommitteeFile) -> Result<(Value, String), Failure> {
+    let committee = &file.committee;
+    let (mode, quorum) = (committee.mode.name(), committee.quorum().map_err(Failure::failed)?);
+    let id = committee.members.iter().position(|member| *member == context.dir.own);
+    let role = id.map_or_else(|| "no longer a member".into(), |id| format!("replica {id}"));
+    let event = json!({"event": "joined", "id": id, "mode": mode, "n": quorum.n(), "cluster": committee.cluster_id().to_hex()});
+    Ok((event, format!("This machine is {role}. The cluster is {mode}: {quorum}.")))
+}
+
+/// Prints an event together with the link with which the owner signs in to the application.
+async fn report(
+    context: &Context<'_>,
+    replica: &StartedReplica,
+    mut event: Value,
+    text: &str,
+) -> Result<(), Failure> {
+    let StartedReplica { handle, own, network, .. } = replica;
+    let Some(invitation) = context.hooks.owner_invitation(handle, own, network).await else {
+        return context.terminal.event(event, text);
+    };
+    (event["link"], event["public_link"]) = (json!(invitation.local), json!(invitation.public));
+    context.terminal.event(event, &format!("{text}\n{}", invitation.message))
+}
+
+/// Returns true if the owner wants the replica to run as a service.
+pub(super) async fn offer_service(context: &Context<'_>) -> bool {
+    let options = context.options;
+    if options.service || !options.expect.is_empty() || !crate::service::is_available() {
+        return options.service;
+    }
+    let question = "Keep the replica running after you log out, and start it at boot?";
+    context.terminal.confirm(question, Some(true)).await == Some(true)
+}
+
+/// Installs and starts the service. This process's own replica must have stopped.
+pub(super) fn install_service(home: &Path) -> Result<(), Failure> {
+    use crate::service::{Scope, Service};
+    let installed = Service::for_home(home, Scope::of_this_user()).and_then(|service| service.install());
+    let installed = installed.inspect_err(|_| {
+        note("This machine is a member, but its replica is not running now. Start it with `outvote start`.");
+    })?;
+    note(&installed.to_string());
+    Ok(())
+}
+
+/// Keeps the replica in the foreground, as `outvote start` does. Never returns.
+pub(super) async fn keep_running(hooks: &dyn Hooks, replica: &StartedReplica) {
+    note(
+        "The replica runs until you stop this command. Start it again with `outvote start`, using the same --home if you passed one.",
+    );
+    report_membership_changes(hooks, &replica.handle, &replica.own).await;
+}

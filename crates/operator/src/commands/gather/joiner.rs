@@ -1,0 +1,203 @@
+//! A new machine's steps: check the token, apply, confirm the committee, wait to become a member.
+
+use super::finish::describe_progress;
+use super::relays::{self, inviter_address};
+use super::replica_dir::ReplicaDir;
+use super::roster::{BYZANTINE_MIN, Roster, show_waiting, usual_mode};
+use super::{Context, Gather, POLL_INTERVAL};
+use crate::overlay;
+use outvote::NodeHandle;
+use outvote_command::clock::now_us;
+use outvote_command::connection::runtime;
+use outvote_command::discovery::fetch_committee_file;
+use outvote_command::failure::Failure;
+use outvote_command::output::note;
+use outvote_command::time_format::day;
+use outvote_node::joining::{Confirmation, InviterConnection, InviterRoute, JoinToken, newcomer_of};
+use outvote_types::Mode;
+use outvote_types::joining::{JoinPlan, JoinRefusal, JoinRequest, JoinResponse, WaitingList};
+use serde_json::json;
+use std::time::{Duration, Instant};
+
+/// Checks a token with its inviter, and only then creates the replica directory, unless it exists.
+pub(super) fn accept_token(
+    options: &Gather,
+    existing: Option<ReplicaDir>,
+    token: &JoinToken,
+) -> Result<ReplicaDir, Failure> {
+    if now_us() > token.expires.0 {
+        return Err(Failure::rejected(format!(
+            "this token expired on {} (UTC). Ask the inviter for a new one, or correct this machine's \
+             clock if that date is still to come",
+            day(token.expires.0)
+        )));
+    }
+    let settings = relays::adopt(options, existing.as_ref().map(|dir| &dir.home), token)?;
+    let committee = runtime()?.block_on(async {
+        check_token(options, token).await?;
+        // H26: the committee is verified against the cluster ID in the token.
+        Ok::<_, Failure>(fetch_committee_file(token.cluster, &[inviter_address(token)], None).await?)
+    })?;
+    let dir = existing.map_or_else(|| ReplicaDir::create(options), Ok)?;
+    relays::save(&dir.home, &settings)?;
+    if let InviterRoute::Key(addresses) = &token.route {
+        overlay::remember(&dir.home, token.inviter, addresses)?;
+    }
+    dir.save_token(token, &committee)?;
+    Ok(dir)
+}
+
+async fn check_token(options: &Gather, token: &JoinToken) -> Result<(), Failure> {
+    let (mut inviter, deadline) =
+        (InviterConnection::new(inviter_address(token), token.inviter), deadline(options));
+    loop {
+        match inviter.ask(&JoinRequest { secret: token.secret, applicant: None }).await {
+            Ok(JoinResponse::Refused(refusal)) => return Err(refused(refusal)),
+            Ok(_) => return Ok(()),
+            Err(reason) if Instant::now() >= deadline => return Err(unreachable(&reason)),
+            Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+fn deadline(options: &Gather) -> Instant {
+    Instant::now() + Duration::from_secs(options.timeout.into())
+}
+
+/// Applies to the inviter, and returns once this machine is a member.
+pub(super) async fn join(
+    context: &Context<'_>,
+    token: &JoinToken,
+    handle: &NodeHandle,
+) -> Result<(), Failure> {
+    let request = JoinRequest { secret: token.secret, applicant: Some(context.dir.application(token)?) };
+    let mut inviter = InviterConnection::new(inviter_address(token), token.inviter);
+    let own_key = context.dir.own.consensus_key.to_hex();
+    // After the first response, the inviter may be offline for any length of time.
+    let mut deadline = Some(deadline(context.options));
+    while handle.place().is_none() {
+        let response = inviter.ask(&request).await;
+        let mut changes = handle.changes().into_iter();
+        let change = changes.find(|change| change.come.iter().any(|new| new.consensus_key == own_key));
+        let is_confirmed = matches!(Confirmation::load(handle.home()), Confirmation::Given { .. });
+        deadline = deadline.filter(|_| response.is_err() && !is_confirmed);
+        let status = match response {
+            Ok(JoinResponse::Waiting(list)) => on_waiting_list(context, handle, &list).await?,
+            Ok(JoinResponse::Joined | JoinResponse::Busy) => None,
+            // A proposed change no longer depends on the token.
+            Ok(JoinResponse::Refused(_)) if is_confirmed && change.is_some() => None,
+            Ok(JoinResponse::Refused(refusal)) => return Err(refused(refusal)),
+            Err(reason) if deadline.is_some_and(|deadline| Instant::now() >= deadline) => {
+                return Err(unreachable(&reason));
+            }
+            Err(_) => Some("The inviter's machine does not respond. This command keeps trying."),
+        };
+        if let Some(status) = change.as_ref().map(describe_progress).or(status.map(String::from)) {
+            context.terminal.status(status);
+        }
+        // The timeout is the pause before the next request.
+        let _ = tokio::time::timeout(POLL_INTERVAL, handle.until_after(handle.lineage().epoch())).await;
+    }
+    Ok(())
+}
+
+/// Shows the list, or asks the owner to confirm the plan. Returns what this machine waits for.
+async fn on_waiting_list(
+    context: &Context<'_>,
+    handle: &NodeHandle,
+    list: &WaitingList,
+) -> Result<Option<&'static str>, Failure> {
+    let present = &handle.committee().committee;
+    if list.committee != present.config_digest() {
+        return Ok(Some("This machine is catching up with the cluster's membership changes."));
+    }
+    match &list.plan {
+        Some(plan) if plan.come.iter().any(|machine| machine.member == context.dir.own) => {
+            confirm(context, handle, plan).await?;
+            Ok((!plan.is_confirmed).then_some("Waiting for the inviter to confirm the codes."))
+        }
+        Some(_) => Ok(Some("The inviter is checking the codes of other machines, which arrived earlier.")),
+        None => {
+            let applicants = list.applicants.iter().filter_map(newcomer_of).map(|newcomer| newcomer.name);
+            let names: Vec<String> = handle.machine_names().into_iter().chain(applicants).collect();
+            show_waiting(context, &names, (present.members.len() == 1).then_some(BYZANTINE_MIN))?;
+            Ok(None)
+        }
+    }
+}
+
+/// H29: asks the owner to confirm the committee that the plan produces, and saves the answer.
+async fn confirm(context: &Context<'_>, handle: &NodeHandle, plan: &JoinPlan) -> Result<(), Failure> {
+    let (options, home, present) = (context.options, handle.home(), &handle.committee().committee);
+    let roster = Roster::of(plan, present, &handle.machine_names())
+        .map_err(|reason| Failure::rejected(format!("the inviter's plan is invalid: {reason}")))?;
+    let earlier = Confirmation::load(home);
+    if !earlier.covers(roster.mode, &roster.members) {
+        if earlier != Confirmation::Pending {
+            note(
+                "warning: the inviter now proposes other machines or another mode than you confirmed earlier.",
+            );
+        }
+        roster.show(context)?;
+        let is_scripted = !options.expect.is_empty();
+        let mode = options.mode.map(Mode::from).or(is_scripted.then(|| usual_mode(roster.members.len())));
+        if let Some(mode) = mode.filter(|mode| *mode != roster.mode) {
+            return Err(Failure::failed(format!(
+                "this machine did not join, because the inviter proposes the mode {} instead of {}. To \
+                 accept that, add --mode {0}",
+                roster.mode.name(),
+                mode.name()
+            )));
+        }
+        if !is_scripted && present.members.len() > 1 {
+            note("A member's owner can look up their code with `outvote gather --print-code`.");
+        }
+        let is_accepted = match is_scripted {
+            true => roster.matches(&options.expect, &[context.dir.own]),
+            false => roster.ask(context, roster.members.len()).await?,
+        };
+        if !is_accepted {
+            Confirmation::require(home)?;
+            return Err(Failure::failed(
+                "this machine did not join, because the codes are not the ones that you expected. Tell the \
+                 other owners. The inviter can start again with `outvote gather --new-token`",
+            ));
+        }
+        Confirmation::give(home, roster.mode, &roster.members)?;
+    }
+    let text = "Confirmed. This machine joins as soon as the others have confirmed too.";
+    context.terminal.event(json!({"event": "confirmed"}), text)
+}
+
+fn unreachable(reason: &str) -> Failure {
+    Failure::pending(format!(
+        "cannot reach the inviter's machine: {reason}. Check that its replica is running, and then run \
+         this command again"
+    ))
+}
+
+fn refused(refusal: JoinRefusal) -> Failure {
+    Failure::rejected(match refusal {
+        JoinRefusal::UnknownToken => "the inviter has revoked or replaced this token. Ask for a new one",
+        JoinRefusal::Expired => "this token has expired. Ask the inviter for a new one",
+        JoinRefusal::Closed => {
+            "this token was used up by other machines. Ask a member to run `outvote gather --invite`, \
+             and to send you the new token"
+        }
+        JoinRefusal::Full => {
+            "the inviter's waiting list is full. If the token has reached strangers, ask the inviter to \
+             run `outvote gather --new-token`"
+        }
+        JoinRefusal::InvalidIdentity => {
+            "the inviter refused this machine, because one of its keys is already in use or its address \
+             is invalid. Start again with a new directory (--home)"
+        }
+        JoinRefusal::AddressTaken => {
+            return Failure::usage(
+                "another machine of this cluster has the same address. Run this command again with this \
+                 machine's own --address. If you have just deleted an earlier replica directory, wait a \
+                 minute first",
+            );
+        }
+    })
+}

@@ -1,0 +1,103 @@
+//! The command-line options of `outvote gather`.
+
+use crate::commands::init::machine_name;
+use crate::https::HttpsOptions;
+use crate::mode_option::ModeOption;
+use crate::overlay::RelayOptions;
+use clap::Args;
+use outvote_command::address::PublicAddress;
+use outvote_command::failure::Failure;
+use outvote_command::home_folder::GATHERED_HOME;
+use outvote_node::joining::JoinToken;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+/// The number of characters in a machine's code.
+const CODE_LENGTH: usize = 12;
+
+/// Starts a cluster with friends, or joins one. Each machine runs this one command.
+///
+/// Without a token, this starts a cluster on this machine and prints a token for the others. Once
+/// four machines have arrived, their owners compare a code for each machine, and the cluster
+/// becomes Byzantine fault tolerant. If the command is interrupted, run it again to resume.
+#[derive(Debug, Args)]
+#[command(after_help = "Example: outvote gather --name ada\n\n\
+    Exit codes: 2 for a mistyped token, 3 for an expired or refused one, 4 if the inviter is unreachable.")]
+pub struct Gather {
+    /// The join token that the inviter's `outvote gather` printed.
+    #[arg(conflicts_with_all = ["invite", "new_token", "print_code"])]
+    token: Vec<String>,
+    /// The replica directory.
+    #[arg(long, env = "OUTVOTE_HOME", default_value = GATHERED_HOME)]
+    pub(super) home: PathBuf,
+    /// A one-word name for this machine that the others will see. Defaults to your user name.
+    #[arg(long, value_parser = machine_name)]
+    pub(super) name: Option<String>,
+    /// The host name or IP address, and the port, at which the other machines can reach this one.
+    /// Leave it out behind a home router: the others then find this machine by its key.
+    #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse)]
+    pub(super) address: Option<PublicAddress>,
+    /// The local address to listen on. Defaults to all network interfaces, with the port of
+    /// --address or 4100.
+    #[arg(long, value_name = "IP:PORT")]
+    pub(super) listen: Option<SocketAddr>,
+    /// The local address of this replica's HTTP server. Defaults to 127.0.0.1:4000.
+    #[arg(long, value_name = "IP:PORT")]
+    pub(super) http: Option<SocketAddr>,
+    /// Invites one more machine into the cluster of which this machine is a member.
+    #[arg(long)]
+    pub(super) invite: bool,
+    /// With --invite: the number of the replica that the new machine replaces, as shown by
+    /// `outvote status`.
+    #[arg(long, value_name = "N", requires = "invite")]
+    pub(super) replace: Option<u16>,
+    /// Revokes this machine's current token, and prints a new one.
+    #[arg(long)]
+    pub(super) new_token: bool,
+    /// The fault tolerance mode that the cluster must have afterwards. A new cluster is Byzantine
+    /// if it has at least four machines.
+    #[arg(long, value_enum)]
+    pub(super) mode: Option<ModeOption>,
+    /// For scripts: confirms exactly the machines with these codes instead of asking.
+    #[arg(long, value_name = "CODE,...", value_delimiter = ',', value_parser = code)]
+    pub(super) expect: Vec<String>,
+    /// Prints this machine's code and exits. Creates the replica directory if necessary.
+    #[arg(long, conflicts_with_all = ["invite", "new_token", "expect", "service"])]
+    pub(super) print_code: bool,
+    /// Installs the replica as a service at the end, without asking.
+    #[arg(long)]
+    pub(super) service: bool,
+    /// How long to try to reach the inviter before giving up.
+    #[arg(long, value_name = "SECONDS", default_value_t = 20)]
+    pub(super) timeout: u32,
+    #[command(flatten)]
+    pub(super) relays: RelayOptions,
+    /// Without --address: does not look for the other machines on the local network with multicast
+    /// DNS.
+    #[arg(long)]
+    pub(super) no_mdns: bool,
+    /// Without --address: does not ask the router to forward a port.
+    #[arg(long)]
+    pub(super) no_port_mapping: bool,
+    #[command(flatten)]
+    pub(super) https: HttpsOptions,
+}
+
+impl Gather {
+    /// Parses the token, which the shell splits into several arguments if a messenger has wrapped
+    /// it.
+    pub(super) fn token(&self) -> Result<Option<JoinToken>, Failure> {
+        let text = Some(self.token.concat()).filter(|_| !self.token.is_empty());
+        text.map(|text| JoinToken::parse(&text).map_err(Failure::usage)).transpose()
+    }
+}
+
+fn code(text: &str) -> Result<String, String> {
+    let code = text.trim().to_ascii_lowercase();
+    if code.len() == CODE_LENGTH && code.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return Ok(code);
+    }
+    Err(format!(
+        "a code has {CODE_LENGTH} letters and digits. `outvote gather --print-code` prints a machine's code"
+    ))
+}

@@ -1,0 +1,137 @@
+//! Chooses the settings for NAT traversal, and asks before the public relays are used.
+
+use super::Gather;
+use crate::overlay::{self, IS_AVAILABLE, OverlayConfig, key_address, key_in_address, parse_relay};
+use outvote::Home;
+use outvote_command::failure::Failure;
+use outvote_command::output::{confirm, note};
+use outvote_node::joining::{InviterRoute, JoinToken};
+use outvote_types::BoundedVec;
+
+const PUBLIC: &str = "public";
+const WHAT_RELAYS_SEE: &str = "They see addresses and traffic volume, but no content";
+
+/// Returns the settings for a directory, with the options applied. `home` is `None` if the
+/// directory does not exist yet.
+pub(super) fn settings(options: &Gather, home: Option<&Home>) -> Result<OverlayConfig, Failure> {
+    let mut config = OverlayConfig::default();
+    if let Some(home) = home {
+        config = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
+    } else if options.address.is_none() {
+        overlay::require()?;
+        (config.mdns, config.port_mapping) = (true, true);
+    }
+    config.mdns &= !options.no_mdns;
+    config.port_mapping &= !options.no_port_mapping;
+    options.relays.apply(&mut config)?;
+    Ok(config)
+}
+
+/// Saves the settings if they differ from those in the directory.
+pub(super) fn save(home: &Home, config: &OverlayConfig) -> Result<(), Failure> {
+    let saved = OverlayConfig::load_saved(&home.config())?.unwrap_or_default();
+    if *config == saved { Ok(()) } else { overlay::save_config(home, config) }
+}
+
+/// Offers the public relays to a founder who has neither a public address nor a relay.
+pub(super) fn offer_public_relays(options: &Gather, home: &Home) -> Result<(), Failure> {
+    let mut config = settings(options, Some(home))?;
+    let has_chosen = options.relays.is_given() || !options.expect.is_empty() || !config.relays.is_empty();
+    let question = format!(
+        "This machine has no --address, so friends outside your local network need a relay to reach it.\n\
+         Use the public relays of n0.computer? {WHAT_RELAYS_SEE}."
+    );
+    if home.has_key_address() && !has_chosen && confirm(&question) == Some(true) {
+        config.relays = vec![PUBLIC.into()];
+    }
+    save(home, &config)
+}
+
+/// Adopts the relays in a token, unless `--relays` was given, and lets this process dial the
+/// inviter. Returns the settings to save.
+pub(super) fn adopt(
+    options: &Gather,
+    home: Option<&Home>,
+    token: &JoinToken,
+) -> Result<OverlayConfig, Failure> {
+    let mut config = settings(options, home)?;
+    if !options.relays.is_given() && !token.outside_relays.is_empty() {
+        let relays = token.outside_relays.iter().map(|relay| parse_relay(relay));
+        let relays = relays.collect::<Result<Vec<_>, _>>();
+        let relays =
+            relays.map_err(|why| Failure::usage(format!("cannot use this group's relays: {why}")))?;
+        for relay in relays.iter().filter(|relay| !config.relays.contains(relay)) {
+            if relay == PUBLIC {
+                consent_to_public_relays()?;
+            } else {
+                note(&format!(
+                    "This group uses the relay {relay}, which sees addresses and traffic volume, but no content."
+                ));
+            }
+        }
+        config.relays = relays;
+    }
+    if let InviterRoute::Key(addresses) = &token.route {
+        // Later, the replica learns the members' relays from the committee file.
+        let mut first_contact = config.clone();
+        first_contact.relays.extend(token.member_relays.iter().filter_map(|relay| parse_relay(relay).ok()));
+        overlay::dial_with(&first_contact, token.cluster, token.inviter, addresses)?;
+    }
+    Ok(config)
+}
+
+fn consent_to_public_relays() -> Result<(), Failure> {
+    if confirm(&format!("This group uses the public relays of n0.computer. {WHAT_RELAYS_SEE}. Use them?"))
+        == Some(true)
+    {
+        return Ok(());
+    }
+    Err(Failure::usage(
+        "this group uses the public relays of n0.computer. To agree, add --relays public. To try without \
+         them, add --relays none",
+    ))
+}
+
+/// Returns the address at which a token's inviter is dialled.
+pub(super) fn inviter_address(token: &JoinToken) -> String {
+    match &token.route {
+        InviterRoute::Host(address) => address.clone(),
+        InviterRoute::Key(_) => key_address(&token.inviter),
+    }
+}
+
+/// The parts of a token that lead to the inviter and to the other machines.
+pub(super) struct Routes {
+    pub(super) route: InviterRoute,
+    pub(super) outside_relays: BoundedVec<String, 4>,
+    pub(super) member_relays: BoundedVec<String, 4>,
+}
+
+impl Routes {
+    /// Returns the routes to the running replica in `home`, which has announced `address`.
+    pub(super) fn of(home: &Home, address: String) -> Result<Self, Failure> {
+        let (contact, configured) = (overlay::contact(home)?, overlay::load_config(home)?.relays);
+        let (outside, members) = contact.relays.into_iter().partition(|relay| configured.contains(relay));
+        let route = match key_in_address(&address) {
+            Some(_) => InviterRoute::Key(BoundedVec::truncated(contact.addresses)),
+            None => InviterRoute::Host(address),
+        };
+        Ok(Self {
+            route,
+            outside_relays: BoundedVec::truncated(outside),
+            member_relays: BoundedVec::truncated(members),
+        })
+    }
+
+    /// Says what the new machines need besides the token, on a line of its own.
+    pub(super) fn advice(&self) -> &'static str {
+        if !IS_AVAILABLE {
+            "\nEach machine adds --address HOST:PORT, with the address at which the others can reach it."
+        } else if self.outside_relays.is_empty() && self.member_relays.is_empty() {
+            "\nThe group has no relay, so each machine needs a public address (--address HOST:PORT), or must be \
+             on the same local network. Otherwise, run this command again with --relays public."
+        } else {
+            ""
+        }
+    }
+}

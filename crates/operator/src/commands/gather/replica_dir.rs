@@ -1,0 +1,211 @@
+//! The replica directory of `outvote gather`, which records how far the command has come.
+
+use super::{Gather, relays};
+use crate::cluster_dir::{
+    ListenAddresses, configured_addresses, connect_address, public_keys, salt, with_addresses,
+};
+use crate::commands::init::{DEFAULT_LISTEN, machine_name};
+use crate::overlay::key_address;
+use outvote::{CommitteeFile, Home, Member, Newcomer, NodeConfig, NodeHandle, Operator};
+use outvote_client::MemberEntry;
+use outvote_command::address::{PublicAddress, public_web_address};
+use outvote_command::connection::runtime;
+use outvote_command::failure::Failure;
+use outvote_command::files::{self, CONFIG_BYTES_MAX};
+use outvote_command::output::note;
+use outvote_crypto::Ed25519;
+use outvote_node::joining::{Confirmation, JoinToken, OpenInvitation, applicant_of, sign_application};
+use outvote_node::{HttpsConfig, new_folder};
+use outvote_types::joining::SignedApplicant;
+use outvote_types::{Mode, Parameters};
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+/// The file with the token of a machine that is not a member yet.
+const TOKEN_FILE: &str = "data/join-token";
+
+pub(super) struct ReplicaDir {
+    pub(super) home: Home,
+    /// The replica's public keys.
+    pub(super) own: Member,
+}
+
+impl ReplicaDir {
+    /// Opens the directory if it exists, and saves the options that differ from its settings.
+    pub(super) fn open(options: &Gather) -> Result<Option<Self>, Failure> {
+        let home = Home::new(&options.home);
+        if !files::exists(&home.link_key())? || new_folder::is_unfinished(home.root()) {
+            return Ok(None);
+        }
+        let dir = Self { own: public_keys(&home.keys()?), home };
+        dir.update(options)?;
+        relays::save(&dir.home, &relays::settings(options, Some(&dir.home))?)?;
+        options.https.save(&dir.home)?;
+        Ok(Some(dir))
+    }
+
+    pub(super) fn open_or_create(options: &Gather) -> Result<Self, Failure> {
+        Self::open(options)?.map_or_else(|| Self::create(options), Ok)
+    }
+
+    /// Creates a directory with new keys, which belongs to no cluster yet.
+    pub(super) fn create(options: &Gather) -> Result<Self, Failure> {
+        let (address, settings) = (options.address.as_ref(), relays::settings(options, None)?);
+        let listen = options.listen.or(address.map(PublicAddress::listen)).unwrap_or(DEFAULT_LISTEN);
+        let http = options.http.unwrap_or(NodeConfig::default().network.http);
+        let user = std::env::var("USER")
+            .ok()
+            .filter(|user| user != "root")
+            .and_then(|user| machine_name(&user).ok());
+        let name = options.name.clone().or(user).unwrap_or_default();
+        let (home, keys, directory) = Home::make_with(&options.home, listen, http, |home, keys| {
+            Confirmation::require(home.root())?;
+            let by_key = key_address(&keys.link.public_key());
+            home.note_address(address.map_or(&by_key, PublicAddress::as_str), &http.to_string(), &name)?;
+            relays::save(home, &settings)
+        })?;
+        options.https.save(&home)?;
+        directory.keep();
+        Ok(Self { home, own: public_keys(&keys) })
+    }
+
+    /// Lets the owner correct a name or an address, such as a port that was in use.
+    fn update(&self, options: &Gather) -> Result<(), Failure> {
+        let (before, (address, _, name)) = (configured_addresses(self.home.root())?, self.noted());
+        let moved = options.address.as_ref().filter(|new| new.as_str() != address);
+        let peer = options.listen.or(moved.map(PublicAddress::listen)).unwrap_or(before.peer);
+        let after = ListenAddresses { peer, http: options.http.unwrap_or(before.http) };
+        if after != before {
+            let text = files::read(&self.home.config(), CONFIG_BYTES_MAX)?;
+            files::replace_public(&self.home.config(), with_addresses(&text, after).as_bytes())?;
+        }
+        if moved.is_some() || options.name.is_some() || after != before {
+            let (address, name) =
+                (moved.map_or(&*address, PublicAddress::as_str), options.name.as_ref().unwrap_or(&name));
+            self.home.note_address(address, &after.http.to_string(), name)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the address, HTTP address and name that the directory records.
+    fn noted(&self) -> (String, String, String) {
+        self.home.noted_address().unwrap_or_default()
+    }
+
+    /// Returns this machine's public identity.
+    fn identity(&self) -> Result<Newcomer, Failure> {
+        let (address, http, name) = self.noted();
+        if address.is_empty() {
+            return Err(Failure::usage(
+                "this replica directory records no address. Pass --address HOST:PORT",
+            ));
+        }
+        let http = match HttpsConfig::load(&self.home.config())? {
+            Some(https) => https.host.address(),
+            None => public_web_address(&http, &address).unwrap_or_default().into(),
+        };
+        Ok(Newcomer { member: self.own, address, http, name })
+    }
+
+    /// Tells the other members if the owner has passed a new address for a member.
+    pub(super) fn announce_changed_address(&self, options: &Gather, handle: &NodeHandle) {
+        let (Some(me), Ok(own)) = (handle.place(), self.identity()) else { return };
+        if options.address.is_some()
+            && handle.committee().address(me) != Some(&own.address)
+            && let Err(refusal) = handle.announce_address(&own.address, Some(&own.http))
+        {
+            note(&format!("warning: cannot announce the new address: {refusal}"));
+        }
+    }
+
+    /// Signs this machine's application to the token's inviter.
+    pub(super) fn application(&self, token: &JoinToken) -> Result<SignedApplicant, Failure> {
+        let applicant = applicant_of(&self.identity()?).ok_or_else(|| {
+            Failure::usage("this machine's address is too long. Pass a shorter one with --address")
+        })?;
+        Ok(sign_application(
+            &Ed25519::new(self.home.keys()?.consensus),
+            &token.cluster,
+            token.inviter,
+            applicant,
+        ))
+    }
+
+    fn has_committee(&self) -> Result<bool, Failure> {
+        files::exists(&self.home.committee())
+    }
+
+    pub(super) fn is_member(&self) -> Result<bool, Failure> {
+        Ok(self.has_committee()? && self.home.lineage()?.present().members.contains(&self.own))
+    }
+
+    /// Fails if the directory belongs to another cluster than the token.
+    pub(super) fn check_cluster(&self, token: &JoinToken) -> Result<(), Failure> {
+        if !self.has_committee()? || self.home.lineage()?.present().cluster_id() == token.cluster {
+            return Ok(());
+        }
+        Err(Failure::usage(format!(
+            "{} belongs to another cluster than this token. If you no longer need that cluster's keys and \
+             data, delete the directory. Otherwise choose another one with --home",
+            self.home.root().display()
+        )))
+    }
+
+    /// Makes this machine the only member of a new crash-tolerant cluster.
+    pub(super) fn found_cluster(&self, options: &Gather, rules: u16) -> Result<(), Failure> {
+        if self.has_committee()? {
+            return Err(Failure::usage(format!(
+                "the replica in {} is not a member of its cluster yet. Pass the token that a member's \
+                 `outvote gather --invite` prints",
+                self.home.root().display()
+            )));
+        }
+        relays::offer_public_relays(options, &self.home)?;
+        let Newcomer { member, address, http, name } = self.identity()?;
+        let members = vec![MemberEntry { member, address }];
+        let file =
+            CommitteeFile::create_in(Mode::Federated, members, salt(rules)?, false, Parameters::default());
+        let text = file.map_err(Failure::usage)?.with_http([http]).to_toml_with_names(&[name]);
+        files::replace_public(&self.home.committee(), text.as_bytes())
+    }
+
+    fn token_path(&self) -> PathBuf {
+        self.home.root().join(TOKEN_FILE)
+    }
+
+    /// Returns the token with which this machine has started to join.
+    pub(super) fn saved_token(&self) -> Result<Option<JoinToken>, Failure> {
+        Ok(files::read_secret(&self.token_path())?.and_then(|text| JoinToken::parse(&text).ok()))
+    }
+
+    /// Installs the cluster's committee file, and saves the token for resuming.
+    pub(super) fn save_token(&self, token: &JoinToken, committee: &str) -> Result<(), Failure> {
+        // H29: this matters if the directory comes from `outvote init`.
+        if Confirmation::load(self.home.root()) == Confirmation::NotRequired {
+            Confirmation::require(self.home.root())?;
+        }
+        files::replace_public(&self.home.committee(), committee.as_bytes())?;
+        files::replace(&self.token_path(), token.to_text().as_bytes())
+    }
+
+    /// Deletes the tokens that this machine has received or issued, once they have served.
+    pub(super) fn forget_tokens(&self) -> Result<(), Failure> {
+        OpenInvitation::revoke(self.home.root())?;
+        match std::fs::remove_file(self.token_path()) {
+            Err(error) if error.kind() != ErrorKind::NotFound => {
+                Err(files::cannot("remove", &self.token_path(), &error))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the address at which this machine reaches its own replica.
+    pub(super) fn local_address(&self) -> Result<String, Failure> {
+        Ok(connect_address(NodeConfig::load(&self.home.config())?.network.listen))
+    }
+
+    /// Returns true if another process runs this directory's replica.
+    pub(super) fn is_replica_running(&self) -> Result<bool, Failure> {
+        Ok(runtime()?.block_on(Operator::link_key_at(&self.local_address()?)) == Some(self.own.link_key))
+    }
+}
