@@ -282,16 +282,16 @@ impl CommitteeFile {
         let names = names.iter().map(String::as_str).chain(std::iter::repeat(""));
         let members = committee.members.iter().zip(&self.addresses).zip(&self.http).zip(names);
         for (((member, address), http), name) in members {
-            let address = toml::Value::String(address.clone());
+            let address = quoted(address);
             let (consensus, link) = (member.consensus_key.to_hex(), member.link_key.to_hex());
             text.push_str("\n[[member]]\n");
             if is_machine_name(name) {
-                let _ = writeln!(text, "name = {}", toml::Value::String(name.into()));
+                let _ = writeln!(text, "name = {}", quoted(name));
             }
             let _ = writeln!(text, "consensus_key = \"{consensus}\"");
             let _ = writeln!(text, "link_key = \"{link}\"\naddress = {address}");
             if !http.is_empty() {
-                let _ = writeln!(text, "http = {}", toml::Value::String(http.clone()));
+                let _ = writeln!(text, "http = {}", quoted(http));
             }
         }
         text
@@ -324,6 +324,11 @@ pub fn machine_names(text: &str) -> Vec<String> {
 #[must_use]
 pub fn is_machine_name(name: &str) -> bool {
     (1..=MAX_NAME_BYTES).contains(&name.len()) && !name.chars().any(char::is_control)
+}
+
+/// Returns `text` as a TOML string. JSON has the same escapes, but allows an unescaped DEL.
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string().replace('\u{7f}', "\\u007F")
 }
 
 fn check(committee: &Committee, lines: &[usize]) -> Result<(), CommitteeFileError> {
