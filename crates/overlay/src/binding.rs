@@ -22,13 +22,15 @@ const CONNECTION_IDLE_TIMEOUT_MS: u32 = 5_000;
 const MEMBER_STREAMS: u32 = 32;
 const STRANGER_STREAMS: u32 = 16;
 
+/// The bytes that may be in flight or unread on one stream.
+const STREAM_WINDOW: usize = 256 << 10;
+/// The unacknowledged bytes of one connection: several windows, so that a full bulk stream leaves
+/// room for votes. Every stranger can hold this much memory, because iroh cannot raise the bound
+/// once it knows that the peer is a member.
+const SEND_WINDOW: u64 = 4 * STREAM_WINDOW as u64;
+
 fn var_int(bytes: usize) -> VarInt {
     VarInt::from_u32(u32::try_from(bytes).unwrap_or(u32::MAX))
-}
-
-/// The bytes that may be in flight or unread on one stream.
-fn stream_window() -> usize {
-    Limits::default().unread_max / 16
 }
 
 /// Every connection starts with the bounds of a stranger.
@@ -41,10 +43,9 @@ fn transport_config() -> QuicTransportConfig {
         .max_concurrent_bidi_streams(STRANGER_STREAMS.into())
         .max_concurrent_uni_streams(0u32.into())
         .datagram_receive_buffer_size(None)
-        .stream_receive_window(var_int(stream_window()))
+        .stream_receive_window(var_int(STREAM_WINDOW))
         .receive_window(var_int(2 * Limits::default().client_socket_bytes))
-        // Several windows, so that a full bulk stream leaves room for votes.
-        .send_window(4 * stream_window() as u64)
+        .send_window(SEND_WINDOW)
         .build()
 }
 
@@ -52,7 +53,7 @@ fn transport_config() -> QuicTransportConfig {
 /// that an unread stream cannot block the others.
 pub(crate) fn widen(connection: &iroh::endpoint::Connection) {
     connection.set_max_concurrent_bi_streams(MEMBER_STREAMS.into());
-    connection.set_receive_window(var_int(MEMBER_STREAMS as usize * stream_window()));
+    connection.set_receive_window(var_int(MEMBER_STREAMS as usize * STREAM_WINDOW));
 }
 
 pub(crate) async fn bind(shared: &Shared, relays: RelayMap) -> Result<iroh::Endpoint, String> {

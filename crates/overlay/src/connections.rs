@@ -12,8 +12,8 @@ use std::net::{IpAddr, SocketAddr};
 
 /// Both sides may dial at once, and a connection to a process that died lingers for some seconds.
 const PER_KEY_MAX: usize = 4;
-/// The connections from endpoints that are not members.
-const STRANGERS_MAX: usize = 128;
+/// The connections from endpoints that are not members. Each can hold a send window of memory.
+const STRANGERS_MAX: usize = 64;
 /// A connection is closed after this many seconds without a stream.
 const IDLE_SECONDS_MAX: u32 = 10;
 

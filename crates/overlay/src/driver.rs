@@ -4,7 +4,8 @@
 use crate::binding::{self, ALPN};
 use crate::connections::{Source, direct_address, key_of};
 use crate::error::with_causes;
-use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Verdict};
+use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Sender, Verdict};
+use crate::memory::MemoryWatch;
 use crate::peers::{Peers, is_dialable};
 use crate::recovery::Watchdog;
 use crate::shared::{DialRequest, Shared, Socket};
@@ -65,6 +66,7 @@ async fn serve(
     requests: &mut mpsc::Receiver<DialRequest>,
 ) -> Result<Option<&'static str>, String> {
     let mut watchdog = Watchdog::new();
+    let mut memory = MemoryWatch::new(shared.settings.memory_growth_max);
     let relays: RelayMap = shared.relays().configs().into_iter().collect();
     let endpoint = binding::bind(shared, relays.clone()).await?;
     let upkeep = tokio::spawn(upkeep::run(Arc::clone(shared), endpoint.clone(), relays.clone()));
@@ -84,6 +86,9 @@ async fn serve(
             },
             _ = seconds.tick() => {
                 handshakes = Handshakes::default();
+                if !driver.relays.is_empty() && memory.has_grown() {
+                    break Some("this process's memory use has grown, which a lying relay can cause");
+                }
                 let mut connections = shared.connections();
                 connections.tick();
                 if let Some(reason) = watchdog.tick(connections.has_link()) {
@@ -149,16 +154,22 @@ impl Driver<'_> {
         if !self.shared.is_replica {
             return incoming.ignore();
         }
-        let (source, member) = match incoming.remote_addr() {
-            IncomingAddr::Ip(address) => (Source::Network(network(address.ip())), None),
-            IncomingAddr::Relay { endpoint_id, .. } => {
-                (Source::Relayed, Some(PublicKey(*endpoint_id.as_bytes())))
+        let (source, sender) = match incoming.remote_addr() {
+            IncomingAddr::Ip(address) => {
+                let from = network(address.ip());
+                (Source::Network(from), Sender::Network(from))
             }
-            _ => (Source::Relayed, None),
+            IncomingAddr::Relay { url, endpoint_id } => {
+                let key = PublicKey(*endpoint_id.as_bytes());
+                let is_member = self.shared.connections().is_member(&key);
+                let sender =
+                    if is_member { Sender::RelayedMember(url, key) } else { Sender::RelayedStranger(url) };
+                (Source::Relayed, sender)
+            }
+            // The endpoint has no other transport.
+            _ => return incoming.ignore(),
         };
-        let member = member.filter(|key| self.shared.connections().is_member(key));
-        match handshakes.admit(source, member, source == Source::Relayed || incoming.remote_addr_validated())
-        {
+        match handshakes.admit(sender, source == Source::Relayed || incoming.remote_addr_validated()) {
             Verdict::Accept => {}
             Verdict::Validate => return drop(incoming.retry()),
             Verdict::Ignore => return incoming.ignore(),

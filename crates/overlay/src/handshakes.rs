@@ -1,8 +1,9 @@
 //! Bounds the QUIC handshakes that others can start, each of which costs a signature.
 
-use crate::connections::Source;
+use iroh::RelayUrl;
 use outvote_types::PublicKey;
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::time::Duration;
 
 /// QUIC resends its first packet ever more rarely, so a new attempt finds a peer sooner.
@@ -13,6 +14,16 @@ const PER_SOURCE_MAX: u32 = 32;
 const STRANGERS_MAX: u32 = 128;
 /// Beyond this many, a sender must first prove its address, so that forged packets use up no more.
 const UNVALIDATED_MAX: u32 = 16;
+
+/// Where a handshake comes from. A relay can claim any sender, so each relay is counted separately.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Sender {
+    /// A host in this network, as [`outvote_transport::limits::network`] defines it.
+    Network(IpAddr),
+    /// The relay says that it comes from the member with this key.
+    RelayedMember(RelayUrl, PublicKey),
+    RelayedStranger(RelayUrl),
+}
 
 pub(crate) enum Verdict {
     Accept,
@@ -28,22 +39,22 @@ pub(crate) enum Verdict {
 /// still comes up, because this endpoint dials the member too.
 #[derive(Debug, Default)]
 pub(crate) struct Handshakes {
-    of_members: BTreeMap<PublicKey, u32>,
-    of_strangers: BTreeMap<Source, u32>,
+    of_members: BTreeMap<Sender, u32>,
+    of_strangers: BTreeMap<Sender, u32>,
     unvalidated: u32,
 }
 
 impl Handshakes {
-    /// Counts a handshake. `member` is set if a relay says that it comes from that member.
-    pub(crate) fn admit(&mut self, source: Source, member: Option<PublicKey>, is_validated: bool) -> Verdict {
+    /// Counts a handshake.
+    pub(crate) fn admit(&mut self, sender: Sender, is_validated: bool) -> Verdict {
         if !is_validated && !count(&mut self.unvalidated, UNVALIDATED_MAX) {
             return Verdict::Validate;
         }
-        let is_allowed = match member {
-            Some(key) => count(self.of_members.entry(key).or_default(), PER_SOURCE_MAX),
-            None => {
+        let is_allowed = match sender {
+            Sender::RelayedMember(..) => count(self.of_members.entry(sender).or_default(), PER_SOURCE_MAX),
+            Sender::Network(_) | Sender::RelayedStranger(_) => {
                 self.of_strangers.values().sum::<u32>() < STRANGERS_MAX
-                    && count(self.of_strangers.entry(source).or_default(), PER_SOURCE_MAX)
+                    && count(self.of_strangers.entry(sender).or_default(), PER_SOURCE_MAX)
             }
         };
         if is_allowed { Verdict::Accept } else { Verdict::Ignore }

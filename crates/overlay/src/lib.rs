@@ -14,6 +14,7 @@ mod endpoint;
 mod error;
 mod handshakes;
 mod mdns;
+mod memory;
 mod peers;
 mod recovery;
 mod relay;

@@ -12,6 +12,8 @@ use std::path::{Path, PathBuf};
 
 /// The largest file of root certificates that is read.
 const ROOTS_BYTES_MAX: u64 = 4 << 20;
+/// Ordinary growth also causes a restart, so this is large enough to make that rare.
+const MEMORY_GROWTH_MAX: u64 = 256 << 20;
 
 /// Where an endpoint listens and whom it may contact. Everything is off until it is turned on.
 #[derive(Clone, Debug)]
@@ -22,6 +24,7 @@ pub struct Settings {
     pub(crate) mdns: bool,
     pub(crate) port_mapping: bool,
     pub(crate) peers_file: Option<PathBuf>,
+    pub(crate) memory_growth_max: u64,
 }
 
 impl Settings {
@@ -30,7 +33,15 @@ impl Settings {
     #[must_use]
     pub fn new(listen: SocketAddr, cluster: Digest) -> Self {
         let relays = RelayList::new(cluster);
-        Self { listen, relays, roots: Vec::new(), mdns: false, port_mapping: false, peers_file: None }
+        Self {
+            listen,
+            relays,
+            roots: Vec::new(),
+            mdns: false,
+            port_mapping: false,
+            peers_file: None,
+            memory_growth_max: MEMORY_GROWTH_MAX,
+        }
     }
 
     /// Adds relays, each of which is a URL or [`PUBLIC_RELAYS`](crate::PUBLIC_RELAYS).
@@ -71,6 +82,14 @@ impl Settings {
     #[must_use]
     pub const fn port_mapping(mut self, is_on: bool) -> Self {
         self.port_mapping = is_on;
+        self
+    }
+
+    /// Sets by how many bytes the process's memory may grow before an endpoint with relays restarts
+    /// to free its own. The default is 256 MiB. This has an effect only on Linux.
+    #[must_use]
+    pub const fn memory_growth_max(mut self, bytes: u64) -> Self {
+        self.memory_growth_max = bytes;
         self
     }
 

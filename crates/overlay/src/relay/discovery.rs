@@ -3,7 +3,7 @@
 
 use crate::connections::{Source, eviction_victim};
 use crate::error::{OverlayError, with_causes};
-use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Verdict};
+use crate::handshakes::{HANDSHAKE_TIMEOUT, Handshakes, Sender, Verdict};
 use iroh_relay::defaults::DEFAULT_RELAY_QUIC_PORT;
 use iroh_relay::quic::ALPN_QUIC_ADDR_DISC;
 use noq::crypto::rustls::QuicServerConfig;
@@ -89,8 +89,9 @@ async fn serve(endpoint: noq::Endpoint) {
     loop {
         tokio::select! {
             Some(incoming) = endpoint.accept() => {
-                let source = Source::Network(network(incoming.remote_address().ip()));
-                match handshakes.admit(source, None, incoming.remote_address_validated()) {
+                let from = network(incoming.remote_address().ip());
+                let source = Source::Network(from);
+                match handshakes.admit(Sender::Network(from), incoming.remote_address_validated()) {
                     Verdict::Accept => {
                         attempts.spawn(async move { (source, timeout(HANDSHAKE_TIMEOUT, incoming).await) });
                     }

@@ -2,6 +2,7 @@
 //! packets between endpoints that cannot reach each other.
 
 mod discovery;
+mod frame;
 mod slots;
 mod socket;
 
@@ -11,13 +12,13 @@ use crate::shared::lock;
 use aws_lc_rs::{constant_time, digest};
 use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use hyper::upgrade::OnUpgrade;
 use iroh_relay::KeyCache;
-use iroh_relay::http::{ProtocolVersion, RELAY_PATH, RELAY_PROBE_PATH};
-use iroh_relay::protos::handshake;
+use iroh_relay::http::{CLIENT_AUTH_HEADER, ProtocolVersion, RELAY_PATH, RELAY_PROBE_PATH};
+use iroh_relay::protos::handshake::{self, Mechanism};
 use iroh_relay::server::client::Config;
 use iroh_relay::server::clients::Clients;
 use iroh_relay::server::streams::RelayedStream;
@@ -39,6 +40,10 @@ const STRANGER_QUEUE_MAX: usize = 32;
 const CACHED_KEYS_MAX: usize = 256;
 /// The constant that a WebSocket server hashes with the client's key (RFC 6455).
 const WEBSOCKET_GUID: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+
+const FULL: &str = "this relay has too many connections";
+const OTHER_SESSION: &str = "the login is not signed for this TLS session; if a proxy ends TLS in front of the \
+     relay, its replica must be started with --behind-proxy";
 
 /// A relay for the endpoints of one cluster. It is cheap to clone.
 #[derive(Clone, Debug)]
@@ -69,8 +74,9 @@ impl Relay {
         lock(&self.slots).set_members(members);
     }
 
-    /// Returns the routes `/relay` and `/ping`. The server must support upgrades, and should give
-    /// each request its client's address as `ConnectInfo<IpAddr>`.
+    /// Returns the routes `/relay` and `/ping`. The server must support upgrades, on Tokio's
+    /// `TcpStream` or on `tokio_rustls`'s server stream over it. It should give each request its
+    /// client's address as `ConnectInfo<IpAddr>`.
     pub fn router(&self) -> Router {
         Router::new()
             .route(RELAY_PATH, get(upgrade))
@@ -79,16 +85,29 @@ impl Relay {
     }
 
     /// Lets the endpoint prove its key, and then hands its connection to iroh's packet forwarding.
-    async fn log_in(&self, upgrade: OnUpgrade, slot: Slot, version: ProtocolVersion) -> Result<(), String> {
-        let mut socket = Socket::new(upgrade.await.map_err(|error| with_causes(&error))?, slot);
-        let proof = handshake::serverside(&mut socket, None).await.map_err(|error| with_causes(&error))?;
-        let is_member = socket.slot().identify(PublicKey(*proof.client_key.as_bytes()));
-        let is_full = || Access::Deny { reason: Some("this relay has too many connections".into()) };
-        let access = is_member.map_or_else(is_full, |_| Access::Allow);
+    async fn log_in(
+        &self,
+        upgrade: OnUpgrade,
+        slot: Slot,
+        version: ProtocolVersion,
+        signature: Option<HeaderValue>,
+    ) -> Result<(), String> {
+        let mut socket = Socket::new(upgrade.await.map_err(|error| with_causes(&error))?, slot)?;
+        let proof =
+            handshake::serverside(&mut socket, signature).await.map_err(|error| with_causes(&error))?;
+        // A lying relay can pass this relay's challenge to an endpoint, and log in with the answer.
+        // It cannot reuse a signature of the TLS session, but behind a proxy there is none.
+        let is_member = if socket.is_tls() && proof.mechanism != Mechanism::SignedKeyMaterial {
+            Err(OTHER_SESSION)
+        } else {
+            socket.slot().identify(PublicKey(*proof.client_key.as_bytes())).ok_or(FULL)
+        };
+        let access =
+            is_member.map_or_else(|why| Access::Deny { reason: Some(why.into()) }, |_| Access::Allow);
         let id = proof.authorize_if(access, &mut socket).await.map_err(|error| with_causes(&error))?;
         let stream = RelayedStream::new(socket, self.keys.clone());
         let mut config = Config::new(OnDisconnectGuard::empty(id), stream, version);
-        config.channel_capacity = if is_member == Some(true) { MEMBER_QUEUE_MAX } else { STRANGER_QUEUE_MAX };
+        config.channel_capacity = if is_member == Ok(true) { MEMBER_QUEUE_MAX } else { STRANGER_QUEUE_MAX };
         self.clients.register(config, Arc::clone(&self.metrics));
         Ok(())
     }
@@ -105,9 +124,11 @@ async fn upgrade(State(relay): State<Relay>, mut request: Request) -> Response {
     };
     let from = request.extensions().get::<ConnectInfo<IpAddr>>();
     let slot = Slots::take(&relay.slots, from.map_or(Ipv4Addr::LOCALHOST.into(), |from| from.0));
+    let signature = request.headers().get(CLIENT_AUTH_HEADER).cloned();
     let upgrade = hyper::upgrade::on(&mut request);
     tokio::spawn(async move {
-        let login = tokio::time::timeout(LOGIN_TIMEOUT, relay.log_in(upgrade, slot, version)).await;
+        let login =
+            tokio::time::timeout(LOGIN_TIMEOUT, relay.log_in(upgrade, slot, version, signature)).await;
         if let Err(error) = login.unwrap_or_else(|_| Err("it timed out".into())) {
             tracing::debug!(%error, "an endpoint did not log in at the relay");
         }

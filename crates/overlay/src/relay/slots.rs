@@ -23,6 +23,11 @@ const PER_KEY_MAX: usize = 4;
 const BYTES_PER_SECOND: u32 = 8 << 20;
 /// A share may be used this far in advance.
 const BURST: Duration = Duration::from_millis(250);
+/// The rate at which all strangers together may send to one member. Their packets share the
+/// member's line and its queue with votes. A download sends it only acknowledgements.
+const TO_MEMBER_BYTES_PER_SECOND: u32 = 256 << 10;
+/// This many of the smallest frames fill half of a member's queue.
+const TO_MEMBER_BURST: Duration = Duration::from_millis(125);
 /// A small frame counts as this many bytes, because each one costs CPU time.
 const FRAME_BYTES_MIN: usize = 256;
 
@@ -43,12 +48,20 @@ pub(super) struct Slots {
     members: Vec<PublicKey>,
     /// The time until which each member's share, and that of strangers, has been used.
     used_until: BTreeMap<Option<PublicKey>, Instant>,
+    /// The time until which strangers have used their rate towards each member.
+    to_member_until: BTreeMap<PublicKey, Instant>,
+}
+
+/// Returns the time that a frame uses up at this rate.
+fn cost(bytes: usize, bytes_per_second: u32) -> Duration {
+    Duration::from_secs(bytes.max(FRAME_BYTES_MIN) as u64) / bytes_per_second
 }
 
 impl Slots {
     pub(super) fn set_members(&mut self, members: &[PublicKey]) {
         self.members = members.to_vec();
         self.used_until.retain(|key, _| key.is_none_or(|key| members.contains(&key)));
+        self.to_member_until.retain(|key, _| members.contains(key));
     }
 
     fn member(&self, entry: &Entry) -> Option<PublicKey> {
@@ -107,10 +120,25 @@ impl Slot {
     pub(super) fn charge(&self, bytes: usize) -> Option<Instant> {
         let (mut slots, now) = (lock(&self.slots), Instant::now());
         let share = slots.entries.get(&self.number).and_then(|entry| slots.member(entry));
-        let cost = Duration::from_secs(bytes.max(FRAME_BYTES_MIN) as u64) / BYTES_PER_SECOND;
         let used_until = slots.used_until.entry(share).or_insert(now);
-        *used_until = now.max(*used_until) + cost;
+        *used_until = now.max(*used_until) + cost(bytes, BYTES_PER_SECOND);
         (*used_until > now + BURST).then(|| *used_until - BURST)
+    }
+
+    /// Counts a packet for `receiver`. Returns false if it must be dropped, which makes QUIC slow
+    /// down. A pause would not do, because each new connection could send a packet before it.
+    pub(super) fn may_forward(&self, receiver: PublicKey, bytes: usize) -> bool {
+        let (mut slots, now) = (lock(&self.slots), Instant::now());
+        let is_member = slots.entries.get(&self.number).and_then(|entry| slots.member(entry)).is_some();
+        if is_member || !slots.members.contains(&receiver) {
+            return true;
+        }
+        let used_until = slots.to_member_until.entry(receiver).or_insert(now);
+        let has_room = *used_until < now + TO_MEMBER_BURST;
+        if has_room {
+            *used_until = now.max(*used_until) + cost(bytes, TO_MEMBER_BYTES_PER_SECOND);
+        }
+        has_room
     }
 
     /// Returns true if the connection must end to make room, and otherwise wakes `cx` when it must.

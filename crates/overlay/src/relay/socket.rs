@@ -1,31 +1,50 @@
 //! An endpoint's WebSocket at the relay, in the form that iroh's relay protocol reads and writes.
 
+use super::frame::Frame;
 use super::slots::Slot;
 use axum::body::Bytes;
 use futures_util::{Sink, SinkExt as _, Stream, StreamExt as _};
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use iroh_relay::protos::streams::StreamError;
+use iroh_relay::server::streams::MaybeTlsStream;
 use iroh_relay::{ExportKeyingMaterial, MAX_PACKET_SIZE};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use tokio::net::TcpStream;
 use tokio::time::{Sleep, sleep_until};
+use tokio_rustls::server::TlsStream;
 use tokio_websockets::{Limits, Message, ServerBuilder, WebSocketStream};
 
-/// One packet and its header.
-const MESSAGE_BYTES_MAX: usize = MAX_PACKET_SIZE + 1024;
-
 pub(super) struct Socket {
-    inner: WebSocketStream<TokioIo<Upgraded>>,
+    inner: WebSocketStream<MaybeTlsStream>,
     slot: Slot,
     /// Set while the sender is over its rate. TCP then slows it down.
     pause: Option<Pin<Box<Sleep>>>,
 }
 
 impl Socket {
-    pub(super) fn new(connection: Upgraded, slot: Slot) -> Self {
-        let limits = Limits::default().max_payload_len(Some(MESSAGE_BYTES_MAX));
-        Self { inner: ServerBuilder::new().limits(limits).serve(TokioIo::new(connection)), slot, pause: None }
+    pub(super) fn new(connection: Upgraded, slot: Slot) -> Result<Self, &'static str> {
+        // Any other type is refused, because it could hide a TLS session from `is_tls`.
+        let (stream, unread) = match connection.downcast::<TokioIo<TlsStream<TcpStream>>>() {
+            Ok(tls) => (MaybeTlsStream::Tls(tls.io.into_inner()), tls.read_buf),
+            Err(other) => {
+                let plain = other.downcast::<TokioIo<TcpStream>>();
+                let plain =
+                    plain.map_err(|_| "the web server's connection is neither TCP nor TLS over TCP")?;
+                (MaybeTlsStream::Plain(plain.io.into_inner()), plain.read_buf)
+            }
+        };
+        if !unread.is_empty() {
+            return Err("it sent data before the WebSocket was open");
+        }
+        let limits = Limits::default().max_payload_len(Some(MAX_PACKET_SIZE));
+        Ok(Self { inner: ServerBuilder::new().limits(limits).serve(stream), slot, pause: None })
+    }
+
+    /// Returns true if TLS ends in this process, and false if it ends at a proxy.
+    pub(super) fn is_tls(&self) -> bool {
+        matches!(self.inner.get_ref(), MaybeTlsStream::Tls(_))
     }
 
     pub(super) const fn slot(&self) -> &Slot {
@@ -47,7 +66,14 @@ impl Stream for Socket {
             let message = message.map_err(StreamError::from_std)?;
             this.pause = this.slot.charge(message.as_payload().len()).map(|end| Box::pin(sleep_until(end)));
             if message.is_binary() {
-                return Poll::Ready(Some(Ok(message.into_payload().into())));
+                let bytes = Bytes::from(message.into_payload());
+                match Frame::parse(&bytes) {
+                    None => break,
+                    Some(Frame::Packet(receiver)) if !this.slot.may_forward(receiver, bytes.len()) => {
+                        continue;
+                    }
+                    Some(_) => return Poll::Ready(Some(Ok(bytes))),
+                }
             }
             // iroh sends nothing else. Answers to WebSocket pings would queue up without a bound if
             // the sender never read them.
@@ -79,9 +105,13 @@ impl Sink<Bytes> for Socket {
     }
 }
 
-/// TLS may end at a proxy, so the endpoint proves its key by signing a challenge instead.
 impl ExportKeyingMaterial for Socket {
-    fn export_keying_material<T: AsMut<[u8]>>(&self, _: T, _: &[u8], _: Option<&[u8]>) -> Option<T> {
-        None
+    fn export_keying_material<T: AsMut<[u8]>>(
+        &self,
+        output: T,
+        label: &[u8],
+        context: Option<&[u8]>,
+    ) -> Option<T> {
+        self.inner.get_ref().export_keying_material(output, label, context)
     }
 }

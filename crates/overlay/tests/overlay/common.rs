@@ -27,8 +27,9 @@ thread_local! {
     static STARTED: RefCell<Vec<(PublicKey, Vec<SocketAddr>)>> = RefCell::default();
 }
 
+/// All tests share one process, so its memory use must not restart their endpoints.
 pub(crate) fn settings() -> Settings {
-    Settings::new(SocketAddr::from(([127, 0, 0, 1], 0)), CLUSTER)
+    Settings::new(SocketAddr::from(([127, 0, 0, 1], 0)), CLUSTER).memory_growth_max(u64::MAX)
 }
 
 /// Each test has its own keys, because endpoints are installed by key for the whole process.

@@ -6,6 +6,8 @@
 mod any_carrier;
 mod common;
 mod links;
+mod relay_bounds;
+mod relay_server;
 mod relays;
 mod settings;
 #[path = "../../../transport/tests/transport/common/mod.rs"]

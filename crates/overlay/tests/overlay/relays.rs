@@ -1,66 +1,14 @@
 //! A member's relay, served over HTTPS with a private certificate.
 
 use crate::common::*;
-use hyper_util::rt::TokioIo;
-use hyper_util::service::TowerToHyperService;
+use crate::relay_server::Server;
 use iroh::SecretKey;
-use iroh::dns::DnsResolver;
-use iroh_relay::client::{Client, ClientBuilder, ConnectError};
 use iroh_relay::quic::QuicClient;
-use iroh_relay::tls::CaTlsConfig;
-use outvote_overlay::{AddressDiscovery, Endpoint, Relay, Settings};
+use outvote_overlay::{AddressDiscovery, Endpoint, Settings};
 use outvote_transport::overlay::Overlay as _;
 use outvote_types::{Digest, ReplicaId};
-use rustls::crypto::aws_lc_rs::default_provider;
-use rustls::pki_types::PrivateKeyDer;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use tempfile::NamedTempFile;
-use tokio::net::TcpListener;
-use tokio_rustls::TlsAcceptor;
-
-struct Server {
-    relay: Relay,
-    url: String,
-    root: NamedTempFile,
-    tls: Arc<rustls::ServerConfig>,
-    client_tls: rustls::ClientConfig,
-}
-
-impl Server {
-    async fn start() -> Self {
-        let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-        let root = NamedTempFile::new().unwrap();
-        std::fs::write(&root, made.cert.pem()).unwrap();
-        let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
-        let builder = rustls::ServerConfig::builder_with_provider(default_provider().into());
-        let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
-        let tls = Arc::new(builder.with_single_cert(vec![made.cert.der().clone()], key).unwrap());
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (relay, url) = (Relay::new(CLUSTER), format!("https://{}", listener.local_addr().unwrap()));
-        let (acceptor, service) = (TlsAcceptor::from(tls.clone()), TowerToHyperService::new(relay.router()));
-        tokio::spawn(async move {
-            while let Ok((socket, _)) = listener.accept().await {
-                socket.set_nodelay(true).unwrap();
-                let (accepting, service) = (acceptor.accept(socket), service.clone());
-                tokio::spawn(async move {
-                    let io = TokioIo::new(accepting.await.ok()?);
-                    let http = hyper::server::conn::http1::Builder::new();
-                    http.serve_connection(io, service).with_upgrades().await.ok()
-                });
-            }
-        });
-        let roots = CaTlsConfig::custom_roots([made.cert.der().clone()]);
-        Self { relay, url, root, tls, client_tls: roots.client_config(default_provider().into()).unwrap() }
-    }
-
-    async fn log_in(&self, key: SecretKey) -> Result<Client, ConnectError> {
-        let token = Digest::of(&[b"outvote relay token v1".as_slice(), &CLUSTER.0].concat()).to_hex();
-        let no_dns = DnsResolver::builder().disable_fallback().build();
-        let client = ClientBuilder::new(self.url.parse::<iroh::RelayUrl>().unwrap(), key, no_dns);
-        client.tls_client_config(self.client_tls.clone()).auth_token(token).connect().await
-    }
-}
 
 #[tokio::test]
 async fn members_and_a_client_that_know_only_a_relay_connect() {
