@@ -119,9 +119,7 @@ pub trait Application: Send + 'static {
     /// [`StateWriter::conceal`]. The default is false.
     ///
     /// This is called for operations that appear in a block without being passed to `apply`:
-    /// queries that went through consensus, and operations that arrived too early or twice. It is
-    /// also called for an operation that was stopped because it kept running after exceeding a
-    /// limit.
+    /// queries that went through consensus, and operations that arrived too early or twice.
     fn conceals(&self, _operation: &Operation, _state: &StateReader<'_>) -> bool {
         false
     }

@@ -6,7 +6,7 @@ use outvote_types::Answer;
 use std::cell::{Cell, RefCell};
 
 /// How often an operation may use the state after a fault before it is stopped. Most operations
-/// return well before that, and so keep their chance to call [`StateWriter::conceal`].
+/// return well before that. A stopped operation is always concealed.
 const MAX_ACCESSES_AFTER_FAULT: u32 = 256;
 
 /// Keys with their values.

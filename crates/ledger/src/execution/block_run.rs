@@ -332,8 +332,8 @@ pub(crate) fn attempt(
     if matches!(done.answer, Answer::Refused { .. }) {
         store.roll_back();
     }
-    // A stopped operation may not have reached its call to `conceal`.
-    done.is_concealed = is_concealed.get() || (is_stopped && conceals(application, store, operation));
+    // A stopped operation may not have reached its call to `conceal`, so conceal it to be safe.
+    done.is_concealed = is_concealed.get() || is_stopped;
     Ok(done)
 }
 
