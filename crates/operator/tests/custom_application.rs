@@ -160,3 +160,17 @@ fn the_help_names_the_users_program() {
     let help = command.find_subcommand_mut("init").unwrap().render_help().to_string();
     assert!(help.contains("Example: guestbook init") && help.contains("guestbook-data"), "{help}");
 }
+
+#[test]
+fn the_command_line_passes_claps_checks() {
+    Arguments::command().debug_assert();
+}
+
+/// The previous test, and the `outvote` program's test that requests every command's help, depend
+/// on these checks. The workspace's release profile keeps them.
+#[test]
+#[should_panic(expected = "unique")]
+fn claps_checks_are_compiled_in() {
+    let twice = [clap::Arg::new("twice"), clap::Arg::new("twice")];
+    clap::Command::new("broken").args(twice).debug_assert();
+}
