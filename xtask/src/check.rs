@@ -10,6 +10,7 @@ use crate::fuzz;
 use crate::gate::{list, print, quick, run};
 use crate::growth::growth;
 use crate::history;
+use crate::nat;
 use crate::nightly;
 use crate::package;
 use crate::peers::peers;
@@ -56,6 +57,7 @@ cargo xtask faults --settle    clear the open status of the faults that now have
 cargo xtask faults --row F-N01 show one fault and its required outcome
 cargo xtask schedules          test random thread interleavings: [--count N] [--seed S] [--only TEST]
 cargo xtask rooms [SEEDS]      test encrypted rooms against lying replicas, and again with each rule disabled
+cargo xtask nat [TEST]         run replicas behind simulated home routers; needs root
 cargo xtask acme               test certificate orders against Pebble, which is built with Go
 cargo xtask fuzz               run every fuzz target: [--executions N | --minutes M] [--only TARGET]";
 
@@ -94,6 +96,8 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["schedules", rest @ ..] => schedules::run(&Tree::own(), rest, &mut io::stdout().lock()),
         ["rooms"] => rooms::search(&Tree::own(), "1000"),
         ["rooms", seeds] if seeds.parse::<u64>().is_ok() => rooms::search(&Tree::own(), seeds),
+        ["nat"] => nat::run(&Tree::own(), ""),
+        ["nat", prefix] => nat::run(&Tree::own(), prefix),
         ["acme"] => acme::run(&Tree::own()),
         ["fuzz", rest @ ..] => fuzz::run(&Tree::own(), rest, &mut io::stdout().lock()),
         [] | ["help" | "--help" | "-h"] => help(&mut io::stdout().lock()).map(|()| true),

@@ -22,6 +22,7 @@ mod history;
 mod layers;
 mod libtest;
 mod metadata;
+mod nat;
 mod nightly;
 pub mod package;
 mod peers;

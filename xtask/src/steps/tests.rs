@@ -2,6 +2,7 @@
 //! tests.
 
 use crate::libtest::{self, Ignored, SKIPPED_VARIABLE};
+use crate::nat::NETWORK_PACKAGES;
 use crate::process::{cargo, is_ci, run as run_program};
 use crate::programs::{self, Program, ProgramRun, Schedule};
 use crate::report::Report;
@@ -31,11 +32,8 @@ const TIMING_SENSITIVE: &[&str] = &[
 /// An ignored test is fine in CI only when its reason begins so and names what only some hosts
 /// offer.
 const HOST_REASON: &str = "needs a host";
-/// What the tests of the README and the deployment guide need to set up their hosts.
-const HOST_PACKAGES: [SystemPackage; 2] = [
-    SystemPackage { name: "iproute2", programs: &["ip"] },
-    SystemPackage { name: "sudo", programs: &["sudo"] },
-];
+/// The deployment guide's commands use this on their simulated hosts.
+const SUDO: SystemPackage = SystemPackage { name: "sudo", programs: &["sudo"] };
 
 /// What was built in this process: another step may hold Cargo's lock by now.
 static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
@@ -74,7 +72,7 @@ pub(crate) fn binary(tree: &Tree) -> Result<PathBuf, String> {
 pub(crate) fn run(tree: &Tree) -> Report {
     // Without a package, the tests that need it report themselves as skipped.
     let missing: Vec<String> =
-        HOST_PACKAGES.iter().filter_map(|one| one.find_or_install(tree).err()).collect();
+        NETWORK_PACKAGES.iter().chain([&SUDO]).filter_map(|one| one.find_or_install(tree).err()).collect();
     let mut report =
         selected(tree, "tests", AT_A_TIME, |program| !TIMING_SENSITIVE.contains(&program.name().as_str()));
     report.warnings.extend(missing);

@@ -13,7 +13,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use tempfile::TempDir;
 
 const SYSTEM_PATH: &str = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-const HOST_NAMESPACES: [&str; 7] =
+pub(crate) const HOST_NAMESPACES: [&str; 7] =
     ["--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"];
 /// Gives a host a private, writable layer over each directory that an installation changes.
 const PRIVATE_SYSTEM: &str = "mkdir .system && mount -t tmpfs tmpfs .system && mount -t tmpfs tmpfs /run
@@ -33,20 +33,26 @@ pub(crate) struct Host {
     statuses: BufReader<ChildStdout>,
 }
 
+/// The error names what this machine lacks for creating hosts that run these programs.
+pub(crate) fn check_requirements(programs: &[&str]) -> Result<(), String> {
+    let succeeds = |script: &str| {
+        let output = Command::new("sh").args(["-c", script]).env("PATH", SYSTEM_PATH).output();
+        output.is_ok_and(|output| ended(output).code == 0)
+    };
+    let mut needed = ["ip", "unshare", "bash"].iter().chain(programs);
+    if let Some(missing) = needed.find(|program| !succeeds(&format!("command -v {program}"))) {
+        return Err(format!("the program {missing}"));
+    }
+    if !succeeds(&format!("[ $(id -u) = 0 ] && unshare {} true", HOST_NAMESPACES.join(" "))) {
+        return Err("root's right to create namespaces".into());
+    }
+    Ok(())
+}
+
 impl Network {
     /// Creates a host `NAME.example.org` for each name. The error names what this machine lacks.
     pub(crate) fn create(names: &[&str], programs: &[&str]) -> Result<Self, String> {
-        let succeeds = |script: &str| {
-            let output = Command::new("sh").args(["-c", script]).env("PATH", SYSTEM_PATH).output();
-            output.is_ok_and(|output| ended(output).code == 0)
-        };
-        let mut needed = ["ip", "unshare", "bash"].iter().chain(programs);
-        if let Some(missing) = needed.find(|program| !succeeds(&format!("command -v {program}"))) {
-            return Err(format!("the program {missing}"));
-        }
-        if !succeeds(&format!("[ $(id -u) = 0 ] && unshare {} true", HOST_NAMESPACES.join(" "))) {
-            return Err("root's right to create namespaces".into());
-        }
+        check_requirements(programs)?;
         let directory = tempfile::tempdir().unwrap();
         let mut switch = Host::new(&directory.path().join("switch"), &["--net"]);
         let bridge = "ip link add bridge0 type bridge\nip link set bridge0 up\nip link add probe type veth";
@@ -79,7 +85,7 @@ impl Network {
 }
 
 impl Host {
-    fn new(directory: &Path, namespaces: &[&str]) -> Self {
+    pub(crate) fn new(directory: &Path, namespaces: &[&str]) -> Self {
         fs::create_dir(directory).unwrap();
         let mut command = Command::new("unshare");
         command.args(namespaces).args(["bash", "--norc"]).current_dir(directory).env_clear();
@@ -91,13 +97,18 @@ impl Host {
         Self { directory: directory.into(), shell, statuses }
     }
 
+    /// The ID of a process in this host's network namespace.
+    pub(crate) fn process_id(&self) -> u32 {
+        self.shell.id()
+    }
+
     /// Runs one command per line, expects each to succeed, and returns their combined output.
     pub(crate) fn run(&mut self, code: &str) -> String {
         self.try_run(code)
             .unwrap_or_else(|output| panic!("in {}:\n{code}\n{output}", self.directory.display()))
     }
 
-    fn try_run(&mut self, code: &str) -> Result<String, String> {
+    pub(crate) fn try_run(&mut self, code: &str) -> Result<String, String> {
         self.write_script(".script", code);
         writeln!(self.shell.stdin.as_ref().unwrap(), ". ~/.script >~/.output 2>&1 </dev/null; echo $?")
             .unwrap();

@@ -38,6 +38,7 @@ mod kv;
 mod liars;
 mod members;
 mod moving;
+mod nat;
 mod operators;
 mod own_machines;
 mod receipt_places;

@@ -1,0 +1,278 @@
+//! Real replicas behind simulated home routers. CI runs two networks, and `cargo xtask nat` all.
+
+mod friends;
+mod internet;
+
+use crate::common::skipped::cannot_be_done_here;
+use friends::{Friends, NAMES, timed};
+use internet::{INTERNET, Internet, Nat};
+
+const ALL_PAIRS: [(&str, &str); 6] =
+    [("ada", "ben"), ("ada", "cy"), ("ada", "dee"), ("ben", "cy"), ("ben", "dee"), ("cy", "dee")];
+const DROP_EVERYTHING: &str =
+    "nft 'table inet lost { chain input { type filter hook input priority 0; policy drop; }; }'";
+
+fn internet(programs: &[&str]) -> Option<Internet> {
+    let test = std::thread::current();
+    Internet::create(programs).map_err(|needs| cannot_be_done_here(test.name().unwrap(), &needs)).ok()
+}
+
+/// Four homes with the same kind of router.
+fn four_homes(nat: Nat) -> Option<Internet> {
+    let mut internet = internet(&[])?;
+    NAMES.iter().for_each(|name| internet.add_home(name, INTERNET, nat));
+    Some(internet)
+}
+
+fn gather_with_one_relay(mut internet: Internet) -> Friends {
+    let relay = internet.add_relay("relay");
+    Friends::gather(internet, &[relay])
+}
+
+#[test]
+fn four_homes_connect_directly_even_through_double_nat_and_outlive_the_founder() {
+    let Some(mut internet) = internet(&[]) else { return };
+    internet.add_router("provider", INTERNET, Nat::Carrier);
+    for name in NAMES {
+        internet.add_home(name, if name == "cy" { "provider" } else { INTERNET }, Nat::Home);
+    }
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("direct", &ALL_PAIRS);
+    friends.kill("ada");
+    friends.until_messages_commit();
+    friends.start("ada", "start");
+    friends.finish();
+}
+
+/// Relays all four replicas, and then breaks the relay that carries their traffic.
+fn check_losing_one_of_two_relays(fault: &str) {
+    let Some(mut internet) = four_homes(Nat::Symmetric) else { return };
+    let relays = ["first", "second"].map(|name| internet.add_relay(name));
+    // Only the first relay answers at first, so every pair depends on it.
+    internet.run("second", DROP_EVERYTHING);
+    let mut friends = Friends::gather(internet, &relays);
+    friends.until_paths("relay first", &ALL_PAIRS);
+    friends.internet.run("second", "nft delete table inet lost");
+    friends.internet.run("first", fault);
+    friends.until_messages_commit();
+    friends.until_paths("relay second", &ALL_PAIRS);
+    friends.finish();
+}
+
+#[test]
+fn a_second_relay_takes_over_from_one_that_swallows_packets() {
+    check_losing_one_of_two_relays(DROP_EVERYTHING);
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_second_relay_takes_over_from_one_that_dies() {
+    check_losing_one_of_two_relays("kill -KILL $relay");
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn two_replicas_share_a_router_and_one_has_many_unused_interfaces() {
+    let Some(mut internet) = internet(&[]) else { return };
+    ["ada", "cy", "dee"].iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Home));
+    internet.add_host("ben", "ada-router");
+    internet.run(
+        "cy",
+        "for n in $(seq 101 116); do ip link add unused$n up type bridge && \
+         ip address add 100.64.0.$n/32 dev unused$n || return 1; done",
+    );
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("direct", &ALL_PAIRS);
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn symmetric_nat_and_blocked_udp_are_relayed() {
+    let Some(mut internet) = internet(&[]) else { return };
+    for (name, nat) in NAMES.into_iter().zip([Nat::Symmetric, Nat::Symmetric, Nat::Home, Nat::Home]) {
+        internet.add_home(name, INTERNET, nat);
+    }
+    internet.run("cy-router", "nft add rule inet router forward oifname eth0 udp dport != 53 drop");
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("relay", &ALL_PAIRS);
+    friends.kill("cy");
+    friends.until_messages_commit();
+    friends.start("cy", "start");
+    friends.until_caught_up("cy");
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn ipv6_only_reaches_ipv4_only_and_a_small_mtu_works() {
+    let Some(mut internet) = internet(&[]) else { return };
+    ["ada", "cy", "dee"].iter().for_each(|name| internet.add_home(name, INTERNET, Nat::Home));
+    internet.add_server("ben");
+    internet.remove_ipv4("ben");
+    internet.run("cy-router", "ip link set eth0 mtu 1280");
+    internet.run("cy", "ip link set eth0 mtu 1280");
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("relay", &[("ben", "ada"), ("ben", "cy"), ("ben", "dee")]);
+    friends.until_paths("direct", &[("cy", "ada"), ("cy", "dee")]);
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_replica_comes_back_after_its_public_address_changes_or_its_mappings_expire() {
+    let Some(internet) = four_homes(Nat::Home) else { return };
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("direct", &ALL_PAIRS);
+    // Without Ada, no message commits until Ben is back.
+    friends.kill("ada");
+    friends.until_messages_commit();
+    friends.internet.move_host("ben-router", INTERNET);
+    friends.until_messages_commit();
+    friends.until_paths("direct", &[("ben", "cy"), ("ben", "dee")]);
+    // A router forgets all its mappings when its outside interface goes down.
+    friends.internet.run(
+        "ben-router",
+        "route=$(ip route show default)\nip link set eth0 down\nip link set eth0 up\nip route add $route",
+    );
+    friends.until_messages_commit();
+    friends.start("ada", "start");
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_laptop_sleeps_and_wakes_elsewhere_and_later_boots_without_dns() {
+    let Some(mut internet) = four_homes(Nat::Home) else { return };
+    internet.add_router("cafe", INTERNET, Nat::Home);
+    let mut friends = gather_with_one_relay(internet);
+    friends.internet.run("ada", "kill -STOP $replica\n(sleep 60; touch morning) &");
+    friends.until_messages_commit();
+    friends.internet.move_host("ada", "cafe");
+    let morning = friends.internet.host("ada").directory.join("morning");
+    timed("a minute has passed", || morning.exists().then_some(()));
+    friends.internet.run("ada", "kill -CONT $replica");
+    friends.until_caught_up("ada");
+
+    friends.kill("ada");
+    friends.internet.move_host("ada", "ada-router");
+    friends.internet.run("ada-router", "nft add rule inet router forward th dport 53 counter drop");
+    friends.start("ada", "start");
+    timed("a name lookup has failed", || {
+        let rules = friends.internet.run("ada-router", "nft list chain inet router forward");
+        (!rules.contains("packets 0")).then_some(())
+    });
+    friends.internet.run("ada-router", "nft flush chain inet router forward");
+    friends.until_caught_up("ada");
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_guest_behind_nat_gets_a_receipt_and_a_copied_replica_ends() {
+    let Some(mut internet) = four_homes(Nat::Home) else { return };
+    internet.add_home("eve", INTERNET, Nat::Symmetric);
+    let roots = internet.roots();
+    let mut friends = gather_with_one_relay(internet);
+    let invitation = friends.json("dee", "chat invite lobby").unwrap();
+    let link = invitation["link"].as_str().unwrap();
+    friends.internet.run(
+        "eve",
+        &format!(
+            "outvote join '{link}' --as eve --relays https://relay.example.org --relay-ca '{}'\n\
+             outvote chat send lobby hello --receipt receipt.json\noutvote receipt verify receipt.json",
+            roots.display()
+        ),
+    );
+
+    friends
+        .internet
+        .run("ben", "kill -STOP $replica\ncp -a .local/share/outvote ../eve/copy\nkill -CONT $replica");
+    friends.start("eve", "start --home copy");
+    timed("the younger process ends", || friends.internet.host("eve").try_run("kill -0 $replica").err());
+    friends.until_caught_up("ben");
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn direct_connections_outlive_the_only_relay() {
+    let Some(internet) = four_homes(Nat::Home) else { return };
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("direct", &ALL_PAIRS);
+    friends.internet.run("relay", "kill -KILL $relay");
+    timed("doctor reports the relay", || {
+        let report = friends.json("dee", "doctor")?;
+        let is_relay_failure =
+            |it: &serde_json::Value| it["ok"] == false && it.to_string().contains("relay.example.org");
+        report["findings"].as_array()?.iter().any(is_relay_failure).then_some(())
+    });
+    friends.until_messages_commit();
+    friends.until_paths("direct", &ALL_PAIRS);
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn replicas_on_one_lan_find_each_other_again_without_a_relay() {
+    let Some(mut internet) = internet(&[]) else { return };
+    internet.add_router("house", INTERNET, Nat::Home);
+    NAMES.iter().for_each(|name| drop(internet.add_host(name, "house")));
+    let mut friends = Friends::gather(internet, &[]);
+    NAMES.iter().for_each(|name| friends.internet.move_host(name, "house"));
+    friends.until_messages_commit();
+    friends.until_paths("direct", &ALL_PAIRS);
+    friends.finish();
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn a_member_with_https_is_the_relay() {
+    let Some(mut internet) = internet(&["openssl"]) else { return };
+    internet.add_server("ada");
+    for (name, nat) in [("ben", Nat::Symmetric), ("cy", Nat::Home), ("dee", Nat::Home)] {
+        internet.add_home(name, INTERNET, nat);
+    }
+    internet.run(
+        "ada",
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ada \
+         -addext subjectAltName=DNS:ada.example.org -addext basicConstraints=CA:FALSE \
+         -keyout key.pem -out certificate.pem",
+    );
+    internet.trust("ada");
+    let trust = format!("--relay-ca '{}'", internet.roots().display());
+    let server = format!("--https ada.example.org --cert certificate.pem --key key.pem {trust}");
+    let home = format!("--relays https://ada.example.org {trust}");
+    let mut friends = Friends::gather_with(internet, [&server, &home, &home, &home]);
+    friends.until_paths("relay ada", &[("ben", "cy"), ("ben", "dee")]);
+    friends.until_paths("direct", &[("cy", "dee"), ("ben", "ada")]);
+    friends.finish();
+}
+
+/// Lets the hosts behind a router open ports with UPnP, PCP or NAT-PMP.
+fn start_port_mapping(internet: &mut Internet, router: &str) {
+    internet.run(
+        router,
+        "nft 'table inet filter { chain miniupnpd { }; chain prerouting_miniupnpd { }; \
+         chain postrouting_miniupnpd { }; \
+         chain inbound { type nat hook prerouting priority -100; jump prerouting_miniupnpd; }; \
+         chain outbound { type nat hook postrouting priority 99; jump postrouting_miniupnpd; }; }'\n\
+         printf '%s\\n' ext_ifname=eth0 listening_ip=lan enable_natpmp=yes enable_upnp=yes > upnp.conf",
+    );
+    internet.host(router).start("miniupnpd -d -f upnp.conf -P upnp.pid");
+}
+
+#[test]
+#[ignore = "needs a host with time to spare: run `cargo xtask nat`"]
+fn port_mapping_opens_a_symmetric_nat_unless_a_second_one_is_in_the_way() {
+    let Some(mut internet) = internet(&["miniupnpd"]) else { return };
+    internet.add_router("provider", INTERNET, Nat::Carrier);
+    for name in NAMES {
+        internet.add_home(name, if name == "cy" { "provider" } else { INTERNET }, Nat::Symmetric);
+    }
+    ["ben-router", "cy-router"].iter().for_each(|router| start_port_mapping(&mut internet, router));
+    let mut friends = gather_with_one_relay(internet);
+    friends.until_paths("direct", &[("ben", "ada"), ("ben", "dee")]);
+    friends.until_paths("relay", &[("cy", "ada"), ("cy", "dee")]);
+    friends.finish();
+}

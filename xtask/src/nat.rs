@@ -1,0 +1,31 @@
+//! `cargo xtask nat`: runs real replicas behind every simulated kind of home network. CI runs only
+//! two of these networks, because all of them take several minutes.
+
+use crate::process::cargo;
+use crate::system_package::SystemPackage;
+use crate::tree::Tree;
+use std::io;
+use std::process::Command;
+
+/// The programs that every simulated network needs.
+pub(crate) const NETWORK_PACKAGES: [SystemPackage; 3] = [
+    SystemPackage { name: "iproute2", programs: &["ip"] },
+    SystemPackage { name: "nftables", programs: &["nft"] },
+    SystemPackage { name: "dnsmasq-base", programs: &["dnsmasq"] },
+];
+const FURTHER_PACKAGES: [SystemPackage; 2] = [
+    SystemPackage { name: "miniupnpd-nftables", programs: &["miniupnpd"] },
+    SystemPackage { name: "openssl", programs: &["openssl"] },
+];
+
+/// Runs the tests whose names start with `prefix`, one at a time, and returns true if they pass.
+pub(crate) fn run(tree: &Tree, prefix: &str) -> io::Result<bool> {
+    for package in NETWORK_PACKAGES.iter().chain(&FURTHER_PACKAGES) {
+        package.find_or_install(tree).map_err(io::Error::other)?;
+    }
+    // Selecting the whole workspace reuses the build of `cargo xtask check`.
+    let mut tests = Command::new(cargo());
+    tests.args(["test", "--workspace", "--release", "--test", "commands", "--example", "relay", "--"]);
+    tests.args(["--include-ignored", "--nocapture", "--test-threads", "1", &format!("nat::{prefix}")]);
+    Ok(tests.current_dir(tree.root()).status()?.success())
+}
