@@ -4,9 +4,9 @@ set -eu
 
 usage() {
     cat <<'END'
-Usage: sh install.sh [--prefix DIR] [--from URL_OR_DIR]
+Usage: sh install.sh --from URL_OR_DIR [--prefix DIR]
+  --from    where the archive and SHA256SUMS are, such as . for the current directory
   --prefix  where to install (default: /usr/local for root, otherwise ~/.local)
-  --from    where the release's files are (default: the latest release)
 END
 }
 
@@ -53,7 +53,7 @@ verify() {
 }
 
 main() {
-    from=https://github.com/outvote/outvote/releases/latest/download
+    from=
     prefix=
     while [ $# -gt 0 ]; do
         case $1 in
@@ -64,6 +64,7 @@ main() {
         esac
         shift 2
     done
+    [ -n "$from" ] || fail "pass the URL or directory of the release's files with --from, such as --from ."
     if [ -z "$prefix" ]; then
         if [ "$(id -u)" = 0 ]; then prefix=/usr/local; else prefix=$HOME/.local; fi
     fi

@@ -67,6 +67,9 @@ fn the_install_script_installs_only_an_archive_that_matches_its_checksum() {
         assert!(String::from_utf8_lossy(&output.stderr).contains(complaint), "{output:?}");
         assert!(!output.status.success() && !directory.join("my prefix").exists());
     };
+    let mut without_source = Command::new("sh");
+    let output = without_source.arg(Tree::own().path("packaging/install.sh")).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("with --from, such as"), "{output:?}");
     refused("cannot get");
     shell(
         "mkdir -p outvote/bin outvote/share/man && touch outvote/share/man/page SHA256SUMS
