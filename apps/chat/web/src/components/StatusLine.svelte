@@ -60,7 +60,7 @@
     <button class="link" onclick={() => (view.isAskingMachines = true)}>Details</button>
   {:else if chat.committeeFollower.hasLeft}
     <span class="desk">The machine at this address has left the chat.</span>
-    <span class="phone">This machine has left.</span>
+    <span class="phone">This address will stop working.</span>
     {#if chat.hasDevices}
       <button class="link" onclick={() => (view.dialog = { kind: 'move' })}>Move to another machine</button>
     {:else}

@@ -39,7 +39,7 @@
 
   let title = $derived.by(() => {
     if (moveTo !== undefined) {
-      return `${hasMoved ? 'You have moved' : 'Move'} to ${midSentence(moveTo.name)}`;
+      return `${hasMoved ? 'Moved' : 'Move'} to ${midSentence(moveTo.name)}`;
     }
     return asking === null ? 'Link a new device' : `Is this your new ${deviceTypeOf(asking.label)}?`;
   });
@@ -48,8 +48,8 @@
 <Dialog {title} step={hasMoved ? 'moved' : (asking?.device ?? '')}>
   {#if moveTo !== undefined && hasMoved}
     <p>
-      From now on, open the chat at <a href={moveTo.url} target="_blank" rel="noreferrer">{moveTo.url}</a>, and update your
-      bookmark. Keep this tab open until your encrypted rooms appear there.
+      From now on, open the chat at <a class="link" href={moveTo.url} target="_blank" rel="noreferrer">{moveTo.url}</a>, and
+      update your bookmark. Keep this tab open until your encrypted rooms appear there.
     </p>
   {:else if asking !== null}
     {#if moveTo !== undefined}

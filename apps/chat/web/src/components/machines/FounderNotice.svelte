@@ -30,6 +30,7 @@
 <style>
   .note {
     margin-top: var(--s3);
+    padding-bottom: var(--s3);
     border-top: 1px solid var(--line);
     text-wrap: balance;
   }
