@@ -1,0 +1,193 @@
+/** The web app when the machine that served it fails, with real replicas and real TLS. */
+
+import { execFile } from 'node:child_process';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, type Page, test } from '@playwright/test';
+import { complaints } from '../support/axe.ts';
+import { Demo } from '../support/demo.ts';
+import { type Certificate, createCertificate, expectStored, launchBrowser } from '../support/https.ts';
+import { composer, expectNoProblems, lines, openPage, post, register, waiting, write } from '../support/page.ts';
+import { freePorts } from '../support/ports.ts';
+import { PrivateCluster } from '../support/private.ts';
+
+const PHONE = { viewport: { width: 390, height: 760 }, reducedMotion: 'reduce' } as const;
+const [ADA, BEN] = ['https://ada.test', 'https://ben.test'];
+
+const press = (page: Page, name: string | RegExp) => page.getByRole('button', { name }).click();
+const dialog = (page: Page) => page.locator('dialog[open]');
+
+/** Checks a screen's accessibility, and saves it in both colour schemes if a folder is given. */
+async function look(page: Page, state: string): Promise<void> {
+  expect.soft(await complaints(page), state).toEqual([]);
+  const folder = process.env['OUTVOTE_PICTURES'];
+  for (const colorScheme of folder === undefined ? [] : (['dark', 'light'] as const)) {
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: `${folder}/${state}-${colorScheme}.png` });
+  }
+}
+
+/** Names a replica and restarts it with HTTPS. Returns once the other members know its address. */
+async function serveHttps(cluster: PrivateCluster, id: number, name: string, port: number, { cert, key }: Certificate) {
+  const [file, host] = [join(cluster.home(id), 'config/committee.toml'), `${name.toLowerCase()}.test`];
+  const parts = (await readFile(file, 'utf8')).split('\n[[member]]\n');
+  await writeFile(file, parts.map((part, at) => (at === id + 1 ? `name = "${name}"\n${part}` : part)).join('\n[[member]]\n'));
+  await cluster.startReplica(
+    cluster.home(id),
+    '--https',
+    host,
+    '--https-listen',
+    `127.0.0.1:${port}`,
+    '--cert',
+    cert,
+    '--key',
+    key,
+  );
+  for (const other of [0, 1, 2, 3]) {
+    await expect
+      .poll(async () => (await fetch(`${cluster.url(other)}/api/v1/cluster`)).text())
+      .toContain(`"http":"https://${host}"`);
+  }
+}
+
+/** Starts a new replica, has the given members approve it, and waits until it is a member. */
+async function admit(cluster: PrivateCluster, command: string[], members: number[]): Promise<void> {
+  const [home, identity, port] = [join(cluster.folder, 'new'), join(cluster.folder, 'new.json'), await freePorts()];
+  const addresses = ['--address', `127.0.0.1:${port + 100}`, '--http', `127.0.0.1:${port}`];
+  await writeFile(identity, await cluster.run('init', '--home', home, ...addresses, '--output', 'json'));
+  await copyFile(join(cluster.home(0), 'config/committee.toml'), join(home, 'config/committee.toml'));
+  await cluster.startReplica(home);
+  const [proposer = '', ...others] = members.map((id) => cluster.home(id));
+  const status = async (of: string) =>
+    JSON.parse(await cluster.run('status', '--home', of, '--output', 'json')) as { epoch: number; changes: { id: string }[] };
+  await cluster.run('committee', ...command, identity, '--yes', '--home', proposer);
+  for (const other of others) {
+    await expect.poll(async () => (await status(other)).changes).toHaveLength(1);
+    await cluster.run('committee', 'approve', (await status(other)).changes[0]?.id ?? '', '--yes', '--home', other);
+  }
+  const standing = async () => (await (await fetch(`http://127.0.0.1:${port}/api/v1/cluster`)).json()) as object;
+  await expect.poll(standing).toMatchObject({ epoch: 1, standing: 'member' });
+}
+
+/** Joins with a link that names no replica, so that the client must read the web app's list. */
+async function joinOverHttps(cluster: PrivateCluster, link: string, port: number, { cert }: Certificate): Promise<void> {
+  const bare = `https://127.0.0.1:${port}/${new URL(link).hash.replace(/\..*/, '')}`;
+  const words = ['join', bare, '--as', 'Noor', '--home', join(cluster.folder, 'noor')];
+  const trusting = (path: string) => promisify(execFile)(Demo.program(), words, { env: { ...process.env, SSL_CERT_FILE: path } });
+  const other = await createCertificate(cluster.home(3), []);
+  await expect(trusting(other.cert)).rejects.toThrow(/certificate is not trusted.*SSL_CERT_FILE/s);
+  expect((await trusting(cert)).stdout).toContain('as Noor');
+}
+
+async function withoutSecondMember(page: Page, cluster: PrivateCluster): Promise<void> {
+  cluster.signal(0, 'SIGSTOP');
+  await write(page, 'anybody there?');
+  await expect(page.locator('.slot')).toContainText('Ada’s machine is not responding');
+  await expect(waiting(page)).toContainText('Will be sent when the machine is back');
+  await look(page, 'down');
+  await page.reload({ waitUntil: 'commit' });
+  await expect(page.getByRole('heading')).toHaveText('Ada’s machine is not responding');
+  await look(page, 'down-reloaded');
+  cluster.signal(0, 'SIGCONT');
+  await expect(lines(page, 'anybody there?')).toHaveCount(1);
+}
+
+async function withSecondMember(page: Page, cluster: PrivateCluster): Promise<void> {
+  const exchange = async (text: string) => {
+    await post(page, `sent ${text}`);
+    await cluster.run('chat', 'send', 'lobby', `received ${text}`, '--home', join(cluster.folder, 'noor'));
+    await expect(lines(page, `received ${text}`)).toBeVisible();
+  };
+  cluster.signal(0, 'SIGSTOP');
+  await exchange('during silence');
+  cluster.signal(0, 'SIGKILL');
+  await exchange('after the kill');
+  await composer(page).fill('half a sentence');
+  await page.reload();
+  await expect(composer(page)).toHaveValue('half a sentence');
+  await exchange('after a reload');
+}
+
+async function move(page: Page): Promise<void> {
+  await expect(page.locator('.slot')).toContainText('has left the chat');
+  await post(page, 'from a removed address');
+  await look(page, 'left');
+  await press(page, 'Move to another machine');
+  await expect(dialog(page).getByRole('listitem')).toHaveText([/Ben’s machine/]);
+  await look(page, 'move-choose');
+  await press(page, /^Ben’s machine/);
+  const link = page.getByRole('link', { name: 'Open the new address' });
+  await expect(link).toBeVisible();
+  await look(page, 'move-open');
+  const [moved] = await Promise.all([page.context().waitForEvent('page'), link.click()]);
+  await expect(page.locator('.signs')).toHaveText(/^\d{6}$/);
+  await expect(moved.locator('.signs')).toHaveText((await page.locator('.signs').textContent()) ?? '');
+  await look(page, 'move-compare');
+  await press(page, 'Yes, the same number');
+  await expect(dialog(page)).toContainText(`open the chat at ${BEN}`);
+  await look(page, 'move-done');
+  await expect(moved.getByRole('button', { name: 'Your profile, Mira' })).toBeVisible();
+}
+
+test('a phone stays connected when the machine that served its web app dies, and moves to another', async ({ launchOptions }) => {
+  const [cluster, port] = [await PrivateCluster.start(), await freePorts()];
+  const certificate = await createCertificate(cluster.folder, ['ada.test', 'ben.test']);
+  const browser = await launchBrowser(launchOptions, certificate, { 'ada.test': port, 'ben.test': port + 1 });
+  try {
+    await cluster.run('chat', 'register', 'Cy', '--home', cluster.home(2));
+    await serveHttps(cluster, 0, 'Ada', port, certificate);
+    // Cy's own replica serves only its own machine, so the link leads to Ada's.
+    const [link = ''] = (await cluster.run('chat', 'invite', 'lobby', '--home', cluster.home(2))).split('\n');
+    expect(link).toContain(`${ADA}/#`);
+    await joinOverHttps(cluster, link, port, certificate);
+    const page = await (await browser.newContext(PHONE)).newPage();
+    await openPage(page, link);
+    await register(page, 'Mira');
+    await post(page, 'hello');
+    await expectStored(page);
+    await test.step('with one HTTPS member, the web app names the machine that is down', () =>
+      withoutSecondMember(page, cluster));
+
+    await serveHttps(cluster, 1, 'Ben', port + 1, certificate);
+    // The link to Ben's web app will then pass through its service worker.
+    await openPage(page, BEN);
+    await expectStored(page);
+    await openPage(page, `${ADA}/#lobby`);
+    const policy = () =>
+      page.evaluate(async () => (await caches.match('./', { ignoreVary: true }))?.headers.get('content-security-policy'));
+    await expect.poll(policy).toContain(BEN);
+    await test.step('with two, it sends, receives and reloads', () => withSecondMember(page, cluster));
+
+    await page.goto('about:blank');
+    await admit(cluster, ['replace', '0'], [1, 2, 3]);
+    await openPage(page, `${ADA}/#lobby`);
+    await test.step('after the dead machine was replaced, the user moves to another', () => move(page));
+    expectNoProblems();
+  } finally {
+    await browser.close();
+    await cluster.stop();
+  }
+});
+
+test('the timeline marks the messages that only the founder’s machine witnessed', async ({ browser }) => {
+  const [cluster, context] = [await PrivateCluster.start(1), await browser.newContext(PHONE)];
+  try {
+    const page = await context.newPage();
+    await openPage(page, cluster.links[0] ?? '');
+    await register(page, 'Mira');
+    await post(page, 'first');
+    await post(page, 'still alone');
+    const marked = lines(page, 'ran this chat alone');
+    await expect(marked).toHaveCount(0);
+    await admit(cluster, ['add'], [0]);
+    await expect(marked).toHaveText([/still alone/]);
+    await post(page, 'witnessed');
+    await expect(marked).toHaveText([/still alone/]);
+    await look(page, 'founder');
+    expectNoProblems();
+  } finally {
+    await context.close();
+    await cluster.stop();
+  }
+});
