@@ -1,5 +1,5 @@
-//! The operator commands of Outvote for your own application: `init`, `committee`, `start`,
-//! `service`, `status`, `doctor`, `config`, `evidence`, `snapshot` and `testnet`.
+//! The operator commands of Outvote for your own application: `gather`, `init`, `committee`,
+//! `start`, `service`, `status`, `doctor`, `config`, `evidence`, `snapshot` and `testnet`.
 //!
 //! With these commands, your program runs as a replica and manages its own cluster. Pass your
 //! program's name and a function that creates your [`Application`](outvote::Application) to
@@ -21,6 +21,13 @@
 //! To serve your own HTTP routes, use [`Program::routes`].
 //!
 //! # Run it on four machines
+//!
+//! ```sh
+//! my-chat gather --address ada.example.org:4100         # prints a token for the others
+//! my-chat gather TOKEN --address ben.example.org:4100   # on each of the other machines
+//! ```
+//!
+//! The owners then compare four codes. To set up the cluster by hand instead:
 //!
 //! ```sh
 //! # On each machine: create keys, and send the public identity file to one operator.

@@ -143,6 +143,7 @@ fn a_custom_application_gathers_from_a_script() {
         let joined = machine.event("joined");
         assert!(joined["n"] == 3 && joined["mode"] == "federated", "{joined}");
     }
+    run(directories[2], "committee fetch -o committee.toml", 0);
     assert!(run(directories[2], "sign Hello", 0).0.contains("You wrote entry 1."));
 }
 

@@ -72,7 +72,8 @@ impl Network {
             ));
             host.run(&format!(
                 "echo {name} > /proc/sys/kernel/hostname\nprintf '{hosts_file}' > /etc/hosts\nip link set lo up\n\
-                 ip address add {address}/24 dev eth0\nip link set eth0 up"
+                 ip address add {address}/24 dev eth0\nip link set eth0 up\n\
+                 ip route add 224.0.0.0/4 dev eth0"
             ));
             hosts.insert(name.to_string(), host);
         }
