@@ -50,7 +50,7 @@ impl<'a> Machine<'a> {
         self.json(&["gather", "--print-code"])["code"].as_str().unwrap().into()
     }
 
-    fn public_identity(&self) -> String {
+    pub(crate) fn public_identity(&self) -> String {
         self.json(&["init", "--again", "--address", &self.address]).to_string()
     }
 }

@@ -1,6 +1,7 @@
 //! Bad join tokens, and what a good one does not allow.
 
-use crate::common::Stage;
+use crate::common::terminal::Terminal;
+use crate::common::{Stage, free_ports};
 use crate::gather::{Machine, answer, token_on};
 use outvote::{Digest, Member, Newcomer, PublicKey};
 use outvote_crypto::{Ed25519, KeyPair, Scheme as _};
@@ -50,6 +51,13 @@ fn a_bad_token_has_its_own_exit_code_and_creates_nothing() {
     });
     let has_overlay = outvote_operator::overlay::IS_AVAILABLE;
     check(&with_public_relays, 2, if has_overlay { "add --relays public" } else { "without NAT traversal" });
+    if has_overlay {
+        let with_members_relay = altered(&|token| {
+            token.route = InviterRoute::Key(BoundedVec::default());
+            token.member_relays = BoundedVec::truncated(vec![format!("https://{}", nobody.address)]);
+        });
+        check(&with_members_relay, 2, &format!("add --relays https://{}", nobody.address));
+    }
 
     // The inviter decides by its own record, whatever the token says.
     let invitation = OpenInvitation::load(&stage.path("ada")).unwrap();
@@ -60,6 +68,39 @@ fn a_bad_token_has_its_own_exit_code_and_creates_nothing() {
     check(&text, 3, "this token has expired");
     assert_ne!(token_on(&ada.gather(&[])), text);
     check(&text, 3, "revoked or replaced");
+}
+
+// H29
+#[test]
+fn a_machine_joins_neither_a_demo_nor_a_cluster_that_lists_it_unasked() {
+    let stage = Stage::new();
+    let [ada, ben] = ["ada", "ben"].map(|name| Machine::new(&stage, name));
+    let identities = [&ada, &ben].map(|machine| {
+        stage.json(&machine.arguments(&["--print-code"]));
+        machine.public_identity()
+    });
+    let file = "ada/config/committee.toml";
+    stage.json(&["committee", "create", &identities[0], &identities[1], "--mode", "federated", "-o", file]);
+    let port = free_ports().to_string();
+    stage.json(&[
+        "testnet",
+        "-o",
+        "net",
+        "-n",
+        "1",
+        "--mode",
+        "federated",
+        "--demo",
+        "--starting-port",
+        &port,
+    ]);
+    for (home, reason) in [("ada", "you never confirmed"), ("net/replica-0", "is a demo")] {
+        let inviter =
+            Terminal::start(stage.folder.path(), Some((100, 400)), &["gather", "--invite", "--home", home]);
+        let ended = stage.run_once(&ben.arguments(&[&token_on(&inviter)]));
+        assert!(ended.code == 3 && ended.err.contains(reason), "{ended:?}");
+        assert!(!stage.path("ben/config/committee.toml").exists());
+    }
 }
 
 /// A machine that applies without running a replica.

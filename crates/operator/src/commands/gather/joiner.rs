@@ -6,7 +6,7 @@ use super::replica_dir::ReplicaDir;
 use super::roster::{BYZANTINE_MIN, Roster, show_waiting, usual_mode};
 use super::{Context, Gather, POLL_INTERVAL};
 use crate::overlay;
-use outvote::NodeHandle;
+use outvote::{CommitteeFile, NodeHandle};
 use outvote_command::clock::now_us;
 use outvote_command::connection::runtime;
 use outvote_command::discovery::fetch_committee_file;
@@ -38,6 +38,7 @@ pub(super) fn accept_token(
         // H26: the committee is verified against the cluster ID in the token.
         Ok::<_, Failure>(fetch_committee_file(token.cluster, &[inviter_address(token)], None).await?)
     })?;
+    check_committee(token, &committee, existing.as_ref())?;
     let dir = existing.map_or_else(|| ReplicaDir::create(options), Ok)?;
     relays::save(&dir.home, &settings)?;
     if let InviterRoute::Key(addresses) = &token.route {
@@ -45,6 +46,28 @@ pub(super) fn accept_token(
     }
     dir.save_token(token, &committee)?;
     Ok(dir)
+}
+
+/// H29: consent protects only against changes, so refuse a cluster that would need none, and one
+/// whose members could be made to lie.
+fn check_committee(token: &JoinToken, text: &str, existing: Option<&ReplicaDir>) -> Result<(), Failure> {
+    let committee = CommitteeFile::parse(text).map_err(Failure::failed)?.committee;
+    let is_listed_unasked = |dir: &ReplicaDir| {
+        committee.keys().any(|key| key == dir.own.consensus_key || key == dir.own.link_key)
+            && !Confirmation::load(dir.home.root()).covers(committee.mode, &committee.members)
+    };
+    let reason = if committee.cluster_id() != token.cluster {
+        "the inviter now runs another cluster than the one in this token"
+    } else if committee.demo {
+        "the inviter's cluster is a demo, in which anybody can make a replica lie"
+    } else if existing.is_some_and(is_listed_unasked) {
+        "the inviter's cluster already lists this machine as a member, although you never confirmed that"
+    } else {
+        return Ok(());
+    };
+    Err(Failure::rejected(format!(
+        "this machine did not join, because {reason}. Ask the inviter to start a new cluster with `outvote gather`"
+    )))
 }
 
 async fn check_token(options: &Gather, token: &JoinToken) -> Result<(), Failure> {
@@ -83,7 +106,11 @@ pub(super) async fn join(
         deadline = deadline.filter(|_| response.is_err() && !is_confirmed);
         let status = match response {
             Ok(JoinResponse::Waiting(list)) => on_waiting_list(context, handle, &list).await?,
-            Ok(JoinResponse::Joined | JoinResponse::Busy) => None,
+            Ok(JoinResponse::Joined) => None,
+            Ok(JoinResponse::Busy) => Some(
+                "The inviter's machine is receiving too many applications. If this lasts, the token has \
+                 reached a stranger, and the inviter should run `outvote gather --new-token`.",
+            ),
             // A proposed change no longer depends on the token.
             Ok(JoinResponse::Refused(_)) if is_confirmed && change.is_some() => None,
             Ok(JoinResponse::Refused(refusal)) => return Err(refused(refusal)),

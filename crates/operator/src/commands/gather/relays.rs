@@ -1,15 +1,15 @@
-//! Chooses the settings for NAT traversal, and asks before the public relays are used.
+//! Chooses the settings for NAT traversal, and asks before a relay is used.
 
 use super::Gather;
 use crate::overlay::{self, IS_AVAILABLE, OverlayConfig, key_address, key_in_address, parse_relay};
 use outvote::Home;
 use outvote_command::failure::Failure;
-use outvote_command::output::{confirm, note};
+use outvote_command::output::confirm;
 use outvote_node::joining::{InviterRoute, JoinToken};
 use outvote_types::BoundedVec;
 
 const PUBLIC: &str = "public";
-const WHAT_RELAYS_SEE: &str = "They see addresses and traffic volume, but no content";
+const WHAT_RELAYS_SEE: &str = "Relays see addresses and traffic volume, but no content";
 
 /// Returns the settings for a directory, with the options applied. `home` is `None` if the
 /// directory does not exist yet.
@@ -55,41 +55,46 @@ pub(super) fn adopt(
     token: &JoinToken,
 ) -> Result<OverlayConfig, Failure> {
     let mut config = settings(options, home)?;
-    if !options.relays.is_given() && !token.outside_relays.is_empty() {
-        let relays = token.outside_relays.iter().map(|relay| parse_relay(relay));
-        let relays = relays.collect::<Result<Vec<_>, _>>();
-        let relays =
-            relays.map_err(|why| Failure::usage(format!("cannot use this group's relays: {why}")))?;
-        for relay in relays.iter().filter(|relay| !config.relays.contains(relay)) {
-            if relay == PUBLIC {
-                consent_to_public_relays()?;
-            } else {
-                note(&format!(
-                    "This group uses the relay {relay}, which sees addresses and traffic volume, but no content."
-                ));
-            }
+    // Later, the replica learns the members' relays from the committee file.
+    let mut for_first_contact = Vec::new();
+    if !options.relays.is_given() {
+        let outside = parse_all(&token.outside_relays)?;
+        if IS_AVAILABLE && matches!(token.route, InviterRoute::Key(_)) {
+            for_first_contact = parse_all(&token.member_relays)?;
         }
-        config.relays = relays;
+        let new = outside.iter().chain(&for_first_contact).filter(|relay| !config.relays.contains(relay));
+        ask_for_consent(&new.map(String::as_str).collect::<Vec<_>>())?;
+        if !outside.is_empty() {
+            config.relays = outside;
+        }
     }
     if let InviterRoute::Key(addresses) = &token.route {
-        // Later, the replica learns the members' relays from the committee file.
         let mut first_contact = config.clone();
-        first_contact.relays.extend(token.member_relays.iter().filter_map(|relay| parse_relay(relay).ok()));
+        first_contact.relays.extend(for_first_contact);
         overlay::dial_with(&first_contact, token.cluster, token.inviter, addresses)?;
     }
     Ok(config)
 }
 
-fn consent_to_public_relays() -> Result<(), Failure> {
-    if confirm(&format!("This group uses the public relays of n0.computer. {WHAT_RELAYS_SEE}. Use them?"))
-        == Some(true)
-    {
+fn parse_all(relays: &[String]) -> Result<Vec<String>, Failure> {
+    let parsed = relays.iter().map(|relay| parse_relay(relay)).collect::<Result<_, _>>();
+    parsed.map_err(|why| Failure::usage(format!("cannot use this group's relays: {why}")))
+}
+
+/// A token can name any server, so none is contacted without the owner's consent.
+fn ask_for_consent(relays: &[&str]) -> Result<(), Failure> {
+    let names =
+        relays.iter().map(|relay| if *relay == PUBLIC { "the public relays of n0.computer" } else { relay });
+    let names = names.collect::<Vec<_>>().join(", ");
+    let question = format!("This group connects through {names}. {WHAT_RELAYS_SEE}. Do you agree?");
+    if relays.is_empty() || confirm(&question) == Some(true) {
         return Ok(());
     }
-    Err(Failure::usage(
-        "this group uses the public relays of n0.computer. To agree, add --relays public. To try without \
-         them, add --relays none",
-    ))
+    Err(Failure::usage(format!(
+        "this group connects through {names}. To agree, add --relays {}. To try without relays, add \
+         --relays none",
+        relays.join(",")
+    )))
 }
 
 /// Returns the address at which a token's inviter is dialled.
