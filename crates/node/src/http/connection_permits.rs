@@ -4,6 +4,7 @@
 use super::open_connections::{OpenConnection, OpenConnections, RequestActivity};
 use outvote_bounds::largest_above;
 use outvote_transport::limits::network;
+use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Arc, Weak};
@@ -11,7 +12,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
 use tokio::task::AbortHandle;
 
 /// The maximum number of concurrent connections, enough for five hundred open browser tabs and
-/// their queries. When all slots are taken, the connection that has been idle longest is evicted.
+/// their queries. When all slots are taken, a connection is evicted (see `make_room`).
 pub(crate) const CONNECTIONS_MAX: usize = 640;
 /// The maximum number of connections from one address, so that one client cannot lock out the
 /// others. Loopback addresses are exempt, because all traffic from a local proxy comes from them.
@@ -103,7 +104,7 @@ impl ConnectionPermits {
         let share = self.share(from);
         let unread = Arc::clone(&share.unread);
         let own = if share.pool.has_room() { share.pool.take().await } else { None };
-        let is_health_only = own.is_none() || !(self.open.has_room() || self.evict_oldest(from));
+        let is_health_only = own.is_none() || !self.make_room(from);
         if is_health_only {
             // Evict an idle connection if necessary. If none is idle, one of the health checks will
             // finish soon.
@@ -113,6 +114,35 @@ impl ConnectionPermits {
         let mark = Arc::new(());
         let caller = Caller { is_health_only, unread, place: Arc::downgrade(&mark), ..Caller::of(from) };
         (ConnectionPermit { _mark: mark, _in_all: item, _of_its_address: own }, caller)
+    }
+
+    /// B1: returns true if a slot is free or about to be. If none is free, evicts the first of:
+    ///
+    /// 1. an idle connection of the address with the most connections,
+    /// 2. any connection that is idle between two requests, which its client can simply reopen,
+    /// 3. a busy connection of an address that has many more than `from`,
+    /// 4. a new connection of an address that has at least as many as `from`.
+    ///
+    /// A few addresses that keep connecting therefore cannot abort other clients' TLS handshakes.
+    fn make_room(&mut self, from: IpAddr) -> bool {
+        if self.open.places.available_permits() > 0 {
+            return true;
+        }
+        let shares = self.shares.iter_mut();
+        let mut counts: Vec<_> =
+            shares.map(|(address, share)| (share.pool.connections.count(), *address)).collect();
+        counts.sort_unstable_by_key(|(count, _)| Reverse(*count));
+        // A local proxy connects for many users, so it may evict a new connection of any address.
+        let own = counts.iter().find(|(_, address)| *address == from && !from.is_loopback());
+        let own = own.map_or(0, |(count, _)| *count);
+        counts.first().is_some_and(|(_, address)| self.evict_idle(*address))
+            || self.open.connections.dismiss_between_requests()
+            || self.evict_oldest(from)
+            || counts.iter().any(|(count, address)| *count >= own && self.evict_idle(*address))
+    }
+
+    fn evict_idle(&mut self, address: IpAddr) -> bool {
+        self.shares.get_mut(&address).is_some_and(|share| share.pool.connections.dismiss_idle())
     }
 
     /// B1: evicts the oldest connection of the address with the most connections, provided that

@@ -89,9 +89,19 @@ impl OpenConnections {
     /// Aborts the connection that has been idle longest, preferring those that never sent a
     /// request. Returns false if no connection is idle.
     pub(crate) fn dismiss_idle(&mut self) -> bool {
+        self.dismiss_idle_since(0)
+    }
+
+    /// Like `dismiss_idle`, but spares the connections that have not sent their first request.
+    pub(crate) fn dismiss_between_requests(&mut self) -> bool {
+        self.dismiss_idle_since(1)
+    }
+
+    /// Considers only idle connections whose latest request has at least the number `earliest`.
+    fn dismiss_idle_since(&mut self, earliest: u64) -> bool {
         self.count();
         let idle = self.0.iter().enumerate().filter_map(|(at, item)| Some((item.activity.idle_since()?, at)));
-        let longest = idle.min().map(|(_, at)| self.0.remove(at));
+        let longest = idle.filter(|(since, _)| *since >= earliest).min().map(|(_, at)| self.0.remove(at));
         longest.inspect(|item| item.task.abort()).is_some()
     }
 }

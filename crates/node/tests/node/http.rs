@@ -4,7 +4,7 @@
 // No part of the crate's face, and they know nothing of the rest of it.
 #[path = "../../src/http/connection_permits.rs"]
 #[allow(dead_code, reason = "what the server and the routes need")]
-mod connection_permits;
+pub(crate) mod connection_permits;
 #[path = "../../src/http/open_connections.rs"]
 #[allow(dead_code, reason = "what the server needs")]
 mod open_connections;

@@ -18,6 +18,7 @@ mod process {
 mod archive;
 mod clocks;
 mod config;
+mod connection_slots;
 mod crowds;
 mod gateway_pieces;
 mod guard;
