@@ -1,5 +1,5 @@
-//! `cargo xtask acme`: runs the HTTPS tests that need Pebble, the test ACME server of Let's Encrypt.
-//! They are not part of CI, because building Pebble needs Go and takes more than a minute.
+//! `cargo xtask acme`: runs the HTTPS tests that need Pebble, the test ACME server of Let's
+//! Encrypt. They are not part of CI, because building Pebble needs Go and takes over a minute.
 
 use crate::process::cargo;
 use crate::tree::Tree;

@@ -1,15 +1,18 @@
 //! The part of the HTTP server that faces the internet: an HTTPS listener, or the requests that a
 //! reverse proxy forwards. It serves the same routes as the local listener, except `/metrics`.
 
+use super::connection_permits::Caller;
 use super::host::named;
 use super::no_such_route;
 use super::serve::serve;
 use super::tls::Tls;
 use axum::Router;
-use axum::extract::Request;
+use axum::extract::{ConnectInfo, Request};
 use axum::http::header;
 use axum::middleware::{self, Next};
 use axum::response::IntoResponse as _;
+use outvote_transport::limits::network;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use tokio::net::TcpListener;
@@ -46,7 +49,8 @@ pub(crate) async fn serve_all(local: TcpListener, router: Router, site: Option<P
     };
     let public = routes.fallback_service(router.clone());
     let Some(TlsListener { socket, config, renewal }) = tls else {
-        return serve(local, hide_metrics(public, move |request| is_forwarded(request, &host)), None).await;
+        let public = hide_metrics(public, move |request| is_forwarded(request, &host));
+        return serve(local, public.layer(middleware::map_request(attribute_to_client)), None).await;
     };
     let https = async {
         match TcpListener::from_std(socket) {
@@ -70,6 +74,28 @@ fn hide_metrics(
         let is_hidden = request.uri().path() == "/metrics" && is_public(&request);
         async move { if is_hidden { no_such_route().into_response() } else { next.run(request).await } }
     }))
+}
+
+/// B1: attributes a request from a local proxy to the proxy's client. The limits on event streams,
+/// unread responses and relay connections exempt loopback, so one client could otherwise fill them.
+async fn attribute_to_client(mut request: Request) -> Request {
+    if let Some(client) = forwarded_for(&request).map(network)
+        && let Some(caller) = request.extensions_mut().get_mut::<Caller>()
+        && caller.from.is_loopback()
+    {
+        caller.from = client;
+        request.extensions_mut().insert(ConnectInfo(client));
+    }
+    request
+}
+
+/// Returns the last address in `X-Forwarded-For`. The proxy appends that one, while the client can
+/// choose the others.
+fn forwarded_for(request: &Request) -> Option<IpAddr> {
+    let header = request.headers().get_all("x-forwarded-for").iter().next_back()?;
+    // The client could add bytes that are not text, so only the last entry is decoded.
+    let last = str::from_utf8(header.as_bytes().rsplit(|byte| *byte == b',').next()?).ok()?.trim();
+    last.parse().or_else(|_| last.parse().map(|address: SocketAddr| address.ip())).ok()
 }
 
 /// Returns true if the request came through the reverse proxy for `host`.
