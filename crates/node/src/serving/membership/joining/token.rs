@@ -1,10 +1,10 @@
 //! The join token: the text that an inviter sends to the owners of new machines (H26).
 
-use borsh::{BorshDeserialize, BorshSerialize};
+use borsh::{BorshDeserialize, BorshSerialize, io};
 use data_encoding::BASE32_DNSSEC;
 use outvote_session::committee_file::is_plain_address;
 use outvote_types::joining::JoinSecret;
-use outvote_types::{BoundedVec, Digest, PublicKey, WallTime, decode, encode};
+use outvote_types::{Blob, BoundedVec, Digest, PublicKey, WallTime, bounded, decode, encode};
 use std::fmt;
 use std::net::SocketAddr;
 
@@ -30,8 +30,10 @@ pub struct JoinToken {
     /// How to reach the inviter.
     pub route: InviterRoute,
     /// The relays of outside operators that the group uses: `public`, or URLs.
+    #[borsh(deserialize_with = "read_relays")]
     pub outside_relays: BoundedVec<String, 4>,
     /// The URLs of the relays that members run.
+    #[borsh(deserialize_with = "read_relays")]
     pub member_relays: BoundedVec<String, 4>,
 }
 
@@ -39,7 +41,7 @@ pub struct JoinToken {
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum InviterRoute {
     /// The replica accepts TCP connections at this `host:port`.
-    Host(String),
+    Host(#[borsh(deserialize_with = "bounded::text")] String),
     /// The replica is dialled by its link key, at these UDP addresses or through a relay.
     Key(BoundedVec<SocketAddr, 4>),
 }
@@ -108,6 +110,14 @@ impl fmt::Debug for JoinToken {
             .field("route", &self.route)
             .finish_non_exhaustive()
     }
+}
+
+/// Borsh's own decoder for strings reserves memory for whatever length the input claims.
+fn read_relays<R: io::Read>(reader: &mut R) -> io::Result<BoundedVec<String, 4>> {
+    let blobs = BoundedVec::<Blob<RELAY_BYTES_MAX>, 4>::deserialize_reader(reader)?.into_inner();
+    let not_text = |_| io::Error::new(io::ErrorKind::InvalidData, "a relay is not text");
+    let texts = blobs.into_iter().map(|blob| String::from_utf8(blob.into_inner()).map_err(not_text));
+    texts.collect::<io::Result<_>>().map(BoundedVec::truncated)
 }
 
 fn checksum(body: &[u8]) -> [u8; CHECKSUM_BYTES] {
