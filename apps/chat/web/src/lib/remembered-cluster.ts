@@ -1,6 +1,6 @@
 /** Starts the web app through the replicas of the last visit, while its own replica is down. */
 
-import { areEqual } from './bytes.ts';
+import { areEqual, toHex } from './bytes.ts';
 import { latestCommitteeOf, NO_REPLICA_ID, placeIn, verifyCommitteeChain } from './current-committee.ts';
 import { field, type Json, type JsonObject } from './json.ts';
 import { originsIn, reachableFrom } from './replicas.ts';
@@ -31,5 +31,14 @@ export async function continueFrom(stored: Json, reported: Json, here: string): 
   const successor = reachableFrom(here, originsIn({ members })).find(({ url }) => url === here);
   const me = successor?.id ?? placeIn(later, known, Number(field(stored, 'me')));
   const standing = me === NO_REPLICA_ID ? 'former' : 'member';
-  return { ...(reported as JsonObject), members, me: BigInt(me), standing, public_url: field(stored, 'public_url') ?? null };
+  // Take only the verified fields. The others, such as the addresses for links, stay as stored.
+  const proven = ['committee', 'first_committee', 'borders'].map((name) => [name, field(reported, name) ?? null] as const);
+  return {
+    ...(stored as JsonObject),
+    ...Object.fromEntries(proven),
+    replica_domain: toHex(later.replicaDomain),
+    members,
+    me: BigInt(me),
+    standing,
+  };
 }

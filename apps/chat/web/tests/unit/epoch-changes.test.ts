@@ -81,7 +81,7 @@ test('without its own replica, the web app starts from a later committee only if
   const left = later.members.findIndex((_, id) => placeIn(first, later, id) === NO_REPLICA_ID);
   const membersAt = (domain: string) => first.members.map((_, id) => ({ id: BigInt(id), http: `https://${id}.${domain}` }));
   const stored = { committee: replaced.first, me: BigInt(left), members: membersAt('example') };
-  const reported = { ...described(replaced), me: 0n, members: membersAt('liar.example') };
+  const reported = { ...described(replaced), me: 0n, committee_file: 'forged', members: membersAt('liar.example') };
   const here = `https://${left}.example`;
 
   assert.equal(await continueFrom(stored, { committee: replaced.first }, here), stored);
@@ -90,6 +90,8 @@ test('without its own replica, the web app starts from a later committee only if
     ['committee', 'me', 'standing'].map((name) => field(continued, name)),
     [replaced.present, BigInt(NO_REPLICA_ID), 'former'],
   );
+  assert.equal(field(continued, 'committee_file'), undefined, 'unsigned fields are not taken over');
+  assert.deepEqual(await verifyCommitteeChain(continued), later);
   const invented = originsIn(continued).filter(({ url }) => url.includes('liar'));
   assert.deepEqual(invented, [{ id: left, url: `https://${left}.liar.example` }], 'known members keep their addresses');
   const takenOver = await continueFrom(stored, { ...reported, members: membersAt('example') }, here);
