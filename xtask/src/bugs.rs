@@ -89,7 +89,7 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
 fn line(out: &mut impl Write, bug: &Planted, row: &Row, caught: &Caught) -> io::Result<()> {
     let (by, after) = match caught {
         Caught::Campaign { checker, seeds } => (format!("campaign, {checker}"), format!("{seeds} seeds")),
-        Caught::Test => (row.catcher.in_words(), String::from("1 run")),
+        Caught::Test => (row.catcher.describe(), String::from("1 run")),
     };
     writeln!(out, "| {} | {} | {} | {} | {by} | {after} |", bug.name, bug.rule, bug.what, bug.place())?;
     out.flush()
@@ -111,7 +111,7 @@ fn unpaired(planted: &[Planted]) -> Vec<String> {
 }
 
 impl Catcher {
-    fn in_words(self) -> String {
+    fn describe(self) -> String {
         match self {
             Self::Campaign(_) => String::from("campaign"),
             Self::Test(package, program, test) => format!("{package}, {program}: {test}"),

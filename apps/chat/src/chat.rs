@@ -6,7 +6,7 @@ use crate::operation::{Access, ChatOperation};
 use crate::question::ChatQuestion;
 use crate::refusal::Refusal;
 use crate::store::{Records, Writer};
-use crate::{questions, redaction, rules};
+use crate::{queries, redaction, rules};
 use outvote_ledger::{Answer, Application, Context, StateReader, StateWriter};
 use outvote_types::Operation;
 
@@ -32,11 +32,11 @@ fn is_private(operation: &ChatOperation, records: Records<'_>) -> bool {
     let Some(room) = operation.room() else { return matches!(operation, ChatOperation::OpenDirect { .. }) };
     // Treat an unknown room as private: it may be private by the time the operation executes, or
     // the user may have typed a secret as the room name.
-    let unless_there = match operation {
+    let missing_target = match operation {
         ChatOperation::CreateRoom { access, .. } if is_name(room) => *access,
         _ => Access::InviteOnly,
     };
-    access(room, records).unwrap_or(unless_there) == Access::InviteOnly
+    access(room, records).unwrap_or(missing_target) == Access::InviteOnly
 }
 
 /// G35: returns true if the chat requires an invitation, in which case every operation and query is
@@ -69,7 +69,7 @@ impl Application for Chat {
     fn query(&self, question: &[u8], state: &StateReader<'_>) -> Answer {
         let outcome = ChatQuestion::decode(question)
             .map_err(|_| Refusal::BadOperation("question"))
-            .and_then(|question| questions::answer(question, Records(*state)));
+            .and_then(|question| queries::answer(question, Records(*state)));
         outcome.map_or_else(|refusal| Answer::from(&refusal), |answer| Answer::done(answer.encode()))
     }
 

@@ -211,7 +211,7 @@ impl Content {
 
     /// Returns true if the content is a standalone message, rather than an edit, a reaction or a
     /// system notice. Unknown kinds count as messages.
-    pub(crate) fn is_said(bytes: &[u8]) -> bool {
+    pub(crate) fn is_standalone(bytes: &[u8]) -> bool {
         bytes.first().is_some_and(|kind| *kind < FIRST_NOTE && !matches!(kind, 1 | 2))
     }
 
@@ -255,7 +255,7 @@ impl Content {
             Some(Self::File(Attachment { name, text, .. })) => format!("(file {name}) {text}"),
             Some(Self::Hidden { index }) => format!("(hid message {index})"),
             Some(Self::Changed { name, change, until, .. }) => {
-                format!("({})", change.in_words(&name, until))
+                format!("({})", change.describe(&name, until))
             }
             Some(Self::Renamed(new)) if new.title.is_empty() => "(changed how the room is shown)".into(),
             Some(Self::Renamed(new)) => format!("(renamed the room to {})", new.title),
@@ -267,7 +267,7 @@ impl Content {
 impl Change {
     /// Describes the change in English, such as "Ben was invited".
     #[must_use]
-    pub fn in_words(self, name: &str, until: WallTime) -> String {
+    pub fn describe(self, name: &str, until: WallTime) -> String {
         let what = match self {
             Self::Joined => "joined",
             Self::Left => "left",

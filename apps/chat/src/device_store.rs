@@ -125,9 +125,9 @@ impl Records<'_> {
     /// restored later. Such a link is invalid. This is checked on read, because revoking a device
     /// cannot afford to scan all of the user's rooms.
     pub(crate) fn is_creator_revoked(&self, key: &PublicKey, link: &StoredInvitation) -> Outcome<bool> {
-        let maker = self.load(&keys::of_devices(DeviceRecordKind::LinkMaker, key))?.unwrap_or(link.by);
-        let maker: Option<Device> = self.load(&keys::device(&maker))?;
-        Ok(maker
+        let creator = self.load(&keys::of_devices(DeviceRecordKind::LinkCreator, key))?.unwrap_or(link.by);
+        let creator: Option<Device> = self.load(&keys::device(&creator))?;
+        Ok(creator
             .is_some_and(|Device { known, .. }| known.struck.is_some() || known.listed_since > link.created))
     }
 }

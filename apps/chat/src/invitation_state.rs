@@ -62,7 +62,7 @@ pub enum InvitationState {
 impl InvitationState {
     /// Returns a phrase that completes the sentence "this invitation ...".
     #[must_use]
-    pub const fn in_words(self) -> &'static str {
+    pub const fn describe(self) -> &'static str {
         match self {
             Self::Open => "works",
             Self::UsedUp => "is used up",

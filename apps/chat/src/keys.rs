@@ -151,7 +151,7 @@ pub(crate) fn room(room: &str) -> Vec<u8> {
 }
 
 /// Returns the start of a scan over the rooms after `room`, or over all rooms for `None`.
-pub(crate) fn behind_room(room: Option<&str>) -> Vec<u8> {
+pub(crate) fn after_room(room: Option<&str>) -> Vec<u8> {
     match room {
         Some(room) => key(ROOM, &[room.as_bytes(), &[0]]),
         None => key(ROOM, &[]),
@@ -177,7 +177,7 @@ pub(crate) fn member(room: &str, of: &PublicKey) -> Vec<u8> {
 }
 
 /// Returns the start of a scan over a room's members after `of`, or over all members for `None`.
-pub(crate) fn behind_member(room: &str, of: Option<&PublicKey>) -> Vec<u8> {
+pub(crate) fn after_member(room: &str, of: Option<&PublicKey>) -> Vec<u8> {
     match of {
         Some(of) => in_room(MEMBER, room, &[&of.0[..], &[0]].concat()),
         None => in_room(MEMBER, room, &[]),
@@ -273,8 +273,8 @@ pub(crate) enum QuotaKind {
     SharedBytes = 18,
 }
 
-pub(crate) fn quota(what: QuotaKind, whose: &[u8]) -> Vec<u8> {
-    key(QUOTA, &[&[what as u8], whose])
+pub(crate) fn quota(what: QuotaKind, owner: &[u8]) -> Vec<u8> {
+    key(QUOTA, &[&[what as u8], owner])
 }
 
 pub(crate) fn device(of: &PublicKey) -> Vec<u8> {
@@ -301,11 +301,11 @@ pub(crate) enum DeviceRecordKind {
     EncryptionKey = 4,
     /// The device that created an invitation link. Older links lack this record, and count as
     /// created by the user's first key.
-    LinkMaker = 5,
+    LinkCreator = 5,
 }
 
-pub(crate) fn of_devices(what: DeviceRecordKind, whose: &PublicKey) -> Vec<u8> {
-    key(OF_DEVICES, &[&[what as u8], &whose.0])
+pub(crate) fn of_devices(what: DeviceRecordKind, owner: &PublicKey) -> Vec<u8> {
+    key(OF_DEVICES, &[&[what as u8], &owner.0])
 }
 
 pub(crate) fn seat_of(member: &PublicKey) -> Vec<u8> {

@@ -35,7 +35,7 @@ mod keys;
 mod records;
 mod store;
 
-mod questions;
+mod queries;
 mod rules;
 
 mod chat;

@@ -389,7 +389,7 @@ impl ChatOperation {
     /// Returns true if a user name, room name or title in the operation contains part of an
     /// invitation link.
     #[must_use]
-    pub fn names_invitation(&self) -> bool {
+    pub fn refers_to_invitation(&self) -> bool {
         let name = match self {
             Self::RenameRoom { shown, .. } if Invitation::is_part(&shown.title) => return true,
             Self::Register { name } | Self::RedeemTicket { name, .. } => Some(name.as_str()),

@@ -54,7 +54,7 @@ pub enum Refusal {
     /// The operation would leave the room without an owner.
     LastOwner(String),
     /// The room cannot be claimed, because one of its owners is still active.
-    OwnerIsThere(String),
+    OwnerIsActive(String),
     /// The operation is not allowed in a direct message room, whose two members are fixed.
     RoomIsDirect,
     /// The room has no message with this index.
@@ -70,7 +70,7 @@ pub enum Refusal {
     /// A limit was reached. The text names the items that are limited.
     TooMany(&'static str),
     /// The invitation link is not valid, for the given reason.
-    TicketOver(InvitationState),
+    InvitationInvalid(InvitationState),
     /// The room does not exist, or the caller may not read it. The error does not reveal which.
     NotShown(String),
     /// The query asks for one user's private data, but is not signed.
@@ -107,12 +107,12 @@ impl Refusal {
             Self::Muted(..) => "muted",
             Self::Banned(..) => "banned",
             Self::LastOwner(_) => "last-owner",
-            Self::OwnerIsThere(_) => "not-gone",
+            Self::OwnerIsActive(_) => "not-gone",
             Self::RoomIsDirect => "room-is-sealed",
             Self::NoSuchMessage(..) | Self::NotEditable(..) => "no-such-message",
             Self::NoSuchFile => "no-such-file",
             Self::FileTooLong(_) | Self::QuotaUsedUp | Self::TooMany(_) => "too-many",
-            Self::TicketOver(_) => "revoked",
+            Self::InvitationInvalid(_) => "revoked",
             Self::InvitationNeeded => "invitation-needed",
             Self::SignatureMissing => "signature-missing",
             Self::Device(refusal) => refusal.code(),
@@ -152,7 +152,7 @@ impl Refusal {
             Self::LastOwner(room) => {
                 write!(f, "the room {} would have no owner: make somebody else one first", quoted(room))
             }
-            Self::OwnerIsThere(room) => {
+            Self::OwnerIsActive(room) => {
                 write!(f, "an owner of the room {} was here within 30 days: ask them", quoted(room))
             }
             Self::RoomIsDirect => f.write_str("a direct room is for its two people: open a room for more"),
@@ -172,8 +172,8 @@ impl Refusal {
             }
             Self::QuotaUsedUp => f.write_str("that was enough for one day: try again tomorrow"),
             Self::TooMany(what) => write!(f, "there are too many {what}"),
-            Self::TicketOver(state) => {
-                write!(f, "this invitation {}: ask whoever sent it for a new one", state.in_words())
+            Self::InvitationInvalid(state) => {
+                write!(f, "this invitation {}: ask whoever sent it for a new one", state.describe())
             }
             Self::InvitationNeeded => {
                 f.write_str("this chat is for the invited: ask somebody in it for a link, and open that")

@@ -90,7 +90,7 @@ impl EntryView {
     /// edits, reactions and system notices.
     #[must_use]
     pub fn is_message(&self) -> bool {
-        Content::is_said(&self.content)
+        Content::is_standalone(&self.content)
     }
 
     /// Reconstructs the possible encodings of the operation that posted this entry: `PostContent`,

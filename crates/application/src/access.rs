@@ -93,7 +93,7 @@ impl<'a> StateReader<'a> {
     /// order.
     #[must_use]
     pub fn prefix(&self, prefix: &[u8], limit: usize) -> Vec<(Vec<u8>, Vec<u8>)> {
-        self.range(prefix, &behind_prefix(prefix), limit)
+        self.range(prefix, &after_prefix(prefix), limit)
     }
 
     /// Rejects the current operation or query and rolls back its writes, whatever result it goes on
@@ -112,7 +112,7 @@ impl<'a> StateReader<'a> {
 
 /// Returns the smallest key greater than every key that starts with `prefix`, or an empty key if
 /// there is none.
-fn behind_prefix(prefix: &[u8]) -> Vec<u8> {
+fn after_prefix(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {
         if last < u8::MAX {

@@ -8,17 +8,17 @@ pub struct DutyCycle {
     /// The approximate amount of work between two pauses.
     work: Duration,
     /// The length of a pause, as a multiple of the preceding work time.
-    rests: u32,
+    pause_factor: u32,
     /// The time spent working since the last pause.
     done: Duration,
 }
 
 impl DutyCycle {
-    /// Creates a throttle that pauses after `work` has been spent working, for `rests` times as
-    /// long as the work took.
+    /// Creates a throttle that pauses after `work` has been spent working, for `pause_factor` times
+    /// as long as the work took.
     #[must_use]
-    pub const fn new(work: Duration, rests: u32) -> Self {
-        Self { work, rests, done: Duration::ZERO }
+    pub const fn new(work: Duration, pause_factor: u32) -> Self {
+        Self { work, pause_factor, done: Duration::ZERO }
     }
 
     /// Records `took` of work. Returns how long to pause if a pause is due.
@@ -27,6 +27,6 @@ impl DutyCycle {
         if self.done < self.work {
             return None;
         }
-        Some(std::mem::take(&mut self.done) * self.rests)
+        Some(std::mem::take(&mut self.done) * self.pause_factor)
     }
 }

@@ -6,7 +6,7 @@ use outvote::{Application, Home, Member, Network, Node, NodeHandle};
 use outvote_chat::terminal::escape_name;
 use outvote_command::address::addresses_for_link;
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::identities::Identities;
 use outvote_command::output::Output;
 use outvote_command::web_address::local_url;
@@ -87,7 +87,7 @@ impl Hooks for AppOption {
     }
 
     fn retirement_advice(&self, home: &Path) -> String {
-        let names = Identities::of(&HomeFolder { home: home.into() }).names();
+        let names = Identities::of(&HomeDir { home: home.into() }).names();
         let names: Vec<String> = names.iter().map(|name| escape_name(name).to_string()).collect();
         let directory = if names.is_empty() {
             "Its directory holds no chat keys, and can be deleted afterwards".into()

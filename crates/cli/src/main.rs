@@ -16,7 +16,7 @@ use clap::error::ErrorKind;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use output::Output;
 use outvote_command::{
-    address, cluster_report, connection, failure, files, home_folder, identities, output, pid1, sending,
+    address, cluster_report, connection, failure, files, home_dir, identities, output, pid1, sending,
     text_arguments,
 };
 use std::ffi::OsString;
@@ -110,7 +110,7 @@ fn command_parser() -> clap::Command {
         })
         .collect();
     let header = command.get_styles().get_header();
-    let heading = |words: &str| format!("{header}{words}:{header:#}\n");
+    let heading = |title: &str| format!("{header}{title}:{header:#}\n");
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{}{{subcommands}}\n\n{}{laboratory}\n{}{{options}}{{after-help}}",
         heading("Commands"),
@@ -123,16 +123,16 @@ fn command_parser() -> clap::Command {
 /// Parses the command line. Options without a command are passed to `demo`, as in `outvote --port
 /// 5000`.
 fn parsed() -> Result<Arguments, clap::Error> {
-    let words = command_line::with_help_last(std::env::args_os().collect());
-    let words = text_arguments::reorder(words, &Arguments::command());
-    command_line::parse(command_parser(), words).or_else(|error: clap::Error| {
+    let argv = command_line::with_help_last(std::env::args_os().collect());
+    let argv = text_arguments::reorder(argv, &Arguments::command());
+    command_line::parse(command_parser(), argv).or_else(|error: clap::Error| {
         if error.kind() != ErrorKind::UnknownArgument {
             return Err(error);
         }
-        let mut words: Vec<OsString> = std::env::args_os().collect();
-        words.insert(1, "demo".into());
+        let mut argv: Vec<OsString> = std::env::args_os().collect();
+        argv.insert(1, "demo".into());
         // If `demo` does not know the option either, report the original error.
-        command_line::parse(command_parser(), words).map_err(|as_demo| match as_demo.kind() {
+        command_line::parse(command_parser(), argv).map_err(|as_demo| match as_demo.kind() {
             ErrorKind::UnknownArgument => error,
             _ => as_demo,
         })

@@ -38,7 +38,7 @@ impl ClientDir {
 
     /// Creates the directory if necessary, and writes its committee file.
     pub fn install_committee(&self, text: &str) -> Result<(), Error> {
-        files::create_private_folder(&self.path)?;
+        files::create_private_dir(&self.path)?;
         files::replace_public(&self.path.join(OF_CLUSTER), text.as_bytes())
     }
 
@@ -50,7 +50,7 @@ impl ClientDir {
     /// Stores the URL that the user's invitation led to, for the links that they make later.
     pub fn set_web_address(&self, url: &str) -> Result<(), Error> {
         let path = self.path.join(WEB_ADDRESS);
-        path.parent().map_or(Ok(()), files::create_private_folder)?;
+        path.parent().map_or(Ok(()), files::create_private_dir)?;
         files::replace(&path, format!("{url}\n").as_bytes())
     }
 

@@ -17,7 +17,7 @@ pub const SECRETS_BYTES_MAX: u64 = 256 << 20;
 pub(crate) const NOTE_BYTES_MAX: u64 = 4096;
 
 /// Creates a directory, with any missing parents, that only its owner can access.
-pub fn create_private_folder(path: &Path) -> Result<(), Error> {
+pub fn create_private_dir(path: &Path) -> Result<(), Error> {
     DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|error| cannot("create", path, &error))
 }
 

@@ -70,7 +70,7 @@ pub fn text_of(dir: &ClientDir, latest: &LatestCommittee) -> String {
 /// Saves a committee for later connections.
 pub fn save(dir: &ClientDir, latest: &LatestCommittee) -> Result<(), Error> {
     let path = dir.saved_committee_path();
-    path.parent().map_or(Ok(()), files::create_private_folder)?;
+    path.parent().map_or(Ok(()), files::create_private_dir)?;
     files::replace_public(&path, text_of(dir, latest).as_bytes())
 }
 

@@ -138,7 +138,7 @@ impl Identities {
     /// Atomically saves a key for a name that has none. Returns false if a concurrent process saved
     /// one first, in which case that key stays.
     pub fn save(&self, name: &str, pair: &KeyPair) -> Result<bool, Error> {
-        files::create_private_folder(&self.dir)?;
+        files::create_private_dir(&self.dir)?;
         let path = self.path(name);
         let temporary = path.with_extension(format!("{}.new", std::process::id()));
         // Remove any leftover from an earlier process with the same process ID.

@@ -19,9 +19,9 @@ impl Driver {
                 }
                 self.on_link(now, replica, true);
             }
-            LinkEvent::Down(replica, why) => {
+            LinkEvent::Down(replica, reason) => {
                 let was_up = self.links.get_mut(replica.index()).is_some_and(|slot| {
-                    slot.last_error = Some(why.clone());
+                    slot.last_error = Some(reason.clone());
                     slot.queue.take().is_some()
                 });
                 if was_up {
@@ -30,7 +30,7 @@ impl Driver {
                 } else {
                     self.discovery.suspect_change(now);
                 }
-                self.fail_reports(replica, &why);
+                self.fail_reports(replica, &reason);
             }
             LinkEvent::Message(replica, message, _permit) => self.on_message(now, replica, *message),
         }

@@ -1,7 +1,7 @@
 //! Creates a command's runtime, and connects it to the cluster.
 
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use outvote::{Client, Committed, Finished, SessionKey, Ticket};
 pub use outvote_client_dir::connection::tunables;
 use outvote_client_dir::{Error, connection};
@@ -17,10 +17,10 @@ pub fn multi_thread_runtime() -> Result<Runtime, Failure> {
     Builder::new_multi_thread().enable_all().build().map_err(Failure::failed)
 }
 
-/// Connects to the cluster that `folder` belongs to. If a `signer` is given, its session is opened
-/// too.
-pub async fn connect(folder: &HomeFolder, signer: Option<SessionKey>) -> Result<Client, Failure> {
-    Ok(connection::connect(&folder.dir(), signer).await?)
+/// Connects to the cluster that `home_dir` belongs to. If a `signer` is given, its session is
+/// opened too.
+pub async fn connect(home_dir: &HomeDir, signer: Option<SessionKey>) -> Result<Client, Failure> {
+    Ok(connection::connect(&home_dir.dir(), signer).await?)
 }
 
 /// Converts a finished submission into a result. A rejection and a missed deadline become failures

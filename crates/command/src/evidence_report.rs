@@ -49,7 +49,7 @@ impl EvidenceChecker {
         let liar = committee.member(charge.accused)?;
         let current = self.committees.first()?.0.members.iter().position(|member| member == liar);
         Some(json!({
-            "id": proof.id().to_hex(), "accused": current, "rule": charge.rule.in_words(), "view": charge.view.0,
+            "id": proof.id().to_hex(), "accused": current, "rule": charge.rule.describe(), "view": charge.view.0,
             "sequence": charge.sequence.0, "epoch": committee.epoch().0, "accused_then": charge.accused.0,
             "accused_key": liar.consensus_key.to_hex(), "accused_code": newcomer_code(liar),
         }))

@@ -1,7 +1,7 @@
 //! The error type of commands: an exit code, and a message that says what failed and how to fix it.
 
 use crate::following::STALE_COMMITTEE;
-use crate::home_folder::no_committee_hint;
+use crate::home_dir::no_committee_hint;
 use crate::output::note;
 use outvote::{ClientError, OutboxError, load_committee};
 use outvote_client_dir::Error;

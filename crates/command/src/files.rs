@@ -16,8 +16,8 @@ pub const CONFIG_BYTES_MAX: u64 = 1 << 20;
 const PROOF_VALUES_MAX: usize = 200_000;
 
 /// Creates a directory that only its owner can access.
-pub fn create_private_folder(path: &Path) -> Result<(), Failure> {
-    Ok(files::create_private_folder(path)?)
+pub fn create_private_dir(path: &Path) -> Result<(), Failure> {
+    Ok(files::create_private_dir(path)?)
 }
 
 /// Atomically replaces a file, making it readable only by its owner.
@@ -58,9 +58,9 @@ pub fn cannot(action: &'static str, path: &Path, error: &io::Error) -> Failure {
 /// Reads a receipt or a piece of evidence. A file that cannot be one fails with exit code 1, as an
 /// invalid proof does.
 pub fn read_proof(path: &Path, bytes_max: usize) -> Result<String, Failure> {
-    let invalid = |why: &dyn Display| {
+    let invalid = |reason: &dyn Display| {
         Failure::failed(format!(
-            "{} is not a valid proof: {why}. Check that it is the right file",
+            "{} is not a valid proof: {reason}. Check that it is the right file",
             path.display()
         ))
     };

@@ -2,7 +2,7 @@
 
 use crate::cluster_report::{add_machine_names, gather};
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use outvote::LatestCommittee;
 pub use outvote_client_dir::following::FETCH_ADVICE;
 use outvote_client_dir::following::{self, find_from, save_if_possible, stored};
@@ -16,51 +16,51 @@ pub const STALE_COMMITTEE: &str = "the replicas report a membership change, but 
     for the committee's name, which `outvote committee show` prints on their machine, and run `outvote committee fetch --committee NAME`";
 
 /// See [`following::find`].
-pub async fn find(folder: &HomeFolder, also: &[String]) -> Result<LatestCommittee, Failure> {
-    Ok(following::find(&folder.dir(), also).await?)
+pub async fn find(home_dir: &HomeDir, also: &[String]) -> Result<LatestCommittee, Failure> {
+    Ok(following::find(&home_dir.dir(), also).await?)
 }
 
 /// See [`following::may_follow`].
-pub async fn may_follow(folder: &HomeFolder) -> Result<bool, Failure> {
-    Ok(following::may_follow(&folder.dir()).await?)
+pub async fn may_follow(home_dir: &HomeDir) -> Result<bool, Failure> {
+    Ok(following::may_follow(&home_dir.dir()).await?)
 }
 
 /// See [`following::text_of`].
-pub fn text_of(folder: &HomeFolder, latest: &LatestCommittee) -> String {
-    following::text_of(&folder.dir(), latest)
+pub fn text_of(home_dir: &HomeDir, latest: &LatestCommittee) -> String {
+    following::text_of(&home_dir.dir(), latest)
 }
 
 /// See [`following::save`].
-pub fn save(folder: &HomeFolder, latest: &LatestCommittee) -> Result<(), Failure> {
-    Ok(following::save(&folder.dir(), latest)?)
+pub fn save(home_dir: &HomeDir, latest: &LatestCommittee) -> Result<(), Failure> {
+    Ok(following::save(&home_dir.dir(), latest)?)
 }
 
 /// Returns the current committee and its members' status report, without writing any file.
-pub async fn survey(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
-    survey_from(folder, &stored(&folder.dir())?).await
+pub async fn survey(home_dir: &HomeDir) -> Result<(LatestCommittee, Value), Failure> {
+    survey_from(home_dir, &stored(&home_dir.dir())?).await
 }
 
 /// Like `survey`, but also saves the committee if it has changed.
-pub async fn survey_and_save(folder: &HomeFolder) -> Result<(LatestCommittee, Value), Failure> {
-    let known = stored(&folder.dir())?;
-    let (latest, report) = survey_from(folder, &known).await?;
+pub async fn survey_and_save(home_dir: &HomeDir) -> Result<(LatestCommittee, Value), Failure> {
+    let known = stored(&home_dir.dir())?;
+    let (latest, report) = survey_from(home_dir, &known).await?;
     // Compare with the file as it was before the survey, because a demo that started meanwhile may
     // have written newer addresses.
     if latest.file != known.file {
-        save_if_possible(&folder.dir(), &latest);
+        save_if_possible(&home_dir.dir(), &latest);
     }
     Ok((latest, report))
 }
 
 async fn survey_from(
-    folder: &HomeFolder,
+    home_dir: &HomeDir,
     known: &LatestCommittee,
 ) -> Result<(LatestCommittee, Value), Failure> {
     let file = known.file.clone();
     // Run both concurrently, because each waits for the timeout if a member hangs.
     let (latest, report) = tokio::join!(find_from(known, &[]), gather(file.clone()));
     let latest = latest?;
-    if latest.file.committee != file.committee && !seen::is_recent(folder) {
+    if latest.file.committee != file.committee && !seen::is_recent(home_dir) {
         return Err(Error::StaleCommittee.into());
     }
     let mut report = if latest.file == file { report? } else { gather(latest.file.clone()).await? };

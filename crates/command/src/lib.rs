@@ -13,7 +13,7 @@ pub mod time_format;
 
 // Arguments and input files.
 pub mod files;
-pub mod home_folder;
+pub mod home_dir;
 pub mod text_arguments;
 pub mod web_address;
 

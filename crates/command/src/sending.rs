@@ -1,7 +1,7 @@
 //! Sends a command's requests, and reports delays to the user.
 
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use crate::output::note;
 use outvote::{Client, Finished, OutboxEvent, Outcome};
 use outvote_client_dir::Error;
@@ -66,14 +66,14 @@ pub struct Sender {
 impl Sender {
     /// Creates a sender that uses `client`, or connects on demand if that is `None`.
     pub fn new(
-        folder: &HomeFolder,
+        home_dir: &HomeDir,
         identity: Identity,
         client: Option<Client>,
         next_time: String,
         on_outcome: OutcomeCallback,
     ) -> Result<Self, Failure> {
         let name = identity.name.clone();
-        let inner = sending::Sender::new(&folder.dir(), identity, client, move |event| match event {
+        let inner = sending::Sender::new(&home_dir.dir(), identity, client, move |event| match event {
             OutboxEvent::Delivered { operation, outcome, waited } if waited >= REPORT_AFTER => {
                 on_outcome(operation, outcome);
             }

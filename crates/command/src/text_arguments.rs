@@ -22,20 +22,20 @@ const END_OF_OPTIONS: &str = "--";
 
 /// Returns how many arguments precede a chat command's text, or `None` if the command takes no
 /// text.
-pub fn words_before_text(command: &str) -> Option<usize> {
+pub fn arguments_before_text(command: &str) -> Option<usize> {
     let found = WITH_TEXT.iter().find(|(names, ..)| *names == ["chat", command]);
     found.map(|(_, before, _)| *before)
 }
 
 /// Reorders the command line so that it is unambiguous: options first, then `--`, then the
 /// positional arguments.
-pub fn reorder(words: Vec<OsString>, program: &Command) -> Vec<OsString> {
-    let Some(Grammar { start, before_text, is_optional, options }) = find(&words, program) else {
-        return words;
+pub fn reorder(argv: Vec<OsString>, program: &Command) -> Vec<OsString> {
+    let Some(Grammar { start, before_text, is_optional, options }) = find(&argv, program) else {
+        return argv;
     };
-    let (mut before, mut arguments, mut at) = (words[..start].to_vec(), Vec::new(), start);
-    while at < words.len() {
-        let (word, rest) = (&words[at], &words[at..]);
+    let (mut before, mut arguments, mut at) = (argv[..start].to_vec(), Vec::new(), start);
+    while at < argv.len() {
+        let (word, rest) = (&argv[at], &argv[at..]);
         let is_expected = arguments.len() == before_text;
         if word == END_OF_OPTIONS && (!is_expected || rest.len() > 1) {
             arguments.extend_from_slice(&rest[1..]);
@@ -51,7 +51,7 @@ pub fn reorder(words: Vec<OsString>, program: &Command) -> Vec<OsString> {
             at += length;
         } else {
             // This is `--help` or an unknown option, so leave it to clap.
-            return words;
+            return argv;
         }
     }
     before.push(END_OF_OPTIONS.into());
@@ -73,14 +73,14 @@ struct Grammar {
     options: Options,
 }
 
-/// Returns the grammar of the command in `words`, if that command takes a text.
-fn find(words: &[OsString], program: &Command) -> Option<Grammar> {
+/// Returns the grammar of the command in `argv`, if that command takes a text.
+fn find(argv: &[OsString], program: &Command) -> Option<Grammar> {
     let mut options = Options::of(program);
-    let outer_at = options.skip_options(words, 1);
-    let outer = program.find_subcommand(words.get(outer_at)?)?;
+    let outer_at = options.skip_options(argv, 1);
+    let outer = program.find_subcommand(argv.get(outer_at)?)?;
     options.0.extend(Options::of(outer).0);
-    let inner_at = options.skip_options(words, outer_at + 1);
-    let inner = outer.find_subcommand(words.get(inner_at)?)?;
+    let inner_at = options.skip_options(argv, outer_at + 1);
+    let inner = outer.find_subcommand(argv.get(inner_at)?)?;
     let names = [outer.get_name(), inner.get_name()];
     let (_, before_text, is_optional) = *WITH_TEXT.iter().find(|(known, ..)| *known == names)?;
     options.0.extend(Options::of(inner).0);
@@ -98,13 +98,13 @@ impl Options {
 
     /// Returns how many leading words form a known option: 0, 1 for `--name=value`, or 2 for
     /// `--name value`.
-    fn length(&self, words: &[OsString]) -> usize {
-        let Some(first) = words.first().and_then(|word| word.to_str()) else { return 0 };
+    fn length(&self, argv: &[OsString]) -> usize {
+        let Some(first) = argv.first().and_then(|word| word.to_str()) else { return 0 };
         let (name, value) = first.split_once('=').map_or((first, None), |(name, value)| (name, Some(value)));
         if !self.0.iter().any(|known| known == name) {
             return 0;
         }
-        match (value, words.get(1)) {
+        match (value, argv.get(1)) {
             (Some(_), _) => 1,
             (None, Some(value)) if !looks_like_option(value) => 2,
             _ => 0,
@@ -112,16 +112,16 @@ impl Options {
     }
 
     /// Returns the index of the first word, from `at` on, that is not part of a known option.
-    fn skip_options(&self, words: &[OsString], mut at: usize) -> usize {
-        while let Some(rest) = words.get(at..).filter(|rest| self.length(rest) > 0) {
+    fn skip_options(&self, argv: &[OsString], mut at: usize) -> usize {
+        while let Some(rest) = argv.get(at..).filter(|rest| self.length(rest) > 0) {
             at += self.length(rest);
         }
         at
     }
 
     /// Returns true if the first word must be the text, because only options follow it.
-    fn is_only_text(&self, words: &[OsString]) -> bool {
-        let mut rest = &words[1..];
+    fn is_only_text(&self, argv: &[OsString]) -> bool {
+        let mut rest = &argv[1..];
         while self.length(rest) > 0 {
             rest = &rest[self.length(rest)..];
         }

@@ -2,7 +2,7 @@
 
 use crate::address::is_loopback_address;
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use outvote::{CommitteeFile, Home, NodeConfig};
 use outvote_client_dir::connection;
 use outvote_node::web_url;

@@ -94,7 +94,8 @@ pub(crate) fn checks_of_signed_change<V: Verify + ?Sized>(
     check_newcomers(verifier, committee, former_keys, change)?;
     let approvals = approvals.iter().map(|(id, signature)| approval(committee, change, *id, signature));
     let consents = change.come.iter().zip(consents);
-    let consents = consents.map(|(who, signature)| consent(committee, change, &who.consensus_key, signature));
+    let consents =
+        consents.map(|(name, signature)| consent(committee, change, &name.consensus_key, signature));
     approvals.chain(consents.map(Some)).collect::<Option<_>>().ok_or(ChangeError::BadSignature)
 }
 
@@ -140,8 +141,8 @@ pub(crate) fn check_epoch_change_after<V: Verify + ?Sized>(
     // H10: use the outgoing committee's keys and mode, and verify every signature even in
     // crash-tolerant mode.
     let commits = Keyring::new(committee.clone()).checks_of_certificate(&proof.certificate);
-    let spared = usize::from(planted::is_on(Bug::ProofOneCommitShort));
-    if !commits.is_some_and(|checks| all_valid(verifier, &checks[spared..])) {
+    let missing = usize::from(planted::is_on(Bug::ProofOneCommitShort));
+    if !commits.is_some_and(|checks| all_valid(verifier, &checks[missing..])) {
         return Err(EpochChangeError::NotCommitted);
     }
     let control = SignedChange::of(border).ok_or(ChangeError::NoChange)?;

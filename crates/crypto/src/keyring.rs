@@ -99,16 +99,16 @@ impl Keyring {
     #[must_use]
     pub fn checks_of_certificate(&self, certificate: &Certificate) -> Option<Vec<Check>> {
         // Q4: require q distinct members, whose votes differ only in the signer.
-        let is_sound = certificate.is_well_formed(self.quorum) && certificate.sequence.0 != 0;
-        is_sound.then(|| self.checks_of(&certificate.votes, |id| certificate.vote_of(id))).flatten()
+        let is_valid = certificate.is_well_formed(self.quorum) && certificate.sequence.0 != 0;
+        is_valid.then(|| self.checks_of(&certificate.votes, |id| certificate.vote_of(id))).flatten()
     }
 
     /// Returns the signatures to verify for a checkpoint certificate, or `None` if the certificate
     /// is malformed.
     #[must_use]
     pub fn checks_of_checkpoint(&self, certificate: &CheckpointCertificate) -> Option<Vec<Check>> {
-        let is_sound = certificate.is_well_formed(self.quorum) && certificate.sequence.0 != 0;
-        is_sound.then(|| self.checks_of(&certificate.votes, |id| certificate.vote_of(id))).flatten()
+        let is_valid = certificate.is_well_formed(self.quorum) && certificate.sequence.0 != 0;
+        is_valid.then(|| self.checks_of(&certificate.votes, |id| certificate.vote_of(id))).flatten()
     }
 
     /// Returns the signatures to verify for a timeout certificate, or `None` if the certificate is
@@ -116,8 +116,8 @@ impl Keyring {
     #[must_use]
     pub fn checks_of_timeout(&self, certificate: &TimeoutCertificate) -> Option<Vec<Check>> {
         let suspect = |id| Suspect { view: certificate.view, replica: id };
-        let is_sound = certificate.is_well_formed(self.quorum);
-        is_sound.then(|| self.checks_of(&certificate.votes, suspect)).flatten()
+        let is_valid = certificate.is_well_formed(self.quorum);
+        is_valid.then(|| self.checks_of(&certificate.votes, suspect)).flatten()
     }
 
     /// Returns a `Check` for each vote. `body_of` rebuilds the body that each voter must have

@@ -156,7 +156,7 @@ fn take(place: &Path, mode: u32) -> io::Result<Option<File>> {
     }
     let file = match OpenOptions::new().write(true).create_new(true).mode(mode).open(place) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => return Ok(None),
-        made => made?,
+        created => created?,
     };
     // Before we locked the file, another process may have mistaken it for a leftover and deleted
     // it.

@@ -3,7 +3,7 @@
 
 use clap::builder::{PathBufValueParser, Resettable, TypedValueParser as _};
 use clap::{Arg, Command};
-use outvote_command::home_folder::{expanded, is_set};
+use outvote_command::home_dir::{expanded, is_set};
 use std::any::TypeId;
 use std::path::PathBuf;
 

@@ -7,10 +7,10 @@ use outvote_client::MemberEntry;
 use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
 use outvote_command::files::{self, CONFIG_BYTES_MAX};
-use outvote_command::home_folder::{committee_text, lineage_at};
+use outvote_command::home_dir::{committee_text, lineage_at};
 use outvote_node::DemoReset;
 use outvote_node::atomic_file::DRAFT_ENDING;
-use outvote_node::new_folder::{self, NewDirectory};
+use outvote_node::new_directory::{self, NewDirectory};
 use outvote_session::borders::with_lineage;
 use outvote_session::committee_file::machine_names;
 use outvote_session::handovers::{handovers_in, with_handovers};
@@ -133,8 +133,8 @@ impl ClusterDir {
 
     /// Creates all replica directories, or none if anything fails.
     pub fn create(&self, cluster_settings: ClusterSettings) -> Result<CommitteeFile, Failure> {
-        let (file, folder) = self.make(cluster_settings, None)?;
-        folder.keep();
+        let (file, dir) = self.make(cluster_settings, None)?;
+        dir.keep();
         Ok(file)
     }
 
@@ -160,15 +160,15 @@ impl ClusterDir {
         if self.committee_path().is_file() {
             return Err(refused("already contains a cluster"));
         }
-        let mut folder =
+        let mut dir =
             NewDirectory::begin(&self.root, belongs_in_cluster_dir).map_err(|error| match error {
                 NodeError::HomeExists { .. } => refused("is not empty and does not contain a cluster"),
                 other => other.into(),
             })?;
         from.map_or(Ok(()), |from| from.check_disk_space(&self.root, count))?;
         let file = self.fill(cluster_settings, from)?;
-        folder.finish()?;
-        Ok((file, folder))
+        dir.finish()?;
+        Ok((file, dir))
     }
 
     fn fill(
@@ -212,7 +212,7 @@ impl ClusterDir {
             }
             files::replace_public(&path, text.as_bytes())?;
         }
-        files::create_private_folder(&self.root.join("client/identities"))
+        files::create_private_dir(&self.root.join("client/identities"))
     }
 
     /// Returns true if a request to restart the demo from scratch is due, and consumes that
@@ -243,7 +243,7 @@ impl ClusterDir {
     /// Marks the directory as a complete cluster, clearing any marker left by a process that was
     /// killed while creating or abandoning it.
     pub fn confirm(&self) {
-        new_folder::confirm(&self.root);
+        new_directory::confirm(&self.root);
     }
 
     /// Marks the cluster for replacement by the next one created here. Fails, leaving the cluster
@@ -251,29 +251,29 @@ impl ClusterDir {
     pub fn abandon(&self) -> Result<(), Failure> {
         // Take the lock, because another demo may have started here.
         let _held = self.lock()?;
-        if let Some(unrelated_file) = new_folder::unexpected_entry(&self.root, belongs_in_cluster_dir)? {
+        if let Some(unrelated_file) = new_directory::unexpected_entry(&self.root, belongs_in_cluster_dir)? {
             let unrelated_file = unrelated_file.display();
             return Err(Failure::failed(format!(
                 "cannot reset the demo, because {unrelated_file} does not belong to it. Move that file \
                  elsewhere and try again"
             )));
         }
-        new_folder::abandon(&self.root)?;
+        new_directory::abandon(&self.root)?;
         let path = self.committee_path();
         fs::remove_file(&path).map_err(|error| files::cannot("remove", &path, &error))
     }
 
     /// Locks the directory until the returned file is dropped or the process exits.
     pub fn lock(&self) -> Result<File, Failure> {
-        let folder = File::open(&self.root).map_err(|error| files::cannot("open", &self.root, &error))?;
-        match folder.try_lock() {
+        let dir = File::open(&self.root).map_err(|error| files::cannot("open", &self.root, &error))?;
+        match dir.try_lock() {
             Err(TryLockError::WouldBlock) => Err(Failure::failed(format!(
                 "a demo is already running in {}. Stop it, or choose another --home and another --port",
                 self.root.display()
             ))),
             // If the file system cannot lock the directory, each replica's own lock still prevents
             // duplicate processes.
-            Err(TryLockError::Error(_)) | Ok(()) => Ok(folder),
+            Err(TryLockError::Error(_)) | Ok(()) => Ok(dir),
         }
     }
 

@@ -25,8 +25,8 @@ const UNSUITABLE: [(i128, &str); 8] = [
 /// loses the state on power failure, and a network disk is a second machine that must be available
 /// and honest.
 #[cfg(target_os = "linux")]
-pub fn unsuitable_file_system(folder: &Path) -> Option<&'static str> {
-    let kind = i128::from(rustix::fs::statfs(folder).ok()?.f_type) & 0xffff_ffff;
+pub fn unsuitable_file_system(dir: &Path) -> Option<&'static str> {
+    let kind = i128::from(rustix::fs::statfs(dir).ok()?.f_type) & 0xffff_ffff;
     UNSUITABLE.iter().find(|(number, _)| *number == kind).map(|(_, name)| *name)
 }
 

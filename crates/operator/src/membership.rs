@@ -160,8 +160,8 @@ pub(crate) fn describe_fork(fork: &Value) -> String {
 }
 
 /// Returns all membership remarks for `outvote status`.
-pub(crate) fn remarks(report: &Value) -> Vec<String> {
-    let mut remarks = Vec::new();
+pub(crate) fn warnings(report: &Value) -> Vec<String> {
+    let mut warnings = Vec::new();
     let can_change = Votes::count(report).quorum_status() == QuorumStatus::Available;
     for replica in list(report, "replicas") {
         let (found, when) = match offline_text(replica) {
@@ -177,13 +177,13 @@ pub(crate) fn remarks(report: &Value) -> Vec<String> {
         } else {
             String::new()
         };
-        remarks.push(format!("{} {found}{fix}", replica_label(replica)));
+        warnings.push(format!("{} {found}{fix}", replica_label(replica)));
     }
-    remarks.extend(next_failure(report));
+    warnings.extend(next_failure(report));
     if is_unreachable(report) && report["demo"] != true {
-        remarks.push(format!("no replica responds. {FETCH_ADVICE}"));
+        warnings.push(format!("no replica responds. {FETCH_ADVICE}"));
     }
-    remarks.extend(list(report, "changes").map(|change| describe_change_with_fix(change, report)));
-    remarks.extend(list(report, "forks").map(describe_fork));
-    remarks
+    warnings.extend(list(report, "changes").map(|change| describe_change_with_fix(change, report)));
+    warnings.extend(list(report, "forks").map(describe_fork));
+    warnings
 }

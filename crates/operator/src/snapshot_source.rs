@@ -34,8 +34,8 @@ impl SnapshotSource {
     }
 
     /// Returns true if a cluster with these handovers started from exactly this snapshot.
-    pub fn led_to(&self, handovers: &[Handover]) -> bool {
-        self.snapshot.led_to(handovers)
+    pub fn is_origin_of(&self, handovers: &[Handover]) -> bool {
+        self.snapshot.is_origin_of(handovers)
     }
 
     /// Creates the successor cluster's committee file, and returns it with the chain of handovers
@@ -60,12 +60,12 @@ impl SnapshotSource {
     }
 
     /// Checks in advance that the disk has space for `homes` replica directories.
-    pub fn check_disk_space(&self, folder: &Path, homes: usize) -> Result<(), Failure> {
+    pub fn check_disk_space(&self, dir: &Path, homes: usize) -> Result<(), Failure> {
         let bytes = std::fs::metadata(&self.path).map(|file| file.len()).unwrap_or_default();
         let needed = bytes.saturating_mul(DATABASE_OVERHEAD_FACTOR).saturating_add(REPLICA_DIR_BYTES);
         let needed = needed.saturating_mul(homes as u64);
         // If the free space is unknown, continue. A full disk will cause an error later.
-        let Ok(disk) = rustix::fs::statvfs(folder) else { return Ok(()) };
+        let Ok(disk) = rustix::fs::statvfs(dir) else { return Ok(()) };
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         if free >= needed {
             return Ok(());
@@ -75,7 +75,7 @@ impl SnapshotSource {
             "not enough disk space: {homes} replica directories with the state in {} need about \
              {needed} MiB, but {} has only {free} MiB free. Choose a directory on another disk",
             self.path.display(),
-            folder.display()
+            dir.display()
         )))
     }
 
@@ -87,14 +87,17 @@ impl SnapshotSource {
         handovers: &[Handover],
     ) -> Result<(), Failure> {
         let homes: Vec<Home> = homes.iter().map(Home::new).collect();
-        let copied =
-            with_spinner("copying the state", |tell| self.snapshot.fill(&homes, committee, handovers, tell));
+        let copied = with_spinner("copying the state", |on_progress| {
+            self.snapshot.fill(&homes, committee, handovers, on_progress)
+        });
         Ok(copied?)
     }
 
     /// Restores a cluster's initial state into one replica directory.
     pub fn restore(&self, home: &Home) -> Result<(), Failure> {
-        Ok(with_spinner("copying the state", |tell| self.snapshot.restore_telling(home, tell))?)
+        Ok(with_spinner("copying the state", |on_progress| {
+            self.snapshot.restore_with_progress(home, on_progress)
+        })?)
     }
 }
 

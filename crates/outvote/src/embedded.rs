@@ -38,17 +38,14 @@ pub struct Embedded {
 }
 
 impl Embedded {
-    /// Runs an application on the data in `folder`. On first use, creates the keys, the committee
+    /// Runs an application on the data in `dir`. On first use, creates the keys, the committee
     /// file and the configuration.
     ///
     /// # Errors
     /// Fails if the directory is in use, contains something other than a single-replica cluster, or
     /// has lost the replica's persisted voting state.
-    pub async fn open<A: Application>(
-        folder: impl AsRef<Path>,
-        application: A,
-    ) -> Result<Self, ClusterError> {
-        Self::open_with(folder, |home| Node::open(home, application)).await
+    pub async fn open<A: Application>(dir: impl AsRef<Path>, application: A) -> Result<Self, ClusterError> {
+        Self::open_with(dir, |home| Node::open(home, application)).await
     }
 
     /// Like `open`, but `make` builds the node, for example to add your own [routes](Node::routes).
@@ -56,10 +53,10 @@ impl Embedded {
     /// # Errors
     /// See [`Embedded::open`].
     pub async fn open_with(
-        folder: impl AsRef<Path>,
+        dir: impl AsRef<Path>,
         make: impl FnOnce(Home) -> Result<Node, NodeError>,
     ) -> Result<Self, ClusterError> {
-        let home = Home::new(folder.as_ref());
+        let home = Home::new(dir.as_ref());
         let lock = if home.committee().is_file() {
             lock_directory(home.root())?
         } else {
@@ -94,9 +91,9 @@ impl Embedded {
     /// # Errors
     /// Fails if the directory already has contents, or if the snapshot is incomplete or corrupt. A
     /// failed call leaves no files behind.
-    pub fn create_from(folder: impl AsRef<Path>, snapshot: &Snapshot) -> Result<(), SnapshotError> {
+    pub fn create_from(dir: impl AsRef<Path>, snapshot: &Snapshot) -> Result<(), SnapshotError> {
         let any = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-        let (_, _, created) = Home::make_with(folder.as_ref(), any, any, |home, keys| {
+        let (_, _, created) = Home::make_with(dir.as_ref(), any, any, |home, keys| {
             let (members, parameters) = (vec![entry(keys, any)], Parameters::default());
             let text = snapshot.successor(Mode::Federated, members, false, parameters)?;
             let path = home.committee();
@@ -175,26 +172,26 @@ fn bind_error(network: &Network, source: io::Error) -> NodeError {
 }
 
 /// Atomically creates the replica directory for a committee with one member, and returns its lock.
-fn create_directory(folder: &Path) -> Result<File, ClusterError> {
+fn create_directory(dir: &Path) -> Result<File, ClusterError> {
     let (salt, any) = (salt()?, SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
-    let (_, _, created) = Home::make_with(folder, any, any, |home, keys| {
+    let (_, _, created) = Home::make_with(dir, any, any, |home, keys| {
         let members = vec![entry(keys, any)];
         let file = CommitteeFile::create_in(Mode::Federated, members, salt, false, Parameters::default());
         home.install(&file.map_err(|error| NodeError::Committee { path: home.committee(), error })?)
     })?;
     match created.keep() {
         Some(lock) => Ok(lock),
-        None => lock_directory(folder),
+        None => lock_directory(dir),
     }
 }
 
 /// Locks the directory exclusively until the returned file is dropped.
-fn lock_directory(folder: &Path) -> Result<File, ClusterError> {
-    let lock = File::open(folder)?;
+fn lock_directory(dir: &Path) -> Result<File, ClusterError> {
+    let lock = File::open(dir)?;
     match lock.try_lock() {
         Err(TryLockError::WouldBlock) => Err(ClusterError::Committee(format!(
             "{} is already in use; stop the other program or `Embedded` that has it open",
-            folder.display()
+            dir.display()
         ))),
         // If the file system cannot lock the directory, the replica's own lock still protects its
         // data.

@@ -57,7 +57,7 @@ pub(crate) const OPERATIONS_WEIGHT: usize = 32;
 pub(crate) const UNEXECUTED_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// The maximum number of bytes queued for execution. This leaves room for the eight 4 MiB blocks
 /// that may be in flight when the leader pauses.
-pub(crate) const HANDED_BYTES_MAX: usize = 96 * 1024 * 1024;
+pub(crate) const QUEUED_BYTES_MAX: usize = 96 * 1024 * 1024;
 /// The maximum number of pooled requests per session from this replica's own clients.
 pub(crate) const REQUESTS_PER_SESSION: usize = 64;
 /// Requests from dropped blocks return to the pool only while their session has fewer than this

@@ -13,7 +13,7 @@ pub(crate) enum FetchKind {
     /// One block, or some of its batches.
     Piece,
     /// A range of blocks, or a part of the state.
-    Stretch,
+    Range,
 }
 
 /// This replica's knowledge of one peer.
@@ -67,14 +67,14 @@ impl Peer {
     }
 
     /// Counts a fetch, and returns true if it is within this second's rate limit for its kind.
-    pub(crate) const fn may_fetch(&mut self, now: Instant, kind: FetchKind, most: u32) -> bool {
+    pub(crate) const fn may_fetch(&mut self, now: Instant, kind: FetchKind, max: u32) -> bool {
         if now.since(self.fetch_period) >= PERFORMANCE_PERIOD_US {
             self.fetch_period = now;
             self.fetches = [0; 2];
         }
         let count = &mut self.fetches[kind as usize];
         *count = count.saturating_add(1);
-        *count <= most
+        *count <= max
     }
 }
 

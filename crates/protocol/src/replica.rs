@@ -279,8 +279,8 @@ impl Replica {
     /// Returns the highest sequence number that may be proposed or prepared before the next commit
     /// (N1, N7).
     pub(crate) fn slots_end(&self) -> Sequence {
-        let most = self.config.tunables.in_flight_max.max(1);
-        let end = self.chain.committed.plus(most).min(self.window_end());
+        let max = self.config.tunables.in_flight_max.max(1);
+        let end = self.chain.committed.plus(max).min(self.window_end());
         // Always allow one block above the view's base, which may already be K slots ahead. Old
         // blocks are never voted for again (N10), so only a new block on top can commit them.
         end.max(self.current.base.next())

@@ -155,7 +155,7 @@ impl Replica {
             Event::Tick => self.feed(at, Input::Tick, &mut actions),
         }
         self.has_stepped = true;
-        self.counters.signatures_made = self.signer.made();
+        self.counters.signatures_made = self.signer.signature_count();
         actions
     }
 
@@ -167,7 +167,7 @@ impl Replica {
         let waits = self.gate.only_commit();
         if let Some(vote) = waits.filter(|vote| self.rules.may_sign(&Draft::Commit(*vote))) {
             self.signer.sign_ahead(vote);
-            self.counters.signatures_made = self.signer.made();
+            self.counters.signatures_made = self.signer.signature_count();
         }
     }
 

@@ -14,18 +14,18 @@ pub(crate) struct Signer {
     domain: Domain,
     me: ReplicaId,
     /// The number of signatures created so far.
-    made: u64,
+    signature_count: u64,
     /// A COMMIT that was signed in advance while it waits for the disk.
     ahead: Option<Signed<Vote>>,
 }
 
 impl Signer {
     pub(crate) const fn new(scheme: Arc<dyn Scheme>, domain: Domain, me: ReplicaId) -> Self {
-        Self { scheme, domain, me, made: 0, ahead: None }
+        Self { scheme, domain, me, signature_count: 0, ahead: None }
     }
 
-    pub(crate) const fn made(&self) -> u64 {
-        self.made
+    pub(crate) const fn signature_count(&self) -> u64 {
+        self.signature_count
     }
 
     /// Signs a message body that names this replica as its signer.
@@ -37,7 +37,7 @@ impl Signer {
     /// Like `sign`, but takes the body's precomputed digest.
     fn sign_as<B: Signable>(&mut self, body: B, digest: &Digest) -> Signed<B> {
         assert_eq!(body.signer(), self.me, "a replica was about to sign as another replica");
-        self.made = self.made.saturating_add(1);
+        self.signature_count = self.signature_count.saturating_add(1);
         // M2: a signature covers the domain, the message kind and the digest of the canonical body.
         let signature = self.scheme.sign(&self.domain.signing_bytes(body.kind(), digest));
         Signed::new(body, signature)

@@ -31,12 +31,12 @@ pub fn lineage_in(text: &str) -> Result<Lineage, CommitteeFileError> {
 /// H12: verifies that the file's proofs lead from genesis to `committee`. The cluster ID that a
 /// later committee claims proves nothing by itself.
 pub(crate) fn check(top: &Fields<'_>, committee: &Committee) -> Result<Lineage, CommitteeFileError> {
-    let invalid = |why: &dyn std::fmt::Display| {
+    let invalid = |reason: &dyn std::fmt::Display| {
         let advice = "Get the file again with `outvote committee fetch`";
         top.bad(
             KEY,
             &format!(
-                "does not prove that this committee descends from the cluster's first committee ({why}). \
+                "does not prove that this committee descends from the cluster's first committee ({reason}). \
                  {advice}"
             ),
         )

@@ -216,9 +216,9 @@ impl CommitteeFile {
         // error, because the size may only suit the original mode.
         let is_first = committee.epoch == Epoch(0);
         if is_first && written == (Committee { mode: mode.other(), ..committee.clone() }).cluster_id() {
-            let (here, made) = (mode.name(), mode.other().name());
+            let (here, other_mode) = (mode.name(), mode.other().name());
             let problem = format!(
-                "is \"{here}\", but this cluster was created as \"{made}\". Restore the original value, \
+                "is \"{here}\", but this cluster was created as \"{other_mode}\". Restore the original value, \
                  because editing this file cannot change the mode"
             );
             return Err(top.bad("mode", &problem));

@@ -158,7 +158,7 @@ impl Pool {
         if let Outcome::Committed(committed) = &outcome {
             self.record_seen(committed.sequence);
         }
-        let is_behind = matches!(&outcome, Outcome::Rejected(why) if why.code == NONCE_REUSED_CODE);
+        let is_behind = matches!(&outcome, Outcome::Rejected(reason) if reason.code == NONCE_REUSED_CODE);
         if is_behind && !self.next_nonces.contains_key(&request_id.session) {
             // Another program with this key may have used many more nonces. Fetch the next nonce
             // again, so that later requests are not rejected too.
@@ -190,7 +190,7 @@ impl Pool {
         // An ordered query produces no `Finished`, so emit `Late` to wake callers that are waiting
         // for room in this session.
         self.outputs.push(Output::Late { request_id });
-        let is_displaced = matches!(&outcome, Outcome::Rejected(why) if why.code == NONCE_REUSED_CODE);
+        let is_displaced = matches!(&outcome, Outcome::Rejected(reason) if reason.code == NONCE_REUSED_CODE);
         if is_displaced && let Some(query) = self.queries.get_mut(&id) {
             // E5: the query lost its nonce to another request. It has no side effects, so its timer
             // can safely submit it again.

@@ -202,7 +202,7 @@ impl Pool {
             return;
         };
         if query.has_subset_responded(quorum) {
-            self.ask_the_others(id);
+            self.query_remaining_replicas(id);
         } else if query.is_exhausted(quorum) {
             self.order_query(now, id);
         } else if let Some(message) = query.next_round(id, quorum) {

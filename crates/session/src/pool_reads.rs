@@ -11,7 +11,7 @@ use outvote_types::{Answer, Instant, PublicKey, ReplicaId, Signature, Signed};
 
 /// The number of queries in flight at which reads start going to only `f + 1` replicas first. With
 /// fewer, the saved work is not worth the risk of waiting for a slow replica.
-const COMPANY: usize = 8;
+const TARGETED_READS_FROM: usize = 8;
 /// The lower and upper bound, in milliseconds, on how long to wait for the first `f + 1` replicas
 /// before asking the others. Within these bounds, the wait is twice the latency of a recent read
 /// sent to all replicas, which a liar cannot prolong. A fixed wait would double the queries to a
@@ -83,7 +83,7 @@ impl Pool {
         self.reads.turn = self.reads.turn.wrapping_add(1);
         let first = self.reads.turn.checked_rem(reachable.len()).unwrap_or(0);
         reachable.rotate_left(first);
-        let has_choice = self.queries.len() >= COMPANY && reachable.len() > quorum.weak();
+        let has_choice = self.queries.len() >= TARGETED_READS_FROM && reachable.len() > quorum.weak();
         for (now, id) in core::mem::take(&mut self.reads.fresh) {
             let Some(query) = self.queries.get_mut(&id) else { continue };
             let Some(message) = query.message(id, quorum) else { continue };
@@ -106,10 +106,10 @@ impl Pool {
     /// Falls back to all replicas because the first `f + 1` did not all respond in time.
     pub(crate) fn on_late_read(&mut self, now: Instant, id: u64) {
         self.reads.broadcast_until = after_ms(now, BROADCAST_PERIOD_MS);
-        self.ask_the_others(id);
+        self.query_remaining_replicas(id);
     }
 
-    pub(crate) fn ask_the_others(&mut self, id: u64) {
+    pub(crate) fn query_remaining_replicas(&mut self, id: u64) {
         let quorum = self.keyring().quorum();
         let Some(query) = self.queries.get_mut(&id) else { return };
         let Some(few) = query.few.take() else { return };

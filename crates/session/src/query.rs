@@ -165,10 +165,11 @@ impl Query {
     /// sequence numbers.
     pub(crate) fn decided(&self, quorum: Quorum) -> Option<Answered> {
         let floor = self.floor(quorum)?;
-        let words = || self.answers.values().filter(|(outcome, _)| outcome.body.sequence >= floor);
-        words().find_map(|(first, answer)| {
-            let alike = words().filter(|(outcome, _)| outcome.body.answer == first.body.answer);
-            let mut proof: Vec<Signed<SignedOutcome>> = alike.map(|(outcome, _)| outcome.clone()).collect();
+        let responses = || self.answers.values().filter(|(outcome, _)| outcome.body.sequence >= floor);
+        responses().find_map(|(first, answer)| {
+            let matching = responses().filter(|(outcome, _)| outcome.body.answer == first.body.answer);
+            let mut proof: Vec<Signed<SignedOutcome>> =
+                matching.map(|(outcome, _)| outcome.clone()).collect();
             proof.dedup_by_key(|outcome| outcome.body.replica);
             if proof.len() < quorum.weak() {
                 return None;

@@ -87,8 +87,8 @@ impl Tally {
     /// Returns true if more than `liars` replicas disagree with the most common claim. That should
     /// be impossible, because honest replicas all make the same claim.
     pub(crate) fn is_contradicted(&self, liars: usize) -> bool {
-        let alike = |first: &Claim| self.claims.iter().filter(|claim| claim.matches(first)).count();
-        self.claims.len() > self.claims.iter().map(alike).max().unwrap_or(0) + liars
+        let matching = |first: &Claim| self.claims.iter().filter(|claim| claim.matches(first)).count();
+        self.claims.len() > self.claims.iter().map(matching).max().unwrap_or(0) + liars
     }
 
     /// Returns the claims that match `first`.

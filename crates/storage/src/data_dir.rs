@@ -25,7 +25,7 @@ const OWNER_DRAFT: &str = "CLUSTER.new";
 const OWNER_MAX_BYTES: usize = 256;
 const LOCK_FILE: &str = "LOCK";
 const STATE_FILE: &str = "state.redb";
-const STATE_ASIDE_FILE: &str = "state.redb.damaged";
+const QUARANTINED_STATE_FILE: &str = "state.redb.damaged";
 const STATE_DRAFT: &str = "state.redb.new";
 /// How long to wait for a lock that this same process took earlier. A child process holds copies of
 /// all locks between fork and exec, even ones released meanwhile. A replica restarted at that
@@ -110,15 +110,15 @@ impl DataDir {
     ///
     /// Returns the new path. Returns `None` and does nothing if an earlier damaged database is
     /// still there, because repeated corruption needs an operator's attention.
-    pub fn set_state_aside(&self) -> Result<Option<PathBuf>, StorageError> {
-        let aside = self.path.join(STATE_ASIDE_FILE);
-        if aside.exists() {
+    pub fn quarantine_state(&self) -> Result<Option<PathBuf>, StorageError> {
+        let quarantined = self.path.join(QUARANTINED_STATE_FILE);
+        if quarantined.exists() {
             return Ok(None);
         }
-        std::fs::rename(self.state_path(), &aside)
+        std::fs::rename(self.state_path(), &quarantined)
             .map_err(|error| StorageError::io("rename", self.state_path().display(), &error))?;
         sync_dir(&self.path)?;
-        Ok(Some(aside))
+        Ok(Some(quarantined))
     }
 
     /// Returns the temporary path at which a new state database is built.

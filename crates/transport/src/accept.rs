@@ -161,9 +161,9 @@ impl Listener {
             return Err("this node does not accept clients".into());
         }
         let place = self.admission.client(remote.ip()).ok_or("too many clients")?;
-        let mut stream = start.into_stream(self.side.clients.clone()).await.map_err(in_words)?;
+        let mut stream = start.into_stream(self.side.clients.clone()).await.map_err(to_text)?;
         stream.get_mut().0.trust(CLIENT_READ_BYTES);
-        stream.get_ref().0.bound(&self.shared.limits).map_err(in_words)?;
+        stream.get_ref().0.bound(&self.shared.limits).map_err(to_text)?;
         Ok(Admitted::Client(place, TlsStream::Server(stream)))
     }
 
@@ -205,7 +205,7 @@ impl Listener {
         match admitted {
             Admitted::Knocked => {}
             Admitted::Member(peer, class, stream) => {
-                self.admission.meet(peer, remote.ip());
+                self.admission.record_address(peer, remote.ip());
                 link::serve(&self.shared, peer, class, stream).await;
             }
             Admitted::Client(place, stream) => {

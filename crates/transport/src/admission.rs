@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 const IDLE_MIN_S: u64 = 10;
 /// Even an active client can be evicted if its address has this many more connections than the
 /// newcomer's, because an attacker can cheaply appear active.
-const CROWD_MIN: usize = 64;
+const EXCESS_CONNECTIONS_MIN: usize = 64;
 /// An address may use at most this multiple of the handshake capacity that it leaves free. The free
 /// share is added on top of the per-address limit, so that many honest clients behind one address
 /// still get the full limit.
@@ -93,12 +93,12 @@ pub(crate) struct HandshakePermit {
     /// Set if the slot is one of those reserved for a replica's address.
     _of_members: Option<OwnedSemaphorePermit>,
     /// Set if the slot is from the shared pool, with the address that it is counted against.
-    of_strangers: Option<(Arc<Mutex<UnknownAddresses>>, IpAddr)>,
+    shared_pool: Option<(Arc<Mutex<UnknownAddresses>>, IpAddr)>,
 }
 
 impl Drop for HandshakePermit {
     fn drop(&mut self) {
-        if let Some((strangers, from)) = &self.of_strangers {
+        if let Some((strangers, from)) = &self.shared_pool {
             lock(strangers).under_way.remove(*from);
         }
     }
@@ -116,7 +116,7 @@ struct Reserved {
 struct Members {
     reserved: BTreeMap<IpAddr, Reserved>,
     /// Each replica's most recent address that is not in the configuration.
-    met: BTreeMap<ReplicaId, IpAddr>,
+    last_addresses: BTreeMap<ReplicaId, IpAddr>,
 }
 
 /// Resolves when a client is evicted to make room for another.
@@ -176,7 +176,7 @@ impl Admission {
         let (mut members, ip) = (lock(&self.members), ip.to_canonical());
         // If a replica connected from here before the DNS lookup finished, keep the reservation
         // even when that replica moves.
-        members.met.retain(|_, met| *met != ip);
+        members.last_addresses.retain(|_, address| *address != ip);
         self.reserve(&mut members, ip);
     }
 
@@ -187,16 +187,17 @@ impl Admission {
 
     /// Reserves capacity for the address from which a replica has authenticated. That address may
     /// differ from the configured one because of NAT, or the DNS lookup may have failed at startup.
-    pub(crate) fn meet(&self, member: ReplicaId, ip: IpAddr) {
+    pub(crate) fn record_address(&self, member: ReplicaId, ip: IpAddr) {
         let (mut members, ip) = (lock(&self.members), ip.to_canonical());
-        let is_listed = members.reserved.contains_key(&ip) && !members.met.values().any(|met| *met == ip);
+        let is_listed = members.reserved.contains_key(&ip)
+            && !members.last_addresses.values().any(|address| *address == ip);
         if is_listed {
             return;
         }
         // B1: keep one such address per replica, even if a liar has many. Release the old one only
         // if no other replica shares it.
-        if let Some(before) = members.met.insert(member, ip)
-            && !members.met.values().any(|met| *met == before)
+        if let Some(before) = members.last_addresses.insert(member, ip)
+            && !members.last_addresses.values().any(|address| *address == before)
         {
             members.reserved.remove(&before);
         }
@@ -204,20 +205,20 @@ impl Admission {
     }
 
     /// Acquires a handshake slot. If it returns `None`, the caller closes the connection unread.
-    /// `is_here` means that the connection comes from this machine.
-    pub(crate) fn handshake(&self, ip: IpAddr, is_here: bool) -> Option<HandshakePermit> {
+    /// `is_local` means that the connection comes from this machine.
+    pub(crate) fn handshake(&self, ip: IpAddr, is_local: bool) -> Option<HandshakePermit> {
         let (mut members, from) = (lock(&self.members), network(ip));
         let own = members.reserved.get_mut(&ip.to_canonical());
         let is_member = own.is_some();
         if let Some(own) = own {
             // F-X02: rate-limit replicas too, because they may be faulty. A local process is
             // exempt, since it can use up the CPU anyway.
-            if !is_here && !own.rate.allows(from, self.rate_max) {
+            if !is_local && !own.rate.allows(from, self.rate_max) {
                 return None;
             }
             // F-X01: each replica's address has its own slots, which no other host can take.
             if let Ok(place) = own.places.clone().try_acquire_owned() {
-                return Some(HandshakePermit { _of_members: Some(place), of_strangers: None });
+                return Some(HandshakePermit { _of_members: Some(place), shared_pool: None });
             }
         }
         drop(members);
@@ -230,8 +231,8 @@ impl Admission {
             strangers.under_way.remove(from);
             return None;
         }
-        let of_strangers = Some((Arc::clone(&self.strangers), from));
-        Some(HandshakePermit { _of_members: None, of_strangers })
+        let shared_pool = Some((Arc::clone(&self.strangers), from));
+        Some(HandshakePermit { _of_members: None, shared_pool })
     }
 
     /// Advances the idle clock. Call this once per second.
@@ -263,12 +264,12 @@ impl Admission {
 /// whose address has `own`. The newcomer's address never ends up with more than the other, so a
 /// flood cannot evict anybody and two addresses cannot keep evicting each other.
 fn evict_idle(seats: &mut ClientSlots, own: usize, now_s: u64) -> bool {
-    let crowds = seats.values_mut().map(|crowd| (crowd.len(), crowd));
-    let Some(crowd) = largest_above(crowds, own + 1) else { return false };
+    let by_address = seats.values_mut().map(|crowd| (crowd.len(), crowd));
+    let Some(crowd) = largest_above(by_address, own + 1) else { return false };
     let idlest =
         crowd.iter().enumerate().map(|(at, seat)| (seat.used_at_s.load(Ordering::Relaxed), at)).min();
     let Some((used_at_s, at)) = idlest else { return false };
-    let may = now_s.saturating_sub(used_at_s) > IDLE_MIN_S || crowd.len() > own + CROWD_MIN;
+    let may = now_s.saturating_sub(used_at_s) > IDLE_MIN_S || crowd.len() > own + EXCESS_CONNECTIONS_MIN;
     if may {
         crowd.remove(at);
     }

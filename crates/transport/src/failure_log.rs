@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 /// The maximum number of distinct reasons logged per period for unknown hosts. They can invent
 /// reasons by presenting new keys, and must neither fill the disk nor crowd out the replicas'
 /// reasons.
-const STRANGERS_REASONS_MAX: usize = 64;
+const UNKNOWN_HOST_REASONS_MAX: usize = 64;
 /// The corresponding limit for each replica, because a liar can vary its reasons too.
 const MEMBERS_REASONS_MAX: usize = 8;
 /// A reason that persists is logged again after this long.
@@ -18,7 +18,7 @@ const PERIOD: Duration = Duration::from_secs(600);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FailureReason {
     /// The other side presented no replica's key.
-    Stranger(String),
+    UnknownHost(String),
     /// The other side is the replica with this ID.
     Member(ReplicaId, String),
 }
@@ -28,20 +28,20 @@ impl FailureReason {
     #[must_use]
     pub fn words(&self) -> &str {
         match self {
-            Self::Stranger(text) | Self::Member(_, text) => text,
+            Self::UnknownHost(text) | Self::Member(_, text) => text,
         }
     }
 }
 
 impl From<&str> for FailureReason {
     fn from(text: &str) -> Self {
-        Self::Stranger(text.into())
+        Self::UnknownHost(text.into())
     }
 }
 
 impl From<String> for FailureReason {
     fn from(text: String) -> Self {
-        Self::Stranger(text)
+        Self::UnknownHost(text)
     }
 }
 
@@ -87,7 +87,7 @@ impl FailureLog {
             logged.members.clear();
         }
         let (max, reasons) = match reason {
-            FailureReason::Stranger(_) => (STRANGERS_REASONS_MAX, &mut logged.strangers),
+            FailureReason::UnknownHost(_) => (UNKNOWN_HOST_REASONS_MAX, &mut logged.strangers),
             FailureReason::Member(id, _) => (MEMBERS_REASONS_MAX, logged.members.entry(*id).or_default()),
         };
         reasons.len() < max && reasons.insert(reason.words().to_owned())

@@ -104,7 +104,7 @@ impl FrameBuffer {
         if missing == 0 || length < LONG_FRAME_BYTES {
             return Ok(());
         }
-        let mut long = Vec::with_capacity(part.len() + room_ahead(part.len(), missing));
+        let mut long = Vec::with_capacity(part.len() + bytes_to_reserve(part.len(), missing));
         long.extend_from_slice(part);
         (self.long, self.missing) = (long, missing);
         self.bytes.clear();
@@ -118,7 +118,7 @@ impl FrameBuffer {
         frames: &mut Vec<Vec<u8>>,
     ) -> Result<bool, TransportError> {
         if self.long.len() == self.long.capacity() {
-            self.long.reserve_exact(room_ahead(self.long.len(), self.missing));
+            self.long.reserve_exact(bytes_to_reserve(self.long.len(), self.missing));
         }
         let mut rest = (&mut self.long).limit(self.missing);
         let count = reader.read_buf(&mut rest).await?;
@@ -145,7 +145,7 @@ impl FrameBuffer {
 
 /// M1: returns how much to allocate ahead for a large frame. A false length can reserve only as
 /// much as has actually arrived, or one step.
-fn room_ahead(came: usize, missing: usize) -> usize {
+fn bytes_to_reserve(came: usize, missing: usize) -> usize {
     missing.min(came.max(RESERVE_STEP_BYTES))
 }
 

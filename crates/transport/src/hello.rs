@@ -40,7 +40,7 @@ pub enum HelloRejection {
     /// The committees differ, in the parts with these names.
     OtherCluster(Vec<&'static str>),
     /// The wrong replica of the pair dialled or knocked.
-    NotYours,
+    WrongDirection,
 }
 
 const WELCOME: u8 = 1;
@@ -48,7 +48,7 @@ const OTHER_VERSION: u8 = 2;
 /// This code is followed by the responder's part digests, so that both sides can report the
 /// difference.
 const OTHER_CLUSTER: u8 = 3;
-const NOT_YOURS: u8 = 4;
+const WRONG_DIRECTION: u8 = 4;
 
 impl HelloRejection {
     /// Describes the rejection in a way that either side can log.
@@ -65,7 +65,7 @@ impl HelloRejection {
                 let parts = if parts.is_empty() { "unspecified fields".into() } else { parts.join(", ") };
                 format!("it belongs to another cluster: its committee file and ours differ in {parts}")
             }
-            Self::NotYours => {
+            Self::WrongDirection => {
                 "the connection was opened in the wrong direction: the member with the lower index must \
                  dial, and the other may only ask it to"
                     .into()
@@ -96,7 +96,7 @@ pub async fn greet<S: AsyncRead + AsyncWrite + Unpin>(
             stream.read_exact(&mut theirs).await?;
             Ok(Err(HelloRejection::OtherCluster(ours.differing(&theirs))))
         }
-        NOT_YOURS => Ok(Err(HelloRejection::NotYours)),
+        WRONG_DIRECTION => Ok(Err(HelloRejection::WrongDirection)),
         _ => Err(io::Error::new(io::ErrorKind::InvalidData, "the handshake response is not recognised")),
     }
 }
@@ -115,7 +115,7 @@ pub async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
         Ok(_) => vec![WELCOME],
         Err(HelloRejection::OtherVersion) => vec![OTHER_VERSION],
         Err(HelloRejection::OtherCluster(_)) => vec![OTHER_CLUSTER],
-        Err(HelloRejection::NotYours) => vec![NOT_YOURS],
+        Err(HelloRejection::WrongDirection) => vec![WRONG_DIRECTION],
     };
     if bytes == [OTHER_CLUSTER] {
         bytes.extend(ours.to_bytes());
@@ -145,7 +145,7 @@ async fn judge<S: AsyncRead + Unpin>(
             Err(HelloRejection::OtherCluster(ours.differing(&theirs)))
         }
         // In each pair, one replica may only dial and the other may only knock.
-        Some(class) if (class == Class::Knock) == is_theirs_to_dial => Err(HelloRejection::NotYours),
+        Some(class) if (class == Class::Knock) == is_theirs_to_dial => Err(HelloRejection::WrongDirection),
         Some(class) => Ok(class),
     })
 }

@@ -38,7 +38,7 @@ pub enum ExchangeOutcome {
         /// Whether the peer has just proved that a newer process is running with its key.
         has_proven: bool,
         /// A newer process with this replica's key that the peer claims to have seen.
-        younger_met: Option<Instance>,
+        newer_seen: Option<Instance>,
     },
     /// An older process is running with the peer's key, and the peer was sent the proof.
     PeerIsYounger {
@@ -73,9 +73,9 @@ impl InstanceExchange<'_> {
         if let (Some(elder), Some(_)) = (notice.other, notice.signature) {
             return Ok(ExchangeOutcome::PeerIsYounger { elder });
         }
-        let younger_met = received.other.filter(|other| self.own < *other);
+        let newer_seen = received.other.filter(|other| self.own < *other);
         let statement =
-            younger_met.map(|other| DuplicateProof::sign(self.key, &self.cluster.cluster, self.own, other));
+            newer_seen.map(|other| DuplicateProof::sign(self.key, &self.cluster.cluster, self.own, other));
         send(stream, &encode_signature(statement.map(|proof| proof.signature))).await?;
         let answer = decode_signature(&receive(stream).await?);
         let proof = notice.other.zip(answer).map(|(younger, signature)| DuplicateProof {
@@ -85,7 +85,7 @@ impl InstanceExchange<'_> {
         });
         let proof = proof.filter(|proof| proof.holds(self.peer_key, &self.cluster.cluster));
         let has_proven = proof.is_some_and(|proof| self.peer().keep(proof));
-        Ok(ExchangeOutcome::Fine { is_new, has_proven, younger_met })
+        Ok(ExchangeOutcome::Fine { is_new, has_proven, newer_seen })
     }
 
     /// Returns the older process with this replica's key, if the notice proves that one exists. A

@@ -239,8 +239,8 @@ impl Shared {
             peer: &slot.processes,
         };
         match introduction.make(stream).await? {
-            ExchangeOutcome::Fine { is_new, has_proven, younger_met } => {
-                if let Some(younger) = younger_met {
+            ExchangeOutcome::Fine { is_new, has_proven, newer_seen } => {
+                if let Some(younger) = newer_seen {
                     self.warn_of_younger(id, younger);
                 }
                 if has_proven {

@@ -117,11 +117,11 @@ impl Socket {
     }
 
     fn poll_fill(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let most = self.allowance.unwrap_or(usize::MAX).min(self.buffer.len());
-        if most == 0 {
+        let max = self.allowance.unwrap_or(usize::MAX).min(self.buffer.len());
+        if max == 0 {
             return self.poll_used_up(cx);
         }
-        let mut room = ReadBuf::new(&mut self.buffer[..most]);
+        let mut room = ReadBuf::new(&mut self.buffer[..max]);
         ready!(Pin::new(&mut self.inner).poll_read(cx, &mut room))?;
         (self.start, self.end) = (0, room.filled().len());
         if let Some(allowance) = self.allowance.as_mut() {

@@ -121,12 +121,12 @@ impl Change {
     /// # Errors
     /// Fails if a committee with the quorum sizes `present` may not make this change.
     pub fn quorum_after(&self, present: Quorum) -> Result<Quorum, ChangeError> {
-        let (leave, come) = (self.leave.len(), self.come.len());
+        let (leave, joining) = (self.leave.len(), self.come.len());
         if !self.leave.is_sorted_by(|a, b| a < b) || !self.leave.iter().all(|id| present.has(*id)) {
             return Err(ChangeError::Strangers);
         }
-        let next = Quorum::of(self.mode, present.n() - leave + come)?;
-        if leave == 0 && come == 0 && next == present {
+        let next = Quorum::of(self.mode, present.n() - leave + joining)?;
+        if leave == 0 && joining == 0 && next == present {
             return Err(ChangeError::Empty);
         }
         // H4: this limit ensures that an honest remaining replica has the epoch's final block, and
@@ -136,8 +136,8 @@ impl Change {
         }
         // H4: a single replica may add any number at once, because growing one by one would pass
         // through a committee of two, which tolerates no failure.
-        if come > next.changes_at_once() && present.n() > 1 {
-            return Err(ChangeError::TooManyCome { count: come, most: next.changes_at_once() });
+        if joining > next.changes_at_once() && present.n() > 1 {
+            return Err(ChangeError::TooManyCome { count: joining, most: next.changes_at_once() });
         }
         Ok(next)
     }

@@ -149,7 +149,7 @@ impl ToReplica {
     /// Returns true if an encoded message is a `Submit`. Looks only at the first byte, so it can be
     /// called before decoding.
     #[must_use]
-    pub fn brings_requests(encoded: &[u8]) -> bool {
+    pub fn is_submit(encoded: &[u8]) -> bool {
         // 0 is the discriminant of `Submit`.
         encoded.first() == Some(&0)
     }

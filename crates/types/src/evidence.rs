@@ -36,7 +36,7 @@ pub enum Rule {
 impl Rule {
     /// Returns a description of the violation for the web app and the command line.
     #[must_use]
-    pub const fn in_words(self) -> &'static str {
+    pub const fn describe(self) -> &'static str {
         match self {
             Self::TwoProposals => "two proposals for one slot",
             Self::TwoPrepares => "two PREPARE votes for one slot",

@@ -106,8 +106,8 @@ impl<D: Disk> ReplicaLog<D> {
             // D7: damaged records could have contained anything, so they rule out a first start.
             first_start: is_untouched && damages.is_empty(),
         };
-        let mut log = Self { log, blocks, places, stable: None, bytes: Vec::new(), lasting: Vec::new() };
-        recovered.records.iter().for_each(|record| log.note_lasting(record));
+        let mut log = Self { log, blocks, places, stable: None, bytes: Vec::new(), carried_over: Vec::new() };
+        recovered.records.iter().for_each(|record| log.note_carried_over(record));
         Ok((log, recovered, damages))
     }
 
@@ -118,7 +118,7 @@ impl<D: Disk> ReplicaLog<D> {
     /// # Errors
     /// Fails if the voting state cannot be decoded because a newer version wrote it.
     pub fn legacy(&self) -> Result<Recovered, WalError> {
-        let mut records = self.lasting.clone();
+        let mut records = self.carried_over.clone();
         let (voting, _) = promise(&self.log, &mut records)?;
         let executed = (Sequence(0), Digest::ZERO);
         Ok(Recovered { records, executed, executed_header: None, voting, first_start: false })

@@ -26,7 +26,7 @@ pub struct ReplicaLog<D> {
     /// The encoding buffer, which is reused because blocks are large.
     pub(crate) bytes: Vec<u8>,
     /// The records that carry over to the next epoch: evidence, and the key's retirement.
-    pub(crate) lasting: Vec<Record>,
+    pub(crate) carried_over: Vec<Record>,
 }
 
 impl<D: Disk> ReplicaLog<D> {
@@ -49,15 +49,15 @@ impl<D: Disk> ReplicaLog<D> {
                 self.places.note(header, position);
             }
             Record::Stable(_) => self.stable = Some(position),
-            other => self.note_lasting(other),
+            other => self.note_carried_over(other),
         }
         Ok(())
     }
 
-    pub(crate) fn note_lasting(&mut self, record: &Record) {
+    pub(crate) fn note_carried_over(&mut self, record: &Record) {
         // Skip duplicates, because these records are rewritten at every stable checkpoint.
-        if matches!(record, Record::Evidence(_) | Record::Retired) && !self.lasting.contains(record) {
-            self.lasting.push(record.clone());
+        if matches!(record, Record::Evidence(_) | Record::Retired) && !self.carried_over.contains(record) {
+            self.carried_over.push(record.clone());
         }
     }
 

@@ -111,7 +111,7 @@ impl Behaviour {
 
     /// Returns a short description for users.
     #[must_use]
-    pub const fn in_words(self) -> &'static str {
+    pub const fn describe(self) -> &'static str {
         match self {
             Self::Honest => "follows the protocol",
             Self::Mute => "sends no messages",

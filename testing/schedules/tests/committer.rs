@@ -57,7 +57,7 @@ fn end_of(outcome: Result<(), CommitError<&'static str>>) -> End {
     match outcome {
         Ok(()) => End::Good,
         Err(CommitError::Failed(_)) => End::Failed,
-        Err(CommitError::BrokeOff) => End::Panicked,
+        Err(CommitError::ThreadDied) => End::Panicked,
     }
 }
 
@@ -74,7 +74,7 @@ fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke
             assert!(committer.writer_mut().is_none(), "it is lent");
             // Asked twice, as the executor does between two blocks, and then waited for.
             let found = committer.poll_flush().or_else(|| committer.poll_flush());
-            assert_eq!(found.is_none(), committer.is_away());
+            assert_eq!(found.is_none(), committer.is_committing());
             let found = found.or_else(|| committer.wait_for_flush()).unwrap();
             assert_eq!(end_of(found), end);
             assert_eq!(disk.committed.load(Ordering::SeqCst), count);
@@ -88,7 +88,7 @@ fn each_commit_has_one_outcome_and_the_writer_comes_back_unless_its_thread_broke
             committer.begin(Job(End::Good)).is_err() && committer.is_lost(),
             "the writer is lost for good"
         );
-        assert!(committer.wait_for_flush().is_none() && !committer.is_away());
+        assert!(committer.wait_for_flush().is_none() && !committer.is_committing());
     });
 }
 

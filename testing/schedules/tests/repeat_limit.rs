@@ -26,7 +26,7 @@ fn what_was_earned_is_spent_once_whoever_adds_to_it_meanwhile() {
         let line = RepeatLimit::new(now);
         let repeats = Arc::new(Repeats::new(&line));
         let adders = [0, 1].map(|_| {
-            let earned = repeats.earned().clone();
+            let earned = repeats.resend_credit().clone();
             sync::thread::spawn(move || (0..2).for_each(|_| earned.add(EARNED)))
         });
         let spender = {

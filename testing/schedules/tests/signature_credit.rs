@@ -39,7 +39,7 @@ async fn read(credit: &SignatureCredit, workers: &Workers) -> usize {
         judged += good;
         let told = told.clone();
         let on_verdicts = move |found: Vec<bool>| {
-            places.were_good();
+            places.mark_valid();
             told.send(found.len()).unwrap();
         };
         workers.verify(checks[good..].to_vec(), Box::new(on_verdicts));

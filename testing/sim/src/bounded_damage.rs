@@ -109,7 +109,7 @@ impl World {
     }
 }
 
-fn in_words(record: &Record) -> String {
+fn describe(record: &Record) -> String {
     match record {
         Record::Promise(promise) => format!("promise {}", promise.counter),
         Record::Justification(own) => format!("justification of v{}", own.view()),

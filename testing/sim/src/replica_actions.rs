@@ -107,7 +107,7 @@ impl World {
             Action::ToLedger(told) => self.tell_ledger(at, told),
             Action::Accuse { charge, .. } => {
                 self.accused.push((at, charge.accused, charge.rule));
-                self.checkers.on_accused(at, charge.accused, charge.rule.in_words());
+                self.checkers.on_accused(at, charge.accused, charge.rule.describe());
             }
             Action::Ended(proof) => {
                 self.checkers.on_ended(at, &proof);

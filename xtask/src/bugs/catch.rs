@@ -63,7 +63,7 @@ pub(super) fn catch(tree: &Tree, programs: &Programs, row: &Row) -> Result<Caugh
     verdict(row.catcher, test, &said).ok_or_else(|| {
         let lines: Vec<&str> = said.lines().collect();
         let end = lines[lines.len().saturating_sub(SHOWN_LINES)..].join("\n");
-        format!("the bug was not detected by {}\n{end}", row.catcher.in_words())
+        format!("the bug was not detected by {}\n{end}", row.catcher.describe())
     })
 }
 

@@ -111,7 +111,7 @@ impl Chain {
         }
         let before = self.lists.head.listed.clone();
         if self.lists.take(ProposedList { list: &list, signer, second, time: received.time })
-            != Ok(ListOutcome::Stands)
+            != Ok(ListOutcome::Applied)
         {
             return Err(refused);
         }
@@ -205,9 +205,9 @@ impl Chain {
     pub fn let_in_by(&self, key: &PublicKey) -> Vec<PublicKey> {
         // A key is always younger than the key that added it, so this walk ends at the user's first
         // key.
-        let bringer = |known: &&DeviceRecord| self.key(&known.brought_by).filter(|_| known.age > 0);
+        let added_by = |known: &&DeviceRecord| self.key(&known.added_by).filter(|_| known.age > 0);
         let is_by_it = |known| {
-            std::iter::successors(Some(known), bringer).any(|item| item.age > 0 && item.brought_by == *key)
+            std::iter::successors(Some(known), added_by).any(|item| item.age > 0 && item.added_by == *key)
         };
         self.listed().filter(|(_, known)| is_by_it(known)).map(|(key, _)| *key).collect()
     }

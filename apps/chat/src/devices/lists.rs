@@ -28,7 +28,7 @@ pub struct DeviceRecord {
     /// When the key was first added. It is 0 for the user's first key.
     pub since: WallTime,
     /// The key that signed the list which first added this key.
-    pub brought_by: PublicKey,
+    pub added_by: PublicKey,
     /// True for a recovery code, false for a device.
     pub is_code: bool,
     /// True for a recovery code that the user's only device created. It needs no waiting period,
@@ -99,9 +99,9 @@ pub(crate) struct ProposedList<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ListOutcome {
     /// The list has become the current list.
-    Stands,
+    Applied,
     /// The list is pending (a "ballot"), and takes effect when a second device signs the same list.
-    Waits,
+    Pending,
 }
 
 impl DeviceRecord {
@@ -110,11 +110,11 @@ impl DeviceRecord {
         Self::new(&DeviceEntry::again(person), 0, WallTime(0), person)
     }
 
-    fn new(listed: &DeviceEntry, age: u32, since: WallTime, brought_by: PublicKey) -> Self {
+    fn new(listed: &DeviceEntry, age: u32, since: WallTime, added_by: PublicKey) -> Self {
         Self {
             age,
             since,
-            brought_by,
+            added_by,
             is_code: false,
             votes_at_once: false,
             label: listed.label.clone(),
@@ -128,7 +128,7 @@ impl DeviceRecord {
     /// G40: returns true if the key may sign a recovery override, which normally requires having
     /// been listed for seven days.
     fn was_listed_long_enough(&self, now: WallTime) -> bool {
-        let until = self.struck.map_or(now, |struck| struck.time);
+        let until = self.struck.map_or(now, |revocation| revocation.time);
         let listed_for_us = until.0.saturating_sub(self.since.0);
         self.votes_at_once || requires("list-seven-days", listed_for_us >= OVERRIDE_AFTER_US)
     }
@@ -144,13 +144,13 @@ impl Head {
     /// signers must be older than those of every override since the revocation. Otherwise a thief
     /// could revoke some of their own keys and save them for later.
     fn can_restore(&self, known: &DeviceRecord, age: u32, now: WallTime) -> bool {
-        let Some(struck) = known.struck else { return true };
+        let Some(revocation) = known.struck else { return true };
         let is_older =
             |vote: &RecoveryOverride| age <= vote.age && requires("list-ties-lose", age != vote.age);
-        let beats_revocation = self.votes.iter().filter(|vote| vote.list == struck.list).all(is_older);
-        let beats_later = self.votes.iter().filter(|vote| vote.list > struck.list).all(is_older);
+        let beats_revocation = self.votes.iter().filter(|vote| vote.list == revocation.list).all(is_older);
+        let beats_later = self.votes.iter().filter(|vote| vote.list > revocation.list).all(is_older);
         let wins = beats_revocation && requires("list-later-votes-count", beats_later);
-        let revoked_for_us = now.0.saturating_sub(struck.time.0);
+        let revoked_for_us = now.0.saturating_sub(revocation.time.0);
         requires("list-ninety-days", revoked_for_us < OVERRIDE_KEPT_US) && requires("list-older-wins", wins)
     }
 }
@@ -178,7 +178,7 @@ impl DeviceState {
         let signer = self.keys.get(&step.signer).ok_or(DeviceRefusal::NoVote)?;
         let is_enough = self.is_enough(signer, step.list);
         let vote = match step.second {
-            Some(second) => Some(self.age_of_two(step, signer, &second)?),
+            Some(second) => Some(self.combined_age(step, signer, &second)?),
             None if grants("list-code-votes", signer.is_code) => {
                 signer.was_listed_long_enough(step.time).then_some(signer.age)
             }
@@ -186,7 +186,7 @@ impl DeviceState {
             None => {
                 self.check_ballot(step, signer)?;
                 self.check_wins(step, signer.age)?;
-                return Ok(ListOutcome::Waits);
+                return Ok(ListOutcome::Pending);
             }
         };
         match vote {
@@ -195,7 +195,7 @@ impl DeviceState {
             None => return Err(DeviceRefusal::NoVote),
         }
         self.enter(step, vote);
-        Ok(ListOutcome::Stands)
+        Ok(ListOutcome::Applied)
     }
 
     /// G37: checks that the list is well formed and follows the current list. G38: checks that it
@@ -222,11 +222,11 @@ impl DeviceState {
     /// purpose is to request a recovery override.
     fn is_enough(&self, signer: &DeviceRecord, list: &DeviceList) -> bool {
         let keys = || list.keys().map(|(listed, _)| self.keys.get(&listed.key));
-        let brings_back = keys().flatten().any(|known| known.struck.is_some());
+        let restores_revoked = keys().flatten().any(|known| known.struck.is_some());
         let is_same =
             keys().count() == self.head.listed.len() && self.head.listed.iter().all(|key| list.has(key));
         requires("list-struck-keys-wait", signer.struck.is_none())
-            && requires("list-returns-by-vote", !brings_back)
+            && requires("list-returns-by-vote", !restores_revoked)
             && !is_same
     }
 
@@ -248,7 +248,7 @@ impl DeviceState {
     /// G39: validates a two-device override and returns its age, which is that of the newer device.
     /// A list that either device could have signed alone is not an override. Otherwise a thief
     /// could add a stolen phone's signature to the owner's next routine list.
-    fn age_of_two(
+    fn combined_age(
         &self,
         step: ProposedList<'_>,
         signer: &DeviceRecord,

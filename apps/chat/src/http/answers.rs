@@ -112,7 +112,7 @@ fn json_of(answered: &Answered) -> Bytes {
 /// B1: runs work that involves other replicas, holding a permit of the semaphore `places`. The task
 /// keeps its permit even if the caller disconnects. Otherwise, callers could start unbounded work
 /// by disconnecting early.
-pub(super) async fn in_one_of<T: Send + 'static>(
+pub(super) async fn with_slot<T: Send + 'static>(
     places: &Arc<Semaphore>,
     work: impl Future<Output = Result<T, ApiError>> + Send + 'static,
 ) -> Result<T, ApiError> {
@@ -213,7 +213,7 @@ impl Answers {
         };
         match slot.as_ref().filter(serves) {
             Some(kept) => Ok(Arc::clone(kept)),
-            None => in_one_of(&self.places, self.clone().collect(question, from, slot)).await,
+            None => with_slot(&self.places, self.clone().collect(question, from, slot)).await,
         }
     }
 
@@ -223,7 +223,7 @@ impl Answers {
         from: Sequence,
         mut slot: OwnedMutexGuard<Option<Arc<CachedResponse>>>,
     ) -> Result<Arc<CachedResponse>, ApiError> {
-        let client = self.gateway.client_for_one().await?;
+        let client = self.gateway.request_client().await?;
         let (asked_at, epoch) = (Instant::now(), client.committee().committee.epoch());
         let answered = client
             .query_at(question, from.max(self.executed()))

@@ -2,7 +2,7 @@
 //! A browser verifies every signature, so this replica can omit an item but cannot invent or alter
 //! one.
 
-use super::answers::in_one_of;
+use super::answers::with_slot;
 use super::extract::{Segment, key};
 use super::gateway::Gateway;
 use axum::Json;
@@ -48,8 +48,8 @@ impl Collector {
     /// Returns this node's attestation, and those of the other replicas that respond in time.
     async fn collect(&self, subject: Subject) -> Result<Vec<Attestation>, ApiError> {
         let gateway = self.gateway.clone();
-        in_one_of(&self.places, async move {
-            let (client, handle) = (gateway.client_for_one().await?, gateway.handle());
+        with_slot(&self.places, async move {
+            let (client, handle) = (gateway.request_client().await?, gateway.handle());
             let (client, name) = (&client, &subject.report_name());
             let members = (0..).map(ReplicaId).zip(handle.committee().committee.members.iter());
             let asked = members.filter(|(id, _)| *id != handle.me()).map(|(id, member)| async move {

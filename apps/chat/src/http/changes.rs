@@ -45,14 +45,14 @@ impl Changed {
     /// Records that an unknown change was missed, such as a skipped block.
     pub(super) fn miss(&mut self) {
         self.is_partial = true;
-        self.doubt();
+        self.require_reauthentication();
     }
 
     /// Makes every listener re-check its access. One check per batch suffices, because it runs
     /// against the state after all of these blocks.
-    fn doubt(&mut self) {
-        if !self.news.iter().any(|notification| matches!(notification, Notification::Doubt)) {
-            self.news.push(Notification::Doubt);
+    fn require_reauthentication(&mut self) {
+        if !self.news.iter().any(|notification| matches!(notification, Notification::Reauthenticate)) {
+            self.news.push(Notification::Reauthenticate);
         }
     }
 }
@@ -111,7 +111,7 @@ impl Changes {
         }
         let Ok(operation) = ChatOperation::decode(payload) else { return };
         if matches!(operation, ChatOperation::SetDevices { .. } | ChatOperation::UseRules { .. }) {
-            return changed.doubt();
+            return changed.require_reauthentication();
         }
         let by = match operation {
             ChatOperation::RedeemTicket { .. } => self.person(request.session).await,

@@ -112,7 +112,7 @@ pub(crate) async fn cluster(State(handle): State<NodeHandle>) -> Json<Value> {
         // Lets a command-line client join with only an invitation link. The operator's comments are
         // removed from the file.
         "committee_file": text.lines().filter(|line| !line.trim_start().starts_with('#')).collect::<Vec<_>>().join("\n"),
-        "public_url": crate::public_url::of_running(&handle),
+        "public_url": crate::public_url::of_running_replica(&handle),
         "folder": committee.demo.then(|| demo_directory(handle.home()).display().to_string()),
         // Messages up to this point were committed by a predecessor cluster.
         "origin": {"sequence": origin.sequence.0, "time_us": origin.time.0},

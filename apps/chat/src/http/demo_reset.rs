@@ -19,7 +19,7 @@ use std::time::Duration;
 
 /// The special read position in the signed query that authorises a reset. It is beyond any real
 /// index, so an owner's ordinary query for the lobby cannot be replayed to reset the chat.
-const BEHIND_ALL: u64 = (1 << 53) - 1;
+const RESET_INDEX: u64 = (1 << 53) - 1;
 /// The maximum delay between announcing and performing a reset, in seconds.
 const WAIT_MAX_S: u64 = 60;
 
@@ -34,13 +34,13 @@ pub(crate) struct ResetRequest {
 
 pub(crate) fn about() -> Route {
     let answer = object(&[("starts_over", flag())]);
-    let mut wish = object(&[("question", hexadecimal()), ("wait_s", up_to(WAIT_MAX_S))]);
-    wish["required"] = json!([]);
-    wish["description"] =
+    let mut request = object(&[("question", hexadecimal()), ("wait_s", up_to(WAIT_MAX_S))]);
+    request["required"] = json!([]);
+    request["description"] =
         "If the Lobby has owners, one of them must sign a query for its summary with the mark \
             9007199254740991. The web app announces the reset for `wait_s` seconds"
             .into();
-    Route::new("Deletes a demo's chat and starts a new one", answer).body(wish)
+    Route::new("Deletes a demo's chat and starts a new one", answer).body(request)
 }
 
 /// `POST /api/v1/start-over`: requests a reset, which the supervising `outvote demo` process
@@ -48,17 +48,17 @@ pub(crate) fn about() -> Route {
 ///
 /// F-W04: the body must be JSON, even if it is only an empty object, because a form on another site
 /// cannot send JSON.
-pub(crate) async fn start_over(
+pub(crate) async fn reset(
     State(handle): State<NodeHandle>,
-    Json(wish): Json<ResetRequest>,
+    Json(request): Json<ResetRequest>,
 ) -> Result<axum::Json<Value>, ApiError> {
     let folder = folder(&handle)?;
-    if wish.wait_s > WAIT_MAX_S {
+    if request.wait_s > WAIT_MAX_S {
         let hint = format!("set `wait_s` to a value from 0 to {WAIT_MAX_S}");
-        return Err(ApiError::bad_input(format!("a wait of {} s is too long", wish.wait_s), hint));
+        return Err(ApiError::bad_input(format!("a wait of {} s is too long", request.wait_s), hint));
     }
-    let wait = Duration::from_secs(wish.wait_s);
-    let by = owner(&handle, wish).await?;
+    let wait = Duration::from_secs(request.wait_s);
+    let by = owner(&handle, request).await?;
     DemoReset { by, wait }.write(&folder).map_err(|error| cannot_write(&folder, &error))?;
     Ok(axum::Json(json!({"starts_over": true})))
 }
@@ -97,8 +97,8 @@ fn cannot_write(directory: &Path, error: &io::Error) -> ApiError {
 /// Authorises a reset. It deletes all messages, so an owner of the lobby must sign the request,
 /// unless the lobby has no owner yet. Returns the signing owner's name, or an empty string if no
 /// signature was needed.
-async fn owner(handle: &NodeHandle, wish: ResetRequest) -> Result<String, ApiError> {
-    let lobby = ChatQuestion::Summary { mark: ReadMark { room: LOBBY.into(), next: BEHIND_ALL } };
+async fn owner(handle: &NodeHandle, request: ResetRequest) -> Result<String, ApiError> {
+    let lobby = ChatQuestion::Summary { mark: ReadMark { room: LOBBY.into(), next: RESET_INDEX } };
     let owners = match ask(handle, &lobby).await {
         Ok(ChatAnswer::Summary { summary }) if summary.owners.is_empty() => return Ok(String::new()),
         Ok(ChatAnswer::Summary { summary }) => summary.owners,
@@ -109,7 +109,7 @@ async fn owner(handle: &NodeHandle, wish: ResetRequest) -> Result<String, ApiErr
         Err(error) if error.code() == "no-such-room" => Vec::new(),
         Err(error) => return Err(error),
     };
-    if let Some(question) = wish.question {
+    if let Some(question) = request.question {
         let question = bytes(&question)?;
         if let Ok(ChatQuestion::Signed { reader, question: wished, .. }) = ChatQuestion::decode(&question)
             && *wished == *lobby.encode()
@@ -128,8 +128,8 @@ async fn owner(handle: &NodeHandle, wish: ResetRequest) -> Result<String, ApiErr
         }
     }
     let names: Vec<&str> = owners.iter().map(|owner| owner.name.as_str()).collect();
-    let who = if names.is_empty() { String::new() } else { format!(": {}", names.join(", ")) };
-    let message = format!("only an owner of the Lobby may start over{who}");
+    let person = if names.is_empty() { String::new() } else { format!(": {}", names.join(", ")) };
+    let message = format!("only an owner of the Lobby may start over{person}");
     Err(ApiError::new(
         StatusCode::FORBIDDEN,
         "not-the-owner",

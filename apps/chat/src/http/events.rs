@@ -129,7 +129,7 @@ impl StreamState {
                 Ok(notification) => notification?,
                 Err(_) => return Some((Ok(event("alive", "1").into()), self)),
             };
-            if let (Notification::Doubt, Some(reader)) = (&notification, &self.reader) {
+            if let (Notification::Reauthenticate, Some(reader)) = (&notification, &self.reader) {
                 self.reader = Some(Reader::of(&self.handle, reader.question.clone()).await.ok()?);
             }
             if let Notification::Statements(event) = notification {

@@ -50,7 +50,7 @@ pub(crate) enum Notification {
     Statements(Bytes),
     /// Listeners must authenticate again, because a device list or the rules version may have
     /// changed.
-    Doubt,
+    Reauthenticate,
     /// A private room has new entries, which its members must fetch themselves.
     Closed(Arc<str>),
     /// A user has joined or left a room.
@@ -74,7 +74,7 @@ pub(crate) fn event(name: &str, json: &str) -> String {
 
 /// Broadcasts queued notifications in order, merging consecutive events that have the same
 /// audience.
-pub(super) async fn pass_on(
+pub(super) async fn forward(
     mut notifier: mpsc::Receiver<Notification>,
     listeners: broadcast::Sender<Notification>,
 ) {
@@ -83,20 +83,20 @@ pub(super) async fn pass_on(
         let count = u32::try_from(listeners.receiver_count()).unwrap_or(u32::MAX);
         sleep_until(latest + PAUSE_PER_LISTENER * count).await;
         latest = Instant::now();
-        let (mut next, mut together) = (Some(first), EventBatch::default());
+        let (mut next, mut batch) = (Some(first), EventBatch::default());
         while let Some(notification) = next {
             match notification {
-                Notification::Events(more) => together.add(false, &more, &listeners),
-                Notification::Lines(more) => together.add(true, &more, &listeners),
+                Notification::Events(more) => batch.add(false, &more, &listeners),
+                Notification::Lines(more) => batch.add(true, &more, &listeners),
                 other => {
-                    together.send(&listeners);
+                    batch.send(&listeners);
                     // Sending fails only if there are no listeners, which is fine.
                     let _ = listeners.send(other);
                 }
             }
             next = notifier.try_recv().ok();
         }
-        together.send(&listeners);
+        batch.send(&listeners);
     }
 }
 
@@ -169,7 +169,7 @@ impl Feed {
             Posts { handle: handle.clone(), notifier: notifier.clone(), listeners, next: BTreeMap::new() };
         tokio::spawn(posts.follow(handle.executed()));
         tokio::spawn(follow_reports(handle.reports(), notifier));
-        tokio::spawn(pass_on(waiting, news.clone()));
+        tokio::spawn(forward(waiting, news.clone()));
         Self { handle, news, seats: Arc::default() }
     }
 

@@ -43,7 +43,7 @@ pub(crate) struct Gateway {
     reading: Arc<Inner>,
     /// The client for data that is broadcast to all listeners. It is separate so that individual
     /// queries do not delay it.
-    telling: Arc<Inner>,
+    broadcast_client: Arc<Inner>,
 }
 
 struct Inner {
@@ -79,7 +79,8 @@ impl Gateway {
         let with = |tunables| Arc::new(Inner::new(handle.clone(), tunables));
         let inner = || with(Tunables::default());
         // Use short timeouts, because after this long the web app tries another replica anyway.
-        let hasty = || with(Tunables { deadline_ms: 2_000, query_patience_ms: 200, ..Tunables::default() });
+        let short_timeouts =
+            || with(Tunables { deadline_ms: 2_000, query_patience_ms: 200, ..Tunables::default() });
         let (handle, verifier) = (handle.clone(), Arc::default());
         Self {
             handle,
@@ -87,8 +88,8 @@ impl Gateway {
             inner: inner(),
             repeated: inner(),
             asking: inner(),
-            reading: hasty(),
-            telling: hasty(),
+            reading: short_timeouts(),
+            broadcast_client: short_timeouts(),
         }
     }
 
@@ -122,14 +123,14 @@ impl Gateway {
 
     /// Returns the client for the signed responses and status statements that a single browser
     /// requests.
-    pub(crate) async fn client_for_one(&self) -> Result<Client, ApiError> {
+    pub(crate) async fn request_client(&self) -> Result<Client, ApiError> {
         self.reading.client(false).await
     }
 
     /// Returns the client for the signed responses and status statements that are broadcast to all
     /// listeners.
-    pub(crate) async fn client_for_all(&self) -> Result<Client, ApiError> {
-        self.telling.client(false).await
+    pub(crate) async fn broadcast_client(&self) -> Result<Client, ApiError> {
+        self.broadcast_client.client(false).await
     }
 
     /// Submits a browser's request and waits for its outcome. The signatures are verified first, so
@@ -196,10 +197,10 @@ impl Inner {
     async fn client(&self, new_session: bool) -> Result<Client, ApiError> {
         let mut slot = self.client.lock().await;
         let committee = self.handle.committee();
-        let is_worn = slot.as_ref().is_none_or(|connected| {
+        let is_stale = slot.as_ref().is_none_or(|connected| {
             connected.sessions >= SESSIONS_PER_CLIENT_MAX || connected.client.committee() != committee
         });
-        if is_worn {
+        if is_stale {
             let builder =
                 Client::builder(committee.clone()).tunables(self.tunables).patience(CONNECT_TIMEOUT);
             let client = builder.connect().await.map_err(|error| from_client(&error))?;

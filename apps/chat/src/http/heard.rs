@@ -65,11 +65,12 @@ fn announcements(directory: PathBuf) -> impl Stream<Item = Event> {
     stream::unfold((directory, false), |(directory, was_announced)| async move {
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let wish = DemoReset::read(&directory);
-            let is_announced = wish.is_some();
+            let request = DemoReset::read(&directory);
+            let is_announced = request.is_some();
             if is_announced || was_announced {
-                let in_s = |wish: &DemoReset| wish.wait.as_millis().div_ceil(1000);
-                let data = wish.map_or(Value::Null, |wish| json!({"by": wish.by, "in_s": in_s(&wish)}));
+                let in_s = |request: &DemoReset| request.wait.as_millis().div_ceil(1000);
+                let data =
+                    request.map_or(Value::Null, |request| json!({"by": request.by, "in_s": in_s(&request)}));
                 let event = Event::default().event("start-over").data(data.to_string());
                 return Some((event, (directory, is_announced)));
             }

@@ -15,7 +15,7 @@ use super::events::{Caller, stream_of};
 use super::extract::QueryString;
 use super::feed::{
     EVENTS_KEPT, Feed, Notification, REPORT_EVERY, ROOMS_KNOWN_MAX, WAITING_MAX, event, evidence_events,
-    pass_on,
+    forward,
 };
 use super::gateway::Gateway;
 use super::messages;
@@ -137,7 +137,7 @@ impl Live {
                 () = others.1 => {}
             }
         });
-        tokio::spawn(pass_on(waiting, listeners.clone()));
+        tokio::spawn(forward(waiting, listeners.clone()));
         Self { feed: feed.with_channel(listeners), statements: shown, joined }
     }
 }
@@ -294,7 +294,7 @@ impl Rooms {
     ) -> Option<(String, Option<u64>)> {
         let question = ChatQuestion::Entries { room: room.into(), before, after, limit: ENTRIES_MAX };
         let (asked, client) =
-            (local_reader.bytes(&question).ok()?, self.gateway.client_for_all().await.ok()?);
+            (local_reader.bytes(&question).ok()?, self.gateway.broadcast_client().await.ok()?);
         let answered = client.query_at(asked.clone(), from).await.ok()?;
         let ChatAnswer::Entries { entries, .. } = ChatAnswer::parse(&answered.answer).ok()? else {
             return None;

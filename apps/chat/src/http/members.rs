@@ -65,7 +65,7 @@ pub(crate) fn about() -> Route {
 }
 
 /// `POST /api/v1/members`
-pub(crate) async fn wish(
+pub(crate) async fn request_change(
     State(handle): State<NodeHandle>,
     Json(signed): Json<SignedChangeRequest>,
 ) -> Result<axum::Json<Value>, ApiError> {

@@ -36,13 +36,13 @@ mod live;
 mod statements;
 mod stream_timers;
 
-mod let_in;
+mod enrol;
 mod members;
 mod owner;
 mod page;
 mod upgrade;
 
-pub use let_in::let_in;
+pub use enrol::let_in;
 pub use owner::owner_link;
 
 use answers::Answers;
@@ -78,7 +78,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
         .get("/api/v1/invitations/{key}", invitations::about(), invitations::status)
         .get("/api/v1/sessions/{key}", people::about_session(), people::session)
         .get("/api/v1/heard", heard::about(), heard::heard)
-        .post("/api/v1/start-over", demo_reset::about(), demo_reset::start_over)
+        .post("/api/v1/start-over", demo_reset::about(), demo_reset::reset)
         .post("/api/v1/keep-chat", demo_reset::about_keep(), demo_reset::keep)
         .with_state(handle.clone());
     let reading = AppRoutes::new()
@@ -99,7 +99,7 @@ pub fn routes(handle: &NodeHandle) -> AppRoutes {
     } else {
         acting.merge(
             AppRoutes::new()
-                .post("/api/v1/members", members::about(), members::wish)
+                .post("/api/v1/members", members::about(), members::request_change)
                 .with_state(handle.clone()),
         )
     };

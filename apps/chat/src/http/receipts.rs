@@ -65,8 +65,8 @@ pub(crate) async fn receipt(
     let is_proven = !payloads.is_empty();
     // G34: require authentication even for public rooms, because blocks from before rules version 5
     // do not conceal their messages.
-    let is_for_anybody = !is_by_invitation(&handle).await;
-    if !is_for_anybody && query.question.is_none() {
+    let is_public = !is_by_invitation(&handle).await;
+    if !is_public && query.question.is_none() {
         let hint = "add `question`, a signed query for entries that include the message";
         let message = "only users of this chat may fetch receipts";
         return Err(ApiError::new(StatusCode::FORBIDDEN, "invitation-needed", message, hint));
@@ -90,7 +90,7 @@ pub(crate) async fn receipt(
         Ok(Err(error)) => return Err(from_client(&error)),
     };
     if let Some(receipt) = receipt
-        && (is_proven || is_for_anybody && is_for(reader, &receipt, &handle).await?)
+        && (is_proven || is_public && is_for(reader, &receipt, &handle).await?)
     {
         return Ok(axum::Json(receipt));
     }

@@ -77,7 +77,7 @@ pub(crate) async fn submit(
     })?;
     let operations = request.body.operations.iter().filter(|operation| !operation.query);
     let mut read = operations.filter_map(|operation| ChatOperation::decode(&operation.payload).ok());
-    if read.any(|operation| operation.names_invitation()) {
+    if read.any(|operation| operation.refers_to_invitation()) {
         let hint = "to join, open the whole link instead; names are stored in blocks that everyone can read";
         return Err(ApiError::bad_input("a name in this request contains part of an invitation link", hint));
     }

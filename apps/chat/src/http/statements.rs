@@ -1,6 +1,6 @@
 //! `GET /api/v1/statements`: returns each replica's signed statement of its own status.
 
-use super::answers::{in_one_of, json_response};
+use super::answers::{json_response, with_slot};
 use super::error::stopping;
 use super::extract::QueryString;
 use super::gateway::Gateway;
@@ -58,8 +58,8 @@ pub(crate) async fn statements(
     })?;
     let places = Arc::clone(&statements.places);
     let asking =
-        async move { Ok(statements.collect(&statements.gateway.client_for_one().await?, challenge).await) };
-    Ok(json_response(in_one_of(&places, asking).await?.into()))
+        async move { Ok(statements.collect(&statements.gateway.request_client().await?, challenge).await) };
+    Ok(json_response(with_slot(&places, asking).await?.into()))
 }
 
 /// Collects the replicas' signed status statements.
@@ -85,7 +85,7 @@ impl Statements {
         if let Some((_, json)) = latest.as_ref().filter(|(asked_at, _)| asked_at.elapsed() < SHARED_FOR) {
             return Ok(json.clone());
         }
-        let (client, statements) = (self.gateway.client_for_all().await?, self.clone());
+        let (client, statements) = (self.gateway.broadcast_client().await?, self.clone());
         // Spawn a task, so that the round finishes even if this caller disconnects. Otherwise,
         // callers that keep disconnecting could starve the listeners of statements.
         let round = tokio::spawn(async move {

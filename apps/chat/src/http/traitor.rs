@@ -29,14 +29,14 @@ pub(crate) struct BehaviourRequest {
 
 pub(crate) fn about(handle: &NodeHandle) -> Route {
     let last = handle.committee().committee.members.len().saturating_sub(1) as u64;
-    let wish = object(&[("replica", up_to(last)), ("behaviour", behaviour())]);
-    Route::new("Makes a replica of a demo cluster lie, or stop lying", wish.clone()).body(wish)
+    let request = object(&[("replica", up_to(last)), ("behaviour", behaviour())]);
+    Route::new("Makes a replica of a demo cluster lie, or stop lying", request.clone()).body(request)
 }
 
 /// `POST /api/v1/traitor`
 pub(crate) async fn traitor(
     State(gateway): State<Gateway>,
-    Json(wish): Json<BehaviourRequest>,
+    Json(request): Json<BehaviourRequest>,
 ) -> Result<axum::Json<Value>, ApiError> {
     let committee = &gateway.committee().committee;
     if !committee.demo {
@@ -48,31 +48,31 @@ pub(crate) async fn traitor(
             hint,
         ));
     }
-    let replica = ReplicaId(wish.replica);
+    let replica = ReplicaId(request.replica);
     if committee.member(replica).is_none() {
         let message =
             format!("there is no replica {replica}; the last one is {}", committee.members.len() - 1);
         return Err(ApiError::bad_input(message, "replicas are numbered from 0"));
     }
-    if wish.behaviour.len() > MAX_BEHAVIOUR_BYTES {
+    if request.behaviour.len() > MAX_BEHAVIOUR_BYTES {
         return Err(ApiError::bad_input("the behaviour's name is too long", "see `outvote traitor --help`"));
     }
-    check_name(&wish.behaviour)?;
+    check_name(&request.behaviour)?;
     let client = gateway.client().await?;
     let mut turn = None;
-    if wish.behaviour != HONEST {
-        turn = lock_liar_changes(gateway.home()).await.map_err(one_too_many)?;
+    if request.behaviour != HONEST {
+        turn = lock_liar_changes(gateway.home()).await.map_err(liar_limit_error)?;
         let report = report(&gateway, &client).await;
         if let Some(refusal) = liar_refusal(&report, replica, gateway.home()) {
-            return Err(one_too_many(refusal));
+            return Err(liar_limit_error(refusal));
         }
     }
-    client.behave(replica, &wish.behaviour).await.map_err(|error| from_client(&error))?;
+    client.behave(replica, &request.behaviour).await.map_err(|error| from_client(&error))?;
     drop(turn);
-    Ok(axum::Json(json!({"replica": wish.replica, "behaviour": wish.behaviour})))
+    Ok(axum::Json(json!({"replica": request.replica, "behaviour": request.behaviour})))
 }
 
-fn one_too_many(refusal: LiarRefusal) -> ApiError {
+fn liar_limit_error(refusal: LiarRefusal) -> ApiError {
     ApiError::new(StatusCode::CONFLICT, "one-too-many", refusal.reason, refusal.remedy)
 }
 

@@ -110,7 +110,7 @@ impl ApprovalCollector {
 
     async fn run(mut self, handle: &NodeHandle) {
         let mut blocks = handle.executed();
-        if self.holds(handle).await {
+        if self.is_active(handle).await {
             return;
         }
         let turn = TURN * u32::from(handle.me().0);
@@ -119,10 +119,10 @@ impl ApprovalCollector {
             let block = tokio::select! {
                 block = blocks.next() => block,
                 () = tokio::time::sleep_until(next) => {
-                    if self.holds(handle).await {
+                    if self.is_active(handle).await {
                         return;
                     }
-                    next = Instant::now() + self.speak(handle).await;
+                    next = Instant::now() + self.send_approval(handle).await;
                     continue;
                 }
             };
@@ -143,7 +143,7 @@ impl ApprovalCollector {
 
     /// Submits the known approvals if the log lacks some of them or if they are sufficient. Returns
     /// the delay until the next attempt.
-    async fn speak(&mut self, handle: &NodeHandle) -> Duration {
+    async fn send_approval(&mut self, handle: &NodeHandle) -> Duration {
         let has_news = self.known.keys().any(|member| !self.notified.contains(member));
         if !has_news && !self.is_due() {
             return POLL_INTERVAL;
@@ -202,9 +202,10 @@ impl ApprovalCollector {
         if is_enough(&all) {
             return all;
         }
-        let alone = |item: &GivenApproval| item.time.0.saturating_add(GRACE_PERIOD_US) <= now.0;
-        let patient: Vec<GivenApproval> = all.iter().copied().filter(alone).collect();
-        if is_enough(&patient) { patient } else { all }
+        let is_past_grace_period =
+            |item: &GivenApproval| item.time.0.saturating_add(GRACE_PERIOD_US) <= now.0;
+        let aged_approvals: Vec<GivenApproval> = all.iter().copied().filter(is_past_grace_period).collect();
+        if is_enough(&aged_approvals) { aged_approvals } else { all }
     }
 
     fn is_due(&self) -> bool {
@@ -228,7 +229,7 @@ impl ApprovalCollector {
     }
 
     /// Returns true if this replica's chat already uses this rules version or a newer one.
-    async fn holds(&self, handle: &NodeHandle) -> bool {
+    async fn is_active(&self, handle: &NodeHandle) -> bool {
         let Some((_, answer)) = handle.query(ChatQuestion::Rules {}.encode()).await else {
             return false;
         };

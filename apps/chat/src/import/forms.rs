@@ -8,7 +8,7 @@ use super::log_time::{LogDay, LogTime};
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum ParsedLine<'l> {
     /// A message or an action by a user.
-    Said(UserMessage<'l>),
+    Message(UserMessage<'l>),
     /// The previous message was repeated this many times.
     Repeated(u32),
     /// A date header for the following lines. It is `None` if the line contains no readable date.
@@ -40,7 +40,7 @@ const ENDS: [&str; 4] = ["--- Log closed", "**** ENDING LOGGING AT", "Session Cl
 const SIGNS: [&str; 8] = ["-", "=", "***", "<--", ">", "#", "Nick change: ", "Topic changed on "];
 /// The prefixes of status messages that an IRC client writes after a `*`, where they resemble a
 /// user's action.
-const OWN_WORDS: [&str; 20] = [
+const CLIENT_STATUS_PREFIXES: [&str; 20] = [
     "Now talking ",
     "Topic ",
     "Set by ",
@@ -106,7 +106,7 @@ pub(super) fn classify_line(line: &str) -> Result<ParsedLine<'_>, ImportErrorKin
     match read_time(line) {
         Some((time, rest)) => match rest.strip_prefix('\t') {
             Some(fields) => read_fields(time, fields),
-            None => read_words(time, rest.trim_start()),
+            None => parse_body(time, rest.trim_start()),
         },
         None if begins(line, &ENDS) || is_event(line) => Ok(ParsedLine::Event),
         None => Err(ImportErrorKind::Form),
@@ -114,7 +114,7 @@ pub(super) fn classify_line(line: &str) -> Result<ParsedLine<'_>, ImportErrorKin
 }
 
 /// Parses the part of a line after the timestamp and a space.
-fn read_words(time: LogTime, line: &str) -> Result<ParsedLine<'_>, ImportErrorKind> {
+fn parse_body(time: LogTime, line: &str) -> Result<ParsedLine<'_>, ImportErrorKind> {
     if begins(line, &SIGNS) {
         let day = line.strip_prefix("--- ").and_then(LogDay::named_in);
         return Ok(day.map_or(ParsedLine::Event, |day| ParsedLine::Day(Some(day))));
@@ -135,14 +135,14 @@ fn read_words(time: LogTime, line: &str) -> Result<ParsedLine<'_>, ImportErrorKi
         return Ok(user_action(time, action));
     }
     if let Some((nick, text)) = line.strip_prefix("\u{2022} ").and_then(|rest| rest.split_once(": ")) {
-        return Ok(ParsedLine::Said(UserMessage { is_action: true, ..plain(time, nick, text) }));
+        return Ok(ParsedLine::Message(UserMessage { is_action: true, ..plain(time, nick, text) }));
     }
     let speaker = line.split_once(": ").or_else(|| Some((line.strip_suffix(':')?, "")));
     if let Some((nick, text)) = speaker.filter(|(nick, _)| !nick.contains(char::is_whitespace)) {
         return Ok(user_message(time, nick, text));
     }
     match ["** ", "* ", "*\t"].iter().find_map(|star| line.strip_prefix(star)) {
-        Some(action) if begins(action, &OWN_WORDS) || is_event(action) => Ok(ParsedLine::Event),
+        Some(action) if begins(action, &CLIENT_STATUS_PREFIXES) || is_event(action) => Ok(ParsedLine::Event),
         Some(action) => Ok(user_action(time, action)),
         None if is_event(line) => Ok(ParsedLine::Event),
         None => Err(ImportErrorKind::Form),
@@ -188,13 +188,13 @@ fn plain<'l>(time: LogTime, nick: &'l str, text: &'l str) -> UserMessage<'l> {
 }
 
 fn user_message<'l>(time: LogTime, nick: &'l str, text: &'l str) -> ParsedLine<'l> {
-    ParsedLine::Said(plain(time, nick, text))
+    ParsedLine::Message(plain(time, nick, text))
 }
 
 /// Parses an action such as `rose waves`. A single word counts as an event instead.
 fn user_action(time: LogTime, action: &str) -> ParsedLine<'_> {
     match action.trim_start().split_once(' ') {
-        Some((nick, text)) => ParsedLine::Said(UserMessage { is_action: true, ..plain(time, nick, text) }),
+        Some((nick, text)) => ParsedLine::Message(UserMessage { is_action: true, ..plain(time, nick, text) }),
         None => ParsedLine::Event,
     }
 }

@@ -101,7 +101,7 @@ pub enum ImportError {
 /// Fails if the line is not a message, or if the chat would reject its nickname or text.
 pub fn parse_line(line: &str) -> Result<(&str, &str), ImportErrorKind> {
     match classify_line(line)? {
-        ParsedLine::Said(UserMessage { nick, text, .. }) => check(nick, text).map(|()| (nick, text)),
+        ParsedLine::Message(UserMessage { nick, text, .. }) => check(nick, text).map(|()| (nick, text)),
         _ => Err(ImportErrorKind::Form),
     }
 }
@@ -255,7 +255,7 @@ impl<R: BufRead> LogLines<R> {
     }
 
     fn read_transcript(&mut self, line: &str) {
-        if self.entry.as_mut().is_some_and(|entry| entry.goes_on(line)) {
+        if self.entry.as_mut().is_some_and(|entry| entry.try_continue(line)) {
             return;
         }
         self.end_entry();
@@ -277,7 +277,7 @@ impl<R: BufRead> LogLines<R> {
                 self.events += 1
             }
             Some(TranscriptMessage { time, name, text, line, .. }) => {
-                self.say(time, &name, restore_escaped(&text).into_owned(), line);
+                self.push_message(time, &name, restore_escaped(&text).into_owned(), line);
             }
             None => {}
         }
@@ -285,13 +285,13 @@ impl<R: BufRead> LogLines<R> {
 
     fn read_log(&mut self, line: &str) {
         match classify_line(line) {
-            Ok(ParsedLine::Said(UserMessage { time, nick, text, is_action })) => {
+            Ok(ParsedLine::Message(UserMessage { time, nick, text, is_action })) => {
                 if names_half_of_day(line) {
                     self.twelve_hours.rule_out();
                 }
                 self.twelve_hours.take(time, self.line);
                 let text = if is_action { format!("* {nick} {text}") } else { text.into() };
-                self.say(time, nick, text, self.line);
+                self.push_message(time, nick, text, self.line);
             }
             Ok(ParsedLine::Repeated(times)) => self.repeat_previous(times.min(REPEATS_MAX) as usize, line),
             Ok(ParsedLine::Day(day)) => {
@@ -320,7 +320,7 @@ impl<R: BufRead> LogLines<R> {
         }
     }
 
-    fn say(&mut self, time: LogTime, nick: &str, text: String, line: u64) {
+    fn push_message(&mut self, time: LogTime, nick: &str, text: String, line: u64) {
         // A transcript has a header for every date, so a backward jump in time does not imply a new
         // day.
         let time = if self.is_transcript { self.days.now(time) } else { self.days.date(time) };

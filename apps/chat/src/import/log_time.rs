@@ -186,7 +186,7 @@ impl LogTime {
     /// Converts an imported message's `said` field to a log timestamp. Zero seconds are treated as
     /// unknown, because the original log may have had only minutes.
     #[must_use]
-    pub fn of_said(said_us: u64) -> Self {
+    pub fn from_original_time(said_us: u64) -> Self {
         let time = Self::of_agreed(said_us);
         Self { second: time.second.filter(|second| *second > 0), ..time }
     }

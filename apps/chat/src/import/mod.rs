@@ -31,6 +31,6 @@ pub use plan::{Envelope, ImportPlan, Origin, PlannedOperation};
 pub(crate) use posted::VIA;
 pub use posted::{Posted, log_name, without_importer};
 pub use stamp::read_stamp;
-pub use transcript::{REMARKS_MARK, agreed_heading, log_heading};
+pub use transcript::{ANNOTATION_PREFIX, agreed_heading, log_heading};
 pub use twelve_hours::{ClockTurn, TwelveHours};
 pub use whatsapp::{DateOrder, WhatsAppChat, WhatsAppError};

@@ -18,18 +18,18 @@ pub(crate) const VIA: &str = " (via ";
 
 /// The best known time of a message that is already in the room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum When {
+enum MessageTime {
     /// The message was imported with this timestamp from its log.
     Log(LogTime),
     /// The message was written in this chat, and has its block's timestamp.
-    Here(LogTime),
+    Block(LogTime),
     /// The message was imported without a timestamp.
     Unknown,
 }
 
 #[derive(Debug)]
 struct Line {
-    when: When,
+    when: MessageTime,
     /// The number of the last log that matched this message. It prevents one log from matching the
     /// message twice.
     log: usize,
@@ -48,19 +48,19 @@ impl Posted {
     /// key. Early imports stored no timestamps, so such a message may lack its original time.
     pub fn add(&mut self, author: &str, text: &str, time_us: u64, is_import: bool) {
         let (when, text) = match read_stamp(text) {
-            Some((time, text)) => (When::Log(time), text),
-            None if is_import => (When::Unknown, text),
-            None => (When::Here(LogTime::of_agreed(time_us)), text),
+            Some((time, text)) => (MessageTime::Log(time), text),
+            None if is_import => (MessageTime::Unknown, text),
+            None => (MessageTime::Block(LogTime::of_agreed(time_us)), text),
         };
         self.push(author, text, when);
     }
 
     /// Adds an existing message that has its original time in the `said` field.
-    pub fn add_said(&mut self, author: &str, text: &str, said_us: u64) {
-        self.push(author, text, When::Log(LogTime::of_said(said_us)));
+    pub fn add_imported(&mut self, author: &str, text: &str, said_us: u64) {
+        self.push(author, text, MessageTime::Log(LogTime::from_original_time(said_us)));
     }
 
-    fn push(&mut self, author: &str, text: &str, when: When) {
+    fn push(&mut self, author: &str, text: &str, when: MessageTime) {
         self.lines.entry(key(author, text)).or_default().push(Line { when, log: 0 });
     }
 
@@ -75,10 +75,10 @@ impl Posted {
     /// times as 24-hour times, so a difference of twelve hours still matches.
     pub fn new_of_twelve_hours(&mut self, messages: Vec<Message>) -> Vec<Message> {
         self.log += 1;
-        messages.into_iter().filter(|message| !self.has(message, fit_on_dial)).collect()
+        messages.into_iter().filter(|message| !self.has(message, fit_twelve_hour)).collect()
     }
 
-    fn has(&mut self, message: &Message, fit: fn(When, LogTime) -> Option<u8>) -> bool {
+    fn has(&mut self, message: &Message, fit: fn(MessageTime, LogTime) -> Option<u8>) -> bool {
         let (log, time) = (self.log, message.time);
         let lines = self.lines.entry(key(&message.nick, &message.text)).or_default();
         // Match each line of the log to the closest unused message in the room.
@@ -90,7 +90,7 @@ impl Posted {
                 true
             }
             None => {
-                lines.push(Line { when: When::Log(time), log });
+                lines.push(Line { when: MessageTime::Log(time), log });
                 false
             }
         }
@@ -99,20 +99,21 @@ impl Posted {
 
 /// Scores how well an existing message's time matches a log's timestamp. Higher is better, and
 /// `None` means no match.
-fn fit(when: When, time: LogTime) -> Option<u8> {
+fn fit(when: MessageTime, time: LogTime) -> Option<u8> {
     match when {
-        When::Log(sent_at) if sent_at == time => Some(3),
-        When::Log(sent_at) => sent_at.agrees(time).then_some(2),
+        MessageTime::Log(sent_at) if sent_at == time => Some(3),
+        MessageTime::Log(sent_at) => sent_at.agrees(time).then_some(2),
         // A message written in this chat can only match a log line that has a date.
-        When::Here(sent_at) => (time.day.is_some() && sent_at.agrees(time)).then_some(1),
-        When::Unknown => Some(0),
+        MessageTime::Block(sent_at) => (time.day.is_some() && sent_at.agrees(time)).then_some(1),
+        MessageTime::Unknown => Some(0),
     }
 }
 
 /// Like `fit`, but also accepts an imported message whose time differs by twelve hours.
-fn fit_on_dial(when: When, time: LogTime) -> Option<u8> {
+fn fit_twelve_hour(when: MessageTime, time: LogTime) -> Option<u8> {
     let other_half = LogTime { hour: (time.hour + 12) % 24, ..time };
-    fit(when, time).or_else(|| matches!(when, When::Log(sent_at) if sent_at.agrees(other_half)).then_some(0))
+    fit(when, time)
+        .or_else(|| matches!(when, MessageTime::Log(sent_at) if sent_at.agrees(other_half)).then_some(0))
 }
 
 /// Normalises a sender and a text for comparison, by removing the changes that editors, terminals
@@ -122,13 +123,13 @@ fn key(name: &str, text: &str) -> (String, String) {
     let text: Vec<_> = text.lines().map(|line| escape(line.trim_end())).collect();
     (
         composed(without_signs(nick_of(without_importer(name)))),
-        without_remarks(text.join("\n").trim_end()).into(),
+        without_annotations(text.join("\n").trim_end()).into(),
     )
 }
 
 /// Strips the annotations that `chat history` appends to a text: ` (to message 3)`, ` (edited)`,
 /// and reactions such as ` [+1 2]`.
-fn without_remarks(text: &str) -> &str {
+fn without_annotations(text: &str) -> &str {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let answer = || {
         let (before, number) = text.strip_suffix(')')?.rsplit_once(" (to message ")?;
@@ -139,7 +140,7 @@ fn without_remarks(text: &str) -> &str {
         is_number(sign.split_once(' ')?.1).then_some(before)
     };
     match text.strip_suffix(" (edited)").or_else(answer).or_else(reaction) {
-        Some(before) => without_remarks(before),
+        Some(before) => without_annotations(before),
         None => text,
     }
 }

@@ -26,7 +26,7 @@ const FROM_A_LOG: &str = ", from a log";
 
 /// The prefix of the annotation line below a message, which shows its reply target and reactions.
 /// Continuation lines are indented further, so message text cannot imitate it.
-pub const REMARKS_MARK: &str = "  ~ ";
+pub const ANNOTATION_PREFIX: &str = "  ~ ";
 
 /// Formats the date header above a day's messages, such as `--- 2026-12-14 (UTC) ---`.
 #[must_use]
@@ -72,12 +72,12 @@ impl TranscriptMessage {
     }
 
     /// Consumes `line` and returns true if it continues this message. Returns false otherwise.
-    pub(super) fn goes_on(&mut self, line: &str) -> bool {
+    pub(super) fn try_continue(&mut self, line: &str) -> bool {
         if line.is_empty() {
             self.gaps += 1;
             return true;
         }
-        if line.starts_with(REMARKS_MARK) {
+        if line.starts_with(ANNOTATION_PREFIX) {
             return true;
         }
         let blanks = line.bytes().take(self.indent).take_while(|byte| *byte == b' ').count();

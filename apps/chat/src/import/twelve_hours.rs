@@ -91,10 +91,10 @@ impl TwelveHours {
         }
         match self.last {
             Some((last, _)) if last.day != written.day => self.is_after_noon = false,
-            Some((last, meant)) => {
+            Some((last, corrected)) => {
                 let [before, now] = [last, written].map(|time| time.minutes() % HALF_A_DAY);
                 if now >= before + HALF_A_DAY - LATE_MAX {
-                    self.times.insert(line, meant);
+                    self.times.insert(line, corrected);
                     return;
                 }
                 self.is_after_noon ^= before.saturating_sub(now) > BACK_MAX;
@@ -103,9 +103,9 @@ impl TwelveHours {
             None => {}
         }
         let hour = written.hour % 12 + if self.is_after_noon { 12 } else { 0 };
-        let meant = self.days.date(LogTime { hour, ..written });
-        self.times.insert(line, meant);
-        self.last = Some((written, meant));
+        let corrected = self.days.date(LogTime { hour, ..written });
+        self.times.insert(line, corrected);
+        self.last = Some((written, corrected));
     }
 
     fn note_fall(&mut self, minutes: u16, line: u64) {

@@ -15,7 +15,7 @@
 use super::{in_room, key};
 use outvote_types::PublicKey;
 
-const STANDING: u8 = b'j';
+const ROOM_STATE: u8 = b'j';
 const ROTATION: u8 = b'w';
 const FOR_READER: u8 = b'z';
 
@@ -24,39 +24,39 @@ fn below(tag: u8, second: u8, room: &str, rest: &[&[u8]]) -> Vec<u8> {
 }
 
 pub(crate) fn head(room: &str) -> Vec<u8> {
-    key(STANDING, &[b"h", room.as_bytes()])
+    key(ROOM_STATE, &[b"h", room.as_bytes()])
 }
 
 pub(crate) fn roster(room: &str) -> Vec<u8> {
-    key(STANDING, &[b"r", room.as_bytes()])
+    key(ROOM_STATE, &[b"r", room.as_bytes()])
 }
 
 pub(crate) fn seat(person: &PublicKey, room: &str) -> Vec<u8> {
-    key(STANDING, &[b"p", &person.0, room.as_bytes()])
+    key(ROOM_STATE, &[b"p", &person.0, room.as_bytes()])
 }
 
 pub(crate) fn admission(room: &str, number: u32) -> Vec<u8> {
-    below(STANDING, b'a', room, &[&number.to_be_bytes()])
+    below(ROOM_STATE, b'a', room, &[&number.to_be_bytes()])
 }
 
 pub(crate) fn all_admissions(room: &str) -> Vec<u8> {
-    below(STANDING, b'a', room, &[])
+    below(ROOM_STATE, b'a', room, &[])
 }
 
 pub(crate) fn link(room: &str, link: &PublicKey) -> Vec<u8> {
-    below(STANDING, b'l', room, &[&link.0])
+    below(ROOM_STATE, b'l', room, &[&link.0])
 }
 
 pub(crate) fn request(room: &str, person: &PublicKey, device: &PublicKey) -> Vec<u8> {
-    below(STANDING, b'q', room, &[&person.0, &device.0])
+    below(ROOM_STATE, b'q', room, &[&person.0, &device.0])
 }
 
 pub(crate) fn requests_of(room: &str, person: &PublicKey) -> Vec<u8> {
-    below(STANDING, b'q', room, &[&person.0])
+    below(ROOM_STATE, b'q', room, &[&person.0])
 }
 
 pub(crate) fn all_requests(room: &str) -> Vec<u8> {
-    below(STANDING, b'q', room, &[])
+    below(ROOM_STATE, b'q', room, &[])
 }
 
 pub(crate) fn rotation(room: &str, number: u64) -> Vec<u8> {

@@ -30,14 +30,14 @@ impl ActingDevice {
     }
 
     /// G41: records which device creates a link, so that revoking the device invalidates the link.
-    pub(super) fn makes_link(&self, link: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
+    pub(super) fn record_link_creator(&self, link: &PublicKey, state: &mut Writer<'_, '_>) -> Outcome<()> {
         if !state.read().rules()?.has_devices() {
             return Ok(());
         }
         if state.read().is_key_taken(link)? {
             return Err(Refusal::BadOperation("invitation"));
         }
-        state.save(&keys::of_devices(DeviceRecordKind::LinkMaker, link), &self.device);
+        state.save(&keys::of_devices(DeviceRecordKind::LinkCreator, link), &self.device);
         Ok(())
     }
 }

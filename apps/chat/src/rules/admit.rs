@@ -45,8 +45,8 @@ pub(super) fn apply(
         return Err(Refusal::Seal(SealRefusal::RosterChanged));
     }
     let head = keep(acting, &room.name, head, context.author, state)?;
-    come(&room.name, head, &person, offer.first_key, state)?;
-    room.let_in(context, &person, state);
+    add_joiner(&room.name, head, &person, offer.first_key, state)?;
+    room.admit_member(context, &person, state);
     room.note(context, person, (Change::Invited, WallTime(0)), state)?;
     Ok(ChatAnswer::Admitted {})
 }
@@ -99,14 +99,14 @@ pub(super) fn guest(
         return Err(Refusal::BadName(name.into()));
     }
     if !state.read().open_links(room, &head)?.contains(&acting.signed()?.author) {
-        return Err(Refusal::TicketOver(InvitationState::Withdrawn));
+        return Err(Refusal::InvitationInvalid(InvitationState::Withdrawn));
     }
     let list = state.read().devices_of(&person)?.number;
     if previous != guest_mark(&head.id, &person, list) && !planted::is_on("guest-mark") {
         return Err(Refusal::Seal(SealRefusal::RosterChanged));
     }
     let head = keep(acting, room, head, person, state)?;
-    come(room, head, &person, *first_key, state)
+    add_joiner(room, head, &person, *first_key, state)
 }
 
 /// G52: checks that the invitation refers to the newest rotation, and grants no more history than
@@ -156,7 +156,7 @@ fn keep(
 
 /// G49, G54: records a new member and marks the room key as outdated, so that the next key does not
 /// give the newcomer access to earlier messages.
-fn come(
+fn add_joiner(
     room: &str,
     head: Head,
     person: &PublicKey,

@@ -27,14 +27,14 @@ pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Wr
     let last_seen = last_seen(&room, state.read())?;
     let is_gone = last_seen.0.saturating_add(INACTIVE_US) <= context.time.0;
     if !is_gone {
-        return Err(Refusal::OwnerIsThere(room.name));
+        return Err(Refusal::OwnerIsActive(room.name));
     }
-    let mine =
-        right(&room, &context.author, state.read())?.ok_or_else(|| Refusal::NotAMember(room.name.clone()))?;
+    let mine = claim_priority(&room, &context.author, state.read())?
+        .ok_or_else(|| Refusal::NotAMember(room.name.clone()))?;
     // An earlier claim lapses if an owner has been active since, or if the claimant has left the
     // room.
     let standing = match room.staff.claim.filter(|claim| claim.last_seen == last_seen) {
-        Some(claim) => right(&room, &claim.by, state.read())?.map(|theirs| (claim, theirs)),
+        Some(claim) => claim_priority(&room, &claim.by, state.read())?.map(|theirs| (claim, theirs)),
         None => None,
     };
     let from = WallTime(context.time.0.saturating_add(WAITING_PERIOD_US));
@@ -78,7 +78,11 @@ fn last_seen(room: &LoadedRoom, state: Records<'_>) -> Outcome<WallTime> {
 type ClaimPriority = (Role, Reverse<WallTime>, Reverse<PublicKey>);
 
 /// Returns a user's priority as a claimant, or `None` if the user is not a member.
-fn right(room: &LoadedRoom, person: &PublicKey, state: Records<'_>) -> Outcome<Option<ClaimPriority>> {
+fn claim_priority(
+    room: &LoadedRoom,
+    person: &PublicKey,
+    state: Records<'_>,
+) -> Outcome<Option<ClaimPriority>> {
     let member = state.member(&room.name, person)?;
     Ok(member.map(|member| (room.staff.role(person), Reverse(member.since), Reverse(*person))))
 }

@@ -26,12 +26,12 @@ pub(super) fn apply(context: &Context, typed: &str, access: Access, state: &mut 
         }
         room.staff = Staff { owners: vec![context.author], ..Staff::default() };
         room.save_staff(state);
-        room.let_in(context, &context.author, state);
+        room.admit_member(context, &context.author, state);
         return Ok(ChatAnswer::RoomCreated { room: room.name });
     }
     let record = Room { access, owner: context.author, created: context.time, next_index: 0, members: 0 };
     let staff = Staff { owners: vec![context.author], ..Staff::default() };
     let mut room = LoadedRoom { name, record, staff };
-    room.let_in(context, &context.author, state);
+    room.admit_member(context, &context.author, state);
     Ok(ChatAnswer::RoomCreated { room: room.name })
 }

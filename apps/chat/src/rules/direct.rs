@@ -26,9 +26,9 @@ pub(super) fn apply(context: &Context, person: PublicKey, state: &mut Writer<'_,
         let staff = Staff { direct: Some((me, person)), ..Staff::default() };
         let mut room = LoadedRoom { name: name.clone(), record, staff };
         room.save_staff(state);
-        room.let_in(context, &me, state);
+        room.admit_member(context, &me, state);
         if person != me {
-            room.let_in(context, &person, state);
+            room.admit_member(context, &person, state);
         }
     }
     Ok(ChatAnswer::DirectOpened { room: name, person })

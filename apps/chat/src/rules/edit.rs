@@ -22,7 +22,7 @@ pub(super) fn list(
     let is_editable = edited.is_some_and(|edited| {
         edited.message.author == context.author
             && !edited.message.deleted
-            && Content::is_said(&edited.body.content)
+            && Content::is_standalone(&edited.body.content)
     });
     if !is_editable {
         return Err(Refusal::NotEditable(room.name.clone(), message));

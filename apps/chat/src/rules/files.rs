@@ -26,7 +26,7 @@ pub(super) struct Piece<'a> {
 
 impl StoredFile {
     /// Returns the number of pieces in the complete file.
-    pub(crate) fn pieces_in_all(&self) -> u16 {
+    pub(crate) fn piece_count(&self) -> u16 {
         u16::try_from((self.size as usize).div_ceil(PIECE_BYTES)).unwrap_or(u16::MAX)
     }
 }
@@ -68,7 +68,7 @@ pub(super) fn put(context: &Context, typed: &str, piece: Piece<'_>, state: &mut 
         }
     };
     // An out-of-order piece is ignored, and the result says which piece is expected.
-    if piece.number == stored.pieces && stored.pieces < stored.pieces_in_all() {
+    if piece.number == stored.pieces && stored.pieces < stored.piece_count() {
         let before = usize::from(piece.number) * PIECE_BYTES;
         let wanted = (piece.size as usize - before).min(PIECE_BYTES);
         if piece.data.len() != wanted {

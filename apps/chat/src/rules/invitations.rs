@@ -37,7 +37,7 @@ pub(super) fn create(
         room.check_inviter(context)?;
     }
     if until <= context.time {
-        return Err(Refusal::TicketOver(InvitationState::Expired));
+        return Err(Refusal::InvitationInvalid(InvitationState::Expired));
     }
     let offer = admit::Offer { room: &typed, previous, first_key };
     admit::link(context, acting, &room, (&key, offer, &label), state)?;
@@ -69,7 +69,7 @@ fn make_room(room: &str, now: WallTime, state: &mut Writer<'_, '_>) -> Outcome<(
         .ok_or(Refusal::TooMany("open invitations to this room: withdraw one first"))?;
     state.0.delete(&keys::invitation(oldest));
     if state.read().rules()?.has_devices() {
-        state.0.delete(&keys::of_devices(keys::DeviceRecordKind::LinkMaker, oldest));
+        state.0.delete(&keys::of_devices(keys::DeviceRecordKind::LinkCreator, oldest));
     }
     state.0.delete(&keys::invitation_of(room, oldest));
     Ok(())
@@ -96,7 +96,7 @@ pub(super) fn redeem(
         return owners::take(context, (key, seat), name, state);
     }
     let mut invitation =
-        state.read().invitation(&key)?.ok_or(Refusal::TicketOver(InvitationState::Unknown))?;
+        state.read().invitation(&key)?.ok_or(Refusal::InvitationInvalid(InvitationState::Unknown))?;
     let Opens::Room { room: opened, .. } = &invitation.opens;
     let mut room = state.read().load_room(opened)?;
     // For an existing member the operation succeeds without effect, even if the link is no longer
@@ -104,7 +104,7 @@ pub(super) fn redeem(
     if state.read().member(&room.name, &person)?.is_none() {
         let now = invitation.state(context.time);
         if now != InvitationState::Open {
-            return Err(Refusal::TicketOver(now));
+            return Err(Refusal::InvitationInvalid(now));
         }
         room.check_not_banned(context, &person, state.read())?;
         if state.read().identity(&person)?.is_none() {
@@ -112,7 +112,7 @@ pub(super) fn redeem(
         }
         presence::check_in(context, state)?;
         admit::guest(context, acting, &invitation.opens, (name, previous), state)?;
-        room.let_in(context, &person, state);
+        room.admit_member(context, &person, state);
         // Public rooms get no notices about users who join or leave.
         if room.record.access == Access::InviteOnly {
             room.note(context, person, (Change::Joined, WallTime(0)), state)?;
@@ -129,7 +129,7 @@ pub(super) fn redeem(
 
 /// G23: withdraws a link at the request of its creator or a moderator.
 pub(super) fn revoke(context: &Context, key: PublicKey, state: &mut Writer<'_, '_>) -> Result {
-    let unknown = Refusal::TicketOver(InvitationState::Unknown);
+    let unknown = Refusal::InvitationInvalid(InvitationState::Unknown);
     let Some(invitation) = state.read().invitation(&key)? else { return Err(unknown) };
     let Opens::Room { room: opened, .. } = &invitation.opens;
     let room = state.read().load_room(opened)?;
@@ -142,15 +142,15 @@ pub(super) fn revoke(context: &Context, key: PublicKey, state: &mut Writer<'_, '
     Ok(ChatAnswer::TicketRevoked { room: room.name, key })
 }
 
-/// G23: invalidates the room's links whose creator matches `is_maker`. Called when a user leaves,
+/// G23: invalidates the room's links whose creator matches `is_creator`. Called when a user leaves,
 /// is removed or banned, or loses a role.
 pub(super) fn end(
     room: &str,
-    is_maker: impl Fn(&PublicKey) -> bool,
+    is_creator: impl Fn(&PublicKey) -> bool,
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     for (key, invitation) in state.read().invitations(room)? {
-        if !invitation.is_revoked && is_maker(&invitation.by) {
+        if !invitation.is_revoked && is_creator(&invitation.by) {
             state.save(&keys::invitation(&key), &StoredInvitation { is_revoked: true, ..invitation });
         }
     }

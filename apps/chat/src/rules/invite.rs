@@ -17,7 +17,7 @@ pub(super) fn apply(context: &Context, typed: &str, member: PublicKey, state: &m
     room.check_not_banned(context, &member, state.read())?;
     // Inviting an existing member succeeds and changes nothing.
     if state.read().member(&room.name, &member)?.is_none() {
-        room.let_in(context, &member, state);
+        room.admit_member(context, &member, state);
         room.note(context, member, (Change::Invited, WallTime(0)), state)?;
     }
     Ok(ChatAnswer::Invited { room: room.name, member })

@@ -13,24 +13,24 @@ use outvote_types::WallTime;
 /// other members remain.
 pub(super) fn apply(context: &Context, rules: Rules, typed: &str, state: &mut Writer<'_, '_>) -> Result {
     let mut room = state.read().load_room(typed)?;
-    let who = context.author;
-    if state.read().member(&room.name, &who)?.is_none() {
-        return Err(Refusal::NoSuchMember(room.name, who));
+    let person = context.author;
+    if state.read().member(&room.name, &person)?.is_none() {
+        return Err(Refusal::NoSuchMember(room.name, person));
     }
     if room.is_direct() {
         return Err(Refusal::RoomIsDirect);
     }
-    let is_last_owner = room.staff.owners == [who];
+    let is_last_owner = room.staff.owners == [person];
     if is_last_owner && room.record.members > 1 {
         return Err(Refusal::LastOwner(room.name));
     }
-    room.remove_member(&who, state)?;
+    room.remove_member(&person, state)?;
     if room.record.access == Access::InviteOnly {
-        room.note(context, who, (Change::Left, WallTime(0)), state)?;
+        room.note(context, person, (Change::Left, WallTime(0)), state)?;
     }
     if rules.has_links() {
         // G23: leaving invalidates the links that the user created.
-        invitations::end(&room.name, |maker| *maker == who, state)?;
+        invitations::end(&room.name, |creator| *creator == person, state)?;
     }
     Ok(ChatAnswer::Left { room: room.name })
 }

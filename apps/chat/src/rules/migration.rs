@@ -33,8 +33,8 @@ pub(super) fn prepare(version: u16, context: &Context, state: &mut Writer<'_, '_
     match version {
         2 => {
             list_memberships(&mut left, state)?;
-            name_alike(NameKind::Person, &mut left, state)?;
-            name_alike(NameKind::Room, &mut left, state)?;
+            add_nfc_aliases(NameKind::Person, &mut left, state)?;
+            add_nfc_aliases(NameKind::Room, &mut left, state)?;
             open_lobby(context, state)
         }
         4 => list_edits(&mut left, state),
@@ -83,12 +83,12 @@ fn list_memberships(left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()>
 
 /// Adds an NFC alias for each existing name that is not in NFC. The name keeps working, and nobody
 /// else can register its normalised form.
-fn name_alike(named: NameKind, left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
+fn add_nfc_aliases(named: NameKind, left: &mut usize, state: &mut Writer<'_, '_>) -> Outcome<()> {
     for_rows(state, named.behind(None), NAMES, |state, key, _| {
         let name = std::str::from_utf8(&key[1..]).map_err(|_| Refusal::StateDamaged)?;
-        let alike = composed(name);
-        if alike != name && state.0.get(&named.key(&alike)).is_none() {
-            put(&named.alias(&alike), &encode(&name.to_string()), left, state);
+        let normalized = composed(name);
+        if normalized != name && state.0.get(&named.key(&normalized)).is_none() {
+            put(&named.alias(&normalized), &encode(&name.to_string()), left, state);
         }
         Ok(())
     })

@@ -122,7 +122,7 @@ fn dispatch(
         ChatOperation::DropFile { room, author, file } => files::drop(context, &room, author, file, state),
         ChatOperation::Invite { room, member } => invite::apply(context, &room, member, state),
         ChatOperation::CreateTicket { key, opens, until, label } => {
-            acting.makes_link(&key, state)?;
+            acting.record_link_creator(&key, state)?;
             invitations::create(context, acting, key, opens, (until, label), state)
         }
         ChatOperation::RedeemTicket { name, encryption_key, previous } => {

@@ -69,7 +69,7 @@ pub(super) fn take(
 ) -> Result {
     let person = context.author;
     if seat.owner.is_some_and(|owner| owner != person) {
-        return Err(Refusal::TicketOver(InvitationState::UsedUp));
+        return Err(Refusal::InvitationInvalid(InvitationState::UsedUp));
     }
     if state.read().identity(&person)?.is_none() {
         register::take_name(context, name, state)?;

@@ -19,10 +19,10 @@ impl LoadedRoom {
     pub(crate) fn check_not_banned(
         &self,
         context: &Context,
-        who: &PublicKey,
+        person: &PublicKey,
         state: Records<'_>,
     ) -> Outcome<()> {
-        let until = state.limits(&self.name, who)?.banned_until;
+        let until = state.limits(&self.name, person)?.banned_until;
         if until > context.time { Err(Refusal::Banned(self.name.clone(), until)) } else { Ok(()) }
     }
 
@@ -48,7 +48,7 @@ impl LoadedRoom {
         if self.record.access == Access::InviteOnly {
             return Err(Refusal::NotAMember(self.name.clone()));
         }
-        self.let_in(context, author, state);
+        self.admit_member(context, author, state);
         Ok(())
     }
 

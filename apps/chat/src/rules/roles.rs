@@ -62,7 +62,7 @@ pub(super) fn end_links_of_members(
     state: &mut Writer<'_, '_>,
 ) -> Outcome<()> {
     if rules.has_links() {
-        invitations::end(&room.name, |maker| room.staff.role(maker) < Role::Moderator, state)?;
+        invitations::end(&room.name, |creator| room.staff.role(creator) < Role::Moderator, state)?;
     }
     Ok(())
 }

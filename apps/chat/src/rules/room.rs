@@ -67,7 +67,7 @@ impl LoadedRoom {
     }
 
     /// Adds a user to the room. The user must not already be a member.
-    pub(super) fn let_in(&mut self, context: &Context, person: &PublicKey, state: &mut Writer<'_, '_>) {
+    pub(super) fn admit_member(&mut self, context: &Context, person: &PublicKey, state: &mut Writer<'_, '_>) {
         state.add_member(&self.name, &mut self.record, person, &Member { since: context.time });
         state.0.put(&keys::room_of(person, &self.name), &[]);
     }

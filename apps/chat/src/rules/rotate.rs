@@ -49,8 +49,8 @@ pub(super) fn apply(context: &Context, offered: &Fields<'_>, state: &mut Writer<
     let last = match last {
         Some(last) if last.is_outdated(context.time) => last,
         Some(last) => {
-            let whose = [&context.author.0, room.name.as_bytes()].concat();
-            quota::count(context, (QuotaKind::Rotations, &whose), (1, OPTIONAL_ROTATIONS_PER_DAY), state)?;
+            let owner = [&context.author.0, room.name.as_bytes()].concat();
+            quota::count(context, (QuotaKind::Rotations, &owner), (1, OPTIONAL_ROTATIONS_PER_DAY), state)?;
             last
         }
         None => seal(context, &mut room, &next, state)?,

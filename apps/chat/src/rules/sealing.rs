@@ -120,7 +120,7 @@ impl Records<'_> {
     /// beyond 800 keys. To keep the room usable, the devices beyond that limit get no wrapped key
     /// and must request it.
     pub(crate) fn next_roster(&self, room: &str, head: Option<&Head>) -> Outcome<NextRotation> {
-        let found = self.0.prefix(&keys::behind_member(room, None), MAX_READERS + 1);
+        let found = self.0.prefix(&keys::after_member(room, None), MAX_READERS + 1);
         if found.len() > MAX_READERS {
             return Err(TOO_MANY_KEYS);
         }

@@ -37,13 +37,13 @@ pub(super) fn apply(
 
     let step = ProposedList { list, signer: acting.device, second: None, time: context.time };
     let mut second = None;
-    if lists.take(step).map_err(Refusal::Device)? == ListOutcome::Waits {
+    if lists.take(step).map_err(Refusal::Device)? == ListOutcome::Pending {
         // Try the oldest co-signer first, because older keys make a stronger recovery override.
         same.sort_by_key(|ballot| before.get(&ballot.author).map(|device| device.known.age));
-        let stands = |ballot: &&SignedOperation| {
+        let is_valid = |ballot: &&SignedOperation| {
             lists.take(ProposedList { second: Some(ballot.author), ..step }).is_ok()
         };
-        second = same.into_iter().find(stands).cloned();
+        second = same.into_iter().find(is_valid).cloned();
         if second.is_none() {
             ballots.push(signed.clone());
             state.save(&keys::of_devices(DeviceRecordKind::Ballots, &person), &ballots);

@@ -41,8 +41,8 @@ pub(super) fn request(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let (room, head) = check(context, typed, (first, last), state.read())?;
-    let whose = [&device.0, room.as_bytes()].concat();
-    quota::count(context, (QuotaKind::KeyRequests, &whose), (1, REQUESTS_A_DAY), state)?;
+    let owner = [&device.0, room.as_bytes()].concat();
+    quota::count(context, (QuotaKind::KeyRequests, &owner), (1, REQUESTS_A_DAY), state)?;
     let request = KeyRequest { person: context.author, device, first, last, time_us: context.time.0 };
     state.save(&rows::request(&room, &context.author, &device), &request);
     state.save(&rows::head(&room), &Head { requests: head.requests + 1, ..head });
@@ -59,10 +59,10 @@ pub(super) fn share(
     state: &mut Writer<'_, '_>,
 ) -> Result {
     let (room, head) = check(context, typed, (first, last), state.read())?;
-    let stranger = || Refusal::NoSuchMember(room.clone(), reader);
-    let person = state.read().person_of(&reader)?.ok_or_else(stranger)?;
+    let not_a_member = || Refusal::NoSuchMember(room.clone(), reader);
+    let person = state.read().person_of(&reader)?.ok_or_else(not_a_member)?;
     let is_listed = state.read().devices_of(&person)?.keys.iter().any(|listed| listed.key == reader);
-    state.read().member(&room, &person)?.filter(|_| is_listed).ok_or_else(stranger)?;
+    state.read().member(&room, &person)?.filter(|_| is_listed).ok_or_else(not_a_member)?;
     if first < state.read().first_key(&room, &person)? {
         return Err(Refusal::Seal(SealRefusal::NotTheirHistory));
     }

@@ -37,7 +37,7 @@ pub struct KeyHistory {
     members: Members,
     /// Each user's membership history, as pairs of a rotation number and the user's device list
     /// from that rotation on. `None` means that the user left the room.
-    stays: BTreeMap<PublicKey, Vec<(u64, Option<u32>)>>,
+    membership_history: BTreeMap<PublicKey, Vec<(u64, Option<u32>)>>,
 }
 
 /// The next step for a client that wants to send an encrypted message.
@@ -65,7 +65,12 @@ impl KeyHistory {
     /// Creates an empty history for a room. The name must be spelled as the replicas store it.
     #[must_use]
     pub fn new(room: impl Into<String>) -> Self {
-        Self { room: room.into(), keys: Vec::new(), members: Members::default(), stays: BTreeMap::new() }
+        Self {
+            room: room.into(),
+            keys: Vec::new(),
+            members: Members::default(),
+            membership_history: BTreeMap::new(),
+        }
     }
 
     /// Returns the number of the newest verified rotation, or 0 if there is none.
@@ -130,7 +135,7 @@ impl KeyHistory {
         self.keys.push(VerifiedRotation { id: header.id(), commitment, person: *person, index: *index });
         let (number, gone) = (self.number(), step.gone.iter().map(|person| (*person, None)));
         for (person, list) in gone.chain(step.seats.iter().map(|seat| (seat.person, Some(seat.list)))) {
-            self.stays.entry(person).or_default().push((number, list));
+            self.membership_history.entry(person).or_default().push((number, list));
         }
         self.members = members;
         Ok(())
@@ -155,13 +160,13 @@ impl KeyHistory {
         }
         // If this device knows that a key on the roster was revoked, treat the room key as outdated
         // whatever the replicas say.
-        let is_struck = self.roster().seats.iter().any(|seat| {
+        let has_revoked_device = self.roster().seats.iter().any(|seat| {
             let listed =
                 chains.get(&seat.person).and_then(|chain| chain.keys_at(chain.number().max(seat.list)));
             listed.is_some_and(|listed| seat.keys.iter().any(|key| !listed.contains(key)))
         });
-        let is_struck = is_struck && !planted::is_on("known-struck");
-        let is_outdated = seal.is_outdated || seal.until_us <= now.0 || is_struck;
+        let has_revoked_device = has_revoked_device && !planted::is_on("known-struck");
+        let is_outdated = seal.is_outdated || seal.until_us <= now.0 || has_revoked_device;
         Ok(if is_outdated { KeyStatus::Rotate } else { KeyStatus::Write(key.id) })
     }
 
@@ -179,13 +184,13 @@ impl KeyHistory {
         let keys = seats.iter().flat_map(|seat| seat.keys.iter().map(move |key| (seat.person, key)));
         require(keys.clone().count() == next.readers.len(), Lie::Keys)?;
         let vouched = |person, key| Some(chains.get(&person)?.key(key)?.encryption_key);
-        let mut unsure: Vec<PublicKey> = (keys.zip(&next.readers))
+        let mut unverified: Vec<PublicKey> = (keys.zip(&next.readers))
             .filter(|((person, key), reader)| **reader != [0; 32] && vouched(*person, key) != Some(**reader))
             .map(|((person, _), _)| person)
             .collect();
-        unsure.dedup();
-        if !unsure.is_empty() && !planted::is_on("encryption-key") {
-            return Err(VerificationError::Behind(unsure));
+        unverified.dedup();
+        if !unverified.is_empty() && !planted::is_on("encryption-key") {
+            return Err(VerificationError::Behind(unverified));
         }
         let is_old = seats.iter().any(|seat| chains.get(&seat.person).map_or(0, Chain::number) > seat.list);
         if is_old && !planted::is_on("newest-list") {
@@ -203,7 +208,10 @@ impl KeyHistory {
     /// number. A false result can also mean that the client's device lists are out of date.
     #[must_use]
     pub fn vouches(&self, number: u64, person: &PublicKey, device: &PublicKey, chains: &Chains) -> bool {
-        let stay = self.stays.get(person).and_then(|stays| stays.iter().rfind(|(from, _)| *from <= number));
+        let stay = self
+            .membership_history
+            .get(person)
+            .and_then(|history| history.iter().rfind(|(from, _)| *from <= number));
         let Some((_, Some(list))) = stay.filter(|_| number <= self.number()) else { return false };
         let newest = chains.get(person).map_or(0, Chain::number);
         (*list..=newest).any(|list| is_device(chains, person, list, device))
@@ -250,7 +258,7 @@ impl RotationPlan {
     /// # Errors
     /// Fails if no member created the link, or if a different member did.
     pub fn check_link(&self, link: &PublicKey, inviter: &PublicKey) -> Result<(), VerificationError> {
-        require(self.members.maker_of(link) == Some(*inviter), Lie::Inviter)
+        require(self.members.creator_of(link) == Some(*inviter), Lie::Inviter)
     }
 
     /// Builds the `RotateKey` operation that introduces `key`, and returns it with the rotation's

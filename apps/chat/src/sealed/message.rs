@@ -15,9 +15,9 @@ use zeroize::Zeroizing;
 /// The maximum size in bytes of a message's content before encryption.
 pub const MAX_SEALED_CONTENT_BYTES: usize = 17 * 1024;
 /// The kind byte of an encrypted standalone message.
-const SAID: u8 = 4;
+const STANDALONE_KIND: u8 = 4;
 /// The kind byte of an encrypted edit, reaction, title or notebook entry.
-const ABOUT: u8 = 5;
+const RELATED_KIND: u8 = 5;
 /// The domain separation byte that distinguishes message signatures from a device's other
 /// signatures.
 const SIGNED_KIND: u8 = 22;
@@ -56,9 +56,9 @@ pub struct DecryptedMessage {
 /// content, system notices and content that is already encrypted.
 const fn outer_kind(content: &[u8]) -> Option<u8> {
     match content {
-        [] | [SAID | ABOUT | FIRST_NOTE..=u8::MAX, ..] => None,
-        [1 | 2 | TITLE_KIND | NOTEBOOK_KIND, ..] => Some(ABOUT),
-        _ => Some(SAID),
+        [] | [STANDALONE_KIND | RELATED_KIND | FIRST_NOTE..=u8::MAX, ..] => None,
+        [1 | 2 | TITLE_KIND | NOTEBOOK_KIND, ..] => Some(RELATED_KIND),
+        _ => Some(STANDALONE_KIND),
     }
 }
 
@@ -124,12 +124,12 @@ impl<'a> EncryptedMessage<'a> {
     /// not validated.
     #[must_use]
     pub const fn is_kind_of(content: &[u8]) -> bool {
-        matches!(content, [SAID | ABOUT, ..])
+        matches!(content, [STANDALONE_KIND | RELATED_KIND, ..])
     }
 
     /// Returns true if the content is an encrypted edit, reaction, title or notebook entry.
     pub(crate) const fn is_about(content: &[u8]) -> bool {
-        matches!(content, [ABOUT, ..])
+        matches!(content, [RELATED_KIND, ..])
     }
 
     /// Parses an encrypted message's header, or returns `None` if the content is not an encrypted
@@ -154,14 +154,14 @@ impl<'a> EncryptedMessage<'a> {
         let (signature, rest) = rest.split_first_chunk()?;
         let (length, rest) = rest.split_first_chunk()?;
         let (content, padding) = rest.split_at_checked(usize::try_from(u32::from_le_bytes(*length)).ok()?)?;
-        let is_as_made = content.len() <= MAX_SEALED_CONTENT_BYTES
+        let is_well_formed = content.len() <= MAX_SEALED_CONTENT_BYTES
             && rest.len() == padded(content.len())
             && padding.iter().all(|byte| *byte == 0)
             && outer_kind(content) == Some(self.kind);
         let (device, bytes) =
             (PublicKey(*device), signed_bytes(&self.rotation, self.kind, &self.salt, content));
         let check = Check { key: device, bytes, signature: Signature(*signature) };
-        let is_good = is_as_made && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
+        let is_good = is_well_formed && VERIFIER.is_usable_key(&device) && VERIFIER.verify_one(&check);
         is_good.then(|| DecryptedMessage { device, content: content.to_vec() })
     }
 }

@@ -39,9 +39,9 @@ impl VerifiedNames {
 
     /// Returns a verified name that is easily mistaken for this one.
     #[must_use]
-    pub fn look_alike(&self, name: &str) -> Option<&str> {
-        let look = skeleton(name);
-        self.keys.keys().map(String::as_str).find(|known| *known != name && skeleton(known) == look)
+    pub fn lookalike(&self, name: &str) -> Option<&str> {
+        let folded = skeleton(name);
+        self.keys.keys().map(String::as_str).find(|known| *known != name && skeleton(known) == folded)
     }
 
     /// Returns all pairs, ordered by key.

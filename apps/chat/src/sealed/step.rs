@@ -22,7 +22,7 @@ pub enum VerificationError {
     #[error("the replicas responded from different blocks: try again")]
     Behind(Vec<PublicKey>),
     /// No honest replica would send this response. Stop writing to the room and warn the user.
-    #[error("{}", .0.in_words())]
+    #[error("{}", .0.describe())]
     Lie(Lie),
 }
 
@@ -89,7 +89,7 @@ impl Lie {
 
     /// Returns the warning to show to the user.
     #[must_use]
-    pub const fn in_words(self) -> &'static str {
+    pub const fn describe(self) -> &'static str {
         match self {
             Self::Fork => "The replicas show a different history of this room's keys than before.",
             Self::Inviter => "The replicas show another room than the one you were invited to.",
@@ -141,7 +141,7 @@ struct Link {
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(super) struct Members {
     pub(super) roster: Roster,
-    made: BTreeMap<PublicKey, Link>,
+    created_links: BTreeMap<PublicKey, Link>,
 }
 
 /// Tracks which users may appear on the next roster while its admissions are verified in order.
@@ -154,12 +154,12 @@ struct AdmissionTracker<'a> {
     /// list.
     may: BTreeMap<PublicKey, (u64, u32)>,
     open: BTreeSet<PublicKey>,
-    made: BTreeMap<PublicKey, Link>,
+    created_links: BTreeMap<PublicKey, Link>,
 }
 
 impl Members {
-    pub(super) fn maker_of(&self, link: &PublicKey) -> Option<PublicKey> {
-        self.made.get(link).map(|link| link.maker)
+    pub(super) fn creator_of(&self, link: &PublicKey) -> Option<PublicKey> {
+        self.created_links.get(link).map(|link| link.maker)
     }
 
     /// Verifies a roster change that follows the room's newest rotation, and returns the resulting
@@ -176,24 +176,24 @@ impl Members {
         }
         let before = &self.roster;
         let may = before.seats.iter().map(|seat| (seat.person, (seat.first_key, seat.list))).collect();
-        let (open, made) = (before.links.iter().copied().collect(), self.made.clone());
-        let mut coming = AdmissionTracker { room, newest: (number, id), chains, may, open, made };
-        step.admissions.iter().try_for_each(|admission| coming.take(admission))?;
+        let (open, created_links) = (before.links.iter().copied().collect(), self.created_links.clone());
+        let mut tracker = AdmissionTracker { room, newest: (number, id), chains, may, open, created_links };
+        step.admissions.iter().try_for_each(|admission| tracker.take(admission))?;
         let mut seats: BTreeMap<_, _> = before.seats.iter().map(|seat| (seat.person, seat)).collect();
         for person in &step.gone {
             seats.remove(person);
         }
         for seat in &step.seats {
-            coming.check(seat)?;
+            tracker.check(seat)?;
             require(before.seat(&seat.person).is_none_or(|last| last.name == seat.name), Lie::Name)?;
             seats.insert(seat.person, seat);
         }
-        require(step.links.iter().all(|link| coming.open.contains(link)), Lie::Link)?;
+        require(step.links.iter().all(|link| tracker.open.contains(link)), Lie::Link)?;
         let names: BTreeSet<_> = seats.values().map(|seat| &seat.name).collect();
         require(names.len() == seats.len(), Lie::Name)?;
         let roster = Roster { seats: seats.into_values().cloned().collect(), links: step.links.clone() };
         require(fits_name(room, number, &roster.seats), Lie::Founders)?;
-        Ok(Self { roster, made: coming.made })
+        Ok(Self { roster, created_links: tracker.created_links })
     }
 }
 
@@ -215,23 +215,23 @@ impl AdmissionTracker<'_> {
         match ChatOperation::decode(&signed.payload) {
             Ok(ChatOperation::Admit { room, previous, person, list, first_key }) => {
                 self.check_inviter(admission, (&room, previous), first_key)?;
-                self.come(person, first_key, list);
+                self.add_joiner(person, first_key, list);
             }
             Ok(ChatOperation::CreateTicket { key, opens, .. }) => {
                 let Opens::Room { room, previous, first_key, uses } = opens;
                 self.check_inviter(admission, (&room, previous), first_key)?;
                 let link = Link { maker: *person, first_key, uses, guests: BTreeSet::new() };
-                require(self.made.insert(key, link).is_none(), Lie::Link)?;
+                require(self.created_links.insert(key, link).is_none(), Lie::Link)?;
                 self.open.insert(key);
             }
             Ok(ChatOperation::RedeemTicket { previous, .. }) => {
                 require(self.open.contains(&signed.author), Lie::Link)?;
                 require(previous == guest_mark(&self.newest.1, person, *list), Lie::Replayed)?;
-                let link = self.made.entry(signed.author).or_default();
+                let link = self.created_links.entry(signed.author).or_default();
                 link.guests.insert(*person);
                 require(link.guests.len() <= usize::from(link.uses), Lie::UsedUp)?;
                 let first_key = link.first_key;
-                self.come(*person, first_key, *list);
+                self.add_joiner(*person, first_key, *list);
             }
             _ => return Err(VerificationError::Lie(Lie::Signature)),
         }
@@ -255,7 +255,7 @@ impl AdmissionTracker<'_> {
         require(first_key == FROM_NOW_ON || first_key >= own_first_key, Lie::History)
     }
 
-    fn come(&mut self, person: PublicKey, first_key: u64, list: u32) {
+    fn add_joiner(&mut self, person: PublicKey, first_key: u64, list: u32) {
         let first_key = if first_key == FROM_NOW_ON { self.newest.0 + 1 } else { first_key };
         let oldest_list = self.may.get(&person).map_or(list, |(_, oldest)| list.max(*oldest));
         self.may.insert(person, (first_key, oldest_list));

@@ -6,7 +6,7 @@ const NAME_CHARACTERS: usize = 80;
 /// The maximum length of a file extension in characters.
 const ENDING_MAX: usize = 10;
 /// The file extensions for each image media type, with the most common one first.
-const ENDINGS: [(&str, &[&str]); 6] = [
+const EXTENSIONS: [(&str, &[&str]); 6] = [
     ("image/jpeg", &["jpg", "jpeg", "jfif"]),
     ("image/png", &["png", "apng"]),
     ("image/gif", &["gif"]),
@@ -29,9 +29,10 @@ pub fn file_name(given: &str, media: &str) -> String {
 fn fitting(given: &str, media: &str) -> String {
     let (stem, ending) = given.rsplit_once('.').unwrap_or((given, ""));
     let is_among = |endings: &[&str]| endings.iter().any(|item| item.eq_ignore_ascii_case(ending));
-    match ENDINGS.iter().find(|(known, _)| *known == media) {
+    match EXTENSIONS.iter().find(|(known, _)| *known == media) {
         Some((_, endings)) if !is_among(endings) => {
-            let is_of_picture = is_among(&OTHER_PICTURES) || ENDINGS.iter().any(|(_, other)| is_among(other));
+            let is_of_picture =
+                is_among(&OTHER_PICTURES) || EXTENSIONS.iter().any(|(_, other)| is_among(other));
             let stem = if is_of_picture { stem } else { given };
             format!("{}.{}", if stem.is_empty() { "picture" } else { stem }, endings[0])
         }

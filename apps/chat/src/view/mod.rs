@@ -16,5 +16,6 @@ pub use people::{People, skeleton, split_tag};
 pub(crate) use plain_text::UNKNOWN_KIND;
 pub use room_list::RoomList;
 pub use timeline::{
-    ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, is_about_another, subject_of,
+    ChangeItem, Item, MAX_SYMBOL_BYTES, MessageItem, ReactionItem, Timeline, subject_of,
+    targets_another_entry,
 };

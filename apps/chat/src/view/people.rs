@@ -50,13 +50,13 @@ const BEFORE_TAG: &str = " \u{b7} ";
 #[derive(Clone, Debug, Default)]
 pub struct People {
     /// The users' keys, grouped by the `skeleton` their names.
-    alike: BTreeMap<String, BTreeSet<PublicKey>>,
+    by_skeleton: BTreeMap<String, BTreeSet<PublicKey>>,
 }
 
 impl People {
     /// Records a user's key and name.
     pub fn note(&mut self, key: PublicKey, name: &str) {
-        self.alike.entry(skeleton(name)).or_default().insert(key);
+        self.by_skeleton.entry(skeleton(name)).or_default().insert(key);
     }
 
     /// Records every user who appears in a room's summary.
@@ -76,7 +76,7 @@ impl People {
     pub fn shown(&self, key: &PublicKey, name: &str) -> String {
         let name_shown = escape_name(name);
         let digits = key.to_hex();
-        let others = self.alike.get(&skeleton(name)).into_iter().flatten().filter(|item| *item != key);
+        let others = self.by_skeleton.get(&skeleton(name)).into_iter().flatten().filter(|item| *item != key);
         let in_common = others.map(|other| {
             let both = digits.bytes().zip(other.to_hex().into_bytes());
             both.take_while(|(item, other)| item == other).count()
@@ -109,7 +109,7 @@ impl People {
 /// Reduces a name to a skeleton that is equal for all names that are easily confused.
 #[must_use]
 pub fn skeleton(name: &str) -> String {
-    let (mut look, mut marked) = (String::with_capacity(name.len()), '\0');
+    let (mut skeleton_of_name, mut marked) = (String::with_capacity(name.len()), '\0');
     for letter in name.nfkd().filter(|letter| !is_unseen(*letter)) {
         if !is_combining_mark(letter) {
             marked = letter;
@@ -117,11 +117,11 @@ pub fn skeleton(name: &str) -> String {
             continue;
         }
         match HOMOGLYPHS.iter().find(|(_, others)| others.contains(letter)) {
-            Some((latin, _)) => look.push(*latin),
-            None => look.extend(letter.to_lowercase()),
+            Some((latin, _)) => skeleton_of_name.push(*latin),
+            None => skeleton_of_name.extend(letter.to_lowercase()),
         }
     }
-    look
+    skeleton_of_name
 }
 
 /// Splits a display name such as `Ben · 7f3a` into the name and the key prefix.

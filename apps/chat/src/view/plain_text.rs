@@ -32,7 +32,7 @@ impl MessageItem {
     /// Returns the sender and the start of the text, as quoted in a reply to this message.
     #[must_use]
     pub fn quoted(&self) -> String {
-        let text = if self.is_deleted || self.is_unknown { self.in_words() } else { self.said() };
+        let text = if self.is_deleted || self.is_unknown { self.describe() } else { self.said() };
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let quoted: String = text.chars().take(QUOTED).collect();
         let rest = if quoted.len() < text.len() { "..." } else { "" };
@@ -42,7 +42,7 @@ impl MessageItem {
     /// Returns the text followed by its annotations, or a placeholder if the message is deleted or
     /// unreadable.
     #[must_use]
-    pub fn in_words(&self) -> String {
+    pub fn describe(&self) -> String {
         if self.is_deleted {
             return match &self.deleted_by {
                 Some(name) => format!("(deleted by {})", escape_name(name)),
@@ -52,13 +52,13 @@ impl MessageItem {
         if self.is_unknown {
             return UNKNOWN_KIND.into();
         }
-        let remarks = self.remarks();
-        if remarks.is_empty() { self.said() } else { format!("{} {remarks}", self.said()) }
+        let annotations = self.annotations();
+        if annotations.is_empty() { self.said() } else { format!("{} {annotations}", self.said()) }
     }
 
     /// Returns the message's annotations, such as `(to message 3) (edited) [👍 2]`.
     #[must_use]
-    pub fn remarks(&self) -> String {
+    pub fn annotations(&self) -> String {
         let reply = self.reply.map(|reply| format!("(to message {reply})"));
         let edited = self.is_edited.then(|| "(edited)".into());
         let signs =

@@ -15,7 +15,7 @@ const EDITABLE_US: u64 = 24 * 3600 * 1_000_000;
 pub const MAX_SYMBOL_BYTES: usize = 64;
 /// How many entries are retained per retained item, on average: the item itself plus its edits and
 /// reactions.
-const ABOUT_EACH: usize = 10;
+const RELATED_ENTRIES_MAX: usize = 10;
 
 /// An item that is displayed in a room's timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -202,7 +202,8 @@ impl Timeline {
         }
         let mut shown = self.lines.iter().rev().filter(|(_, line)| line.is_shown()).map(|(index, _)| *index);
         let shown = shown.nth(most.saturating_sub(1));
-        let within = self.lines.keys().rev().nth(most.saturating_mul(ABOUT_EACH).saturating_sub(1)).copied();
+        let within =
+            self.lines.keys().rev().nth(most.saturating_mul(RELATED_ENTRIES_MAX).saturating_sub(1)).copied();
         let Some(first) = shown.max(within) else { return };
         self.lines = self.lines.split_off(&first);
         self.about.retain(|_, entries| {
@@ -296,8 +297,8 @@ impl Timeline {
     fn entries_about(&self, index: u64) -> impl Iterator<Item = &Line> {
         let about = self.about.get(&index).into_iter().flatten();
         about.filter_map(|index| self.lines.get(index)).filter(|line| {
-            let is_taken_away = self.about.get(&line.entry.index).into_iter().flatten();
-            let mut hiding = is_taken_away.filter_map(|index| self.lines.get(index));
+            let removals = self.about.get(&line.entry.index).into_iter().flatten();
+            let mut hiding = removals.filter_map(|index| self.lines.get(index));
             !line.entry.hidden && !hiding.any(is_hiding)
         })
     }
@@ -329,7 +330,7 @@ impl Timeline {
             if let Some(Content::Reaction { symbol, is_on, .. }) = content
                 && symbol.len() <= MAX_SYMBOL_BYTES
             {
-                last.insert((plain_sign(symbol), entry.key), (entry.index, symbol, *is_on));
+                last.insert((normalize_symbol(symbol), entry.key), (entry.index, symbol, *is_on));
             }
         }
         let mut standing: Vec<_> =
@@ -352,13 +353,13 @@ impl Timeline {
 
 /// Strips the variation selectors for text or emoji style from a symbol, because keyboards differ
 /// in whether they add them.
-fn plain_sign(symbol: &str) -> String {
+fn normalize_symbol(symbol: &str) -> String {
     symbol.replace(['\u{fe0e}', '\u{fe0f}'], "")
 }
 
 /// Returns true if an entry is an edit, a reaction or a deletion, or may be one when decrypted.
 #[must_use]
-pub fn is_about_another(entry: &EntryView) -> bool {
+pub fn targets_another_entry(entry: &EntryView) -> bool {
     EncryptedMessage::is_about(&entry.content) || subject_of(entry).is_some()
 }
 

@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use outvote_chat_client::rooms::{check_same_chat, parse_link};
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::Output;
 use outvote_operator::overlay::RelayOptions;
 use std::path::PathBuf;
@@ -93,7 +93,7 @@ pub async fn set_up_folder(
 ///
 /// # Errors
 /// When the link is incomplete, or is for another chat.
-pub fn check_link_matches(folder: &HomeFolder, link: &str) -> Result<(), Failure> {
+pub fn check_link_matches(folder: &HomeDir, link: &str) -> Result<(), Failure> {
     let checked = parse_link(link).and_then(|invitation| check_same_chat(&folder.dir(), &invitation));
     Ok(checked.map_err(CommandError::from)?)
 }

@@ -10,7 +10,7 @@ use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::session::{ChatSession, Frontend};
 use outvote_chat_client::{Error, Notice};
 use outvote_client_dir::ClientDir;
-use outvote_command::home_folder::{HomeFolder, default_client_home};
+use outvote_command::home_dir::{HomeDir, default_client_home};
 use outvote_command::output::note;
 use outvote_command::sending::with_timeout;
 use outvote_command::web_address;
@@ -39,7 +39,7 @@ pub(crate) struct UserOptions {
 /// Everything that a command works with. It dereferences to the user's chat session.
 pub(crate) struct CommandContext {
     session: ChatSession,
-    pub(crate) folder: HomeFolder,
+    pub(crate) folder: HomeDir,
     /// True if the user did not specify a directory.
     is_folder_assumed: bool,
     frontend: Arc<TerminalFrontend>,
@@ -49,7 +49,7 @@ impl From<UserOptions> for CommandContext {
     fn from(UserOptions { home, name }: UserOptions) -> Self {
         let is_folder_assumed = home.is_none();
         let home = home.unwrap_or_else(|| default_client_home().into());
-        Self { is_folder_assumed, ..Self::new(HomeFolder { home }, name) }
+        Self { is_folder_assumed, ..Self::new(HomeDir { home }, name) }
     }
 }
 
@@ -62,7 +62,7 @@ impl Deref for CommandContext {
 }
 
 impl CommandContext {
-    pub(crate) fn new(folder: HomeFolder, name: Option<String>) -> Self {
+    pub(crate) fn new(folder: HomeDir, name: Option<String>) -> Self {
         let frontend = Arc::new(TerminalFrontend::default());
         let session = ChatSession::new(folder.dir(), name, frontend.clone());
         Self { session, folder, is_folder_assumed: false, frontend }
@@ -71,7 +71,7 @@ impl CommandContext {
     /// Returns the directory for a command that may create keys. Fails if the directory has no
     /// committee file, or if the user may have meant another directory, so that no key is left in
     /// the wrong place.
-    pub(crate) fn folder_for_keys(&self) -> Result<&HomeFolder, CommandError> {
+    pub(crate) fn folder_for_keys(&self) -> Result<&HomeDir, CommandError> {
         self.folder.committee()?;
         if self.is_folder_assumed {
             self.folder.check_unambiguous()?;
@@ -81,7 +81,7 @@ impl CommandContext {
 
     /// Returns the URL of the web app that links made here lead to, if one is known.
     pub(crate) fn web_address(&self) -> Result<Option<String>, CommandError> {
-        Ok(web_address::of_folder(&self.folder)?)
+        Ok(web_address::of_home(&self.folder)?)
     }
 
     /// Sends the outcomes of earlier pending requests to `listener` instead of standard error.
@@ -155,7 +155,7 @@ impl Frontend for TerminalFrontend {
 /// The consensus keys of the members whose replica directory is this directory, or is inside it.
 pub(crate) fn replica_keys(folder: &Path, committee: &Committee) -> Vec<KeyPair> {
     // Usually it is not a replica directory, or its keys belong to another user.
-    let homes = HomeFolder { home: folder.into() }.homes().into_iter();
+    let homes = HomeDir { home: folder.into() }.homes().into_iter();
     let keys = homes.filter_map(|home| Some(Home::new(home).keys().ok()?.consensus));
     keys.filter(|own| committee.members.iter().any(|one| one.consensus_key == own.public_key())).collect()
 }

@@ -7,7 +7,7 @@ use outvote_chat_client::rooms::RoomNames;
 use outvote_chat_client::{Error, ErrorKind, Remedy};
 use outvote_client_dir::Error as DirError;
 use outvote_command::failure::{Failure, USAGE};
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_crypto::shell::shell_word;
 use std::fmt;
 use std::fmt::Display;
@@ -174,7 +174,7 @@ fn hint(remedy: &Remedy) -> Option<String> {
 /// Says when a user's queued requests will be sent.
 pub(crate) fn queued_hint(directory: &Path, user: &str, is_default_user: bool) -> String {
     let mut command = "outvote chat send".to_string();
-    if directory != HomeFolder::for_clients().path() {
+    if directory != HomeDir::for_clients().path() {
         command.push_str(&format!(" --home {}", shell_word(directory)));
     }
     if !is_default_user {

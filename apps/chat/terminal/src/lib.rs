@@ -22,4 +22,4 @@ mod tui;
 
 mod cli;
 
-pub use cli::{Chat, check_link_matches, set_up_folder};
+pub use cli::{Chat, check_link_matches, set_up_dir};

@@ -46,8 +46,8 @@ fn a_whole_time_is_a_field_and_what_is_less_stays_in_the_text() {
 #[test]
 fn what_was_brought_in_with_its_time_is_new_to_no_log() {
     let mut room = Posted::default();
-    room.add_said("rose", "hello", 1_104_004_867_000_000);
-    room.add_said("rose", "again", 1_104_004_920_000_000);
+    room.add_imported("rose", "hello", 1_104_004_867_000_000);
+    room.add_imported("rose", "again", 1_104_004_920_000_000);
     let log = "[2004-12-25 20:01:07] <rose> hello\n[2004-12-25 20:02:31] <rose> again\n[2004-12-26 20:02] <rose> again\n";
     let new = room.new_of(read(log));
     // Of a whole minute nobody knows whether its log had seconds.
@@ -58,7 +58,7 @@ fn what_was_brought_in_with_its_time_is_new_to_no_log() {
 fn a_time_of_a_log_is_a_moment_and_back() {
     let day = Some(LogDay { year: Some(2004), month: 12, day: 25 });
     let time = LogTime { day, hour: 20, minute: 1, second: Some(7) };
-    assert_eq!(LogTime::of_said(time.as_wall().unwrap().0), time);
+    assert_eq!(LogTime::from_original_time(time.as_wall().unwrap().0), time);
     assert_eq!(
         LogTime { second: Some(60), ..time }.as_wall(),
         LogTime { second: Some(59), ..time }.as_wall()

@@ -36,7 +36,7 @@ fn unclear_rejections_are_translated_and_keep_their_names() {
         Refusal::RoomExists,
         Refusal::NotShown,
         Refusal::NotAMember,
-        Refusal::OwnerIsThere,
+        Refusal::OwnerIsActive,
         Refusal::LastOwner,
         Refusal::BadName,
     ]
@@ -61,7 +61,7 @@ fn unclear_rejections_are_translated_and_keep_their_names() {
     let others = [
         Refusal::RoomIsDirect,
         Refusal::InvitationNeeded,
-        Refusal::TicketOver(InvitationState::Expired),
+        Refusal::InvitationInvalid(InvitationState::Expired),
         Refusal::TextEmpty,
         Refusal::TextTooLong(20_000),
         Refusal::FileTooLong(0),

@@ -3,14 +3,14 @@
 use crate::application::App;
 use crate::browser;
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use crate::http_probe::{get, livez};
 use crate::output::{Output, note};
 use crate::pid1::defer_to_command;
 use clap::Args;
 use greeting::greet;
 use outvote_crypto::shell::shell_word;
-use outvote_node::new_folder::NewDirectory;
+use outvote_node::new_directory::NewDirectory;
 use outvote_operator::cluster_dir::{ClusterDir, ClusterSettings, FIRST_PORT, check_ports};
 use outvote_operator::mode_option::ModeOption;
 use outvote_operator::snapshot_source::SnapshotSource;
@@ -40,7 +40,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
          The first run creates the keys and directories. Later runs continue with the same data.")]
 pub(crate) struct Demo {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The number of replicas. Defaults to 4, or 3 with `--mode federated`. An existing demo keeps
     /// its number.
     #[arg(long)]
@@ -67,24 +67,24 @@ pub(crate) struct Demo {
 
 impl Demo {
     pub(crate) fn run(mut self, output: Output) -> Result<(), Failure> {
-        let folder = ClusterDir::new(self.folder.path());
+        let home_dir = ClusterDir::new(self.home_dir.path());
         // Look up the path only once, because the system reports a different one after the
         // executable is rebuilt.
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let mut is_greeted = false;
-        while self.run_one(&folder, &program, output, is_greeted)? {
+        while self.run_one(&home_dir, &program, output, is_greeted)? {
             is_greeted = true;
             // Start over with as many replicas as the committee had, even if one's directory is
             // missing.
-            let committee = self.folder.committee()?.committee;
-            let (listen_addrs, homes) = (folder.listen_addresses(None)?, folder.numbered_replica_dirs());
+            let committee = self.home_dir.committee()?.committee;
+            let (listen_addrs, homes) = (home_dir.listen_addresses(None)?, home_dir.numbered_replica_dirs());
             let first = homes.first().zip(listen_addrs.first());
             let port = first.and_then(|((id, _), listen_addr)| {
                 listen_addr.http.port().checked_sub(u16::try_from(*id).ok()?)
             });
             let app = homes.first().map(|(_, home)| App::claim(home, self.app)).transpose()?;
-            if let Err(why) = folder.abandon() {
-                note(&format!("{why}. The demo continues with its existing data"));
+            if let Err(reason) = home_dir.abandon() {
+                note(&format!("{reason}. The demo continues with its existing data"));
                 continue;
             }
             (self.replicas, self.mode) = (Some(committee.members.len()), Some(committee.mode.into()));
@@ -94,22 +94,22 @@ impl Demo {
         Ok(())
     }
 
-    /// Runs the cluster in `folder`, creating it if necessary, until it is stopped. Returns true if
-    /// the user asked to start over with a new cluster.
+    /// Runs the cluster in `home_dir`, creating it if necessary, until it is stopped. Returns true
+    /// if the user asked to start over with a new cluster.
     fn run_one(
         &self,
-        folder: &ClusterDir,
+        home_dir: &ClusterDir,
         program: &Path,
         output: Output,
         is_greeted: bool,
     ) -> Result<bool, Failure> {
-        let (made, dir_lock) = if folder.committee_path().is_file() {
-            self.check_cluster(folder)?;
+        let (created, dir_lock) = if home_dir.committee_path().is_file() {
+            self.check_cluster(home_dir)?;
             // Lock the directory before changing anything, because another demo may be running in
             // it.
-            let dir_lock = folder.lock()?;
-            folder.confirm();
-            if let Some(file) = folder.saved() {
+            let dir_lock = home_dir.lock()?;
+            home_dir.confirm();
+            if let Some(file) = home_dir.saved() {
                 note(&format!(
                     "warning: this cluster's state was saved in {file}. If a new cluster has started \
                      from that snapshot, it will not receive anything that is written here"
@@ -119,24 +119,24 @@ impl Demo {
         } else {
             let from = self.from.as_deref().map(SnapshotSource::open).transpose()?;
             from.as_ref().map_or(Ok(()), App::check_snapshot)?;
-            (Some(folder.make(self.cluster_settings(), from.as_ref())?.1), None)
+            (Some(home_dir.make(self.cluster_settings(), from.as_ref())?.1), None)
         };
-        let listen_addrs = folder.listen_addresses(self.port)?;
+        let listen_addrs = home_dir.listen_addresses(self.port)?;
         check_ports(&listen_addrs)?;
-        folder.move_to(&listen_addrs)?;
-        let _dir_lock = made.map_or(dir_lock, NewDirectory::keep);
+        home_dir.move_to(&listen_addrs)?;
+        let _dir_lock = created.map_or(dir_lock, NewDirectory::keep);
         let mut app = self.app;
-        for home in folder.homes() {
+        for home in home_dir.homes() {
             // All replicas run the first replica's application, even if an earlier demo exited
             // before recording it for the others.
             app = Some(App::claim(&home, app)?);
         }
         // Discard any leftover request to start over, such as one made during shutdown. It was
         // meant for the previous run.
-        folder.clear_reset_request();
+        home_dir.clear_reset_request();
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        runtime.block_on(self.supervise(folder, program, output, is_greeted))
+        runtime.block_on(self.supervise(home_dir, program, output, is_greeted))
     }
 
     /// Returns the settings for a new cluster.
@@ -154,10 +154,10 @@ impl Demo {
 
     /// Checks that the existing directory contains a cluster that matches the requested size, mode
     /// and snapshot.
-    fn check_cluster(&self, folder: &ClusterDir) -> Result<(), Failure> {
-        let (home, committee) = (self.folder.path().display(), self.folder.committee()?.committee);
+    fn check_cluster(&self, home_dir: &ClusterDir) -> Result<(), Failure> {
+        let (home, committee) = (self.home_dir.path().display(), self.home_dir.committee()?.committee);
         let members = committee.members.len();
-        if folder.homes().is_empty() {
+        if home_dir.homes().is_empty() {
             return Err(Failure::usage(format!(
                 "{home} contains a committee file but no replica directories. Choose another --home \
                  for the demo"
@@ -170,7 +170,7 @@ impl Demo {
                  or choose another --home for a {asked} cluster. To keep your data, stop this demo, \
                  run `outvote snapshot save --home {} -o chat.snapshot`, and start the new demo with \
                  --from chat.snapshot",
-                shell_word(self.folder.path())
+                shell_word(self.home_dir.path())
             )));
         }
         if self.replicas.is_some_and(|asked| asked != members) {
@@ -179,7 +179,7 @@ impl Demo {
             )));
         }
         if let Some(from) = &self.from
-            && !SnapshotSource::open(from)?.led_to(&self.folder.handovers())
+            && !SnapshotSource::open(from)?.is_origin_of(&self.home_dir.handovers())
         {
             return Err(Failure::usage(format!(
                 "{home} contains a cluster that was not started from {}. Choose another --home to \
@@ -192,7 +192,7 @@ impl Demo {
 
     async fn supervise(
         &self,
-        folder: &ClusterDir,
+        home_dir: &ClusterDir,
         program: &Path,
         output: Output,
         mut is_greeted: bool,
@@ -200,8 +200,8 @@ impl Demo {
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         defer_to_command();
-        let file = self.folder.committee()?;
-        let homes = folder.member_dirs(&file);
+        let file = self.home_dir.committee()?;
+        let homes = home_dir.member_dirs(&file);
         note(&format!("starting {} replicas, with logs in {}", homes.len(), self.logs()));
         for id in (0..file.http.len()).filter(|id| homes.iter().all(|(there, _)| there != id)) {
             note(&format!("the directory of replica {id} is missing, so the others run without it"));
@@ -222,14 +222,14 @@ impl Demo {
                 _ = interrupt.recv() => break false,
                 _ = terminate.recv() => break false,
                 () = &mut ready, if !is_greeted => {
-                    greet(&self.folder, &file, &replicas, output)?;
+                    greet(&self.home_dir, &file, &replicas, output)?;
                     if !self.no_open {
                         browser::open(&format!("http://{first}"));
                     }
                     is_greeted = true;
                 }
                 _ = watch.tick() => {
-                    if folder.take_reset_request() {
+                    if home_dir.take_reset_request() {
                         break true;
                     }
                     for replica in &mut replicas {
@@ -250,7 +250,7 @@ impl Demo {
     }
 
     fn logs(&self) -> String {
-        self.folder.path().join("replica-*/log.txt").display().to_string()
+        self.home_dir.path().join("replica-*/log.txt").display().to_string()
     }
 
     /// Waits until the first replica's web server responds and the chat has its lobby.

@@ -3,10 +3,10 @@
 use crate::address::PublicAddress;
 use crate::connection::runtime;
 use crate::failure::Failure;
-use crate::home_folder::{HomeFolder, JOINED_HOME};
+use crate::home_dir::{HomeDir, JOINED_HOME};
 use crate::output::{Output, note};
 use clap::Args;
-use outvote_chat_terminal::{Chat, set_up_folder};
+use outvote_chat_terminal::{Chat, set_up_dir};
 use outvote_crypto::shell::shell_word;
 use outvote_operator::overlay::RelayOptions;
 use serde_json::json;
@@ -41,23 +41,23 @@ pub(crate) struct Join {
 
 impl Join {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let (link, folder) = (self.link.join(" "), HomeFolder { home: self.home });
+        let (link, home_dir) = (self.link.join(" "), HomeDir { home: self.home });
         let replicas: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
         runtime()?.block_on(set_up_folder(&folder, &link, &replicas, &self.relays))?;
         let is_default = HomeFolder::for_clients().home == folder.home;
         let option = if is_default { String::new() } else { format!(" --home {}", shell_word(&folder.home)) };
         let directory = folder.home.display();
         if self.setup_only {
-            outvote_chat_terminal::check_link_matches(&folder, &link)?;
-            let cluster = folder.committee()?.committee.cluster_id().to_hex();
-            return output.print(&json!({"cluster": cluster, "home": folder.home.to_string_lossy()}), |_| {
+            outvote_chat_terminal::check_link_matches(&home_dir, &link)?;
+            let cluster = home_dir.committee()?.committee.cluster_id().to_hex();
+            return output.print(&json!({"cluster": cluster, "home": home_dir.home.to_string_lossy()}), |_| {
                 format!(
                     "{directory} is set up. To use your existing name, run `outvote chat devices join CODE{option}` \
                      or `outvote chat recover{option}`."
                 )
             });
         }
-        Chat::join(link, folder.home.clone(), self.name).run(output)?;
+        Chat::join(link, home_dir.home.clone(), self.name).run(output)?;
         note(&format!(
             "Your key is in {directory}; do not delete that directory. Run `outvote chat tui{option}` to open the chat."
         ));

@@ -2,7 +2,7 @@
 
 use crate::connection::{connect, refused, runtime, settled};
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use crate::identities::Identities;
 use crate::output::{Output, note};
 use crate::sending::Sender;
@@ -40,7 +40,7 @@ pub(crate) enum Kv {
 #[derive(Debug, Args)]
 pub(crate) struct Put {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The key to write.
     key: String,
     /// The value to store.
@@ -51,7 +51,7 @@ pub(crate) struct Put {
 #[derive(Debug, Args)]
 pub(crate) struct Get {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The key to read.
     key: String,
 }
@@ -60,7 +60,7 @@ pub(crate) struct Get {
 #[derive(Debug, Args)]
 pub(crate) struct Cas {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The key to change.
     key: String,
     /// The value that the key must have now. If omitted, the key must not exist.
@@ -76,7 +76,7 @@ impl Kv {
         match self {
             Self::Put(put) => {
                 let operation = KvOperation::Put { key: put.key.into(), value: put.value.into() };
-                runtime.block_on(write(&put.folder, &operation, output))
+                runtime.block_on(write(&put.home_dir, &operation, output))
             }
             Self::Cas(cas) => {
                 let operation = KvOperation::Cas {
@@ -84,7 +84,7 @@ impl Kv {
                     expected: cas.expect.map(Into::into),
                     value: cas.value.map(Into::into),
                 };
-                runtime.block_on(write(&cas.folder, &operation, output))
+                runtime.block_on(write(&cas.home_dir, &operation, output))
             }
             Self::Get(get) => runtime.block_on(get.run(output)),
         }
@@ -93,11 +93,11 @@ impl Kv {
 
 impl Get {
     async fn run(self, output: Output) -> Result<(), Failure> {
-        let client = connect(&self.folder, None).await?;
+        let client = connect(&self.home_dir, None).await?;
         let answered = client.query(KvQuestion::Get { key: self.key.clone().into() }.encode()).await?;
         let KvAnswer::Value(value) = parse(&answered.answer)? else { return Err(wrong_application()) };
         let (shown, sequence) =
-            (value.as_deref().map(to_json_value), self.folder.origin().number_of(answered.sequence));
+            (value.as_deref().map(to_json_value), self.home_dir.origin().number_of(answered.sequence));
         let result = json!({"key": self.key, "value": shown, "sequence": sequence.0});
         match &value {
             // In text mode, a script must be able to tell a missing key from an empty value.
@@ -109,14 +109,14 @@ impl Get {
     }
 }
 
-async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> Result<(), Failure> {
+async fn write(home_dir: &HomeDir, operation: &KvOperation, output: Output) -> Result<(), Failure> {
     // Check for a cluster first, so that no key is created in a directory without one.
-    folder.committee()?;
-    let (writer, is_new) = Identities::of(folder).load_or_create(WRITER)?;
+    dir.committee()?;
+    let (writer, is_new) = Identities::of(dir).load_or_create(WRITER)?;
     let next_time = "your next `outvote kv put` or `outvote kv cas`".into();
     let on_outcome =
         |operation: &[u8], outcome: Option<&Outcome>| note(&describe_earlier_write(operation, outcome));
-    let sender = Sender::new(folder, writer, None, next_time, Box::new(on_outcome))?;
+    let sender = Sender::new(dir, writer, None, next_time, Box::new(on_outcome))?;
     let finished = sender.submit(operation.encode()).await?;
     if matches!(&finished.outcome, Outcome::Rejected(rejected) if rejected.code == BAD_OPERATION) {
         if is_new {
@@ -127,7 +127,7 @@ async fn write(folder: &HomeFolder, operation: &KvOperation, output: Output) -> 
     }
     let (_, committed) = settled(finished)?;
     let answer = committed.answer().ok_or_else(wrong_application)?;
-    let sequence = folder.origin().number_of(committed.sequence);
+    let sequence = dir.origin().number_of(committed.sequence);
     match parse(answer)? {
         KvAnswer::Stored => {
             output.print(&json!({"stored": true, "sequence": sequence.0}), |_| "stored".into())

@@ -73,7 +73,7 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements
     let result: Value = serde_json::from_slice(&done.stdout)
         .map_err(|_| format!("{PROGRAM} did not print a valid result"))?;
     match result["not_measured"].as_str() {
-        Some(why) => Err(why.into()),
+        Some(reason) => Err(reason.into()),
         None => serde_json::from_value(result["measured"].clone()).map_err(|error| error.to_string()),
     }
 }

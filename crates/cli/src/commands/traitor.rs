@@ -3,7 +3,7 @@
 use crate::cluster_report;
 use crate::connection::{connect, runtime};
 use crate::failure::Failure;
-use crate::home_folder::HomeFolder;
+use crate::home_dir::HomeDir;
 use crate::output::{Output, note};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
@@ -19,7 +19,7 @@ use serde_json::json;
 #[command(after_help = "Example: outvote traitor 2 equivocate\n         outvote traitor 2 honest")]
 pub(crate) struct Traitor {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The replica's number, as shown by `outvote status`.
     id: u16,
     /// The replica's new behaviour.
@@ -30,13 +30,13 @@ pub(crate) struct Traitor {
 /// Returns a parser for behaviour names. Its help lists every behaviour in `Behaviour::ALL` with a
 /// description.
 fn behaviours() -> impl TypedValueParser<Value = Behaviour> {
-    let values = Behaviour::ALL.map(|one| PossibleValue::new(one.name()).help(one.in_words()));
+    let values = Behaviour::ALL.map(|one| PossibleValue::new(one.name()).help(one.describe()));
     PossibleValuesParser::new(values).try_map(|name| Behaviour::from_name(&name).ok_or("unknown behaviour"))
 }
 
 impl Traitor {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
-        let file = self.folder.committee()?;
+        let file = self.home_dir.committee()?;
         let n = file.committee.members.len();
         if usize::from(self.id) >= n {
             return Err(Failure::usage(format!(
@@ -60,13 +60,13 @@ impl Traitor {
             ));
         }
         runtime()?.block_on(async {
-            let client = connect(&self.folder, None).await?;
+            let client = connect(&self.home_dir, None).await?;
             let refused = |LiarRefusal { reason, remedy }| Failure::failed(format!("{reason}: {remedy}"));
             let mut turn = None;
             if self.behaviour != Behaviour::Honest {
-                turn = lock_liar_changes(self.folder.path()).await.map_err(refused)?;
+                turn = lock_liar_changes(self.home_dir.path()).await.map_err(refused)?;
                 let report = cluster_report::gather_with(&client).await?;
-                if let Some(refusal) = liar_refusal(&report, liar, self.folder.path()) {
+                if let Some(refusal) = liar_refusal(&report, liar, self.home_dir.path()) {
                     return Err(refused(refusal));
                 }
             }

@@ -267,5 +267,5 @@ fn consumed_nonce(outcome: &Outcome) -> bool {
 }
 
 fn is_rejected_as(outcome: &Outcome, code: &str) -> bool {
-    matches!(outcome, Outcome::Rejected(why) if why.code == code)
+    matches!(outcome, Outcome::Rejected(reason) if reason.code == code)
 }

@@ -59,8 +59,10 @@ impl Outbox {
         let mut bytes = Vec::new();
         let mut contents =
             match File::open(&self.path).and_then(|file| file.take(MAX_BYTES).read_to_end(&mut bytes)) {
-                Ok(_) => serde_json::from_slice(&bytes)
-                    .map_err(|why| OutboxError::Damaged { path: self.path.clone(), why: why.to_string() })?,
+                Ok(_) => serde_json::from_slice(&bytes).map_err(|reason| OutboxError::Damaged {
+                    path: self.path.clone(),
+                    why: reason.to_string(),
+                })?,
                 Err(error) if error.kind() == ErrorKind::NotFound => Contents::default(),
                 Err(error) => return Err(file_error("read", &self.path, error)),
             };
@@ -87,8 +89,8 @@ impl Outbox {
             let _ = fs::remove_file(&temporary);
             return Err(error);
         }
-        let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        outvote_fsync::sync_directory(folder.unwrap_or(Path::new(".")))
+        let dir = self.path.parent().filter(|dir| !dir.as_os_str().is_empty());
+        outvote_fsync::sync_directory(dir.unwrap_or(Path::new(".")))
     }
 
     /// Blocks until this process holds the file lock. Returns `None` if the file system does not

@@ -45,7 +45,7 @@ pub(super) fn named_batches(
     }
     let same = batches.len() == header.batches.len()
         && batches.iter().zip(header.batches.iter()).all(|(batch, named)| batch.digest() == named.digest);
-    if same { Ok(()) } else { Err(EarlyExit::Because("C10: the batches do not match the header")) }
+    if same { Ok(()) } else { Err(EarlyExit::Invalid("C10: the batches do not match the header")) }
 }
 
 /// Checks a range of committed blocks: each block must be the child of the previous one, and the
@@ -57,18 +57,18 @@ fn range(
 ) -> Result<(), EarlyExit> {
     // C5: the parent hashes link every block in the range to the one certificate.
     let ids: Vec<Digest> = blocks.iter().map(|block| block.header.body.id()).collect();
-    let (last, id) = blocks.last().zip(ids.last()).ok_or(EarlyExit::Because("C5: the range is empty"))?;
+    let (last, id) = blocks.last().zip(ids.last()).ok_or(EarlyExit::Invalid("C5: the range is empty"))?;
     if certificate.rank() != last.header.body.rank() || certificate.id != *id {
-        return Err(EarlyExit::Because("C5: the certificate is not for the range's last block"));
+        return Err(EarlyExit::Invalid("C5: the certificate is not for the range's last block"));
     }
     for (pair, id) in blocks.windows(2).zip(&ids) {
         let (parent, child) = (&pair[0].header.body, &pair[1].header.body);
         if child.parent != *id || child.sequence.0 != parent.sequence.0.saturating_add(1) {
-            return Err(EarlyExit::Because("C5: the range's blocks do not form a chain"));
+            return Err(EarlyExit::Invalid("C5: the range's blocks do not form a chain"));
         }
     }
     if !blocks.iter().all(Block::is_consistent) {
-        return Err(EarlyExit::Because("C10: the batches do not match the header"));
+        return Err(EarlyExit::Invalid("C10: the batches do not match the header"));
     }
     gather.whole(gather.keyring.checks_of_certificate(certificate))?;
     for (block, id) in blocks.iter().zip(&ids) {
@@ -84,7 +84,7 @@ fn manifest(gather: &mut SignatureCollector<'_>, snapshot: &Snapshot) -> Result<
     // C6, C8: never accept a snapshot without its checkpoint certificate.
     let (certificate, body) = (&snapshot.certificate, &snapshot.header.body);
     if body.sequence != certificate.sequence || body.id() != certificate.id {
-        return Err(EarlyExit::Because("C6: the header does not match the checkpoint"));
+        return Err(EarlyExit::Invalid("C6: the header does not match the checkpoint"));
     }
     gather.whole(gather.keyring.checks_of_checkpoint(certificate))?;
     // H17: the previous epoch's final block was signed by the previous committee, and its epoch

@@ -26,10 +26,10 @@ pub(super) enum Item {
 pub(super) enum EarlyExit {
     /// The message is invalid regardless of its signatures, and it proves nothing against any
     /// signer.
-    Because(&'static str),
+    Invalid(&'static str),
     /// The message contains a body that no honest replica would sign. If the body's signature is
     /// valid, it is evidence against the signer.
-    Doomed {
+    ForbiddenBody {
         /// The reason for the rejection.
         why: &'static str,
         /// The evidence against the signer, provided that the signature is valid.
@@ -122,7 +122,7 @@ impl SignatureCollector<'_> {
         digest: &Digest,
     ) -> Result<(), EarlyExit> {
         let Signed { body, signature } = signed;
-        let key = self.keyring.key_of(body).ok_or(EarlyExit::Because("M4: the signer is not a member"))?;
+        let key = self.keyring.key_of(body).ok_or(EarlyExit::Invalid("M4: the signer is not a member"))?;
         if self.authenticated_sender == Some(body.signer()) {
             return Ok(());
         }
@@ -138,7 +138,7 @@ impl SignatureCollector<'_> {
     /// invalid, the whole message is rejected.
     pub(super) fn whole(&mut self, checks: Option<Vec<Check>>) -> Result<(), EarlyExit> {
         let checks = checks
-            .ok_or(EarlyExit::Because("Q4: the signers are not a sorted quorum of distinct members"))?;
+            .ok_or(EarlyExit::Invalid("Q4: the signers are not a sorted quorum of distinct members"))?;
         checks.into_iter().for_each(|check| self.push(check, Item::Whole));
         Ok(())
     }

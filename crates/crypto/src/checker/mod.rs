@@ -175,11 +175,11 @@ impl Checker {
             SignatureCollector { authenticated_sender, ..self.gather(&mut open) }.message(&message);
         match gathered {
             Ok(()) => {}
-            Err(EarlyExit::Because(why)) => {
+            Err(EarlyExit::Invalid(why)) => {
                 self.recycle_buffers(open);
                 return Err(Rejected::because(why));
             }
-            Err(EarlyExit::Doomed { why, evidence, check }) => {
+            Err(EarlyExit::ForbiddenBody { why, evidence, check }) => {
                 open.clear();
                 self.gather(&mut open).push(*check, Item::Whole);
                 open.rejection = Some((why, evidence));

@@ -40,7 +40,7 @@ pub(super) fn message(gather: &mut SignatureCollector<'_>, message: &Message) ->
 }
 
 fn require(holds: bool, reason: &'static str) -> Result<(), EarlyExit> {
-    if holds { Ok(()) } else { Err(EarlyExit::Because(reason)) }
+    if holds { Ok(()) } else { Err(EarlyExit::Invalid(reason)) }
 }
 
 /// Checks a header, which must be signed by the leader of its view, and returns its ID.
@@ -66,14 +66,14 @@ pub(super) fn header_as(
     // X1: a single forbidden signed body is evidence. X2: the decision depends only on the signed
     // bytes and the committee.
     if !is_header_allowed(&signed.body, gather.keyring.quorum(), gather.keyring.epoch()) {
-        return Err(doomed(
+        return Err(forbidden_body(
             "N8: the header is invalid",
             gather.keyring.check_digest(&signed.body, id, &signed.signature),
             Evidence::Header(Box::new(signed.clone())),
         ));
     }
-    let is_believed = planted::is_on(Bug::ChangeUnchecked) && gather.keyring.quorum().takes_members_word();
-    if signed.body.is_change() && !is_believed {
+    let is_trusted = planted::is_on(Bug::ChangeUnchecked) && gather.keyring.quorum().takes_members_word();
+    if signed.body.is_change() && !is_trusted {
         change(gather, &signed.body)?;
     }
     gather.signed_as(signed, id)
@@ -86,15 +86,15 @@ fn change(gather: &mut SignatureCollector<'_>, header: &Header) -> Result<(), Ea
     let (committee, former_keys) = (gather.keyring.committee(), &gather.base.former_keys);
     let checks = SignedChange::of(header)
         .and_then(|control| checks_of_signed_change(gather.scheme, committee, former_keys, &control).ok())
-        .ok_or(EarlyExit::Because(Rejected::INVALID_CHANGE))?;
+        .ok_or(EarlyExit::Invalid(Rejected::INVALID_CHANGE))?;
     checks.into_iter().for_each(|check| gather.push_keyed(check, Item::Change));
     Ok(())
 }
 
-fn doomed(why: &'static str, check: Option<Check>, evidence: Evidence) -> EarlyExit {
+fn forbidden_body(why: &'static str, check: Option<Check>, evidence: Evidence) -> EarlyExit {
     match check {
-        Some(check) => EarlyExit::Doomed { why, evidence: Box::new(evidence), check: Box::new(check) },
-        None => EarlyExit::Because("M4: the signer is not a member"),
+        Some(check) => EarlyExit::ForbiddenBody { why, evidence: Box::new(evidence), check: Box::new(check) },
+        None => EarlyExit::Invalid("M4: the signer is not a member"),
     }
 }
 
@@ -155,7 +155,7 @@ fn view_change(gather: &mut SignatureCollector<'_>, change: &ViewChange) -> Resu
     let (keyring, head) = (gather.keyring, &change.head.body);
     if !head.is_allowed() {
         let check = keyring.check_signed(&change.head);
-        return Err(doomed(
+        return Err(forbidden_body(
             "V16: the view change statement is invalid",
             check,
             Evidence::ViewChange(change.head.clone()),
@@ -179,11 +179,11 @@ fn new_view(gather: &mut SignatureCollector<'_>, opening: &NewView) -> Result<()
     if !body.is_allowed(keyring.quorum()) {
         let check = keyring.check_signed(&opening.signed);
         let evidence = Evidence::NewView(Box::new(opening.signed.clone()));
-        return Err(doomed("V19: the NEWVIEW is invalid", check, evidence));
+        return Err(forbidden_body("V19: the NEWVIEW is invalid", check, evidence));
     }
     // V19: the certificate is valid and equals the maximum (rank, id) over the heads.
     let (rank, id) =
-        body.base().ok_or(EarlyExit::Because("V19: the NEWVIEW has no view change statements"))?;
+        body.base().ok_or(EarlyExit::Invalid("V19: the NEWVIEW has no view change statements"))?;
     is_claimed(gather.base, opening.certificate.as_ref(), rank, &id)?;
     gather.signed(&opening.signed)?;
     for head in body.heads.iter() {
@@ -229,7 +229,7 @@ fn evidence(gather: &mut SignatureCollector<'_>, proof: &Evidence) -> Result<(),
         "X2: the evidence does not prove misbehaviour",
     )?;
     let checks = checks_of_evidence(keyring, proof)
-        .ok_or(EarlyExit::Because("M4: the accused replica is not a member"))?;
+        .ok_or(EarlyExit::Invalid("M4: the accused replica is not a member"))?;
     gather.whole(Some(checks))
 }
 

@@ -157,7 +157,7 @@ impl ArchivedBlock {
 
     /// Returns true if `reply` refers to this block and its result root.
     #[must_use]
-    pub fn is_meant_by(&self, reply: &Reply) -> bool {
+    pub fn matches_reply(&self, reply: &Reply) -> bool {
         (reply.sequence, reply.id, reply.result_root) == (self.sequence(), self.id(), self.result_root)
     }
 

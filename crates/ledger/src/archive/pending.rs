@@ -24,10 +24,10 @@ pub(super) struct Pending {
     /// The requests that finished in blocks which are not part of any commit yet.
     ended: FinishedRequests,
     /// The finished requests that are part of the commit in progress.
-    ended_under_way: Arc<FinishedRequests>,
+    committing_ended: Arc<FinishedRequests>,
     bytes: usize,
     /// The portion of `bytes` that belongs to the commit in progress.
-    bytes_under_way: usize,
+    committing_bytes: usize,
     /// Rows that the next commit deletes regardless of the floor.
     pub(super) dropped: Vec<Row>,
     pub(super) floor: PruneBounds,
@@ -49,12 +49,12 @@ impl Pending {
 
     /// Returns the block in which a request finished, if that block is still buffered.
     pub(super) fn executed_at(&self, session: &PublicKey, nonce: Nonce) -> Option<Sequence> {
-        self.ended.find(session, nonce).or_else(|| self.ended_under_way.find(session, nonce))
+        self.ended.find(session, nonce).or_else(|| self.committing_ended.find(session, nonce))
     }
 
     /// Returns the number of buffered bytes that are not part of any commit yet.
     pub(super) const fn fresh_bytes(&self) -> usize {
-        self.bytes.saturating_sub(self.bytes_under_way)
+        self.bytes.saturating_sub(self.committing_bytes)
     }
 
     /// Records that a database rollback restored the floor `stored`, which is no higher than the
@@ -67,9 +67,9 @@ impl Pending {
     /// Builds a commit from everything buffered. The blocks stay readable here until the commit is
     /// durable. `swept` is the sequence number below which the same commit deletes blocks.
     fn take(&mut self, swept: Sequence) -> ArchiveCommit {
-        self.bytes_under_way = self.bytes;
+        self.committing_bytes = self.bytes;
         // No other commit can be in progress, because a failed commit stops the replica (D20).
-        self.ended_under_way = Arc::new(std::mem::take(&mut self.ended));
+        self.committing_ended = Arc::new(std::mem::take(&mut self.ended));
         // Blocks that this commit inserts may already be pruned. Keep `swept` from passing them, so
         // that a later commit deletes them.
         let swept = self.blocks.keys().next().map_or(swept, |first| swept.min(*first));
@@ -78,7 +78,7 @@ impl Pending {
             deletions: std::mem::take(&mut self.dropped),
             blocks: self.blocks.values().cloned().collect(),
             bytes: self.bytes,
-            ended: Arc::clone(&self.ended_under_way),
+            ended: Arc::clone(&self.committing_ended),
             certificates: self.certificates.clone(),
             floor,
             is_floor_new: floor != self.stored_floor,
@@ -93,7 +93,7 @@ impl Pending {
         }
         self.blocks.remove(&sequence);
         self.bytes -= stored.bytes();
-        self.bytes_under_way = self.bytes_under_way.saturating_sub(stored.bytes());
+        self.committing_bytes = self.committing_bytes.saturating_sub(stored.bytes());
         self.ids.remove(&stored.id());
     }
 }
@@ -126,8 +126,8 @@ impl PendingBlocks {
             self.lock().remove(block);
         }
         let mut pending = self.lock();
-        pending.bytes_under_way = 0;
-        pending.ended_under_way = Arc::default();
+        pending.committing_bytes = 0;
+        pending.committing_ended = Arc::default();
         // Keep any certificate that has been added or replaced since the commit started.
         pending.certificates.retain(|sequence, held| commit.certificates.get(sequence) != Some(held));
         pending.floor.swept = pending.floor.swept.max(commit.floor.swept);

@@ -25,9 +25,9 @@ pub(crate) struct AnswerBudget {
     /// The number of bytes reserved for each request.
     share: usize,
     /// The total amount by which rejected queries in this block have exceeded their read budgets.
-    in_vain: usize,
+    wasted: usize,
     /// Whether the current request's queries may no longer read at all, because one of them left
-    /// `in_vain` over its limit.
+    /// `wasted` over its limit.
     is_read_out: bool,
 }
 
@@ -39,7 +39,7 @@ impl AnswerBudget {
         let half = BLOCK_BYTES / 2;
         let share = half / requests.max(1);
         let kept = share * requests;
-        Self { request: REQUEST_BYTES, block: BLOCK_BYTES, kept, share, in_vain: 0, is_read_out: false }
+        Self { request: REQUEST_BYTES, block: BLOCK_BYTES, kept, share, wasted: 0, is_read_out: false }
     }
 
     /// Advances to the block's next request and releases its reserved share. Whatever it does not
@@ -92,8 +92,8 @@ impl AnswerBudget {
         if reading > left {
             // The query was rejected, but a value's size is only known once it has been read. Track
             // the excess, or a thousand tiny queries could each make every replica read a megabyte.
-            self.in_vain = self.in_vain.saturating_add(reading - left);
-            self.is_read_out = self.in_vain > REQUEST_BYTES;
+            self.wasted = self.wasted.saturating_add(reading - left);
+            self.is_read_out = self.wasted > REQUEST_BYTES;
         }
         let bytes = long_bytes(answer).max(reading.min(left));
         self.request = self.request.saturating_sub(bytes);

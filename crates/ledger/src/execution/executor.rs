@@ -292,7 +292,7 @@ impl Executor {
     /// Fails if a state transfer is in progress, or if the database fails or has failed before.
     pub fn session(&self, key: &PublicKey) -> Result<SessionState, ExecutionError> {
         self.refuse_if_unreadable()?;
-        Ok(self.sessions.look(&self.store, key)?.standing())
+        Ok(self.sessions.peek(&self.store, key)?.standing())
     }
 
     /// Returns the current state root, for status reports. The cost is proportional to the amount

@@ -50,13 +50,13 @@ impl<A: Application> Sandbox<A> {
         let Ok(Some(store)) = Store::open(Box::new(MemoryBackend::new()), HashMemo::default()) else {
             unreachable!("an empty in-memory backend always opens");
         };
-        let nobody = PublicKey::default();
+        let no_author = PublicKey::default();
         let context = Context {
             time: WallTime(1),
             sequence: Sequence(1),
             position: 0,
-            session: nobody,
-            author: nobody,
+            session: no_author,
+            author: no_author,
         };
         Self { application, store, context }
     }

@@ -63,7 +63,7 @@ impl SessionCache {
     }
 
     /// Returns a copy of the session without caching it. An unknown key gets a new session.
-    pub(crate) fn look(&self, store: &Store, key: &PublicKey) -> Result<Session, SessionError> {
+    pub(crate) fn peek(&self, store: &Store, key: &PublicKey) -> Result<Session, SessionError> {
         match self.sessions.get(key) {
             Some(found) => Ok(found.session.clone()),
             None => load(store, key).map(|found| found.session),

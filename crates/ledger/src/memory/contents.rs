@@ -83,8 +83,8 @@ impl Contents {
     /// Returns each key, its value at the pinned version `moment`, and whether that value is still
     /// the latest.
     fn then(&self, moment: Version) -> impl Iterator<Item = (&Key, Option<&Value>, bool)> {
-        let was_there = move |former: &&OldValue| former.written.since <= moment && moment < former.until;
-        let former = self.former.iter().filter(was_there);
+        let existed = move |former: &&OldValue| former.written.since <= moment && moment < former.until;
+        let former = self.former.iter().filter(existed);
         let former: BTreeMap<_, _> = former.map(|item| (&item.key, item.written.value.as_ref())).collect();
         self.newest.iter().map(move |(key, written)| {
             let is_still = written.since <= moment;

@@ -40,7 +40,7 @@ impl CommitRows {
         if before == entry.stored {
             return;
         }
-        if before.is_there() != entry.current.is_some() {
+        if before.exists() != entry.current.is_some() {
             let present = self.present.get_or_insert_with(|| Value::from(&[][..]));
             let present = entry.current.is_some().then(|| Value::clone(present));
             self.index.push((layout::index_key(entry.bucket, key), present));

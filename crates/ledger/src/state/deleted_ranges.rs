@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 #[derive(Default)]
 pub(crate) struct DeletedRanges {
     /// Maps the start of each empty range to its exclusive end. The ranges never overlap or touch.
-    stretches: RefCell<BTreeMap<Key, Key>>,
+    ranges: RefCell<BTreeMap<Key, Key>>,
 }
 
 impl DeletedRanges {
@@ -37,7 +37,7 @@ impl DeletedRanges {
                 (is_void, start) = self.look_back(&lower, &upper);
                 end = std::mem::replace(&mut upper, start.clone());
             } else {
-                (is_void, end) = self.look(&lower, &upper);
+                (is_void, end) = self.classify(&lower, &upper);
                 start = std::mem::replace(&mut lower, end.clone());
             }
             if is_void {
@@ -53,12 +53,12 @@ impl DeletedRanges {
 
     /// Returns whether `key` is in a known empty range, and the key at which that changes, capped
     /// at `to`.
-    fn look(&self, key: &Key, to: &Key) -> (bool, Key) {
-        let stretches = self.stretches.borrow();
-        let around = around(&stretches, key);
+    fn classify(&self, key: &Key, to: &Key) -> (bool, Key) {
+        let ranges = self.ranges.borrow();
+        let around = around(&ranges, key);
         let end = match around {
             Some((_, end)) => Some(end),
-            None => stretches.range::<Key, _>(key..).next().map(|(start, _)| start),
+            None => ranges.range::<Key, _>(key..).next().map(|(start, _)| start),
         };
         (around.is_some(), end.map_or(to, |end| end.min(to)).clone())
     }
@@ -66,8 +66,8 @@ impl DeletedRanges {
     /// Returns whether the keys just below `to` are in a known empty range, and the lowest key down
     /// to which that holds, which is at least `from`.
     fn look_back(&self, from: &Key, to: &Key) -> (bool, Key) {
-        let stretches = self.stretches.borrow();
-        match stretches.range::<Key, _>(..to).next_back() {
+        let ranges = self.ranges.borrow();
+        match ranges.range::<Key, _>(..to).next_back() {
             Some((start, end)) if end >= to => (true, start.max(from).clone()),
             Some((_, end)) => (false, end.max(from).clone()),
             None => (false, from.clone()),
@@ -77,41 +77,41 @@ impl DeletedRanges {
     /// Records that the range from `start` to `end` is empty, merging it with any ranges that it
     /// overlaps or touches.
     fn add(&self, mut start: Key, mut end: Key) {
-        let mut stretches = self.stretches.borrow_mut();
+        let mut ranges = self.ranges.borrow_mut();
         loop {
-            let last = stretches.range::<Key, _>(..=&end).next_back();
+            let last = ranges.range::<Key, _>(..=&end).next_back();
             let met = last.filter(|(_, its_end)| **its_end >= start);
             let met = met.map(|(its_start, its_end)| (its_start.clone(), its_end.clone()));
             let Some((its_start, its_end)) = met else { break };
-            stretches.remove(&its_start);
+            ranges.remove(&its_start);
             (start, end) = (start.min(its_start), end.max(its_end));
         }
-        stretches.insert(start, end);
+        ranges.insert(start, end);
     }
 
     /// Splits the empty range around `key`, which has just been given a value.
     pub(crate) fn fill(&mut self, key: &Key) {
-        let stretches = self.stretches.get_mut();
-        let around = around(stretches, key).map(|(start, end)| (start.clone(), end.clone()));
+        let ranges = self.ranges.get_mut();
+        let around = around(ranges, key).map(|(start, end)| (start.clone(), end.clone()));
         let Some((start, end)) = around else { return };
         if start == *key {
-            stretches.remove(key);
+            ranges.remove(key);
         } else {
-            stretches.insert(start, key.clone());
+            ranges.insert(start, key.clone());
         }
         let behind = Key::of(&[key, &[0]]);
         if behind < end {
-            stretches.insert(behind, end);
+            ranges.insert(behind, end);
         }
     }
 
     /// Forgets all empty ranges.
     pub(crate) fn clear(&mut self) {
-        self.stretches.get_mut().clear();
+        self.ranges.get_mut().clear();
     }
 }
 
 /// Returns the empty range that contains `key`, if there is one.
-fn around<'a>(stretches: &'a BTreeMap<Key, Key>, key: &Key) -> Option<(&'a Key, &'a Key)> {
-    stretches.range::<Key, _>(..=key).next_back().filter(|(_, end)| *end > key)
+fn around<'a>(ranges: &'a BTreeMap<Key, Key>, key: &Key) -> Option<(&'a Key, &'a Key)> {
+    ranges.range::<Key, _>(..=key).next_back().filter(|(_, end)| *end > key)
 }

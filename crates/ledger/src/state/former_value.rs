@@ -27,7 +27,7 @@ impl FormerValue {
         }
     }
 
-    pub(crate) const fn is_there(&self) -> bool {
+    pub(crate) const fn exists(&self) -> bool {
         !matches!(self, Self::Nothing)
     }
 

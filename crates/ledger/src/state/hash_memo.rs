@@ -25,7 +25,7 @@ const PAIR_BYTES_MAX: usize = 1_280;
 const ANSWER_BYTES_MAX: usize = 64;
 /// The number of leading 8-byte words of a value that determine its cache slot. They include a
 /// session's nonce and last request digest.
-const NAMING_WORDS: usize = 8;
+const SLOT_KEY_WORDS: usize = 8;
 
 /// Caches the contributions of pairs to bucket hashes, the digests of bucket hashes, and result
 /// leaves.
@@ -107,9 +107,9 @@ impl HashMemo {
         Self(Some(Arc::default()))
     }
 
-    fn with<T>(memo: &Mutex<CacheEntries>, look: impl FnOnce(&mut CacheEntries) -> T) -> T {
+    fn with<T>(memo: &Mutex<CacheEntries>, read: impl FnOnce(&mut CacheEntries) -> T) -> T {
         // Ignore poisoning, because a panic cannot leave a partial entry.
-        look(&mut memo.lock().unwrap_or_else(PoisonError::into_inner))
+        read(&mut memo.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Updates a bucket hash by subtracting a key's old value and adding its new one. Returns false
@@ -123,7 +123,7 @@ impl HashMemo {
         new: &FormerValue,
         element: &mut Element,
     ) -> bool {
-        let before = element.take().filter(|_| old.is_there());
+        let before = element.take().filter(|_| old.exists());
         let is_short = |value: &FormerValue| match value {
             FormerValue::Nothing => true,
             FormerValue::Short(value) => key.len() + value.len() <= PAIR_BYTES_MAX,
@@ -264,5 +264,5 @@ fn name(key: &Key, value: &[u8]) -> u64 {
     let (words, rest) = value.as_chunks::<8>();
     let mut last = [0; 8];
     last[..rest.len()].copy_from_slice(rest);
-    words.iter().take(NAMING_WORDS).chain([&last]).copied().fold(key.mixed(), mix)
+    words.iter().take(SLOT_KEY_WORDS).chain([&last]).copied().fold(key.mixed(), mix)
 }

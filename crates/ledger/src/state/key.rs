@@ -26,7 +26,7 @@ enum KeyStorage {
     /// The key fits in the head and has this length.
     Head(usize),
     /// The key is longer than the head and is stored on the heap.
-    Apart(Arc<[u8]>),
+    Heap(Arc<[u8]>),
 }
 
 // Keep a key within half a cache line, so that many can be compared per memory access.
@@ -40,21 +40,21 @@ impl Key {
         let mut end = 0;
         for part in parts {
             let Some(place) = room.get_mut(end..end + part.len()) else {
-                return Self::apart(parts.concat().into());
+                return Self::on_heap(parts.concat().into());
             };
             place.copy_from_slice(part);
             end += part.len();
         }
         match room.first_chunk() {
             Some(head) if end <= HEAD_BYTES => Self { head: *head, whole: KeyStorage::Head(end) },
-            _ => Self::apart(Arc::from(&room[..end])),
+            _ => Self::on_heap(Arc::from(&room[..end])),
         }
     }
 
     /// Creates a key that is longer than the inline head.
-    fn apart(bytes: Arc<[u8]>) -> Self {
+    fn on_heap(bytes: Arc<[u8]>) -> Self {
         let head = bytes.first_chunk().copied().unwrap_or_default();
-        Self { head, whole: KeyStorage::Apart(bytes) }
+        Self { head, whole: KeyStorage::Heap(bytes) }
     }
 
     /// Returns the head as an integer that orders the same way as its bytes.
@@ -85,7 +85,7 @@ impl Deref for Key {
     fn deref(&self) -> &[u8] {
         match &self.whole {
             KeyStorage::Head(length) => &self.head[..*length],
-            KeyStorage::Apart(bytes) => bytes,
+            KeyStorage::Heap(bytes) => bytes,
         }
     }
 }
@@ -113,9 +113,7 @@ impl PartialEq for Key {
             (KeyStorage::Head(ours), KeyStorage::Head(others)) => ours == others,
             // The overlay and the in-memory backend share key allocations, so try pointer equality
             // first.
-            (KeyStorage::Apart(ours), KeyStorage::Apart(others)) => {
-                Arc::ptr_eq(ours, others) || ours == others
-            }
+            (KeyStorage::Heap(ours), KeyStorage::Heap(others)) => Arc::ptr_eq(ours, others) || ours == others,
             // One key is inline and the other is not, so their lengths differ.
             _ => false,
         };

@@ -79,11 +79,11 @@ impl<T> KeyMap<T> {
         self.order.values().filter_map(|at| self.values.get(*at)).map(|(key, value)| (key, value))
     }
 
-    /// Calls `look` on every entry in key order.
-    pub(crate) fn for_each(&mut self, mut look: impl FnMut(&Key, &mut T)) {
+    /// Calls `visit` on every entry in key order.
+    pub(crate) fn for_each(&mut self, mut visit: impl FnMut(&Key, &mut T)) {
         for at in self.order.values() {
             if let Some((key, value)) = self.values.get_mut(*at) {
-                look(key, value);
+                visit(key, value);
             }
         }
     }

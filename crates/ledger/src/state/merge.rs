@@ -100,14 +100,14 @@ pub(crate) fn merge<'w>(
     let mut written = written.peekable();
     let mut next = from.to_vec();
     let is_descending = page.extent.is_descending;
-    let comes_first = |item: &[u8], other: &[u8]| if is_descending { item > other } else { item < other };
+    let precedes = |item: &[u8], other: &[u8]| if is_descending { item > other } else { item < other };
     let first = if page.extent.bytes_max < FEW_BYTES { 1 } else { PAGE_PAIRS };
     let mut wanted = (page.extent.limit - page.pairs.len()).min(first);
     loop {
         let stored = below(&next, wanted)?;
         for (key, value) in &stored {
             // First emit the overlay entries that come before this stored key.
-            while let Some((above, value)) = written.next_if(|(written, _)| comes_first(written, key)) {
+            while let Some((above, value)) = written.next_if(|(written, _)| precedes(written, key)) {
                 page.take(above, value);
                 if page.is_full() {
                     return Ok(());

@@ -35,7 +35,7 @@ const FEW: usize = 64;
 /// the flush only hashes the keys from the last `2 * RESTS_WRITES` writes or so, and a frequently
 /// written key is not hashed on every write. The age is measured in writes because a block may have
 /// one write or thousands.
-const RESTS_WRITES: u64 = 1 << 15;
+const IDLE_WRITES: u64 = 1 << 15;
 /// The number of keys that can be hashed in a few milliseconds, which is the longest acceptable
 /// pause between two blocks or at a flush.
 const SUMMED_MAX: usize = 1 << 12;
@@ -44,7 +44,7 @@ pub(crate) struct Store {
     backend: Box<dyn Backend>,
     /// Whether a background commit is in progress. Until it is durable, the backend may return old
     /// or new values, so the overlay must keep all flushed entries.
-    is_under_way: bool,
+    is_in_progress: bool,
     overlay: KeyMap<OverlayEntry>,
     /// An upper bound on the overlay's size when the last flush started. Reset to 0 after an
     /// eviction.
@@ -274,28 +274,28 @@ impl Store {
     /// [`is_flush_done`](Self::is_flush_done) reports completion.
     pub(crate) fn begin_flush(&mut self, local: Vec<Row>, is_checkpoint: bool) -> Result<(), BackendError> {
         let writes = Arc::new(self.take_writes(local)?);
-        self.is_under_way = true;
+        self.is_in_progress = true;
         if is_checkpoint { self.backend.begin_checkpoint(writes) } else { self.backend.begin_commit(writes) }
     }
 
     /// Like [`begin_flush`](Self::begin_flush), but the commit contains no state changes.
     pub(crate) fn begin_side_commit(&mut self) -> Result<(), BackendError> {
         self.wait_for_flush()?;
-        self.is_under_way = true;
+        self.is_in_progress = true;
         self.backend.begin_commit(Arc::default())
     }
 
     /// Returns true if every flush that has been started is durable.
     pub(crate) fn is_flush_done(&mut self) -> Result<bool, BackendError> {
-        if self.is_under_way && self.backend.is_flush_done()? {
+        if self.is_in_progress && self.backend.is_flush_done()? {
             self.on_flush_done();
         }
-        Ok(!self.is_under_way)
+        Ok(!self.is_in_progress)
     }
 
     /// Waits until every flush that has been started is durable.
     pub(crate) fn wait_for_flush(&mut self) -> Result<(), BackendError> {
-        if self.is_under_way {
+        if self.is_in_progress {
             self.backend.wait_for_flush()?;
             self.on_flush_done();
         }
@@ -305,7 +305,7 @@ impl Store {
     /// Handles a completed flush. If the overlay is large, evicts the entries that have not been
     /// written since.
     fn on_flush_done(&mut self) {
-        self.is_under_way = false;
+        self.is_in_progress = false;
         if self.kept_bytes > KEPT_BYTES_MAX {
             self.kept_bytes = 0;
             let moved = self.overlay.retain(|entry| entry.is_written);

@@ -13,9 +13,9 @@ impl<T> Ledger<T> {
         repair: bool,
     ) -> Result<(), ExecutionError> {
         // C4: an earlier process may have exited in the middle of repairing a wrong state.
-        let goes_on = self.executor.interrupted_transfer().is_some() && self.executor.outvoted().is_some();
+        let continues = self.executor.interrupted_transfer().is_some() && self.executor.outvoted().is_some();
         let checkpoint = certificate.sequence;
-        self.out.push(Output::FetchBegins { checkpoint, repair: repair || goes_on });
+        self.out.push(Output::FetchBegins { checkpoint, repair: repair || continues });
         let (quorum, me) = (self.config.quorum, self.config.me);
         let mut transfer = Transfer::new(&self.executor, certificate, repair, quorum, me);
         // Tick immediately to send the first requests. Only then does the transfer have a wake-up
@@ -53,7 +53,7 @@ impl<T> Ledger<T> {
                     self.archive.on_state_installed(installed, outvoted);
                     self.end_transfer(FromLedger::StateInstalled { certificate, header });
                 }
-                TransferOutput::GivenUp => {
+                TransferOutput::Abandoned => {
                     // C11: restore the state from before the transfer.
                     self.executor.abort_transfer()?;
                     self.archive.on_state_kept()?;

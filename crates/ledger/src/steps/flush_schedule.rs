@@ -80,7 +80,7 @@ pub(super) struct FlushSchedule {
     done: ExecutedAmount,
     done_before: ExecutedAmount,
     /// The amount executed during the most recent flush that was not for a checkpoint.
-    lasted: ExecutedAmount,
+    last_flush: ExecutedAmount,
 }
 
 impl FlushSchedule {
@@ -99,7 +99,7 @@ impl FlushSchedule {
             began: Sequence(0),
             done: ExecutedAmount::default(),
             done_before: ExecutedAmount::default(),
-            lasted: ExecutedAmount::default(),
+            last_flush: ExecutedAmount::default(),
         };
         schedule.reset_thresholds();
         schedule
@@ -180,7 +180,7 @@ impl FlushSchedule {
     fn on_flushed(&mut self, flushed: Sequence, gathered: FlushThresholds) {
         (self.flushed, self.gathered) = (flushed, gathered);
         if self.flushed.0 == self.began.0 {
-            self.lasted = self.since_flush();
+            self.last_flush = self.since_flush();
         } else {
             // This was a checkpoint's flush, which may have waited for its turn. Its duration does
             // not predict the next flush's.
@@ -198,7 +198,7 @@ impl FlushSchedule {
     /// checkpoint would have to wait for it, and flushes everything anyway.
     const fn is_checkpoint_near(&self, executor: &Executor) -> bool {
         let (blocks, bytes) = executor.until_checkpoint();
-        blocks <= 2 * self.lasted.blocks || bytes <= 2 * self.lasted.bytes
+        blocks <= 2 * self.last_flush.blocks || bytes <= 2 * self.last_flush.bytes
     }
 }
 

@@ -132,10 +132,10 @@ impl<T> QueryQueue<T> {
     /// Requeues the queries whose block has been executed, so that they are ordered only by their
     /// turn.
     fn requeue_answerable(&mut self, executed: Sequence) {
-        while let Some(ripe) = self.first_later().filter(|place| place.0 <= executed)
-            && let Some(question) = self.questions.remove(&ripe)
+        while let Some(ready) = self.first_later().filter(|place| place.0 <= executed)
+            && let Some(question) = self.questions.remove(&ready)
         {
-            self.questions.insert((Sequence(0), ripe.1, ripe.2), question);
+            self.questions.insert((Sequence(0), ready.1, ready.2), question);
         }
     }
 

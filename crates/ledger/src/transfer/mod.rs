@@ -71,7 +71,7 @@ pub enum TransferOutput {
     },
     /// The transfer was abandoned, because no peer can help or the local state has caught up by
     /// itself. Call [`Executor::abort_transfer`] and continue from the resulting state.
-    GivenUp,
+    Abandoned,
 }
 
 /// One state transfer in progress.
@@ -100,7 +100,7 @@ pub struct Transfer {
     is_begun: bool,
     is_done: bool,
     /// The total time in microseconds during which the transfer was too busy to receive responses.
-    away_us: u64,
+    busy_us: u64,
 }
 
 impl Transfer {
@@ -130,20 +130,20 @@ impl Transfer {
             purpose: if repair || is_lost { Purpose::Repair } else { Purpose::CatchUp },
             is_begun,
             is_done: false,
-            away_us: 0,
+            busy_us: 0,
         }
     }
 
     /// Reports that `us` microseconds were spent hashing or installing state. That time does not
     /// count towards the peers' timeouts, because their responses may have been waiting.
     pub fn exclude_local_time(&mut self, us: u64) {
-        self.away_us = self.away_us.saturating_add(us);
+        self.busy_us = self.busy_us.saturating_add(us);
     }
 
     /// Converts `now` to the transfer's own clock, which excludes the time reported by
     /// `exclude_local_time`.
     const fn own(&self, now: Instant) -> Instant {
-        Instant(now.0.saturating_sub(self.away_us))
+        Instant(now.0.saturating_sub(self.busy_us))
     }
 
     /// Returns the sequence number of the checkpoint being fetched. It increases if peers only have
@@ -165,7 +165,7 @@ impl Transfer {
     #[must_use]
     pub fn wake_at(&self) -> Option<Instant> {
         let first = self.peers.iter().filter_map(Peer::wake_at).min().filter(|_| !self.is_done);
-        first.map(|at| at.plus(self.away_us))
+        first.map(|at| at.plus(self.busy_us))
     }
 
     /// Times out peers that have not responded, and sends new requests.
@@ -240,9 +240,9 @@ impl Transfer {
         }
         // C11: if this peer's manifests have repeatedly led nowhere, accept another only if no
         // other peer can help.
-        let is_in_vain = self.peers[at].leads_nowhere() && !self.peers.iter().all(Peer::is_unhelpful);
+        let is_futile = self.peers[at].has_failed_repeatedly() && !self.peers.iter().all(Peer::is_unhelpful);
         // C8: a peer with an older checkpoint is not lying. It just cannot help yet.
-        if manifest::is_too_old(&manifest, &self.required) || is_in_vain {
+        if manifest::is_too_old(&manifest, &self.required) || is_futile {
             self.peers[at].on_manifest_too_old(now);
             return Ok(());
         }
@@ -296,7 +296,7 @@ impl Transfer {
                     .iter_mut()
                     .filter(|peer| peer.piece() == Some(&assembly.piece))
                     .for_each(|peer| peer.task = None);
-                self.put_in_place(executor, *assembly)?;
+                self.install_verified(executor, *assembly)?;
                 self.finish_if_complete(executor, out)?;
             }
             Chunk::Lie(reason) => self.blame(at, reason, out),
@@ -305,7 +305,11 @@ impl Transfer {
     }
 
     /// C6: installs a piece that has been verified against the certificate.
-    fn put_in_place(&mut self, executor: &mut Executor, assembly: Assembly) -> Result<(), ExecutionError> {
+    fn install_verified(
+        &mut self,
+        executor: &mut Executor,
+        assembly: Assembly,
+    ) -> Result<(), ExecutionError> {
         self.wanted.remove(&assembly.piece);
         let bucket = assembly.piece.bucket;
         if !assembly.is_kept() {
@@ -340,7 +344,7 @@ impl Transfer {
 
     fn give_up(&mut self, out: &mut Vec<TransferOutput>) {
         self.is_done = true;
-        out.push(TransferOutput::GivenUp);
+        out.push(TransferOutput::Abandoned);
     }
 
     fn blame(&mut self, at: usize, why: &'static str, out: &mut Vec<TransferOutput>) {

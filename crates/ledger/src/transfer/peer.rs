@@ -70,7 +70,7 @@ pub(crate) struct Peer {
     /// Whether a request for a chunk timed out, so that its response may still arrive.
     is_overdue: bool,
     /// Whether a request for a manifest timed out, so that its response may still arrive.
-    owes_manifest: bool,
+    is_manifest_pending: bool,
     rest_until: Option<Instant>,
 }
 
@@ -87,7 +87,7 @@ impl Peer {
             offers: 0,
             chunk_us: CHUNK_TIMEOUT_US,
             is_overdue: false,
-            owes_manifest: false,
+            is_manifest_pending: false,
             rest_until: None,
         }
     }
@@ -129,7 +129,7 @@ impl Peer {
             self.strikes = self.strikes.saturating_add(1);
             self.misses = self.misses.saturating_add(1);
             self.is_overdue = self.piece().is_some();
-            self.owes_manifest |= !self.is_overdue;
+            self.is_manifest_pending |= !self.is_overdue;
             self.rest(now);
         }
         if self.rest_until.is_some_and(|until| until <= now) {
@@ -152,7 +152,7 @@ impl Peer {
     /// C10: a late manifest counts too, because on a connection where every manifest is late, no
     /// transfer could ever start otherwise.
     pub(crate) fn shows_manifest(&mut self) -> bool {
-        let was_late = std::mem::take(&mut self.owes_manifest);
+        let was_late = std::mem::take(&mut self.is_manifest_pending);
         let is_awaited = matches!(self.task, Some(Task::Manifest { .. }));
         if is_awaited {
             self.task = None;
@@ -192,13 +192,13 @@ impl Peer {
 
     /// C11: returns true if the peer's manifests have repeatedly led nowhere. A liar could keep
     /// sending a valid manifest and never send its buckets.
-    pub(crate) fn leads_nowhere(&self) -> bool {
+    pub(crate) fn has_failed_repeatedly(&self) -> bool {
         self.offers >= OFFERS_MAX
     }
 
     /// Returns true if the peer is unlikely to help with any checkpoint.
     pub(crate) fn is_unhelpful(&self) -> bool {
-        self.has_none || self.is_liar || self.misses >= MISSES_MAX || self.leads_nowhere()
+        self.has_none || self.is_liar || self.misses >= MISSES_MAX || self.has_failed_repeatedly()
     }
 
     /// Returns true if the peer is unlikely to help with the current checkpoint. Repeated timeouts

@@ -9,7 +9,7 @@ use outvote_types::{Fetch, Instant, Sequence};
 impl Transfer {
     /// Sends requests to idle peers, preferring those with the fewest timeouts.
     pub(super) fn ask(&mut self, now: Instant) -> Vec<TransferOutput> {
-        self.start_over_if_stuck(now);
+        self.restart_if_stuck(now);
         let mut out = Vec::new();
         // C11: give up if no peer can serve the state any more, because the next checkpoint may not
         // become stable without this replica.
@@ -64,7 +64,7 @@ impl Transfer {
 
     /// Starts over with a new manifest if no peer serves the current checkpoint any more. Buckets
     /// that are installed and unchanged are kept.
-    fn start_over_if_stuck(&mut self, now: Instant) {
+    fn restart_if_stuck(&mut self, now: Instant) {
         if self.peers.iter().all(|peer| peer.is_liar) {
             // There cannot be more than f liars, so the fault is probably local. Forgive all peers
             // and retry later.

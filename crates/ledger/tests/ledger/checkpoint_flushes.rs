@@ -80,13 +80,13 @@ fn a_checkpoint_holds_up_no_later_block_and_is_told_of_once_it_is_durable() {
     for (block, at) in blocks.iter().zip(1..) {
         assert_eq!(executor.execute(block).unwrap().state_root, roots[at - 1], "block {at}");
         // Asked for once by the checkpoint itself, and once by each block since.
-        let (is_under_way, expected) = match at {
+        let (is_in_progress, expected) = match at {
             4..=6 | 8..=10 => (true, vec![]),
             7 => (false, vec![told(4)]),
             11 => (false, vec![told(8)]),
             _ => (false, vec![]),
         };
-        assert_eq!(executor.is_checkpoint_flushing(), is_under_way, "block {at}");
+        assert_eq!(executor.is_checkpoint_flushing(), is_in_progress, "block {at}");
         assert_eq!(executor.new_checkpoints(), expected, "block {at}");
     }
     assert_eq!(executor.flushed(), Sequence(8));

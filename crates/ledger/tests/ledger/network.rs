@@ -101,7 +101,7 @@ impl<'a> Network<'a> {
                     }
                 }
                 Some(TransferOutput::Blame { from, why }) => self.blamed.push((from, why)),
-                Some(TransferOutput::GivenUp) => {
+                Some(TransferOutput::Abandoned) => {
                     assert_eq!(transfer.wake_at(), None);
                     return None;
                 }

@@ -54,7 +54,7 @@ pub(crate) struct RedbBackend {
     turn: Duration,
     /// Dropping this sender ends the current checkpoint's staggering delay, which is done as soon
     /// as the executor has to wait for that checkpoint.
-    leisure: Option<Sender<()>>,
+    stagger_guard: Option<Sender<()>>,
     /// A cached snapshot of the last committed state, so that reads do not each open a new one.
     current: RefCell<Option<Snapshot>>,
 }
@@ -73,7 +73,7 @@ impl RedbBackend {
         let (reader, current) = (store.reader(), RefCell::new(None));
         let archive = DatabaseArchive::new(store.reader(), None);
         let store = Committer::start(store)?;
-        Ok(Self { store, reader, watch, pending, archive, turn, leisure: None, current })
+        Ok(Self { store, reader, watch, pending, archive, turn, stagger_guard: None, current })
     }
 }
 
@@ -92,11 +92,11 @@ fn failed(error: impl std::fmt::Display) -> BackendError {
 }
 
 impl RedbBackend {
-    fn read<T>(&self, look: impl FnOnce(&Snapshot) -> Result<T, BackendError>) -> Result<T, BackendError> {
+    fn read<T>(&self, read: impl FnOnce(&Snapshot) -> Result<T, BackendError>) -> Result<T, BackendError> {
         let mut current = self.current.borrow_mut();
         match &mut *current {
-            Some(now) => look(now),
-            none => look(none.insert(self.reader.snapshot().map_err(failed)?)),
+            Some(now) => read(now),
+            none => read(none.insert(self.reader.snapshot().map_err(failed)?)),
         }
     }
 
@@ -140,8 +140,8 @@ impl Commit<StateStore> for Changes {
     type Error = StorageError;
 
     fn commit(&self, store: &mut StateStore) -> Result<(), StorageError> {
-        if let Some((turn, leisure)) = &self.turn {
-            let _ = leisure.recv_timeout(*turn);
+        if let Some((turn, stagger_guard)) = &self.turn {
+            let _ = stagger_guard.recv_timeout(*turn);
         }
         let add_blocks = |batch: &mut Batch<'_>| {
             self.archived.write(|table, key, value| batch.add(Change { table, key, value }));
@@ -206,8 +206,8 @@ impl Backend for RedbBackend {
         self.wait_for_flush()?;
         let mut changes = self.changes(writes)?;
         if changes.writes.len() + changes.archived.bytes() / 1024 >= LONG_ROWS {
-            let (leisure, ends) = channel();
-            self.leisure = Some(leisure);
+            let (stagger_guard, ends) = channel();
+            self.stagger_guard = Some(stagger_guard);
             changes.turn = Some((self.turn, ends));
         }
         self.store.begin(changes).map_err(failed)
@@ -217,7 +217,7 @@ impl Backend for RedbBackend {
         match self.store.poll_flush() {
             Some(done) => self.on_flush_done(done).map(|()| true),
             None if self.store.is_lost() => Err(failed(LOST)),
-            None => Ok(!self.store.is_away()),
+            None => Ok(!self.store.is_committing()),
         }
     }
 
@@ -225,7 +225,7 @@ impl Backend for RedbBackend {
         if self.is_flush_done()? {
             return Ok(());
         }
-        self.leisure = None;
+        self.stagger_guard = None;
         // D28: a background commit counts as stuck only from the moment that the executor waits for
         // it.
         let done = self.watch.during(Writer::State, || self.store.wait_for_flush());

@@ -26,7 +26,7 @@ pub(crate) enum CommitError<E> {
     Failed(E),
     /// The commit thread has died and the writer is lost, so no further commits are possible.
     #[error("the commit thread stopped unexpectedly")]
-    BrokeOff,
+    ThreadDied,
 }
 
 /// The result of a commit.
@@ -38,18 +38,18 @@ type Done<W, C> = (W, Result<(), <C as Commit<W>>::Error>);
 /// The current owner of the database's writer.
 enum WriterLocation<W> {
     /// The `Committer` has the writer, and no commit is in progress.
-    Here(W),
+    Local(W),
     /// The commit thread has the writer.
-    Away,
+    OnThread,
     /// The writer was lost because the commit thread died.
-    Nowhere,
+    Lost,
 }
 
 /// Owns a database's writer, and lends it to a background thread for each commit.
 pub(crate) struct Committer<W: Send + 'static, C: Commit<W>> {
     place: WriterLocation<W>,
     /// `None` only during `drop`.
-    lender: Option<CommitThread<W, C>>,
+    commit_thread: Option<CommitThread<W, C>>,
 }
 
 impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
@@ -58,22 +58,22 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
     /// # Errors
     /// Fails if the operating system cannot create a thread.
     pub(crate) fn start(writer: W) -> io::Result<Self> {
-        Ok(Self { place: WriterLocation::Here(writer), lender: Some(CommitThread::start()?) })
+        Ok(Self { place: WriterLocation::Local(writer), commit_thread: Some(CommitThread::start()?) })
     }
 
     /// Returns the writer, or `None` if a commit is in progress or the writer is lost.
     pub(crate) const fn writer(&self) -> Option<&W> {
         match &self.place {
-            WriterLocation::Here(writer) => Some(writer),
-            WriterLocation::Away | WriterLocation::Nowhere => None,
+            WriterLocation::Local(writer) => Some(writer),
+            WriterLocation::OnThread | WriterLocation::Lost => None,
         }
     }
 
     /// Like `writer`, but returns a mutable reference.
     pub(crate) const fn writer_mut(&mut self) -> Option<&mut W> {
         match &mut self.place {
-            WriterLocation::Here(writer) => Some(writer),
-            WriterLocation::Away | WriterLocation::Nowhere => None,
+            WriterLocation::Local(writer) => Some(writer),
+            WriterLocation::OnThread | WriterLocation::Lost => None,
         }
     }
 
@@ -82,49 +82,49 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
     /// # Errors
     /// Fails if the writer is unavailable or the commit thread has exited.
     pub(crate) fn begin(&mut self, commit: C) -> Outcome<C::Error> {
-        let lender = self.lender.as_ref().ok_or(CommitError::BrokeOff)?;
-        let place = std::mem::replace(&mut self.place, WriterLocation::Nowhere);
-        let WriterLocation::Here(writer) = place else {
+        let commit_thread = self.commit_thread.as_ref().ok_or(CommitError::ThreadDied)?;
+        let place = std::mem::replace(&mut self.place, WriterLocation::Lost);
+        let WriterLocation::Local(writer) = place else {
             self.place = place;
-            return Err(CommitError::BrokeOff);
+            return Err(CommitError::ThreadDied);
         };
-        lender.jobs.send((writer, commit)).map_err(|_| CommitError::BrokeOff)?;
-        self.place = WriterLocation::Away;
+        commit_thread.jobs.send((writer, commit)).map_err(|_| CommitError::ThreadDied)?;
+        self.place = WriterLocation::OnThread;
         Ok(())
     }
 
     /// Returns true if a commit was started and its result has not been collected yet.
-    pub(crate) const fn is_away(&self) -> bool {
-        matches!(self.place, WriterLocation::Away)
+    pub(crate) const fn is_committing(&self) -> bool {
+        matches!(self.place, WriterLocation::OnThread)
     }
 
     /// Returns true if the writer is permanently lost.
     pub(crate) const fn is_lost(&self) -> bool {
-        matches!(self.place, WriterLocation::Nowhere)
+        matches!(self.place, WriterLocation::Lost)
     }
 
     /// Returns the result of the current commit if it has finished, without blocking.
     pub(crate) fn poll_flush(&mut self) -> Option<Outcome<C::Error>> {
-        let lender = self.lender.as_ref().filter(|_| self.is_away())?;
-        match lender.done.try_recv() {
+        let commit_thread = self.commit_thread.as_ref().filter(|_| self.is_committing())?;
+        match commit_thread.done.try_recv() {
             Err(TryRecvError::Empty) => None,
-            Ok(done) => Some(self.take_back(Some(done))),
-            Err(TryRecvError::Disconnected) => Some(self.take_back(None)),
+            Ok(done) => Some(self.collect_result(Some(done))),
+            Err(TryRecvError::Disconnected) => Some(self.collect_result(None)),
         }
     }
 
     /// Waits for the current commit and returns its result. Returns `None` immediately if no commit
     /// is in progress.
     pub(crate) fn wait_for_flush(&mut self) -> Option<Outcome<C::Error>> {
-        let lender = self.lender.as_ref().filter(|_| self.is_away())?;
-        let done = lender.done.recv().ok();
-        Some(self.take_back(done))
+        let commit_thread = self.commit_thread.as_ref().filter(|_| self.is_committing())?;
+        let done = commit_thread.done.recv().ok();
+        Some(self.collect_result(done))
     }
 
-    fn take_back(&mut self, done: Option<Done<W, C>>) -> Outcome<C::Error> {
+    fn collect_result(&mut self, done: Option<Done<W, C>>) -> Outcome<C::Error> {
         let (place, outcome) = match done {
-            Some((writer, outcome)) => (WriterLocation::Here(writer), outcome.map_err(CommitError::Failed)),
-            None => (WriterLocation::Nowhere, Err(CommitError::BrokeOff)),
+            Some((writer, outcome)) => (WriterLocation::Local(writer), outcome.map_err(CommitError::Failed)),
+            None => (WriterLocation::Lost, Err(CommitError::ThreadDied)),
         };
         self.place = place;
         outcome
@@ -134,7 +134,7 @@ impl<W: Send + 'static, C: Commit<W>> Committer<W, C> {
 impl<W: Send + 'static, C: Commit<W>> Drop for Committer<W, C> {
     /// Joins the commit thread, so that no write happens after the `Committer` is dropped.
     fn drop(&mut self) {
-        if let Some(CommitThread { jobs, thread, .. }) = self.lender.take() {
+        if let Some(CommitThread { jobs, thread, .. }) = self.commit_thread.take() {
             drop(jobs);
             // The thread exits after any commit in progress. A panic in it counts as that commit's
             // error, so the join result is ignored.

@@ -67,11 +67,11 @@ impl ExecutionJob {
         asker: Option<u64>,
         question: Vec<u8>,
         min_sequence: Sequence,
-        tell: impl FnOnce(Sequence, Answer) + Send + 'static,
+        on_result: impl FnOnce(Sequence, Answer) + Send + 'static,
     ) -> Self {
         let to: LookupCallback = Box::new(move |sequence, found| {
             if let LookupResult::Answer(answer) = found {
-                tell(sequence, answer);
+                on_result(sequence, answer);
             }
         });
         Self::Step(Input::Query { asker, question, min_sequence, to })
@@ -92,11 +92,11 @@ impl ExecutionJob {
     /// Creates a job that looks up a session's current state, such as its next nonce.
     pub(crate) fn session(
         key: PublicKey,
-        tell: impl FnOnce(Sequence, SessionState) + Send + 'static,
+        on_result: impl FnOnce(Sequence, SessionState) + Send + 'static,
     ) -> Self {
         let to: LookupCallback = Box::new(move |sequence, found| {
             if let LookupResult::Session(standing) = found {
-                tell(sequence, standing);
+                on_result(sequence, standing);
             }
         });
         Self::Step(Input::Session { key, to })

@@ -27,7 +27,7 @@ pub(crate) struct FetchThread {
     pub(crate) questions: Arc<FetchQueues>,
     pub(crate) activity: Arc<Activity>,
     /// Passes the fetched data to the consensus core, which sends it to the peer.
-    pub(crate) tell: Box<dyn Fn(FromLedger) + Send>,
+    pub(crate) on_result: Box<dyn Fn(FromLedger) + Send>,
 }
 
 impl FetchThread {
@@ -38,7 +38,7 @@ impl FetchThread {
             let data = self.answer(question)?;
             let bytes = if self.activity.is_at_work() { bytes_of(&data) } else { 0 };
             self.questions.answered(to, Duration::from_micros(bytes * 1_000_000 / BYTES_PER_SECOND));
-            (self.tell)(FromLedger::Served { to, data });
+            (self.on_result)(FromLedger::Served { to, data });
         }
         Ok(())
     }

@@ -32,7 +32,7 @@ pub(crate) struct ScheduledQuery {
 pub(crate) struct ScheduledQueries {
     waiting: Vec<(Instant, ScheduledQuery)>,
     /// The time after which no further block is expected.
-    calm_at: Instant,
+    idle_at: Instant,
     /// The time until which these queries' time budget is used up.
     used_until: Instant,
 }
@@ -43,13 +43,13 @@ impl ScheduledQueries {
     }
 
     pub(super) fn on_block(&mut self, now: Instant) {
-        self.calm_at = now.plus(IDLE_US);
+        self.idle_at = now.plus(IDLE_US);
     }
 
     /// Removes and returns the queries whose block has been executed or that have waited long
     /// enough.
     pub(super) fn take_due(&mut self, now: Instant, executed: Sequence) -> Vec<ScheduledQuery> {
-        let are_all_due = now >= self.calm_at || self.waiting.len() > WAITING_MAX;
+        let are_all_due = now >= self.idle_at || self.waiting.len() > WAITING_MAX;
         let is_due = |(came, question): &mut (Instant, ScheduledQuery)| {
             are_all_due || question.at <= executed || came.plus(WAIT_MAX_US) <= now
         };
@@ -58,7 +58,7 @@ impl ScheduledQueries {
 
     /// Returns the time at which the next query becomes due if no block arrives.
     pub(super) fn wake_at(&self) -> Option<Instant> {
-        self.waiting.first().map(|(came, _)| came.plus(WAIT_MAX_US).min(self.calm_at))
+        self.waiting.first().map(|(came, _)| came.plus(WAIT_MAX_US).min(self.idle_at))
     }
 
     pub(super) fn has_time(&self, now: Instant) -> bool {

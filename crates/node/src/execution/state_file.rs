@@ -6,20 +6,20 @@ use outvote_storage::{DataDir, StateOptions, StateStore, StorageError};
 /// Opens the state database. A corrupt file is moved aside unchanged. This is safe because its
 /// contents derive from the log and can be fetched from peers (E11, C6), and it holds no voting
 /// state (D12). This happens only once: after a second corruption, the operator should check the
-/// disk. `may_begin_anew` receives a description of the problem before any file is changed, and can
+/// disk. `may_recreate` receives a description of the problem before any file is changed, and can
 /// refuse.
 ///
 /// # Errors
 /// Fails if the database cannot be opened, if it is corrupt and an earlier corrupt file is still
-/// present, or if `may_begin_anew` reports that its contents cannot be recovered.
+/// present, or if `may_recreate` reports that its contents cannot be recovered.
 pub(crate) fn open_state(
     directory: &DataDir,
     options: StateOptions,
-    may_begin_anew: impl FnOnce(&str) -> Result<(), NodeError>,
+    may_recreate: impl FnOnce(&str) -> Result<(), NodeError>,
 ) -> Result<StateStore, NodeError> {
     let path = directory.state_path();
     if !path.try_exists().unwrap_or(true) {
-        may_begin_anew("is missing")?;
+        may_recreate("is missing")?;
         return Ok(StateStore::open(path, options)?);
     }
     let error = match StateStore::open(&path, options) {
@@ -27,9 +27,9 @@ pub(crate) fn open_state(
         opened => return Ok(opened?),
     };
     if let StorageError::Damaged { what, .. } = &error {
-        may_begin_anew(&format!("is damaged ({what})"))?;
+        may_recreate(&format!("is damaged ({what})"))?;
     }
-    let Some(aside) = directory.set_state_aside()? else {
+    let Some(quarantined) = directory.quarantine_state()? else {
         tracing::error!(
             "the state database is damaged again, and state.redb.damaged from last time still exists: \
                 check the disk"
@@ -38,7 +38,7 @@ pub(crate) fn open_state(
     };
     tracing::error!(
         %error,
-        set_aside = %aside.display(),
+        set_aside = %quarantined.display(),
         "the state database is damaged; rebuilding it from the log and from any other replicas"
     );
     Ok(StateStore::open(path, options)?)

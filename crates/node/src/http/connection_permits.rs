@@ -151,8 +151,9 @@ impl ConnectionPermits {
     fn evict_oldest(&mut self, from: IpAddr) -> bool {
         let own = self.shares.get_mut(&from).map_or(0, |share| share.pool.connections.count());
         let others = self.shares.iter_mut().filter(|(other, _)| !other.is_loopback());
-        let crowds = others.map(|(_, share)| (share.pool.connections.count(), &mut share.pool.connections));
-        largest_above(crowds, own + 1).is_some_and(OpenConnections::dismiss_oldest)
+        let by_address =
+            others.map(|(_, share)| (share.pool.connections.count(), &mut share.pool.connections));
+        largest_above(by_address, own + 1).is_some_and(OpenConnections::dismiss_oldest)
     }
 
     /// Registers a connection so that it can be evicted later.

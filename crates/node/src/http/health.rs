@@ -125,9 +125,9 @@ pub(crate) async fn readyz(State(health): State<Health>) -> Result<&'static str,
             "run `outvote doctor`",
         ));
     }
-    let most = agreed_checkpoint(&report);
-    if me.committed < most {
-        let message = format!("this replica is catching up: {} of at least {most} blocks", me.committed);
+    let agreed = agreed_checkpoint(&report);
+    if me.committed < agreed {
+        let message = format!("this replica is catching up: {} of at least {agreed} blocks", me.committed);
         return Err(ApiError::unavailable(message, "try again soon, or use another replica"));
     }
     Ok("ready\n")

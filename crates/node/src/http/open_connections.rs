@@ -54,7 +54,7 @@ impl OpenConnection {
     /// Returns true if the connection still holds its slot. The task's status cannot be used for
     /// this, because the task ends slightly later, when another connection may already have the
     /// slot.
-    fn is_here(&self) -> bool {
+    fn holds_slot(&self) -> bool {
         self.place.strong_count() > 0
     }
 }
@@ -72,7 +72,7 @@ impl OpenConnections {
 
     /// Removes closed connections, and returns the number that still hold a slot.
     pub(crate) fn count(&mut self) -> usize {
-        self.0.retain(OpenConnection::is_here);
+        self.0.retain(OpenConnection::holds_slot);
         self.0.len()
     }
 

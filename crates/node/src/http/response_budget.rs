@@ -68,7 +68,7 @@ impl ResponseBudget {
         let (evict_signal, request) = (Arc::clone(&caller.evict_signal), caller.activity.begin());
         let answer =
             Arc::new(UnreadResponse { from: caller.from, bytes, evict_signal, _request: request, _own: own });
-        if !self.let_in(&answer) {
+        if !self.try_register(&answer) {
             return None;
         }
         let room = Arc::clone(&self.bytes).acquire_many_owned(bytes);
@@ -83,7 +83,7 @@ impl ResponseBudget {
     /// fewer. Otherwise, a few addresses that read very slowly could block the web app for everyone
     /// else for hours. Loopback addresses are never evicted, because all users behind a local proxy
     /// share them.
-    fn let_in(&self, newcomer: &Arc<UnreadResponse>) -> bool {
+    fn try_register(&self, newcomer: &Arc<UnreadResponse>) -> bool {
         let (max, bytes) = (UNREAD_BYTES_MAX as usize, newcomer.bytes as usize);
         let (mut unread, mut by_address) = (self.unread(), BTreeMap::<IpAddr, usize>::new());
         unread.retain(|answer| answer.strong_count() > 0);
@@ -100,12 +100,12 @@ impl ResponseBudget {
             let Some(crowd) = largest_above(others, enough) else { return false };
             unread.retain(|answer| {
                 let Some(answer) = answer.upgrade() else { return false };
-                let stays = all <= max || answer.from != crowd;
-                if !stays {
+                let keep = all <= max || answer.from != crowd;
+                if !keep {
                     answer.evict_signal.notify_one();
                     all -= answer.bytes as usize;
                 }
-                stays
+                keep
             });
         }
         unread.push(Arc::downgrade(newcomer));

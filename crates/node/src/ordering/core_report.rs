@@ -30,7 +30,7 @@ pub(crate) struct CoreReport {
 
 impl CoreReport {
     /// Records that a second process with this member's keys was detected.
-    pub(super) fn met_duplicate(&self, peer: ReplicaId) {
+    pub(super) fn record_duplicate(&self, peer: ReplicaId) {
         self.status.change_entry(peer, |entry| entry.twins_met = entry.twins_met.saturating_add(1));
     }
 
@@ -109,7 +109,7 @@ impl CoreReport {
             report.evidence.push(EvidenceReport {
                 id,
                 accused: charge.accused.0,
-                rule: charge.rule.in_words(),
+                rule: charge.rule.describe(),
                 view: charge.view.0,
                 sequence: charge.sequence.0,
                 proof,

@@ -145,13 +145,13 @@ impl CoreThread {
             if due < alarm.deadline() || alarm.is_elapsed() {
                 alarm.as_mut().reset(due);
             }
-            let mut has_rung = false;
+            let mut has_fired = false;
             tokio::select! {
                 biased;
-                is_told = inbox.fill(&mut round) => if !is_told { return Ok(()) },
-                () = alarm.as_mut() => has_rung = true,
+                is_notified = inbox.fill(&mut round) => if !is_notified { return Ok(()) },
+                () = alarm.as_mut() => has_fired = true,
             }
-            if !self.take_in(&mut round, &mut inbox)? {
+            if !self.ingest(&mut round, &mut inbox)? {
                 return Ok(());
             }
             self.round(&mut round, &mut inbox).await;
@@ -170,7 +170,7 @@ impl CoreThread {
             }
             // Yield to the connection tasks on this thread. If the loop is about to wait for input,
             // they will run anyway.
-            if has_rung || !inbox.is_empty() {
+            if has_fired || !inbox.is_empty() {
                 tokio::task::yield_now().await;
             }
         }
@@ -188,7 +188,7 @@ impl CoreThread {
 
     /// Handles the events from this node's other threads, and puts peers' frames into the fair
     /// queue. Returns false if the core must stop.
-    fn take_in(&mut self, round: &mut Round, inbox: &mut Inbox) -> Result<bool, NodeError> {
+    fn ingest(&mut self, round: &mut Round, inbox: &mut Inbox) -> Result<bool, NodeError> {
         for event in round.events.drain(..) {
             match event {
                 CoreEvent::Replica(event) => {
@@ -206,7 +206,7 @@ impl CoreThread {
                     self.report.status.change_entry(peer, |entry| entry.reachable = up);
                     self.step(Event::Link { peer, up });
                 }
-                CoreEvent::Duplicate(peer) => self.report.met_duplicate(peer),
+                CoreEvent::Duplicate(peer) => self.report.record_duplicate(peer),
                 CoreEvent::Younger { shown_by, earlier_us } => {
                     return Err(NodeError::RunsTwice { shown_by, earlier_s: earlier_us / 1_000_000 });
                 }
@@ -276,7 +276,7 @@ impl CoreThread {
             let now = self.clock.now();
             if self.sinks.has_urgent
                 || now.since(began) >= ROUND_US
-                || !inbox.frames.serve(now, |from, frames| self.hear(now, from, frames))
+                || !inbox.frames.serve(now, |from, frames| self.process_time_slice(now, from, frames))
             {
                 return;
             }
@@ -285,7 +285,12 @@ impl CoreThread {
 
     /// Processes one peer's frames for one time slice. With no frames, it only returns the peer's
     /// status.
-    fn hear(&mut self, began: Instant, from: ReplicaId, frames: &mut IntoIter<Vec<u8>>) -> PeerFeedback {
+    fn process_time_slice(
+        &mut self,
+        began: Instant,
+        from: ReplicaId,
+        frames: &mut IntoIter<Vec<u8>>,
+    ) -> PeerFeedback {
         let mut now = began;
         while !self.sinks.has_urgent
             && now.since(began) < TURN_US
@@ -377,7 +382,7 @@ impl CoreThread {
             Action::Accuse { evidence, charge } => {
                 tracing::warn!(
                     accused = charge.accused.0,
-                    rule = charge.rule.in_words(),
+                    rule = charge.rule.describe(),
                     view = charge.view.0,
                     sequence = charge.sequence.0,
                     "proof of misbehaviour"

@@ -40,12 +40,12 @@ pub(crate) struct FrameQueue<H> {
     /// The number of invalid signatures from each peer so far.
     bad: BTreeMap<ReplicaId, u64>,
     /// The paused peers, and when each pause ends.
-    resting: BTreeMap<ReplicaId, Instant>,
+    paused_until: BTreeMap<ReplicaId, Instant>,
 }
 
 impl<H> FrameQueue<H> {
     pub(crate) fn new() -> Self {
-        Self { waiting: FairQueue::default(), bad: BTreeMap::new(), resting: BTreeMap::new() }
+        Self { waiting: FairQueue::default(), bad: BTreeMap::new(), paused_until: BTreeMap::new() }
     }
 
     /// Appends frames to the queue of peer `from`.
@@ -67,32 +67,32 @@ impl<H> FrameQueue<H> {
         mut hear: impl FnMut(ReplicaId, &mut IntoIter<Vec<u8>>) -> PeerFeedback,
     ) -> bool {
         let Some((line, mut bundle)) = self.waiting.pop() else { return false };
-        let mut rest = self.owes(line, hear(bundle.from, &mut Vec::new().into_iter()).bad);
+        let mut rest = self.penalty_us(line, hear(bundle.from, &mut Vec::new().into_iter()).bad);
         if rest == 0 {
             let PeerFeedback { bad, is_full } = hear(bundle.from, &mut bundle.frames);
-            rest = self.owes(line, bad).max(if is_full { FULL_US } else { 0 });
+            rest = self.penalty_us(line, bad).max(if is_full { FULL_US } else { 0 });
         }
         if !bundle.frames.as_slice().is_empty() {
             self.waiting.put_back(line, bundle, |_| false);
         }
         if rest > 0 {
             self.waiting.hold(line);
-            self.resting.insert(line, now.plus(rest));
+            self.paused_until.insert(line, now.plus(rest));
         }
         true
     }
 
     /// Records a peer's total number of invalid signatures, and returns the pause for the new ones
     /// in microseconds.
-    fn owes(&mut self, line: ReplicaId, bad: u64) -> u64 {
+    fn penalty_us(&mut self, line: ReplicaId, bad: u64) -> u64 {
         let before = std::mem::replace(self.bad.entry(line).or_default(), bad);
         bad.saturating_sub(before).saturating_mul(PAUSE_US).min(PAUSE_MAX_US)
     }
 
     /// Resumes the peers whose pause has ended.
     pub(crate) fn wake(&mut self, now: Instant) {
-        let Self { waiting, resting, .. } = self;
-        resting.retain(|line, until| {
+        let Self { waiting, paused_until, .. } = self;
+        paused_until.retain(|line, until| {
             let rests = *until > now;
             if !rests {
                 waiting.resume(*line);
@@ -103,7 +103,7 @@ impl<H> FrameQueue<H> {
 
     /// Returns when to call [`Self::wake`], or `None` if no paused peer has queued frames.
     pub(crate) fn wake_at(&self) -> Option<Instant> {
-        let waits = self.resting.iter().filter(|(line, _)| self.waiting.has(**line));
+        let waits = self.paused_until.iter().filter(|(line, _)| self.waiting.has(**line));
         waits.map(|(_, until)| *until).min()
     }
 
@@ -111,7 +111,7 @@ impl<H> FrameQueue<H> {
     /// its queued frames. It may reconnect after being fixed, and its new frames should not wait
     /// behind the old ones.
     pub(crate) fn forget(&mut self, from: ReplicaId) {
-        if self.resting.contains_key(&from) && self.bad.get(&from).is_some_and(|bad| *bad > 0) {
+        if self.paused_until.contains_key(&from) && self.bad.get(&from).is_some_and(|bad| *bad > 0) {
             self.waiting.forget(from);
         }
     }

@@ -2,7 +2,7 @@
 //! Client requests are processed alongside them in small portions.
 
 use super::frame_queue::FrameQueue;
-use crate::process::OnBehaved;
+use crate::process::BehaviourCallback;
 use crate::serving::Orderer;
 use outvote_replica::Event;
 use outvote_transport::FramePermit;
@@ -33,7 +33,7 @@ pub(crate) enum CoreEvent {
     /// Another process with this replica's keys started earlier than this one.
     Younger { shown_by: ReplicaId, earlier_us: u64 },
     /// Switch to a lying behaviour, or back to `honest`. `answer` receives the result.
-    Behave { behaviour: String, answer: OnBehaved },
+    Behave { behaviour: String, answer: BehaviourCallback },
     /// A graceful shutdown is about to begin. The channel is signalled once the replica has queued
     /// its shutdown notice.
     Leave(oneshot::Sender<()>),
@@ -77,7 +77,7 @@ impl Orderer for CoreSender {
         let _ = self.portions.send(RequestChunk { requests: requests.into(), room });
     }
 
-    fn behave(&self, behaviour: String, answer: OnBehaved) {
+    fn behave(&self, behaviour: String, answer: BehaviourCallback) {
         // Sending fails only if the node is stopping.
         let _ = self.send(CoreEvent::Behave { behaviour, answer });
     }

@@ -33,7 +33,7 @@ struct Member {
     /// The time since the last message, in microseconds.
     silent_us: u64,
     /// How long the member has been unreachable, in microseconds.
-    away_us: u64,
+    offline_us: u64,
 }
 
 impl Member {
@@ -44,14 +44,14 @@ impl Member {
     /// Advances the timers. Reports each outage once when it begins and once when it ends.
     fn pass(&mut self, passed_us: u64) -> Option<ReachabilityChange> {
         self.silent_us = self.silent_us.saturating_add(passed_us);
-        let was_told = self.away_us >= OFFLINE_US;
+        let was_reported = self.offline_us >= OFFLINE_US;
         if self.is_reached() {
-            self.away_us = 0;
-            return was_told.then_some(ReachabilityChange::Back);
+            self.offline_us = 0;
+            return was_reported.then_some(ReachabilityChange::Back);
         }
-        self.away_us = self.away_us.saturating_add(passed_us);
+        self.offline_us = self.offline_us.saturating_add(passed_us);
         let presence = if self.up { ReachabilityChange::Silent } else { ReachabilityChange::Unlinked };
-        (!was_told && self.away_us >= OFFLINE_US).then_some(presence)
+        (!was_reported && self.offline_us >= OFFLINE_US).then_some(presence)
     }
 }
 
@@ -60,13 +60,13 @@ impl Member {
 pub(crate) struct Reachability {
     me: ReplicaId,
     members: Vec<Member>,
-    looked_at: Instant,
+    checked_at: Instant,
 }
 
 impl Reachability {
     /// Creates a tracker in which no member is connected.
     pub(crate) fn new(me: ReplicaId, members: usize) -> Self {
-        Self { me, members: vec![Member::default(); members], looked_at: Instant(0) }
+        Self { me, members: vec![Member::default(); members], checked_at: Instant(0) }
     }
 
     /// Records that the connection to `peer` opened or closed.
@@ -86,8 +86,8 @@ impl Reachability {
     /// Advances the timers, and returns the members whose reachability should be reported. Must be
     /// called more than once per second.
     pub(crate) fn look(&mut self, now: Instant) -> Vec<(ReplicaId, ReachabilityChange)> {
-        let passed = now.since(self.looked_at).min(STEP_MAX_US);
-        self.looked_at = now;
+        let passed = now.since(self.checked_at).min(STEP_MAX_US);
+        self.checked_at = now;
         let others = (0..).map(ReplicaId).zip(&mut self.members).filter(|(id, _)| *id != self.me);
         others.filter_map(|(id, member)| Some((id, member.pass(passed)?))).collect()
     }

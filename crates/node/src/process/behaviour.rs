@@ -23,7 +23,7 @@ impl LieCounts {
 }
 
 /// A callback that receives the result of a request to switch behaviour. It must not block.
-pub(crate) type OnBehaved = Box<dyn FnOnce(Result<(), String>) + Send>;
+pub(crate) type BehaviourCallback = Box<dyn FnOnce(Result<(), String>) + Send>;
 
 #[cfg(not(feature = "demo"))]
 pub(crate) use honest::DemoBehaviour;

@@ -93,7 +93,7 @@ impl PastEvidence {
             Some(EvidenceReport {
                 accused: identity.place_of(&proof.accused_key)?.0,
                 id: proof.id.clone(),
-                rule: proof.charge.rule.in_words(),
+                rule: proof.charge.rule.describe(),
                 view: proof.charge.view.0,
                 sequence: proof.charge.sequence.0,
                 proof: proof.digits.clone(),

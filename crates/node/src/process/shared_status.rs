@@ -34,9 +34,9 @@ impl SharedStatus {
         self.report.subscribe()
     }
 
-    /// Calls `look` with the latest report, without copying it.
-    pub(crate) fn read<T>(&self, look: impl FnOnce(&Report) -> T) -> T {
-        look(&self.report.borrow())
+    /// Calls `read` with the latest report, without copying it.
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&Report) -> T) -> T {
+        read(&self.report.borrow())
     }
 
     /// Returns a receiver that tracks the last executed block.

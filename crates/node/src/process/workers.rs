@@ -94,11 +94,11 @@ impl Queue {
         *is_clients_turn = !is_clients_turn_now;
         // Keep clients' batches smaller, because a member's job that arrives now waits for this
         // limit plus the remainder of one job.
-        let most = if is_clients_turn_now { CLIENTS_CHECKS_MAX } else { BATCH_CHECKS_MAX };
+        let max = if is_clients_turn_now { CLIENTS_CHECKS_MAX } else { BATCH_CHECKS_MAX };
         let mut next =
             || if is_clients_turn_now { clients.pop_front() } else { members.pop().map(|(_, job)| job) };
         let (mut jobs, mut total) = (Vec::new(), 0);
-        while total < most
+        while total < max
             && let Some(job) = next()
         {
             total += job.cost();

@@ -18,13 +18,13 @@ impl ClockReading {
     /// The reading for the measuring node's own clock.
     pub const OWN: Self = Self { ahead_us: 0, error_us: 0 };
 
-    /// Creates a reading from the time `told_us` that a replica reported. The request was sent at
-    /// local time `asked_us`, and `took` is the round-trip time.
+    /// Creates a reading from the time `reported_us` that a replica reported. The request was sent
+    /// at local time `asked_us`, and `took` is the round-trip time.
     #[must_use]
-    pub fn new(told_us: u64, asked_us: u64, took: Duration) -> Self {
+    pub fn new(reported_us: u64, asked_us: u64, took: Duration) -> Self {
         let error_us = u64::try_from(took.as_micros() / 2).unwrap_or(u64::MAX);
         let signed = |time_us| i64::try_from(time_us).unwrap_or(i64::MAX);
-        let ahead_us = signed(told_us).saturating_sub(signed(asked_us.saturating_add(error_us)));
+        let ahead_us = signed(reported_us).saturating_sub(signed(asked_us.saturating_add(error_us)));
         Self { ahead_us, error_us }
     }
 }
@@ -62,11 +62,11 @@ pub fn compare(readings: &[Option<ClockReading>], f: usize) -> ClockComparison {
     let find = |reading: &ClockReading| {
         let ahead_us = reading.ahead_us.saturating_sub(middle.ahead_us);
         let error_us = reading.error_us.saturating_add(middle.error_us);
-        let apart_us = ahead_us.unsigned_abs().saturating_sub(error_us);
+        let difference_us = ahead_us.unsigned_abs().saturating_sub(error_us);
         // W2: replicas do not vote for a leader whose clock is further ahead than this.
         ClockOffset {
-            ahead_us: if apart_us == 0 { 0 } else { ahead_us },
-            is_off: apart_us > Tunables::default().time_ahead_us,
+            ahead_us: if difference_us == 0 { 0 } else { ahead_us },
+            is_off: difference_us > Tunables::default().time_ahead_us,
         }
     };
     let right = read.iter().filter(|reading| !find(reading).is_off).count();
@@ -79,6 +79,6 @@ pub fn compare(readings: &[Option<ClockReading>], f: usize) -> ClockComparison {
 #[must_use]
 pub fn prevents_voting(ahead_us: i64) -> bool {
     let Tunables { time_ahead_us, time_behind_us, .. } = Tunables::default();
-    let most_us = if ahead_us < 0 { time_ahead_us } else { time_behind_us.saturating_add(time_ahead_us) };
-    ahead_us.unsigned_abs() > most_us
+    let max_us = if ahead_us < 0 { time_ahead_us } else { time_behind_us.saturating_add(time_ahead_us) };
+    ahead_us.unsigned_abs() > max_us
 }

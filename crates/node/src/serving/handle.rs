@@ -80,8 +80,8 @@ impl NodeHandle {
     ///
     /// # Errors
     /// Fails if the membership rules do not allow the change, or if this node is not a member.
-    pub fn propose_change(&self, wish: Wish) -> Result<Digest, ChangeRefusal> {
-        self.state.changes.propose(self.key()?, &self.state.changes.draft(wish)?)
+    pub fn propose_change(&self, request: Wish) -> Result<Digest, ChangeRefusal> {
+        self.state.changes.propose(self.key()?, &self.state.changes.draft(request)?)
     }
 
     /// Approves an open membership change on behalf of this member.

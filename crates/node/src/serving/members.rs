@@ -148,7 +148,7 @@ async fn asked(
         if let ToClient::Report { json, .. } = decode(&frame).ok()? {
             let status: PeerStatus = serde_json::from_slice(&json).ok()?;
             let own = status.replicas.iter().find(|entry| entry.id == id.0)?;
-            let clock = status.now_us.map(|told_us| ClockReading::new(told_us, asked_us, took));
+            let clock = status.now_us.map(|reported_us| ClockReading::new(reported_us, asked_us, took));
             let may_vote = !own.observer;
             return Some((
                 may_vote,

@@ -1,7 +1,7 @@
 //! The interface through which the `serving` module submits requests for ordering, without
 //! depending on the consensus core.
 
-use crate::process::OnBehaved;
+use crate::process::BehaviourCallback;
 use outvote_types::{Request, Verified};
 
 /// Accepts clients' requests for ordering. Its methods never block.
@@ -11,5 +11,5 @@ pub(crate) trait Orderer: Send + Sync {
     fn submit(&self, requests: Vec<Verified<Request>>, room: Box<dyn Send>);
 
     /// Switches the replica's behaviour (demo clusters only).
-    fn behave(&self, behaviour: String, answer: OnBehaved);
+    fn behave(&self, behaviour: String, answer: BehaviourCallback);
 }

@@ -35,7 +35,7 @@ struct RateLimit {
     lines: u32,
     /// Only blocks whose sequence number is divisible by 2 to this power are shown. 0 shows every
     /// block.
-    thinned: u32,
+    sampling_shift: u32,
 }
 
 impl Recorder {
@@ -86,14 +86,14 @@ impl RateLimit {
     fn take(&mut self, second: u64, place: Option<Sequence>) -> Option<u64> {
         if second != self.second {
             let wanted = self.lines.div_ceil(LINES_A_SECOND).max(1);
-            self.thinned = wanted.next_power_of_two().trailing_zeros();
+            self.sampling_shift = wanted.next_power_of_two().trailing_zeros();
             (self.second, self.lines) = (second, 0);
         }
         self.lines = self.lines.saturating_add(1);
-        let is_shown = place.is_none_or(|place| place.0.trailing_zeros() >= self.thinned);
+        let is_shown = place.is_none_or(|place| place.0.trailing_zeros() >= self.sampling_shift);
         // The first second of a burst is truncated instead of sampled, because the rate is only
         // known afterwards.
-        if !is_shown || (self.thinned == 0 && self.lines > LINES_A_SECOND) {
+        if !is_shown || (self.sampling_shift == 0 && self.lines > LINES_A_SECOND) {
             return None;
         }
         self.steps += 1;

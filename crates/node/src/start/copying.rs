@@ -261,10 +261,10 @@ impl Copier {
         match visit.fetched {
             Some(Fetched::Blocks(mut blocks)) => {
                 blocks.retain(|block| block.sequence() > at.sequence);
-                let goes_on = |first: &OrderedBlock| {
+                let continues = |first: &OrderedBlock| {
                     (first.sequence(), first.header().parent) == (at.sequence.next(), at.id)
                 };
-                if blocks.first().is_some_and(goes_on) {
+                if blocks.first().is_some_and(continues) {
                     (self.misses, self.offer) = (0, None);
                     self.execute(blocks).await;
                 }

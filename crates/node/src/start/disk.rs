@@ -3,7 +3,7 @@
 use super::config::NodeConfig;
 use super::home::{Home, HomeKeys};
 use super::logs::{Logs, OpenLog, executed_in};
-use super::{new_folder, single_replica};
+use super::{new_directory, single_replica};
 use crate::execution::{LedgerSettings, LookupCallback, open_state};
 use crate::process::{DataLock, DiskWatch, Identity, NodeError, Released};
 use outvote_ledger::{Application, Ledger};
@@ -79,7 +79,7 @@ impl Disk {
         owner.note(&directory)?;
         // The process that created this directory may have been killed just before it removed the
         // "unfinished" marker.
-        new_folder::confirm(home.root());
+        new_directory::confirm(home.root());
         for record in &log.recovered.records {
             if let Record::Stable(certificate) | Record::Installed { certificate, .. } = record {
                 ledger.recall_stable(certificate);

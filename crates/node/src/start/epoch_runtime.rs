@@ -188,7 +188,7 @@ impl NodeResources {
             archive: self.archive.clone(),
             questions,
             activity: Arc::clone(&state.activity),
-            tell: Box::new(move |message| send_to_core(&core, message)),
+            on_result: Box::new(move |message| send_to_core(&core, message)),
         };
         let (gateway_task, lookup_thread) =
             answerers(state, scheme, self.archive.clone(), (gateway, lookups));

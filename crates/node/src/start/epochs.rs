@@ -138,7 +138,7 @@ impl Epochs {
     async fn until_runtime_ends(&mut self) -> Result<Option<(Arc<Identity>, Vec<String>)>, NodeError> {
         let resources = Arc::clone(&self.resources);
         let (membership, epoch) = (&resources.state.changes, resources.state.identity().lineage.epoch());
-        let (mut versions, mut hearings) = (membership.versions(), membership.hearings());
+        let (mut versions, mut status_updates) = (membership.versions(), membership.status_updates());
         loop {
             let mut wait = POLL_INTERVAL;
             {
@@ -166,7 +166,7 @@ impl Epochs {
                     EpochEvent::CaughtUp => return Ok(None),
                 },
                 _ = versions.changed() => {}
-                _ = hearings.changed() => tokio::time::sleep(PAUSE).await,
+                _ = status_updates.changed() => tokio::time::sleep(PAUSE).await,
                 () = tokio::time::sleep(wait) => {}
             }
         }

@@ -3,7 +3,7 @@
 use super::atomic_file;
 use super::config::NodeConfig;
 use super::membership_files::LoadedMembership;
-use super::new_folder::NewDirectory;
+use super::new_directory::NewDirectory;
 use super::text_file::{self, read_of_home};
 use crate::process::{Clock, NodeError};
 use crate::serving::{NodeAddress, SavedAddress};
@@ -188,7 +188,7 @@ impl Home {
         let directory = NewDirectory::begin(&home.root, |name| ["config", "keys", "data"].contains(&name))?;
         let keys = HomeKeys { consensus: generate()?, link: generate()? };
         write(&home.config(), &NodeConfig::commented(listen, http))?;
-        create_folder_of(&home.link_key())?;
+        create_parent_dir(&home.link_key())?;
         KeyFile::save(&home.link_key(), KeyRole::Link, &keys.link)?;
         // Durability rules: the initial voting state is created together with the key, because a
         // key without voting state indicates a lost disk. Write the voting state first, so that a
@@ -324,12 +324,12 @@ fn generate() -> Result<KeyPair, NodeError> {
 /// Writes a file atomically and durably, creating its directory. This matters because a
 /// configuration file truncated by a crash would be valid, but would use the default addresses.
 fn write(path: &Path, text: &str) -> Result<(), NodeError> {
-    create_folder_of(path)?;
+    create_parent_dir(path)?;
     atomic_file::replace(path, text.as_bytes(), 0o644)
         .map_err(|source| NodeError::Write { path: path.into(), source })
 }
 
-fn create_folder_of(path: &Path) -> Result<(), NodeError> {
+fn create_parent_dir(path: &Path) -> Result<(), NodeError> {
     let directory = path.parent().unwrap_or(path);
     fs::create_dir_all(directory).map_err(|source| NodeError::Write { path: directory.into(), source })
 }

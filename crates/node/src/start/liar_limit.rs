@@ -66,8 +66,8 @@ pub async fn lock_liar_changes(home: &Path) -> Result<Option<File>, LiarRefusal>
 pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<LiarRefusal> {
     let quorum = usize::try_from(report["quorum"].as_u64()?).ok()?;
     // In crash-tolerant mode, the other replicas trust the liar, so its vote counts too.
-    let is_believed = report["mode"] == Mode::Federated.name();
-    let needed = if is_believed { quorum - 1 } else { quorum };
+    let is_trusted = report["mode"] == Mode::Federated.name();
+    let needed = if is_trusted { quorum - 1 } else { quorum };
     let list = |name: &str| report[name].as_array().into_iter().flatten();
     let others = list("replicas").filter(|other| other["id"] != liar.0);
     let others: Vec<(String, ReplicaCondition)> = others
@@ -99,9 +99,9 @@ pub fn liar_refusal(report: &Value, liar: ReplicaId, home: &Path) -> Option<Liar
     let named: Vec<String> =
         named.map(|(ids, what)| format!("{what}: replica {}", ids.join(" and "))).collect();
     let votes = if needed == 1 { "vote" } else { "votes" };
-    let beside = if is_believed { " besides its own" } else { "" };
+    let besides_own = if is_trusted { " besides its own" } else { "" };
     let reason = format!(
-        "replica {liar} would be one liar too many: the cluster needs {needed} honest {votes}{beside} to \
+        "replica {liar} would be one liar too many: the cluster needs {needed} honest {votes}{besides_own} to \
          agree, but the other replicas have only {honest} ({})",
         named.join("; ")
     );

@@ -116,7 +116,7 @@ impl MembershipMaintenance {
     /// H6: keeps the consensus core supplied with a change for as long as the change has all
     /// required signatures. All members, including the leader, learn of the change at the same time
     /// (H7).
-    fn give_change(&mut self, resources: &NodeResources) {
+    fn submit_change(&mut self, resources: &NodeResources) {
         let (membership, lineage) = (&resources.state.changes, &resources.state.identity().lineage);
         let complete = {
             let known = membership.known();

@@ -21,7 +21,7 @@ mod liar_limit;
 mod logs;
 mod maintenance;
 mod membership_files;
-pub mod new_folder;
+pub mod new_directory;
 mod node;
 mod operator;
 mod overlay_config;

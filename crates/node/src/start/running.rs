@@ -257,7 +257,7 @@ impl RunningNode {
     /// core, fsyncs and seals the log, and finishes executing the queued blocks. When this returns,
     /// all data files are closed and the ports are free.
     pub async fn stop(mut self) {
-        self.take_leave().await;
+        self.announce_shutdown().await;
         self.shutdown.0.stop().await;
         // An aborted connection or a verification callback may still use the database for a moment.
         // Wait for the directory lock to be released, which closes this channel with an error.
@@ -274,11 +274,11 @@ impl RunningNode {
     /// D10: notifies the peers of the shutdown, and waits briefly for the message to be sent. A
     /// leader hands over to the next one, and any other replica announces that it will abstain.
     /// Without this notice, the peers would see the connection close and wait a short time.
-    async fn take_leave(&self) {
-        let (result, farewell) = oneshot::channel();
+    async fn announce_shutdown(&self) {
+        let (result, shutdown_result) = oneshot::channel();
         let sent = self.shutdown.0.core().is_some_and(|core| core.send(CoreEvent::Leave(result)));
         if sent
-            && tokio::time::timeout(SHUTDOWN_NOTICE_TIMEOUT, farewell)
+            && tokio::time::timeout(SHUTDOWN_NOTICE_TIMEOUT, shutdown_result)
                 .await
                 .is_ok_and(|result| result.is_ok())
         {

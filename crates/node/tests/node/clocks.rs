@@ -38,13 +38,13 @@ fn the_one_that_is_off_is_named_by_whoever_looks() {
 
 #[test]
 fn a_liar_makes_no_right_clock_wrong() {
-    for told_us in [0, 1, u64::MAX] {
-        let lie = ClockReading::new(told_us, 1_700_000_000_000_000, Duration::from_millis(1));
+    for reported_us in [0, 1, u64::MAX] {
+        let lie = ClockReading::new(reported_us, 1_700_000_000_000_000, Duration::from_millis(1));
         let found = compare(&[Some(ClockReading::OWN), Some(lie), Some(ClockReading::OWN), None], F);
-        assert!(found.has_majority && off(&found) == [1], "{told_us}: {found:?}");
+        assert!(found.has_majority && off(&found) == [1], "{reported_us}: {found:?}");
         // Beside one other alone, nobody knows who is right.
         let found = compare(&[Some(ClockReading::OWN), Some(lie), None, None], F);
-        assert!(!found.has_majority, "{told_us}: {found:?}");
+        assert!(!found.has_majority, "{reported_us}: {found:?}");
     }
 }
 

@@ -229,7 +229,7 @@ fn repeating_is_free_for_those_who_earned_it_and_a_crowd_stands_in_one_line() {
     let now = Instant::now();
     let line = RepeatLimit::new(now);
     let (worker, idlers) = (Repeats::new(&line), [Repeats::new(&line), Repeats::new(&line)]);
-    worker.earned().add(500);
+    worker.resend_credit().add(500);
     assert_eq!(
         idlers[0].charge(now, waiting(20_000)),
         None,
@@ -255,12 +255,12 @@ fn repeating_what_was_executed_is_slower_and_keeps_nobody_waiting_whose_request_
     let line = RepeatLimit::new(now);
     let idler = Repeats::new(&line);
     let executed = |executed| Repeated { executed, others: 0 };
-    idler.earned().add(100);
+    idler.resend_credit().add(100);
     assert_eq!(idler.charge(now, executed(100)), None, "what was earned is free, executed or not");
     assert_eq!(idler.charge(now, executed(20_000)), None, "a crowd that connects anew asks at once");
     assert_eq!(idler.charge(now, executed(4_000)), Some(Duration::from_secs(1)));
     assert_eq!(idler.charge(now, waiting(20_000)), None, "another line");
-    idler.earned().add(4_000);
+    idler.resend_credit().add(4_000);
     // What was earned pays for what waits first.
     let both = Repeated { executed: 1_000, others: 4_000 };
     assert_eq!(idler.charge(now, both), Some(Duration::from_millis(1_250)));
@@ -310,7 +310,7 @@ fn what_is_earned_has_a_bound() {
     let now = Instant::now();
     let line = RepeatLimit::new(now);
     let worker = Repeats::new(&line);
-    (0..1_000).for_each(|_| worker.earned().add(256));
+    (0..1_000).for_each(|_| worker.resend_credit().add(256));
     assert_eq!(worker.charge(now, waiting(65_536)), None);
     assert_eq!(
         worker.charge(now, waiting(40_000)),

@@ -1,7 +1,7 @@
 //! Folders that are filled whole or not at all, and files that are replaced so.
 
 use outvote_node::atomic_file::{self, Draft};
-use outvote_node::new_folder::NewDirectory;
+use outvote_node::new_directory::NewDirectory;
 use std::fs;
 use std::io::Write as _;
 use std::os::unix::fs::{FileTypeExt as _, symlink};

@@ -5,7 +5,7 @@ use clap::{Args, Subcommand};
 use outvote::{Home, NodeConfig};
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::Output;
 use outvote_crypto::shell::shell_word;
 use outvote_node::{HTTPS_KEYS, HttpsConfig, OVERLAY_KEYS, OverlayConfig};
@@ -34,14 +34,14 @@ pub enum Config {
 #[derive(Debug, Args)]
 pub struct Check {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 /// The arguments of `config show`.
 #[derive(Debug, Args)]
 pub struct Show {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 /// The arguments of `config explain`.
@@ -55,7 +55,7 @@ impl Config {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
             Self::Check(check) => {
-                let paths = config_files(&check.folder)?;
+                let paths = config_files(&check.home_dir)?;
                 for path in &paths {
                     NodeConfig::load(path)?;
                     read_config(path)?;
@@ -77,14 +77,14 @@ impl Config {
 
 /// Returns the configuration file of a replica directory, or those of all replicas in a cluster
 /// directory.
-fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
-    let own = Home::new(folder.path()).config();
+fn config_files(home_dir: &HomeDir) -> Result<Vec<PathBuf>, Failure> {
+    let own = Home::new(dir.path()).config();
     if files::exists(&own)? {
         return Ok(vec![own]);
     }
-    let homes = crate::cluster_dir::ClusterDir::new(folder.path()).homes();
+    let homes = crate::cluster_dir::ClusterDir::new(dir.path()).homes();
     if homes.is_empty() {
-        let home = folder.path().display();
+        let home = dir.path().display();
         return Err(Failure::usage(format!(
             "{home} has no config/config.toml. Pass a replica directory with --home"
         )));
@@ -94,12 +94,12 @@ fn config_files(folder: &HomeFolder) -> Result<Vec<PathBuf>, Failure> {
 
 impl Show {
     fn run(self, output: Output) -> Result<(), Failure> {
-        let paths = config_files(&self.folder)?;
+        let paths = config_files(&self.home_dir)?;
         let [path] = paths.as_slice() else {
             return Err(Failure::usage(format!(
                 "{} contains several replicas. Choose one of their directories, such as --home {}",
-                self.folder.path().display(),
-                shell_word(self.folder.path().join("replica-0"))
+                self.home_dir.path().display(),
+                shell_word(self.home_dir.path().join("replica-0"))
             )));
         };
         let settings = Settings {

@@ -8,7 +8,7 @@ use outvote_command::evidence_report::EvidenceChecker;
 use outvote_command::failure::Failure;
 use outvote_command::files;
 use outvote_command::following;
-use outvote_command::home_folder::{HomeFolder, lineage_at};
+use outvote_command::home_dir::{HomeDir, lineage_at};
 use outvote_command::output::Output;
 use outvote_session::evidence_file::read_evidence;
 use outvote_types::Evidence as Proof;
@@ -40,14 +40,14 @@ pub enum Evidence {
 #[derive(Debug, Args)]
 pub struct List {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 /// The arguments of `evidence show`.
 #[derive(Debug, Args)]
 pub struct Show {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The proof's ID, or its first digits, as listed by `outvote evidence list`.
     id: String,
 }
@@ -56,7 +56,7 @@ pub struct Show {
 #[derive(Debug, Args)]
 pub struct Verify {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// A file with the output of `evidence show`, or with the proof's bytes in hexadecimal.
     file: PathBuf,
     /// The committee file to verify against. Defaults to the one in the --home directory.
@@ -68,7 +68,7 @@ impl Evidence {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         match self {
             Self::List(arguments) => {
-                let report = survey(&arguments.folder)?;
+                let report = survey(&arguments.home_dir)?;
                 let lists =
                     json!({"evidence": report["evidence"], "former_evidence": report["former_evidence"]});
                 let lines: Vec<String> =
@@ -88,8 +88,8 @@ impl Evidence {
 }
 
 /// Gathers the cluster's status report. Fails if no replica responds.
-fn survey(folder: &HomeFolder) -> Result<Value, Failure> {
-    let (_, report) = runtime()?.block_on(following::survey(folder))?;
+fn survey(home_dir: &HomeDir) -> Result<Value, Failure> {
+    let (_, report) = runtime()?.block_on(following::survey(dir))?;
     if is_unreachable(&report) {
         return Err(Failure::failed(
             "no replica can be reached. Check that the cluster is running, or run `outvote doctor` for \
@@ -123,7 +123,7 @@ fn to_text(evidence: &Value, current_epoch: &Value) -> String {
 
 impl Show {
     fn run(self, output: Output) -> Result<(), Failure> {
-        let report = survey(&self.folder)?;
+        let report = survey(&self.home_dir)?;
         let wanted = self.id.to_ascii_lowercase();
         let mut found =
             proofs(&report).filter(|entry| entry["id"].as_str().is_some_and(|id| id.starts_with(&wanted)));
@@ -152,7 +152,7 @@ impl Verify {
     fn run(self, output: Output) -> Result<(), Failure> {
         let lineage = match &self.committee {
             Some(path) => lineage_at(path)?,
-            None => lineage_at(&self.folder.committee_path()?)?,
+            None => lineage_at(&self.home_dir.committee_path()?)?,
         };
         let (proof, committees) =
             (self.read()?, lineage.committees().into_iter().map(|(_, committee)| committee));
@@ -191,14 +191,14 @@ impl Verify {
         let text = proof_file::unwrap_lines(&text);
         // Also accept the text output of `evidence show`.
         let proof = text.split_once(SIGNED_BYTES).map_or(&*text, |(_, bytes)| bytes);
-        read_evidence(proof).map_err(|why| {
+        read_evidence(proof).map_err(|reason| {
             let file = self.file.display();
             Failure::failed(match proof_file::identify_file(&text) {
                 Some(what) if what != proof_file::IS_EVIDENCE => {
                     format!("{file} is not evidence: {what}")
                 }
                 _ => format!(
-                    "{file} is not evidence: {why}. Pass a file with the output of `outvote evidence \
+                    "{file} is not evidence: {reason}. Pass a file with the output of `outvote evidence \
                      show ID`"
                 ),
             })

@@ -9,9 +9,9 @@ use outvote::{Home, HomeKeys, NodeConfig, NodeError};
 use outvote_command::address::PublicAddress;
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::Output;
-use outvote_node::new_folder::{self, NewDirectory};
+use outvote_node::new_directory::{self, NewDirectory};
 use outvote_session::committee_file::is_machine_name;
 use outvote_text::escape;
 use outvote_types::PublicKey;
@@ -40,7 +40,7 @@ const RULES_FIELD: &str = "@rules=";
 )]
 pub struct Init {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The host name or IP address, and the port, at which other replicas and clients can reach
     /// this replica. Leave it out behind a home router: the others then find this replica by its
     /// key, through a relay.
@@ -92,11 +92,11 @@ impl Init {
             home.note_address(&self.address_of(link_key), &http.to_string(), &name)
         };
         let (keys, http, new_directory) = if self.again {
-            let home = Home::new(self.folder.path());
+            let home = Home::new(self.home_dir.path());
             let keys = home.keys()?;
             // Once the keys are printed they may be in use, so a later `init` must not treat the
             // directory as unfinished.
-            new_folder::confirm(home.root());
+            new_directory::confirm(home.root());
             let http = NodeConfig::load_with(&home.config(), [])?.network.http;
             if home.has_address() {
                 note(&home, keys.link.public_key(), http)?;
@@ -197,18 +197,18 @@ impl PublicIdentity {
         let path = Path::new(text);
         let is_file = path.is_file();
         let content = if is_file { files::read(path, IDENTITY_BYTES_MAX)? } else { text.to_string() };
-        let bad = |why: &str| {
+        let bad = |reason: &str| {
             let what = if is_file {
                 "does not contain a public identity"
             } else {
                 "is neither a file nor a public identity"
             };
             Failure::usage(format!(
-                "`{}` {what}{why}. Pass the output of `outvote init`, or a file that contains it",
+                "`{}` {what}{reason}. Pass the output of `outvote init`, or a file that contains it",
                 shown(text)
             ))
         };
-        let content = pasted::identity_in(&content).map_err(|why| bad(&format!(" ({why})")))?;
+        let content = pasted::identity_in(&content).map_err(|reason| bad(&format!(" ({reason})")))?;
         if content.starts_with('{') {
             return serde_json::from_str(&content).map_err(|error| bad(&format!(" ({error})")));
         }

@@ -152,7 +152,7 @@ impl Snapshot {
     /// Fails if the directory's cluster did not start from this snapshot, or if the directory
     /// already has a state.
     pub fn restore(&self, home: &Home) -> Result<(), SnapshotError> {
-        self.restore_telling(home, |_| ())
+        self.restore_with_progress(home, |_| ())
     }
 
     /// Like `restore`, but periodically calls `progress` with the number of bytes restored.
@@ -160,10 +160,10 @@ impl Snapshot {
     /// # Errors
     /// See [`Snapshot::restore`].
     #[doc(hidden)]
-    pub fn restore_telling(&self, home: &Home, progress: impl FnMut(u64)) -> Result<(), SnapshotError> {
+    pub fn restore_with_progress(&self, home: &Home, progress: impl FnMut(u64)) -> Result<(), SnapshotError> {
         let (committee, handovers) = (home.load_committee()?.committee, home.handovers()?);
         let shown = home.root().display();
-        if !self.led_to(&handovers) {
+        if !self.is_origin_of(&handovers) {
             return Err(SnapshotError::Refused(format!(
                 "the cluster in {shown} was not created from {}; pass the snapshot that it was created from",
                 self.path.display()
@@ -207,7 +207,7 @@ impl Snapshot {
     /// Returns true if a cluster with these handovers started directly from this snapshot.
     #[doc(hidden)]
     #[must_use]
-    pub fn led_to(&self, handovers: &[Handover]) -> bool {
+    pub fn is_origin_of(&self, handovers: &[Handover]) -> bool {
         handovers.first().is_some_and(|latest| latest.record.successor_key == self.head.record.successor_key)
     }
 

@@ -79,12 +79,12 @@ impl Replica {
             received
         };
         let steps = self.timers.failed_views.min(TOLERANCE_STEPS_MAX);
-        let most_us = |steps| (0..steps).fold(TRUSTED_TIME_US, |us: u64, _| us.saturating_mul(2));
+        let max_us = |steps| (0..steps).fold(TRUSTED_TIME_US, |us: u64, _| us.saturating_mul(2));
         // W3: keep making progress even if all clocks are set back together.
         let counts_on = parent > expected && time == parent.next();
         // A time in the past does no lasting harm, so that tolerance may grow much further.
-        let is_off = (time.since(expected) > most_us(steps.min(TRUSTED_STEPS_MAX)) && !counts_on)
-            || expected.since(time) > most_us(steps);
+        let is_off = (time.since(expected) > max_us(steps.min(TRUSTED_STEPS_MAX)) && !counts_on)
+            || expected.since(time) > max_us(steps);
         if is_off && !is_own {
             self.note_untimely(time, parent, received);
         }

@@ -89,9 +89,9 @@ impl Replica {
         } else if planted::is_on(Bug::OldBlocksVotedFor) {
             self.send_commit(&certificate);
         }
-        let is_hasty = planted::is_on(Bug::CommitAfterPrepare)
+        let is_premature = planted::is_on(Bug::CommitAfterPrepare)
             || (planted::is_on(Bug::EndsOnPrepares) && self.chain.has_change_up_to(certificate.id));
-        if certificate.phase == Phase::Commit || is_hasty {
+        if certificate.phase == Phase::Commit || is_premature {
             self.commit(certificate);
         } else if certificate.view == self.current.view {
             // P7: mark requests as ordered only for the current view. A late certificate from an
@@ -160,11 +160,11 @@ impl Replica {
         let rank = certificate.rank();
         let is_covered =
             certificate.view == self.current.view && certificate.sequence < self.current.committed_vote;
-        let is_unsaid =
+        let is_unsent =
             self.slots.get(rank).is_some_and(|slot| !slot.is_committed_late && slot.my_commit.is_none());
         if self.may_vote()
             && is_covered
-            && is_unsaid
+            && is_unsent
             && self.own_statements.has_committed_below(rank)
             && self.chain.holds(certificate.id, certificate.sequence)
         {
@@ -204,10 +204,10 @@ impl Replica {
     pub(crate) fn commit_early(&mut self) {
         let agreed = self.agreed();
         let chain = &mut self.chain;
-        let is_here = |early: &&Certificate| chain.holds(early.id, early.sequence);
+        let is_held = |early: &&Certificate| chain.holds(early.id, early.sequence);
         let early =
             self.slots.above(self.current.view, agreed).filter_map(|slot| slot.early_commit.as_deref());
-        let Some(rank) = early.take_while(is_here).last().map(Certificate::rank) else { return };
+        let Some(rank) = early.take_while(is_held).last().map(Certificate::rank) else { return };
         // D18: as in `next_early`. An observer is exempt, because it never sends a first COMMIT and
         // would wait forever.
         if (!self.may_vote() || self.own_statements.has_committed_below(rank))

@@ -190,7 +190,7 @@ impl Chain {
 
     /// Returns the total size of the batches in this block and its uncommitted ancestors.
     pub(crate) fn bytes_up_to(&self, id: Digest) -> usize {
-        self.way_down(id).fold(0, |bytes: usize, (_, entry)| bytes.saturating_add(entry.held()))
+        self.ancestors(id).fold(0, |bytes: usize, (_, entry)| bytes.saturating_add(entry.held()))
     }
 
     /// Returns true if this block or an ancestor is a membership change of this epoch. The block
@@ -199,11 +199,11 @@ impl Chain {
         let depth = if planted::is_on(Bug::ChangeBelowUnseen) { 1 } else { usize::MAX };
         self.border.is_some()
             || (self.has_seen_change
-                && self.way_down(id).take(depth).any(|(_, held)| held.header.body.is_change()))
+                && self.ancestors(id).take(depth).any(|(_, held)| held.header.body.is_change()))
     }
 
     /// Iterates over block `id` and its uncommitted ancestors, stopping at the first unknown block.
-    pub(crate) fn way_down(&self, id: Digest) -> impl Iterator<Item = (Digest, &HeldBlock)> {
+    pub(crate) fn ancestors(&self, id: Digest) -> impl Iterator<Item = (Digest, &HeldBlock)> {
         let mut next = Some(id);
         core::iter::from_fn(move || {
             let id = next.take()?;
@@ -217,13 +217,13 @@ impl Chain {
         })
     }
 
-    /// Returns the known uncommitted blocks up to `id` that satisfy `is_meant`, lowest first.
+    /// Returns the known uncommitted blocks up to `id` that satisfy `is_selected`, lowest first.
     pub(crate) fn path_to(
         &self,
         id: Digest,
-        is_meant: fn(&HeldBlock) -> bool,
+        is_selected: fn(&HeldBlock) -> bool,
     ) -> impl Iterator<Item = Digest> + use<> {
-        let mut path = self.way_down(id).filter(|(_, entry)| is_meant(entry)).map(|(id, _)| id);
+        let mut path = self.ancestors(id).filter(|(_, entry)| is_selected(entry)).map(|(id, _)| id);
         // Usually there is only one block, and then this does not allocate.
         let last = path.next();
         let others: Vec<Digest> = path.collect();
@@ -334,17 +334,17 @@ impl Chain {
         }
     }
 
-    /// Keeps only the entries that satisfy `stays`. Clears their `attached` flags, because a
+    /// Keeps only the entries that satisfy `keep`. Clears their `attached` flags, because a
     /// discarded block may have been their ancestor.
-    fn retain(&mut self, stays: impl Fn(&Digest, &HeldBlock) -> bool) {
+    fn retain(&mut self, keep: impl Fn(&Digest, &HeldBlock) -> bool) {
         let mut held = Held::default();
         self.entries.retain(|id, entry| {
-            let stays = stays(id, entry);
-            if stays {
+            let keep = keep(id, entry);
+            if keep {
                 entry.attached = false;
                 held.add(entry);
             }
-            stays
+            keep
         });
         self.held = held;
     }
@@ -361,8 +361,8 @@ impl Chain {
     /// ancestors. Blocks read from the log are also kept if they are at or below `proven`, or if
     /// the memory budget allows.
     pub(crate) fn forget_views_before(&mut self, view: View, wanted: &[Digest], proven: Sequence) {
-        let ways = wanted.iter().flat_map(|id| self.way_down(*id));
-        let kept: BTreeSet<Digest> = ways.map(|(id, _)| id).collect();
+        let ancestors = wanted.iter().flat_map(|id| self.ancestors(*id));
+        let kept: BTreeSet<Digest> = ancestors.map(|(id, _)| id).collect();
         let has_room = self.has_room_for(0);
         self.retain(|id, entry| {
             let header = &entry.header.body;

@@ -94,7 +94,7 @@ impl Replica {
         if certificate.sequence < border.sequence || self.ending.proven.as_deref() == Some(certificate) {
             return;
         }
-        let above = self.chain.way_down(certificate.id).map(|(_, entry)| entry.header.body.clone());
+        let above = self.chain.ancestors(certificate.id).map(|(_, entry)| entry.header.body.clone());
         let above = above.filter(|header| header.sequence > border.sequence);
         let mut headers: Vec<Header> = above.chain([border.clone()]).collect();
         headers.reverse();

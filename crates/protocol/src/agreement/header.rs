@@ -53,12 +53,12 @@ impl Replica {
     fn check_parent(&mut self, header: &SignedHeader) {
         let body = &header.body;
         let before = Rank { view: body.view, sequence: Sequence(body.sequence.0.saturating_sub(1)) };
-        let strays = self
+        let deviates = self
             .slots
             .get(before)
             .and_then(|slot| slot.first.as_ref())
             .is_some_and(|(id, _)| *id != body.parent);
-        if strays && body.view == self.current.view {
+        if deviates && body.view == self.current.view {
             // V4: the leader signed a message that breaks the rules.
             self.suspect(Suspicion::LeaderMisbehaved);
         }

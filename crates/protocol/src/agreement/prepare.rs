@@ -174,8 +174,8 @@ impl Replica {
             // N18: in crash-tolerant mode only the leader prepares, as part of its proposal.
             return;
         }
-        let is_meant = |tip: &Tip| certified.is_none_or(|last| tip.sequence <= last);
-        while let Some(tip) = self.next_to_prepare().filter(is_meant) {
+        let is_selected = |tip: &Tip| certified.is_none_or(|last| tip.sequence <= last);
+        while let Some(tip) = self.next_to_prepare().filter(is_selected) {
             let Some(entry) = self.chain.entries.get(&tip.id) else { return };
             let header = Box::new(entry.header.clone());
             // C9: every voter must be able to serve the block. It may not be written yet if it

@@ -127,8 +127,8 @@ impl Replica {
         let batches = if is_one_round { GATHER_BATCHES_ONE_ROUND } else { GATHER_BATCHES };
         let many = self.config.tunables.batch_count_max.saturating_mul(batches);
         // P10: never delay requests that peers have relayed.
-        let waits_for_nobody = !self.returning.is_expected() || self.pool.relayed() > 0;
-        if waits_for_nobody || is_late || self.pool.unproposed() >= many {
+        let has_nothing_to_await = !self.returning.is_expected() || self.pool.relayed() > 0;
+        if has_nothing_to_await || is_late || self.pool.unproposed() >= many {
             return self.now;
         }
         let is_fixed = self.config.tunables.batch_growth <= 1;
@@ -141,8 +141,8 @@ impl Replica {
     fn batch_count(&self) -> usize {
         let tunables = &self.config.tunables;
         let times = self.batch_size.times(tunables.batch_growth);
-        let most = tunables.batch_count_max.max(1).saturating_mul(times);
-        most.min(MAX_REQUESTS_PER_BATCH)
+        let max = tunables.batch_count_max.max(1).saturating_mul(times);
+        max.min(MAX_REQUESTS_PER_BATCH)
     }
 
     /// Returns the maximum size of a batch's requests. N8: exceeding the limit by even one byte

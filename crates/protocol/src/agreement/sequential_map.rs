@@ -92,18 +92,18 @@ impl<K: SequentialKey, T> SequentialMap<K, T> {
         self.0.pop_front_if(|(key, _)| goes(*key)).map(|(_, value)| value)
     }
 
-    /// Keeps only the keys that satisfy `stays`. If two kept keys are in one consecutive series,
-    /// `stays` must also accept every key between them.
-    pub(crate) fn retain(&mut self, stays: impl Fn(K) -> bool) {
+    /// Keeps only the keys that satisfy `keep`. If two kept keys are in one consecutive series,
+    /// `keep` must also accept every key between them.
+    pub(crate) fn retain(&mut self, keep: impl Fn(K) -> bool) {
         // Usually only entries at the front are removed, so the rest need not be checked.
-        while self.pop_first_if(|key| !stays(key)).is_some() {}
-        let is_stretch = self
+        while self.pop_first_if(|key| !keep(key)).is_some() {}
+        let is_contiguous = self
             .0
             .front()
             .zip(self.0.back())
-            .is_some_and(|((first, _), (last, _))| first.before(*last).is_some() && stays(*last));
-        if !is_stretch {
-            self.0.retain(|(key, _)| stays(*key));
+            .is_some_and(|((first, _), (last, _))| first.before(*last).is_some() && keep(*last));
+        if !is_contiguous {
+            self.0.retain(|(key, _)| keep(*key));
         }
     }
 

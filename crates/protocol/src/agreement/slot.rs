@@ -189,12 +189,12 @@ impl Slots {
     /// Discards the slots that are too old.
     pub(crate) fn forget(&mut self, current: &CurrentView, committed: Sequence) {
         let last = View(current.view.0.saturating_sub(1));
-        let stays = |rank: Rank| rank.view >= last && Self::is_kept(rank, current, committed);
-        while let Some(mut slot) = self.table.pop_first_if(|rank| !stays(rank)) {
+        let keep = |rank: Rank| rank.view >= last && Self::is_kept(rank, current, committed);
+        while let Some(mut slot) = self.table.pop_first_if(|rank| !keep(rank)) {
             slot.clear();
             self.spare = Some(slot);
         }
-        self.table.retain(stays);
+        self.table.retain(keep);
     }
 
     /// Iterates over the slots of `view` above `sequence`, lowest first.

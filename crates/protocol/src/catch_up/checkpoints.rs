@@ -223,8 +223,8 @@ impl Replica {
         self.persist_again(certificate.clone());
         // C2: retain two intervals for lagging replicas. C3: never discard anything above the
         // stable checkpoint.
-        let most = Sequence(sequence.0.saturating_sub(self.retained_blocks()));
-        let below = self.checkpoints.retained_above().map_or(most, |end| end.max(most));
+        let floor = Sequence(sequence.0.saturating_sub(self.retained_blocks()));
+        let below = self.checkpoints.retained_above().map_or(floor, |end| end.max(floor));
         // If this replica lags, it still needs its unexecuted blocks and its locked block.
         let low = below.min(self.chain.executed).min(Sequence(self.lock.rank.sequence.0.saturating_sub(1)));
         let retain_from = low.next();

@@ -28,7 +28,7 @@ impl Replica {
                 (FetchKind::Piece, "C10 too many fetches of pieces")
             }
             Fetch::Range { .. } | Fetch::Manifest { .. } | Fetch::Bucket { .. } => {
-                (FetchKind::Stretch, "C10 too many fetches of ranges")
+                (FetchKind::Range, "C10 too many fetches of ranges")
             }
         };
         let peer = self.peers.get_mut(from.index());

@@ -1,7 +1,7 @@
 //! Tracks missing blocks that a certificate or `f + 1` replicas vouch for (C5, C8 to C10).
 
 mod one_by_one;
-mod pursue;
+mod requests;
 
 use crate::agreement::Missing;
 use crate::catch_up::piece_fetch::PieceFetch;
@@ -53,7 +53,7 @@ pub(crate) struct CatchUp {
     pub(crate) invalid_batches: BTreeSet<Digest>,
     /// How many range fetches have failed at every peer. Blocks are then fetched individually
     /// (D23).
-    in_vain: u32,
+    failed_rounds: u32,
     /// The next certificate, if the blocks up to it do not fit into one message. No range is
     /// requested until those blocks have arrived (C5).
     pub(crate) one_by_one_until: Option<Certificate>,
@@ -118,7 +118,7 @@ impl CatchUp {
         self.withheld.take_if(|certificate| certificate.sequence <= committed);
         self.unseen.take_if(|unseen| unseen.sequence <= committed);
         self.gone.retain(|_, oldest| *oldest > committed.next());
-        (self.in_vain, self.one_by_one_until) = (0, None);
+        (self.failed_rounds, self.one_by_one_until) = (0, None);
     }
 
     /// B2: cancels the fetch of a piece once no `NeededBlock` is waiting for it.

@@ -99,10 +99,10 @@ impl PieceFetch {
     pub(crate) fn on_gone(&mut self, from: ReplicaId, now: Instant) -> bool {
         let sources = self.sources.len().max(1);
         let is_asked = !self.waits_for_range && self.source() == Some(from);
-        let goes_on = is_asked && self.unanswered % sources != sources.saturating_sub(1);
-        if goes_on {
+        let continues = is_asked && self.unanswered % sources != sources.saturating_sub(1);
+        if continues {
             self.due = now;
         }
-        goes_on
+        continues
     }
 }

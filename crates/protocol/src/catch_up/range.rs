@@ -31,8 +31,8 @@ pub(crate) struct RangeFetch {
     silences: usize,
     /// The peers that have indicated, since blocks last arrived, that the blocks up to the next
     /// certificate do not fit into one message.
-    unfit: BTreeSet<ReplicaId>,
-    /// The lowest certificate that the `unfit` peers sent.
+    pruned_at: BTreeSet<ReplicaId>,
+    /// The lowest certificate that the `pruned_at` peers sent.
     end: Option<Certificate>,
     /// Whether the fetch is paused until the execution queue has room.
     is_paused: bool,
@@ -51,7 +51,7 @@ impl RangeFetch {
     fn on_blocks(&mut self) {
         (self.gone, self.silences, self.end) = (0, 0, None);
         self.lacking.clear();
-        self.unfit.clear();
+        self.pruned_at.clear();
     }
 
     /// Advances to the next source that is not in `gone`. Returns false if there is none.
@@ -85,7 +85,7 @@ impl Replica {
             gone: 0,
             lacking: BTreeSet::new(),
             silences: 0,
-            unfit: BTreeSet::new(),
+            pruned_at: BTreeSet::new(),
             end: None,
             is_paused: false,
         });
@@ -111,8 +111,8 @@ impl Replica {
         let Some(source) = range.source() else { return };
         range.asked.insert(source);
         let first = committed.next();
-        let most = u64::try_from(MAX_BLOCKS_PER_FETCH).unwrap_or(u64::MAX);
-        let last = range.target.max(first).min(first.plus(most.saturating_sub(1)));
+        let max = u64::try_from(MAX_BLOCKS_PER_FETCH).unwrap_or(u64::MAX);
+        let last = range.target.max(first).min(first.plus(max.saturating_sub(1)));
         self.send(Recipients::One(source), Draft::Fetch(Fetch::Range { first, last, replica: me }), None);
     }
 
@@ -142,20 +142,20 @@ impl Replica {
         range.silences = range.silences.saturating_add(usize::from(!range.is_paused));
         // D23: give up once every source has had a turn. A peer that never responds must not hide
         // the fact that nobody has the blocks.
-        let responded = range.lacking.union(&range.unfit).count();
-        let is_in_vain = responded >= weak && range.silences >= range.sources.len();
-        let is_hopeless =
-            is_in_vain && range.silences >= range.sources.len().saturating_mul(ROUNDS_UNANSWERED);
-        if let Some(end) = range.end.take_if(|end| is_in_vain && !is_fetching && end.sequence > committed) {
+        let responded = range.lacking.union(&range.pruned_at).count();
+        let is_futile = responded >= weak && range.silences >= range.sources.len();
+        let is_unavailable =
+            is_futile && range.silences >= range.sources.len().saturating_mul(ROUNDS_UNANSWERED);
+        if let Some(end) = range.end.take_if(|end| is_futile && !is_fetching && end.sequence > committed) {
             // C5: some peers have discarded the blocks, and the others cannot fit them into a
             // message.
             return self.gather_up_to(&end);
         }
         // C6: fetch blocks individually only if no later checkpoint could replace them.
-        if is_in_vain && self.checkpoints.stable_sequence() <= self.chain.committed && self.may_gather() {
+        if is_futile && self.checkpoints.stable_sequence() <= self.chain.committed && self.may_gather() {
             return self.gather_one_by_one();
         }
-        if is_hopeless {
+        if is_unavailable {
             self.on_block_fetch_failed();
         }
         self.next_range_source();
@@ -249,11 +249,11 @@ impl Replica {
         }
         // Do not retry immediately if this peer has responded this way before. If the other peers
         // have discarded the blocks, a liar could otherwise cause a request loop at network speed.
-        if !range.unfit.insert(from) {
+        if !range.pruned_at.insert(from) {
             return;
         }
-        let is_sure = range.unfit.len() >= weak;
-        match range.end.take_if(|_| is_sure) {
+        let is_confirmed = range.pruned_at.len() >= weak;
+        match range.end.take_if(|_| is_confirmed) {
             Some(end) => self.gather_up_to(&end),
             None => self.next_range_source(),
         }

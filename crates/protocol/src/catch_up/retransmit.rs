@@ -101,10 +101,10 @@ impl Replica {
     pub(crate) fn resend_to(&mut self, to: Recipients) {
         let mut messages: Vec<Message> = Vec::new();
         // D17: an observer must not repeat its earlier votes either.
-        let most = if self.may_vote() && !planted::is_on(Bug::VotesSentOnce) { RESENT_SLOTS } else { 0 };
+        let max = if self.may_vote() && !planted::is_on(Bug::VotesSentOnce) { RESENT_SLOTS } else { 0 };
         // Count only slots with this replica's own votes, because a liar can vote in any slot.
         let has_own = |slot: &&Slot| slot.my_prepare.is_some() || slot.my_commit.is_some();
-        for slot in self.slots.above(self.current.view, self.chain.committed).filter(has_own).take(most) {
+        for slot in self.slots.above(self.current.view, self.chain.committed).filter(has_own).take(max) {
             messages.extend(slot.my_prepare.clone().map(Message::Prepare));
             messages.extend(slot.my_commit.clone().map(Message::Commit));
         }

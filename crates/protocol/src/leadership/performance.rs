@@ -87,8 +87,8 @@ impl Replica {
             // Exclude the time during which no quorum was reachable.
             let us = self.now.since(self.view_change.reachable_since.map_or(voted, |reach| reach.max(voted)));
             if self.is_leader() && rank.view == self.current.view {
-                let most = self.config.tunables.batch_growth;
-                self.batch_size.on_commit(us, self.half_view_timeout_us(), most, self.now);
+                let max = self.config.tunables.batch_growth;
+                self.batch_size.on_commit(us, self.half_view_timeout_us(), max, self.now);
             }
             self.timers.smooth_commit_time(us);
         }
@@ -118,7 +118,7 @@ impl Replica {
     }
 
     /// Returns true if the leader is currently required to propose.
-    fn is_owed(&self) -> bool {
+    fn must_propose(&self) -> bool {
         let in_flight = self.current.voted.map_or(0, |tip| tip.sequence.since(self.chain.committed));
         // P10: ignore nearly empty blocks, or a leader could avoid its deadline by filling the
         // pipeline with them.
@@ -140,7 +140,7 @@ impl Replica {
         if self.relays.len() > 0 {
             self.performance.asked_at = self.now;
         }
-        let is_owed = self.is_owed();
+        let is_owed = self.must_propose();
         self.performance.rounds.follow(is_owed, self.now);
         if self.now.since(self.performance.period_at) >= PERFORMANCE_PERIOD_US {
             self.end_period();

@@ -27,9 +27,9 @@ impl Replica {
 
     fn resign(&mut self) {
         if self.is_leader() && self.may_vote() {
-            let has_said = self.view_change.reason.is_some();
+            let has_resigned = self.view_change.reason.is_some();
             self.suspect(Suspicion::HandingOver);
-            if has_said {
+            if has_resigned {
                 self.send_suspect();
             }
         }

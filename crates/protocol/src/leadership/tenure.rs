@@ -25,9 +25,9 @@ impl Tenure {
 
     /// Returns true if the turn is over, counting `open` proposed but uncommitted blocks.
     fn is_over(&self, parameters: &Parameters, open: u64, now: Instant) -> bool {
-        let most = parameters.tenure_blocks;
+        let max = parameters.tenure_blocks;
         let blocks = self.blocks.saturating_add(open).saturating_sub(OPENING_BLOCKS);
-        (most > 0 && blocks >= most) || self.ends_at.is_some_and(|at| at <= now)
+        (max > 0 && blocks >= max) || self.ends_at.is_some_and(|at| at <= now)
     }
 
     /// Counts one more committed block of this view.

@@ -103,9 +103,9 @@ impl Timers {
 
 /// T1: returns the view timeout after `steps` increases by a factor of 1.5.
 fn view_timeout_after(steps: u32, tunables: &Tunables) -> u64 {
-    let most = tunables.timeout_max_us;
-    let grow = |us: u64, _| us.saturating_add(us / 2).min(most);
-    (0..steps.min(STEPS_MAX)).fold(tunables.timeout_base_us.min(most), grow)
+    let max = tunables.timeout_max_us;
+    let grow = |us: u64, _| us.saturating_add(us / 2).min(max);
+    (0..steps.min(STEPS_MAX)).fold(tunables.timeout_base_us.min(max), grow)
 }
 
 impl Replica {

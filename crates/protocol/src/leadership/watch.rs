@@ -47,12 +47,12 @@ impl Replica {
 
     /// Returns when this replica voted for the oldest uncommitted slot.
     fn oldest_open(&self) -> Option<Instant> {
-        let most = usize::try_from(self.open_slots()).unwrap_or(usize::MAX);
-        if most == 0 {
+        let max = usize::try_from(self.open_slots()).unwrap_or(usize::MAX);
+        if max == 0 {
             return None;
         }
         // N10: votes are cast in slot order, so the lowest slot has the oldest vote.
-        self.slots.above(self.current.view, self.known_final()).take(most).find_map(|slot| slot.voted_at)
+        self.slots.above(self.current.view, self.known_final()).take(max).find_map(|slot| slot.voted_at)
     }
 
     /// Returns true if there are pending requests or uncommitted slots.
@@ -91,8 +91,8 @@ impl Replica {
     /// but is capped, because liars control the commit time whenever their votes are needed.
     fn slot_timeout_us(&self) -> u64 {
         let window = self.view_timeout_us();
-        let most = window.saturating_mul(SLOT_WINDOWS_MAX);
-        self.timers.commit_time_us.saturating_mul(4).min(most).max(window)
+        let max = window.saturating_mul(SLOT_WINDOWS_MAX);
+        self.timers.commit_time_us.saturating_mul(4).min(max).max(window)
     }
 
     /// V9: returns when the lost connection to the leader becomes a reason to suspect it. This

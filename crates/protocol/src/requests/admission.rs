@@ -55,7 +55,7 @@ impl Replica {
     fn reject_as_busy(&mut self, session: PublicKey, nonce: Nonce) {
         // A nonce below all remembered ones was committed long ago, so it must not block later
         // requests.
-        if !self.pool.is_long_past(&session, nonce) {
+        if !self.pool.is_below_remembered(&session, nonce) {
             self.refusals.add(session, nonce, self.now);
         }
         self.out.push_back(Output::Refuse { session, nonce, busy: true });

@@ -3,9 +3,9 @@
 use outvote_types::Instant;
 
 /// Batches grow while commits take less than the target time divided by this.
-const EASE: u64 = 2;
+const GROWTH_DIVISOR: u64 = 2;
 /// The fastest commit time rises by 1/128 with each commit, to adapt to network changes.
-const LEAST_FADES: u64 = 128;
+const FASTEST_DECAY_DIVISOR: u64 = 128;
 /// The target commit time is at least this multiple of the fastest, which allows for distant
 /// replicas.
 const LEAST_TIMES: u64 = 3;
@@ -27,9 +27,9 @@ impl BatchSize {
         Self { times: usize::MAX, least_us: 0, cut_at: Instant(0) }
     }
 
-    /// Returns the current batch limit as a multiple of the configured size, at most `most`.
-    pub(crate) fn times(&self, most: usize) -> usize {
-        self.times.min(most).max(1)
+    /// Returns the current batch limit as a multiple of the configured size, at most `max`.
+    pub(crate) fn times(&self, max: usize) -> usize {
+        self.times.min(max).max(1)
     }
 
     /// Returns the approximate commit time on an idle cluster, in microseconds.
@@ -41,17 +41,17 @@ impl BatchSize {
     ///
     /// Each slot waits for the work ahead of it. With more than a view timeout of work in flight,
     /// the leader would suspect itself (V3), and followers would think that it skips requests (V2).
-    pub(crate) fn on_commit(&mut self, us: u64, half_view_timeout_us: u64, most: usize, now: Instant) {
+    pub(crate) fn on_commit(&mut self, us: u64, half_view_timeout_us: u64, max: usize, now: Instant) {
         self.least_us = match self.least_us {
             0 => us,
-            least => us.min(least.saturating_add(least / LEAST_FADES).saturating_add(1)),
+            least => us.min(least.saturating_add(least / FASTEST_DECAY_DIVISOR).saturating_add(1)),
         };
         let target = half_view_timeout_us.max(self.least_us.saturating_mul(LEAST_TIMES));
         if us > target && now >= self.cut_at {
-            self.times = (self.times(most) / 2).max(1);
+            self.times = (self.times(max) / 2).max(1);
             self.cut_at = now.plus(us.max(target));
-        } else if us < target / EASE {
-            self.times = self.times(most).saturating_add(1).min(most.max(1));
+        } else if us < target / GROWTH_DIVISOR {
+            self.times = self.times(max).saturating_add(1).min(max.max(1));
         }
     }
 }

@@ -50,7 +50,7 @@ impl BusyRejections {
 
     /// Returns true if this request has been rejected repeatedly for a long time. That can apply to
     /// only one request per session.
-    pub(crate) fn have_lasted(&self, session: &PublicKey, nonce: Nonce, now: Instant) -> bool {
+    pub(crate) fn is_persistent(&self, session: &PublicKey, nonce: Nonce, now: Instant) -> bool {
         self.since(session, nonce, now).is_some_and(|since| now.since(since) >= REFUSAL_COUNTS_US)
     }
 

@@ -3,14 +3,14 @@
 
 use crate::agreement::bytes_of;
 use crate::limits::{
-    HANDED_BYTES_MAX, OPERATIONS_WAITING_MAX, OPERATIONS_WEIGHT, UNEXECUTED_BYTES_MAX, WAITING_MIN,
+    OPERATIONS_WAITING_MAX, OPERATIONS_WEIGHT, QUEUED_BYTES_MAX, UNEXECUTED_BYTES_MAX, WAITING_MIN,
 };
 use crate::replica::Replica;
 use alloc::collections::VecDeque;
 use outvote_types::{Block, Instant, Request, Sequence};
 
 /// The maximum number of decay steps, after which the throughput estimate is almost zero.
-const FADES_MAX: u64 = 32;
+const DECAY_STEPS_MAX: u64 = 32;
 
 /// The amount of execution work in one or more blocks.
 #[derive(Clone, Copy, Debug, Default)]
@@ -74,9 +74,9 @@ impl ExecutionBacklog {
             u64::try_from(self.count).unwrap_or(u64::MAX).saturating_mul(half_view_timeout_us) / us.max(1);
         // Decay the estimate slowly, because an idle period or a network outage says nothing about
         // capacity.
-        let stretches = (us / half_view_timeout_us.max(1)).min(FADES_MAX);
-        let faded = (0..stretches).fold(self.per_half_window, |known, _| known.saturating_sub(known / 4));
-        self.per_half_window = usize::try_from(count).unwrap_or(usize::MAX).max(faded);
+        let steps = (us / half_view_timeout_us.max(1)).min(DECAY_STEPS_MAX);
+        let decayed = (0..steps).fold(self.per_half_window, |known, _| known.saturating_sub(known / 4));
+        self.per_half_window = usize::try_from(count).unwrap_or(usize::MAX).max(decayed);
         (self.since, self.count) = (now, 0);
     }
 
@@ -93,7 +93,7 @@ impl ExecutionBacklog {
 
     /// E10: returns true if no more blocks may be queued for execution.
     pub(crate) const fn is_full(&self) -> bool {
-        self.unexecuted.bytes >= HANDED_BYTES_MAX
+        self.unexecuted.bytes >= QUEUED_BYTES_MAX
     }
 
     /// P5: returns true if the unproposed or the unexecuted requests exceed half the allowance.
@@ -132,7 +132,7 @@ impl Replica {
         }
         // Drop the weight for a request that has long been rejected. Otherwise two clients that
         // take all free capacity could keep other clients' large requests out forever.
-        let has_lasted = self.refusals.have_lasted(&request.body.session, request.body.nonce, self.now);
+        let has_lasted = self.refusals.is_persistent(&request.body.session, request.body.nonce, self.now);
         let weight = if has_lasted { 1 } else { OPERATIONS_WEIGHT };
         let waiting = self.pool.own_operations().saturating_add(self.backlog.unexecuted.operations);
         waiting.saturating_add(own.saturating_mul(weight)) > OPERATIONS_WAITING_MAX

@@ -13,7 +13,7 @@ pub(crate) struct ExpectedSessions {
     sessions: BTreeSet<PublicKey>,
     /// Whether the last block had a single request although more were expected. The leader then
     /// does not wait, or two alternating clients would keep waiting for each other.
-    is_in_vain: bool,
+    was_wait_wasted: bool,
 }
 
 impl ExpectedSessions {
@@ -32,13 +32,13 @@ impl ExpectedSessions {
     /// Stops expecting any session, because a block with `requests` requests has been proposed.
     pub(crate) fn end(&mut self, requests: usize) {
         if requests > 0 {
-            self.is_in_vain = requests == 1 && !self.sessions.is_empty();
+            self.was_wait_wasted = requests == 1 && !self.sessions.is_empty();
         }
         self.sessions.clear();
     }
 
     /// Returns true if waiting for more requests is worthwhile.
     pub(crate) fn is_expected(&self) -> bool {
-        !self.is_in_vain && !self.sessions.is_empty()
+        !self.was_wait_wasted && !self.sessions.is_empty()
     }
 }

@@ -81,7 +81,7 @@ impl<T> NonceMap<T> {
         self.entries.pop_front();
     }
 
-    pub(crate) fn retain(&mut self, mut stays: impl FnMut(&mut T) -> bool) {
-        self.entries.retain_mut(|(_, value)| stays(value));
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&mut T) -> bool) {
+        self.entries.retain_mut(|(_, value)| keep(value));
     }
 }

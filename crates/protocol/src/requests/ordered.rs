@@ -37,13 +37,13 @@ impl Replica {
     /// Marks a block's requests as proposed. Returns the count and total size of the new ones.
     fn mark_block_proposed(&mut self, block: &Block) -> (usize, usize) {
         let (mut fresh, mut bytes) = (0usize, 0usize);
-        let most_us = self.view_timeout_us().saturating_mul(TIMEOUT_IN_VIEW_TIMEOUTS);
+        let max_us = self.view_timeout_us().saturating_mul(TIMEOUT_IN_VIEW_TIMEOUTS);
         for request in block.batches.iter().flat_map(|batch| batch.requests.iter()) {
             let name = (request.body.session, request.body.nonce);
             self.relays.measure(&name, self.now);
             // N17: a repeated request is allowed. P11: the leader gets no credit for it.
             let Some(since) = self.pool.note_proposed(&name, self.now) else { continue };
-            self.relays.on_earlier(&name, self.now, most_us);
+            self.relays.on_earlier(&name, self.now, max_us);
             fresh = fresh.saturating_add(1);
             bytes = bytes.saturating_add(request.encoded_bytes());
             self.relays.newest_ordered = self.relays.newest_ordered.max(since);

@@ -106,9 +106,9 @@ impl Pool {
     /// P4: evicts the newest unproposed request of the session with the most pending requests,
     /// provided that it has more than `session` would have.
     pub(crate) fn evict(&mut self, session: &PublicKey) -> Option<Request> {
-        let (most, key) = self.own.most()?;
+        let (max, key) = self.own.most()?;
         let mine = self.sessions.get(session).map_or(0, |session| session.own.count);
-        if most <= mine.saturating_add(1) {
+        if max <= mine.saturating_add(1) {
             return None;
         }
         let waiting = &self.sessions.get(&key)?.waiting;
@@ -157,7 +157,7 @@ impl Pool {
             self.own.add(key, &mut session.own, &waiting);
         }
         session.waiting.insert(nonce, waiting);
-        let lowest = session.line_up(&key, &mut self.turns);
+        let lowest = session.reschedule(&key, &mut self.turns);
         self.watch(key, lowest, now);
         Admission::Added
     }
@@ -180,7 +180,7 @@ impl Pool {
             self.unproposed.add(waiting);
         }
         self.own.add(name.0, &mut session.own, waiting);
-        let lowest = session.line_up(&name.0, &mut self.turns);
+        let lowest = session.reschedule(&name.0, &mut self.turns);
         self.watch(name.0, lowest, now);
     }
 
@@ -247,15 +247,15 @@ impl Pool {
         let Self { sessions, turns, unproposed, own, lowest, .. } = self;
         sessions.retain(|key, session| {
             session.waiting.retain(|waiting| {
-                let stays = keeps_relays || waiting.is_ours();
-                if stays {
+                let keep = keeps_relays || waiting.is_ours();
+                if keep {
                     waiting.is_proposed = false;
                     unproposed.add(waiting);
                 }
-                stays
+                keep
             });
             own.release(*key, &mut session.own);
-            session.line_up(key, turns);
+            session.reschedule(key, turns);
             lowest.extend(session.ours.map(|nonce| (now, *key, nonce)));
             !session.is_blank()
         });
@@ -265,7 +265,7 @@ impl Pool {
     pub(crate) fn remove(&mut self, name: &RequestKey) -> Option<Request> {
         let session = self.sessions.get_mut(&name.0)?;
         let (waiting, lowest) =
-            take_out(session, name, (&mut self.turns, &mut self.unproposed, &mut self.own))?;
+            remove_request(session, name, (&mut self.turns, &mut self.unproposed, &mut self.own))?;
         self.total = self.total.saturating_sub(1);
         let is_blank = session.is_blank();
         self.watch(name.0, lowest, waiting.since);
@@ -288,7 +288,7 @@ impl Pool {
             session.ordered.pop_first();
         }
         let tables = (&mut self.turns, &mut self.unproposed, &mut self.own);
-        if let Some((waiting, lowest)) = take_out(session, name, tables) {
+        if let Some((waiting, lowest)) = remove_request(session, name, tables) {
             self.total = self.total.saturating_sub(1);
             self.watch(name.0, lowest, waiting.since);
         }
@@ -330,7 +330,7 @@ impl Pool {
     }
 
     /// Returns true if `nonce` is below all remembered committed nonces of this session.
-    pub(crate) fn is_long_past(&self, key: &PublicKey, nonce: Nonce) -> bool {
+    pub(crate) fn is_below_remembered(&self, key: &PublicKey, nonce: Nonce) -> bool {
         self.sessions.get(key).and_then(|session| session.ordered.first()).is_some_and(|first| nonce < first)
     }
 
@@ -348,7 +348,7 @@ impl Pool {
     pub(crate) fn measure(&self, sizes: &mut Sizes) {
         sizes.own_requests = self.own.count;
         sizes.own_request_bytes = self.own.bytes;
-        sizes.own_requests_of_one = self.own.most().map_or(0, |(most, _)| most);
+        sizes.own_requests_of_one = self.own.most().map_or(0, |(max, _)| max);
         sizes.relayed_of_one = self.unproposed.places_of_one();
         sizes.watched = self.lowest.len();
         sizes.sessions_remembered = self.remembered.len();
@@ -381,12 +381,12 @@ fn mark_proposed(
     if waiting.source == Source::Own {
         own.take(name.0, &mut session.own);
     }
-    session.line_up(&name.0, turns)
+    session.reschedule(&name.0, turns)
 }
 
 /// Removes a pending request. Returns it, with the session's next nonce to relay if that has
 /// changed.
-fn take_out(
+fn remove_request(
     session: &mut Session,
     name: &RequestKey,
     (turns, unproposed, own): Tables<'_>,
@@ -398,6 +398,6 @@ fn take_out(
     if waiting.source == Source::Own {
         own.remove(name.0, &mut session.own, &waiting);
     }
-    let lowest = session.line_up(&name.0, turns);
+    let lowest = session.reschedule(&name.0, turns);
     Some((waiting, lowest))
 }

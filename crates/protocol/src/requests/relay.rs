@@ -64,12 +64,12 @@ impl Relays {
     }
 
     /// P2: restarts the timers of a session's relayed requests, because the leader has ordered an
-    /// earlier request that only it knew. This excuses a delay of at most `most_us`, because the
+    /// earlier request that only it knew. This excuses a delay of at most `max_us`, because the
     /// client may be colluding with the leader.
-    pub(super) fn on_earlier(&mut self, (session, nonce): &RequestKey, now: Instant, most_us: u64) {
+    pub(super) fn on_earlier(&mut self, (session, nonce): &RequestKey, now: Instant, max_us: u64) {
         let later = (*session, nonce.next())..=(*session, Nonce(u64::MAX));
         for (_, relay) in self.outstanding.range_mut(later) {
-            if now.since(relay.first) < most_us {
+            if now.since(relay.first) < max_us {
                 relay.at = now;
             }
         }

@@ -82,7 +82,7 @@ impl Session {
 
     /// Moves the session to the queue of its lowest unproposed request. Returns the next nonce to
     /// relay, if that has changed.
-    pub(crate) fn line_up(&mut self, key: &PublicKey, turns: &mut RoundRobin) -> Option<Nonce> {
+    pub(crate) fn reschedule(&mut self, key: &PublicKey, turns: &mut RoundRobin) -> Option<Nonce> {
         let mut free = self.waiting.iter().filter(|(_, waiting)| !waiting.is_proposed);
         let lowest = free.next();
         let ready = lowest.map(|(nonce, waiting)| (waiting.source, nonce));

@@ -139,7 +139,7 @@ impl List {
         }
         let bytes = request.encoded_bytes();
         self.waiting.insert(name, WaitingRequest { digest, bytes, source, since: now, is_proposed: false });
-        self.line_up();
+        self.reschedule();
         Admission::Added
     }
 
@@ -163,7 +163,7 @@ impl List {
 
     /// Whoever has something free through another source than before, or at last, waits for the
     /// next round.
-    fn line_up(&mut self) {
+    fn reschedule(&mut self) {
         let before = std::mem::take(&mut self.lines);
         let lines = self.lowest_free().map(|name| {
             let source = self.waiting[&name].source;
@@ -201,7 +201,7 @@ impl List {
                 self.lines.values_mut().filter(|line| line.0 == source).for_each(|line| line.1 = true);
             }
             self.lines.insert(session, (source, false));
-            self.line_up();
+            self.reschedule();
         }
         taken
     }
@@ -214,7 +214,7 @@ impl List {
         let Some(entry) = self.waiting.get_mut(name) else { return Some(now) };
         entry.is_proposed = true;
         let since = entry.since;
-        self.line_up();
+        self.reschedule();
         Some(since)
     }
 
@@ -222,12 +222,12 @@ impl List {
     pub(crate) fn release_all(&mut self, keeps_relays: bool) {
         self.waiting.retain(|_, entry| keeps_relays || !matches!(entry.source, Source::Peer(_)));
         self.waiting.values_mut().for_each(|entry| entry.is_proposed = false);
-        self.line_up();
+        self.reschedule();
     }
 
     pub(crate) fn remove(&mut self, name: &RequestKey) -> bool {
         let was_there = self.waiting.remove(name).is_some();
-        self.line_up();
+        self.reschedule();
         was_there
     }
 
@@ -255,7 +255,7 @@ impl List {
         Some((*taken[place].0, taken[place].1.digest))
     }
 
-    pub(crate) fn is_long_past(&self, name: &RequestKey) -> bool {
+    pub(crate) fn is_below_remembered(&self, name: &RequestKey) -> bool {
         let first = self.ordered.get(&name.0).and_then(BTreeMap::first_key_value);
         first.is_some_and(|(first, _)| name.1 < *first)
     }

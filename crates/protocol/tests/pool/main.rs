@@ -246,8 +246,8 @@ impl Pair {
         let name = (request.body.session, request.body.nonce);
         assert_eq!(self.pool.knows(&request), self.list.knows(&request), "what is known");
         assert_eq!(
-            self.pool.is_long_past(&name.0, name.1),
-            self.list.is_long_past(&name),
+            self.pool.is_below_remembered(&name.0, name.1),
+            self.list.is_below_remembered(&name),
             "long past nonces"
         );
         let relayable = self.list.relayable(&name);

@@ -103,16 +103,16 @@ fn equal_replies<V: Verify + ?Sized>(
     parts: &[&ReceiptParts],
     verify: &V,
 ) -> Vec<SignaturePart> {
-    let mut words: BTreeMap<ReplicaId, Signature> = BTreeMap::new();
+    let mut responses: BTreeMap<ReplicaId, Signature> = BTreeMap::new();
     let signers = parts.iter().filter(|part| is_same(part, base));
     for reply in signers.map(|part| &part.reply) {
         let mut expected = base.reply.body;
         expected.replica = reply.body.replica;
         if reply.body == expected && check_reply(verify, keyring, reply) {
-            words.insert(reply.body.replica, reply.signature);
+            responses.insert(reply.body.replica, reply.signature);
         }
     }
-    words.into_iter().take(keyring.quorum().weak()).map(SignaturePart::of).collect()
+    responses.into_iter().take(keyring.quorum().weak()).map(SignaturePart::of).collect()
 }
 
 /// Builds a block proof from the headers and the first `q` signatures of their certificate.

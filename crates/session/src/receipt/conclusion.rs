@@ -48,7 +48,7 @@ impl ProvenOperation {
     /// application's rejection.
     #[must_use]
     pub fn explanation(&self) -> String {
-        let (why, other) = match (self.conclusion(), self.kind, &self.answer) {
+        let (reason, other) = match (self.conclusion(), self.kind, &self.answer) {
             (Conclusion::Applied, ..) => return "it was applied".into(),
             (Conclusion::NotApplied, ResultKind::Refused, Answer::Refused { code, message }) => {
                 return format!("it was refused ({code}): {message}");
@@ -68,7 +68,7 @@ impl ProvenOperation {
             _ => ("it was deferred because too many new sessions started at once", "a later"),
         };
         format!(
-            "{why}, and this receipt does not say whether it was applied. If it was, {other} block has a receipt that says so"
+            "{reason}, and this receipt does not say whether it was applied. If it was, {other} block has a receipt that says so"
         )
     }
 }

@@ -2,7 +2,7 @@
 
 use super::group::RECORD_HEADER_BYTES;
 use super::sector::{HEADER_SECTORS, SegmentHeader};
-use super::voting_state::{COPIES_APART_SECTORS, VOTING_STATE_MAX_BYTES, VotingRecord, VotingStatus};
+use super::voting_state::{COPY_DISTANCE_SECTORS, VOTING_STATE_MAX_BYTES, VotingRecord, VotingStatus};
 use super::{KIND_PROMISE, Log, Position, SEGMENTS_MAX, Target, check_size};
 use crate::disk::{Disk, SECTOR_BYTES};
 use crate::error::StorageError;
@@ -12,10 +12,10 @@ impl<D: Disk> Log<D> {
     pub(super) fn push(&mut self, kind: u8, parts: &[&[u8]]) -> Result<Position, StorageError> {
         self.poison.check()?;
         let target = self.begin_group()?;
-        Ok(self.lay(target, kind, parts))
+        Ok(self.place_record(target, kind, parts))
     }
 
-    fn lay(&mut self, target: Target, kind: u8, parts: &[&[u8]]) -> Position {
+    fn place_record(&mut self, target: Target, kind: u8, parts: &[&[u8]]) -> Position {
         let index = self.next_index;
         let (sector, offset) = self.group.push(kind, index, parts);
         self.next_index += 1;
@@ -88,7 +88,7 @@ impl<D: Disk> Log<D> {
             self.group.next_sector();
         }
         self.first_copy = Some(self.group.count() - 1);
-        self.lay(target, KIND_PROMISE, &[record]);
+        self.place_record(target, KIND_PROMISE, &[record]);
     }
 
     /// D12: appends the second copy of the group's latest voting state, far enough from the first
@@ -99,13 +99,13 @@ impl<D: Disk> Log<D> {
         };
         let record = voting_record(held.counter, &held.payload);
         let target = self.begin_group()?;
-        while self.group.count() <= first + COPIES_APART_SECTORS {
+        while self.group.count() <= first + COPY_DISTANCE_SECTORS {
             self.group.next_sector();
         }
         if self.group.room() < RECORD_HEADER_BYTES + record.len() {
             self.group.next_sector();
         }
-        self.lay(target, KIND_PROMISE, &[&record]);
+        self.place_record(target, KIND_PROMISE, &[&record]);
         Ok(())
     }
 }

@@ -128,12 +128,12 @@ impl Checksummer {
         };
         // One checksum in four billion matches by chance, so also check that the fields are
         // consistent.
-        let is_sound = usize::from(header.used) <= BODY_BYTES
+        let is_valid = usize::from(header.used) <= BODY_BYTES
             && (header.first == NONE_BEGINS || header.first < header.used)
             && header.place < header.count
             && header.first_index <= header.end_index
             && header.place.checked_add(HEADER_SECTORS).is_some_and(|least| least <= sector);
-        is_sound.then_some(header)
+        is_valid.then_some(header)
     }
 
     /// Encodes both copies of a segment header.

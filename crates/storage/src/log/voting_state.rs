@@ -5,7 +5,7 @@ use crate::log::sector::{HEADER_SECTORS, le_u64};
 /// The maximum size of a voting state payload.
 pub const VOTING_STATE_MAX_BYTES: usize = 256;
 /// The minimum distance between the two copies, so that no 4096-byte physical sector holds both.
-pub(crate) const COPIES_APART_SECTORS: u32 = 8;
+pub(crate) const COPY_DISTANCE_SECTORS: u32 = 8;
 const COUNTER_BYTES: usize = 8;
 
 /// A voting state record, with a counter that only increases.
@@ -86,7 +86,7 @@ pub(crate) struct GroupExtent {
 
 impl GroupExtent {
     /// Returns true if the hole between this group and `next` could have held voting state, which
-    /// takes two records that are `COPIES_APART_SECTORS` apart.
+    /// takes two records that are `COPY_DISTANCE_SECTORS` apart.
     fn is_hole_before(&self, next: &Self) -> bool {
         let missing = next.number.saturating_sub(self.number).saturating_sub(1);
         let begins_next = next.start == HEADER_SECTORS && Some(next.segment) == self.segment.checked_add(1);
@@ -99,7 +99,7 @@ impl GroupExtent {
         };
         missing > 0
             && self.end_index.is_none_or(|end| next.first_index >= end.saturating_add(2))
-            && sectors > COPIES_APART_SECTORS
+            && sectors > COPY_DISTANCE_SECTORS
     }
 }
 

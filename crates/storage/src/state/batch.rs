@@ -15,15 +15,15 @@ pub struct Batch<'commit> {
     transaction: &'commit WriteTransaction,
     /// The tables opened so far.
     tables: Vec<redb::Table<'commit, &'static [u8], &'static [u8]>>,
-    made: Applied,
+    applied: Applied,
 }
 
 impl Batch<'_> {
     /// Adds a change, which overrides any earlier change to the same key. After one change fails,
     /// later ones are ignored and the commit returns that error.
     pub fn add(&mut self, change: Change<'_>) {
-        if matches!(self.made, Ok(Ok(()))) {
-            self.made = self.make(change);
+        if matches!(self.applied, Ok(Ok(()))) {
+            self.applied = self.make(change);
         }
     }
 
@@ -54,7 +54,7 @@ impl Batch<'_> {
 
     /// Closes the tables and returns the result.
     fn end(self) -> Applied {
-        self.made
+        self.applied
     }
 }
 
@@ -69,13 +69,13 @@ pub(super) fn write(database: &Database, add: impl FnOnce(&mut Batch<'_>)) -> Ap
     transaction.set_durability(Durability::Immediate)?;
     // With quick repair, opening after a crash does not have to scan the whole file.
     transaction.set_quick_repair(true);
-    let mut batch = Batch { transaction: &transaction, tables: Vec::new(), made: Ok(Ok(())) };
+    let mut batch = Batch { transaction: &transaction, tables: Vec::new(), applied: Ok(Ok(())) };
     add(&mut batch);
-    let made = batch.end()?;
-    if made.is_ok() {
+    let applied = batch.end()?;
+    if applied.is_ok() {
         transaction.commit()?;
     } else {
         transaction.abort()?;
     }
-    Ok(made)
+    Ok(applied)
 }

@@ -84,11 +84,11 @@ impl<B: StorageBackend> ChecksummedBlocks<B> {
         let there = usize::try_from(length).map_or(0, |length| length - BLOCK).min(pages.len());
         self.inner.read(BLOCK as u64, &mut pages[..there])?;
         let (seals, library) = pages.split_at(BLOCK);
-        let is_barely_begun = !library.starts_with(REDB_MAGIC) && seals.iter().all(|byte| *byte == 0);
-        if !is_barely_begun && there < pages.len() {
+        let is_uninitialised_file = !library.starts_with(REDB_MAGIC) && seals.iter().all(|byte| *byte == 0);
+        if !is_uninitialised_file && there < pages.len() {
             return Err(damaged("it is truncated".to_owned()));
         }
-        Ok(is_barely_begun)
+        Ok(is_uninitialised_file)
     }
 
     /// Reads whole blocks from `first` on, and verifies their checksums.

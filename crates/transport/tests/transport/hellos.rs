@@ -94,6 +94,6 @@ async fn an_answer_that_is_none_is_an_error_and_a_pair_has_one_side_that_dials()
         tokio::join!(answer(&mut far, &ours, false), greet(&mut near, Class::Bulk, &ours_again));
     assert_eq!(
         (said.unwrap(), heard.unwrap()),
-        (Err(HelloRejection::NotYours), Err(HelloRejection::NotYours))
+        (Err(HelloRejection::WrongDirection), Err(HelloRejection::WrongDirection))
     );
 }

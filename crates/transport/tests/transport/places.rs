@@ -14,9 +14,9 @@ use tokio::sync::oneshot::error::TryRecvError;
 fn a_member_that_was_met_before_its_name_was_looked_up_keeps_its_places_there() {
     let admission = Admission::new(&Limits { handshakes_max: 0, ..limits() });
     let [listed, elsewhere] = [1, 2].map(|host| IpAddr::from([192, 0, 2, host]));
-    admission.meet(ReplicaId(1), listed);
+    admission.record_address(ReplicaId(1), listed);
     admission.add_member(listed);
-    admission.meet(ReplicaId(1), elsewhere);
+    admission.record_address(ReplicaId(1), elsewhere);
     for ip in [listed, elsewhere] {
         assert!(admission.handshake(ip, false).is_some(), "{ip} has no places");
     }
@@ -28,11 +28,11 @@ fn a_member_that_was_met_before_its_name_was_looked_up_keeps_its_places_there() 
 fn members_behind_one_router_have_places_there_for_as_long_as_one_of_them_is() {
     let admission = Admission::new(&Limits { handshakes_max: 0, ..limits() });
     let [router, elsewhere, far_away] = [1, 2, 3].map(|host| IpAddr::from([192, 0, 2, host]));
-    admission.meet(ReplicaId(1), router);
-    admission.meet(ReplicaId(2), router);
-    admission.meet(ReplicaId(1), elsewhere);
+    admission.record_address(ReplicaId(1), router);
+    admission.record_address(ReplicaId(2), router);
+    admission.record_address(ReplicaId(1), elsewhere);
     assert!(admission.handshake(router, false).is_some(), "the other one is still there");
-    admission.meet(ReplicaId(2), far_away);
+    admission.record_address(ReplicaId(2), far_away);
     let has_places = [router, elsewhere, far_away].map(|ip| admission.handshake(ip, false).is_some());
     assert_eq!(has_places, [false, true, true]);
 }

@@ -127,7 +127,7 @@ impl End {
     }
 }
 
-const FINE: ExchangeOutcome = ExchangeOutcome::Fine { is_new: true, has_proven: false, younger_met: None };
+const FINE: ExchangeOutcome = ExchangeOutcome::Fine { is_new: true, has_proven: false, newer_seen: None };
 
 // Faults: F-O02
 #[tokio::test]
@@ -136,10 +136,10 @@ async fn the_elder_proves_that_it_lives_and_the_younger_one_is_shown_it() {
     assert_eq!(peer.meets(&elder).await, (FINE, FINE));
     // Who comes later may have taken the place of one that has ended.
     assert_eq!(peer.meets(&younger).await, (FINE, FINE));
-    let younger_met = Some(instance(20));
+    let newer_seen = Some(instance(20));
     let (at_peer, at_elder) = peer.meets(&elder).await;
-    assert_eq!(at_peer, ExchangeOutcome::Fine { is_new: true, has_proven: true, younger_met: None });
-    assert_eq!(at_elder, ExchangeOutcome::Fine { is_new: false, has_proven: false, younger_met });
+    assert_eq!(at_peer, ExchangeOutcome::Fine { is_new: true, has_proven: true, newer_seen: None });
+    assert_eq!(at_elder, ExchangeOutcome::Fine { is_new: false, has_proven: false, newer_seen });
     for _ in 0..2 {
         let elder = instance(10);
         let told = (ExchangeOutcome::PeerIsYounger { elder }, ExchangeOutcome::WeAreYounger { elder });
@@ -157,7 +157,7 @@ async fn a_clock_that_was_set_back_before_a_restart_makes_no_duplicate() {
     // It takes itself for the elder of the two, and says that it lives; the one that has ended is
     // never shown that.
     let (_, at_after) = peer.meets(&after).await;
-    assert!(matches!(at_after, ExchangeOutcome::Fine { younger_met: Some(_), .. }));
+    assert!(matches!(at_after, ExchangeOutcome::Fine { newer_seen: Some(_), .. }));
     for _ in 0..3 {
         assert!(matches!(
             peer.meets(&after).await,

@@ -99,9 +99,9 @@ fn what_a_client_says_has_one_encoding_and_no_part_of_it_is_a_message() {
 fn it_is_known_before_a_message_is_decoded_whether_it_brings_requests() {
     for word in every_word_of_a_client() {
         let brings_requests = matches!(word, ToReplica::Submit(_));
-        assert_eq!(ToReplica::brings_requests(&encode(&word)), brings_requests, "{word:?}");
+        assert_eq!(ToReplica::is_submit(&encode(&word)), brings_requests, "{word:?}");
     }
-    assert!(!ToReplica::brings_requests(&[]));
+    assert!(!ToReplica::is_submit(&[]));
 }
 
 fn leaf_and_answer() -> (ResultLeaf, Answer) {

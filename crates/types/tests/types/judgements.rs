@@ -268,7 +268,7 @@ fn each_rule_is_told_in_its_own_words_and_each_proof_has_its_own_name() {
         Rule::ForbiddenNewView,
         Rule::ForbiddenViewChange,
     ];
-    let words: BTreeSet<&str> = rules.iter().map(|rule| rule.in_words()).collect();
+    let words: BTreeSet<&str> = rules.iter().map(|rule| rule.describe()).collect();
     assert_eq!(words.len(), rules.len());
     assert!(words.iter().all(|words| words.contains(' ')), "people read them");
     let proofs = [head(2, 5, 5, 0), head(2, 5, 6, 0)].map(|head| Evidence::ViewChange(signed(head)).id());

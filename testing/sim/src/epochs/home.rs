@@ -125,7 +125,7 @@ impl Home {
         StartupFacts { state: self.store.state, log: newest.map(|(epoch, _)| *epoch), may_vote }
     }
 
-    pub(super) fn in_words(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         let Self { seat, faulty_from, lineage, .. } = self;
         format!("home: seat {seat:?}, faulty {faulty_from:?}, knows {}, {:?}", lineage.epoch(), self.found())
     }

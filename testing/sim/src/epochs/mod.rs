@@ -151,14 +151,14 @@ impl Epochs {
         let stall = if self.run_until(PATIENCE_US, |epochs| epochs.has_entered(epoch)) {
             heal_and_check_liveness(self.present())
         } else {
-            Some(format!("epoch {epoch} is not entered; {}", self.in_words()))
+            Some(format!("epoch {epoch} is not entered; {}", self.describe()))
         };
         let violation = self.violation().map(|it| format!("{}: {} at {}", it.name, it.detail, it.at_us));
         violation.or_else(|| stall.map(|stall| format!("stall: {stall}")))
     }
 
-    fn in_words(&self) -> String {
+    fn describe(&self) -> String {
         let worlds = self.worlds.iter().map(|it| describe(it, &format!("epoch {}", it.committee.epoch)));
-        worlds.chain(self.homes.iter().map(Home::in_words)).collect::<Vec<_>>().join("\n")
+        worlds.chain(self.homes.iter().map(Home::describe)).collect::<Vec<_>>().join("\n")
     }
 }

@@ -113,7 +113,7 @@ async fn handshake(
     // The old device's signature covers all earlier lists. Any other signer could be a revoked
     // device, on a fork of the lists that hides its revocation.
     if devices.report.person != first.person
-        || devices.chain.key(&device).is_none_or(|known| known.brought_by != first.by)
+        || devices.chain.key(&device).is_none_or(|known| known.added_by != first.by)
     {
         return Err(Error::refused(device_tampering(
             "the replicas show a device list that your other device did not sign",

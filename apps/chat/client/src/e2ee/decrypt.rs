@@ -8,7 +8,7 @@ use crate::store::RoomRecord;
 use outvote_chat::sealed::{
     DecryptedMessage, EncryptedMessage, MessageSecret, SEALED_NOTE, TitleEntry, is_random_name,
 };
-use outvote_chat::view::is_about_another;
+use outvote_chat::view::targets_another_entry;
 use outvote_chat::{EntryView, FIRST_NOTE, RoomSummary};
 use outvote_types::{PublicKey, Sequence};
 use std::collections::BTreeSet;

@@ -37,7 +37,7 @@ pub(crate) fn tampering(description: &str) -> Error {
 pub(crate) fn verification_failed(stop: VerificationError) -> Error {
     match stop {
         VerificationError::Behind(_) => stale_response(),
-        VerificationError::Lie(description) => tampering(description.in_words()),
+        VerificationError::Lie(description) => tampering(description.describe()),
     }
 }
 

@@ -6,7 +6,7 @@
 
 use crate::error::Error;
 use crate::session::Reader;
-use outvote_chat::view::{Item, Timeline, is_about_another, subject_of};
+use outvote_chat::view::{Item, Timeline, subject_of, targets_another_entry};
 use outvote_chat::{EntryView, MAX_PAGE};
 use outvote_types::{PublicKey, decode, encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,7 +66,7 @@ impl<'r> Pages<'r> {
             let mut stored = self.fetch(next).await?;
             let Some(last) = stored.last() else { return Ok(()) };
             next = last.index + 1;
-            stored.retain(|entry| is_about_another(entry) || seen.insert(entry.key));
+            stored.retain(|entry| targets_another_entry(entry) || seen.insert(entry.key));
             let entries = self.reader.decrypt(self.room, stored).await?;
             self.collect(&entries);
         }

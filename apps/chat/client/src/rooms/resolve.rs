@@ -95,7 +95,7 @@ impl ChatSession {
     pub async fn resolve_recipient(&self, text: &str) -> Result<PublicKey, Error> {
         let PersonLookup { key, first_contact, has_tag } = self.look_up(text).await?;
         let (Some(name), Some(keyring)) = (first_contact, self.keyring()?) else { return Ok(key) };
-        if let Some(known) = keyring.verified_names().look_alike(&name).filter(|_| !has_tag) {
+        if let Some(known) = keyring.verified_names().lookalike(&name).filter(|_| !has_tag) {
             let mut people = self.reader().await?.known_people();
             people.note(key, &name);
             return Err(Error::invalid_input(format!(

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use crate::session::Reader;
-use outvote_chat::view::is_about_another;
+use outvote_chat::view::targets_another_entry;
 use outvote_chat::{Change, Content, EntryView, ReadMark, RoomSummary};
 use std::sync::PoisonError;
 
@@ -43,7 +43,7 @@ async fn first_unread(reader: &Reader, room: &str) -> Result<u64, Error> {
     };
     let is_caught_up = |entry: &&EntryView| match Content::read(&entry.content) {
         Some(Content::Changed { person, change: Change::Joined | Change::Invited, .. }) => Some(person) == me,
-        _ => Some(entry.key) == me && entry.is_message() && !is_about_another(entry),
+        _ => Some(entry.key) == me && entry.is_message() && !targets_another_entry(entry),
     };
     let last = entries.iter().rfind(is_caught_up).map(|entry| entry.index + 1);
     let index = last.or(entries.first().map(|entry| entry.index)).unwrap_or(0);

@@ -90,7 +90,7 @@ impl QueueDir {
         is_unresolved: bool,
         reply: Option<ReplyId>,
     ) -> Result<QueuedOperation, Error> {
-        files::create_private_folder(&self.0)?;
+        files::create_private_dir(&self.0)?;
         let cannot = |error| files::cannot("write to", &self.0, &error);
         let folder = File::open(&self.0).map_err(cannot)?;
         let _ = folder.lock();

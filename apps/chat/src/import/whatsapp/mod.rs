@@ -138,9 +138,10 @@ impl WhatsAppChat {
             offset = end + 1;
             let Some(header) = Header::parse(content) else { continue };
             let fits = entries.first().is_none_or(|Entry { header: first, .. }| {
-                let is_alike = (header.has_comma, header.has_period) == (first.has_comma, first.has_period);
+                let has_same_layout =
+                    (header.has_comma, header.has_period) == (first.has_comma, first.has_period);
                 let is_message = header.hour.is_some() && header.sender_and_text().is_some();
-                header.layout == first.layout && (is_alike || is_message)
+                header.layout == first.layout && (has_same_layout || is_message)
             });
             if fits {
                 entries.push(Entry { header, line, start, end });

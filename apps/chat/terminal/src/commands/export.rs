@@ -52,9 +52,9 @@ impl Export {
         let mut pages = Pages::latest(&reader, &room, None, u64::MAX).await?;
         // `chat import` uses this field to keep private messages out of public rooms.
         let access = if is_public && !context.is_encrypted(&room) { "public" } else { "invite-only" };
-        files::create_private_folder(&folder)?;
+        files::create_private_dir(&folder)?;
         if self.receipts {
-            files::create_private_folder(&folder.join("receipts"))?;
+            files::create_private_dir(&folder.join("receipts"))?;
         }
         let (mut text, mut json) =
             (Draft::create(&folder, "messages.txt")?, Draft::create(&folder, "messages.json")?);
@@ -112,7 +112,7 @@ async fn save_attachment(
         Ok(bytes) => {
             // In an encrypted room, the message has the digest of the ciphertext.
             let digest = Digest::of(&bytes).to_hex();
-            files::create_private_folder(&folder.join("files"))?;
+            files::create_private_dir(&folder.join("files"))?;
             write(&folder.join("files").join(&digest), &bytes)?;
             value["file"]["file"] = digest.into();
         }

@@ -195,7 +195,7 @@ fn format_invitation(invitation: &InvitationView, now_us: u64) -> String {
         InvitationState::Open => {
             format!("expires in {}", format_duration(invitation.until_us.saturating_sub(now_us)))
         }
-        over => over.in_words().into(),
+        over => over.describe().into(),
     };
     let (key, by) = (invitation.key.to_hex(), escape_name(&invitation.by.name));
     let (label, arrived) = (escape_name(label), invitation.came.len());

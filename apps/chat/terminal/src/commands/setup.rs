@@ -14,7 +14,7 @@ use std::path::PathBuf;
 /// directory that it creates.
 pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str) -> Result<(), CommandError> {
     if invitations::read(room_or_link).is_none()
-        || home.is_none() && HomeFolder::for_clients().has_committee()?
+        || home.is_none() && HomeDir::for_clients().has_committee()?
     {
         return Ok(());
     }
@@ -24,7 +24,7 @@ pub(crate) async fn prepare_join(home: &mut Option<PathBuf>, room_or_link: &str)
 
 /// Fetches the committee file of the link's chat into the directory, unless it already has one.
 pub(crate) async fn set_up_from_link(
-    folder: &HomeFolder,
+    folder: &HomeDir,
     link: &str,
     replicas: &[String],
     relays: &RelayOptions,

@@ -11,7 +11,7 @@ use clap::Args;
 use outvote_chat::import::LogTime;
 use outvote_chat::sealed::MessageSecret;
 use outvote_chat::terminal::{escape_lines, escape_name};
-use outvote_chat::view::{Item, People, Timeline, is_about_another, subject_of};
+use outvote_chat::view::{Item, People, Timeline, subject_of, targets_another_entry};
 use outvote_chat::{ChatAnswer, ChatQuestion, EntryView, MAX_PAGE};
 use outvote_chat_client::session::{Reader, unexpected_response};
 use outvote_command::files;
@@ -122,7 +122,7 @@ async fn edits_and_reactions(
     loop {
         let (mut page, end, _) = reader.stored_entries(room, (None, Some(next - 1)), MAX_PAGE).await?;
         next = page.last().map_or(end, |last| last.index + 1);
-        page.retain(is_about_another);
+        page.retain(targets_another_entry);
         let opened = reader.decrypt(room, page).await?;
         updates.extend(opened.into_iter().filter(|entry| subject_of(entry) == Some(index)));
         if next >= end {

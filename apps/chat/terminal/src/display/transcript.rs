@@ -1,6 +1,6 @@
 //! Formats messages as text.
 
-use outvote_chat::import::{LogTime, REMARKS_MARK, agreed_heading, log_heading, read_stamp};
+use outvote_chat::import::{ANNOTATION_PREFIX, LogTime, agreed_heading, log_heading, read_stamp};
 use outvote_chat::terminal::{escape, escape_lines, escape_name};
 use outvote_chat::view::{ChangeItem, Item, MessageItem, People};
 use outvote_command::output::note;
@@ -103,11 +103,11 @@ impl Transcript {
         let head = format!("{number}{:02}:{:02} {author}: ", time.hour, time.minute);
         let indent = head.chars().count();
         let mut text = head + &escape_lines(text, indent);
-        let remarks = message.remarks();
+        let remarks = message.annotations();
         if !self.is_numbered && !remarks.is_empty() {
             // Put remarks on their own line. After the text, they would be imported as part of the
             // message.
-            text.push_str(&format!("\n{REMARKS_MARK}{}", escape(&remarks)));
+            text.push_str(&format!("\n{ANNOTATION_PREFIX}{}", escape(&remarks)));
         }
         if self.heading.as_ref() == Some(&heading) {
             return text;
@@ -120,15 +120,15 @@ impl Transcript {
         if !self.is_numbered {
             let alone =
                 MessageItem { reply: None, is_edited: false, reactions: Vec::new(), ..message.clone() };
-            return alone.in_words();
+            return alone.describe();
         }
         let answered = message.reply.and_then(|index| self.quotes.get(&index));
         let body = match answered {
             Some(quote) => {
                 let alone = MessageItem { reply: None, ..message.clone() };
-                format!("{} (to {quote})", alone.in_words())
+                format!("{} (to {quote})", alone.describe())
             }
-            None => message.in_words(),
+            None => message.describe(),
         };
         self.quotes.insert(message.index, message.quoted());
         while self.quotes.len() > QUOTES_MAX {

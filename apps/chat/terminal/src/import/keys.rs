@@ -4,7 +4,7 @@
 use crate::error::CommandError;
 use outvote::KeyPair;
 use outvote_command::files;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::identities::Identities;
 use outvote_types::PublicKey;
 use serde::{Deserialize, Serialize};
@@ -122,7 +122,7 @@ impl NickKeys {
 /// Turns the key that an import created for this name into a normal identity, unless one exists.
 /// Users who import their log before registering thus keep their name. Returns true if a key was
 /// adopted.
-pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, CommandError> {
+pub(crate) fn adopt(folder: &HomeDir, name: &str) -> Result<bool, CommandError> {
     let identities = Identities::of(folder);
     if identities.path(name).exists() {
         return Ok(false);
@@ -133,7 +133,7 @@ pub(crate) fn adopt(folder: &HomeFolder, name: &str) -> Result<bool, CommandErro
 }
 
 /// Returns the path of the key file.
-pub(super) fn file(folder: &HomeFolder) -> PathBuf {
+pub(super) fn file(folder: &HomeDir) -> PathBuf {
     folder.path().join("client/import/nicks.json")
 }
 

@@ -76,7 +76,7 @@ pub(super) async fn read(
             // A log may contain the original text or the edited one.
             for text in [hidden.unwrap_or_else(|| message.said())].iter().chain(&message.first_text) {
                 match message.said_us {
-                    Some(said_us) => posted.add_said(nick, text, said_us),
+                    Some(said_us) => posted.add_imported(nick, text, said_us),
                     None => posted.add(nick, text, message.time_us, is_import),
                 }
             }

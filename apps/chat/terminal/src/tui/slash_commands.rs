@@ -5,7 +5,7 @@ use super::Tui;
 use crate::commands::Command;
 use clap::{Args as _, FromArgMatches as _, Subcommand as _};
 use outvote_chat::terminal::escape;
-use outvote_command::text_arguments::words_before_text;
+use outvote_command::text_arguments::arguments_before_text;
 
 /// `/file` stands for `send --file`, because a slash command that ends with a text accepts no
 /// options.
@@ -40,7 +40,7 @@ pub(super) fn read(line: &str, room: Option<&str>) -> Result<SlashCommand, Strin
     let Some(known) = known else { return Err(explain(&grammar, typed, rest.trim())) };
 
     let (is_here, is_file) = (takes_room(known), typed == FILE);
-    let before_text = words_before_text(name);
+    let before_text = arguments_before_text(name);
     // The text argument is the whole rest of the line, whatever it contains.
     let single =
         before_text.map_or(usize::MAX, |before| before - usize::from(is_here) + usize::from(is_file));
@@ -106,7 +106,7 @@ fn help_text(command: &clap::Command) -> String {
     let about = |help: Option<&clap::builder::StyledStr>| help.map(ToString::to_string).unwrap_or_default();
     let mut description = format!("{}: {}", usage(command), about(command.get_about()));
     // Commands that end with a text accept no options.
-    let has_options = words_before_text(command.get_name()).is_none();
+    let has_options = arguments_before_text(command.get_name()).is_none();
     let options = command.get_arguments().filter(|argument| argument.get_long().is_some() && has_options);
     for option in options {
         let takes_value = option.get_action().takes_values();

@@ -209,7 +209,7 @@ fn message_lines(message: &MessageItem, state: &State) -> Vec<Line<'static>> {
     let answered = message.reply.and_then(|index| state.timeline.item(index));
     let answered = answered.map(|item| state.people.name_in(item));
     let reply = message.reply.filter(|_| answered.is_none());
-    let mut lines = text(&MessageItem { reply, ..message.clone() }.in_words());
+    let mut lines = text(&MessageItem { reply, ..message.clone() }.describe());
     if let Some(first) = lines.first_mut() {
         // The number and time replace the first line's indentation.
         let number = format!("#{}", message.index);

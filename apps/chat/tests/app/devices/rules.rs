@@ -19,8 +19,8 @@ fn propose(home: &mut Home, offer: &KeyPair, device: &KeyPair) -> Result<ChatAns
     home.send(&signed_for(cluster(), offer, key, &ChatOperation::ProposeDevice { encryption_key, label }))
 }
 
-fn offer_told(home: &Home, asker: &KeyPair, offer: &KeyPair) -> Option<OfferView> {
-    match home.town.ask_as(asker, &ChatQuestion::Offer { key: offer.public_key() }) {
+fn offer_told(home: &Home, caller: &KeyPair, offer: &KeyPair) -> Option<OfferView> {
+    match home.town.ask_as(caller, &ChatQuestion::Offer { key: offer.public_key() }) {
         Ok(ChatAnswer::Offer { offer }) => offer,
         other => panic!("an offer is expected, not {other:?}"),
     }

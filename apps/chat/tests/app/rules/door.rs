@@ -106,8 +106,8 @@ fn a_link_leads_into_the_lobby_and_tells_its_holder_no_more_than_that() {
     assert_eq!(refused(town.ask_as(&kim, &key_of(&kim))), "not-registered");
     let everybody = ChatQuestion::Directory { starts_with: String::new(), after: None, limit: 0 };
     for question in [titles("garden"), lines("lobby"), everybody, key_of(&ada), ChatQuestion::Seats {}] {
-        for asker in [&link, &kim] {
-            assert_eq!(refused(town.ask_as(asker, &question)), "invitation-needed", "{question:?}");
+        for caller in [&link, &kim] {
+            assert_eq!(refused(town.ask_as(caller, &question)), "invitation-needed", "{question:?}");
         }
     }
     let asked = town.ask_as_stranger(&ChatQuestion::Ticket { key: link.public_key() });

@@ -51,8 +51,8 @@ impl Advice {
         let n = self.quorum.n();
         let mut text = format!("{}: {}.\n", heading(self.mode, n), self.quorum);
         text.push_str(self.reason());
-        if let Some(why) = self.other_number() {
-            text.push_str(&why);
+        if let Some(reason) = self.other_number() {
+            text.push_str(&reason);
         }
         if self.plain_store_suffices() {
             text.push_str(
@@ -75,7 +75,7 @@ impl Advice {
                 let figures: String = all.iter().map(|one| self.format_result(one)).collect();
                 format!("\nMeasured with all replicas sharing this machine:\n{figures}")
             }
-            Err(why) => format!("\nNo measurements: {why}.\n"),
+            Err(reason) => format!("\nNo measurements: {reason}.\n"),
         }
     }
 
@@ -170,8 +170,8 @@ fn suitable(mode: Mode, machines: usize) -> Result<Quorum, outvote_types::Quorum
     let fewest = if mode == Mode::Byzantine { 4 } else { 1 };
     // Two federated replicas tolerate no failure, since every write needs both, so recommend three.
     let machines = if (mode, machines) == (Mode::Federated, 2) { 3 } else { machines };
-    let most = Quorum::of(mode, machines.max(fewest))?;
-    let is_as_good = |other: &Quorum| (other.f(), other.away()) == (most.f(), most.away());
-    let fewer = (fewest..most.n()).filter_map(|n| Quorum::of(mode, n).ok()).find(is_as_good);
-    Ok(fewer.unwrap_or(most))
+    let largest = Quorum::of(mode, machines.max(fewest))?;
+    let is_as_good = |other: &Quorum| (other.f(), other.away()) == (largest.f(), largest.away());
+    let fewer = (fewest..largest.n()).filter_map(|n| Quorum::of(mode, n).ok()).find(is_as_good);
+    Ok(fewer.unwrap_or(largest))
 }

@@ -2,7 +2,7 @@
 
 use super::replica_process::ReplicaProcess;
 use crate::failure::Failure;
-use crate::home_folder::{DEFAULT_HOME, HomeFolder};
+use crate::home_dir::{DEFAULT_HOME, HomeDir};
 use crate::output::Output;
 use outvote::CommitteeFile;
 use outvote_crypto::shell::shell_word;
@@ -12,7 +12,7 @@ use std::path::Path;
 
 /// Prints the greeting as text or JSON.
 pub(super) fn greet(
-    folder: &HomeFolder,
+    home_dir: &HomeDir,
     file: &CommitteeFile,
     replicas: &[ReplicaProcess],
     output: Output,
@@ -28,7 +28,7 @@ pub(super) fn greet(
         })
         .collect();
     let greeting = json!({
-        "home": folder.path().to_string_lossy(), "cluster": file.committee.cluster_id().to_hex(), "page": http_address,
+        "home": home_dir.path().to_string_lossy(), "cluster": file.committee.cluster_id().to_hex(), "page": http_address,
         "mode": file.committee.mode.name(), "replicas": entries,
     });
     output.print(&greeting, |_| {
@@ -42,9 +42,9 @@ pub(super) fn greet(
              (In a clone of the repository, run `cargo run --release --` instead of `outvote`.)\n\n\
              Ctrl-C stops all replicas. The data stays in {}.",
             describe_replicas(replicas.len(), quorum),
-            directory_hint(folder),
+            directory_hint(home_dir),
             traitor_hint(file.committee.mode, quorum),
-            folder.path().display(),
+            home_dir.path().display(),
         )
     })
 }
@@ -61,12 +61,12 @@ fn describe_replicas(running: usize, quorum: Quorum) -> String {
 }
 
 /// Describes how to point other commands at this demo's directory.
-fn directory_hint(folder: &HomeFolder) -> String {
-    if folder.path() == Path::new(DEFAULT_HOME) {
+fn directory_hint(home_dir: &HomeDir) -> String {
+    if home_dir.path() == Path::new(DEFAULT_HOME) {
         // The other commands use this directory by default.
         return "in the same directory".into();
     }
-    let path = std::path::absolute(folder.path()).unwrap_or_else(|_| folder.path().into());
+    let path = std::path::absolute(home_dir.path()).unwrap_or_else(|_| home_dir.path().into());
     format!("after `export OUTVOTE_HOME={}`", shell_word(path))
 }
 

@@ -78,18 +78,18 @@ impl Attack {
         }
         // Create the output directories first, so that a bad path fails before hours of
         // measurement.
-        for folder in
+        for dir in
             [self.write.as_deref(), self.record.as_deref().and_then(Path::parent)].into_iter().flatten()
         {
-            fs::create_dir_all(folder).map_err(|error| files::cannot("create", folder, &error))?;
+            fs::create_dir_all(dir).map_err(|error| files::cannot("create", dir, &error))?;
         }
         let report = self.measure(&plan)?;
         output.print(&report, AttackReport::to_text)?;
         if let Some(path) = &self.record {
             write_record(path, &report)?;
         }
-        if let Some(folder) = &self.write {
-            page::write(&report, folder).map_err(failure_of)?;
+        if let Some(dir) = &self.write {
+            page::write(&report, dir).map_err(failure_of)?;
         }
         let missed = report.rows.iter().filter(|row| row.verdict == GoalResult::Failed).count();
         if missed > 0 {
@@ -125,19 +125,20 @@ impl Attack {
     }
 
     fn measure(&self, plan: &Plan) -> Result<AttackReport, Failure> {
-        let folder = TempDir::of("attack");
+        let dir = TempDir::of("attack");
         let mut number = 0;
         let mut fresh = || {
             // Delete the previous cluster's files, which are no longer needed.
-            let _ = std::fs::remove_dir_all(folder.cluster(number));
+            let _ = std::fs::remove_dir_all(dir.cluster(number));
             number += 1;
-            let cluster = ClusterDir::new(folder.cluster(number));
-            let made = cluster
+            let cluster = ClusterDir::new(dir.cluster(number));
+            let created = cluster
                 .create(ClusterSettings { demo: true, ..ClusterSettings::of(self.replicas, self.port) });
-            let made = made.and_then(|file| check_ports(&cluster.listen_addresses(None)?).map(|()| file));
+            let created =
+                created.and_then(|file| check_ports(&cluster.listen_addresses(None)?).map(|()| file));
             let committee =
-                made.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
-            Ok(ClusterFiles { folder: folder.cluster(number), committee })
+                created.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
+            Ok(ClusterFiles { folder: dir.cluster(number), committee })
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let attacks = attack::run(plan, &program, &mut fresh, &note);

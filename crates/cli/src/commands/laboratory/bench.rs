@@ -199,14 +199,14 @@ impl Bench {
         let is_alone =
             self.readers.map_or(options.clients == 1, |readers| readers == 1 && self.writers().is_none());
         let runtime = if is_alone { runtime()? } else { multi_thread_runtime()? };
-        let folder = TempDir::of("bench");
-        let done = runtime.block_on(unless_stopped(self.measure(&options, folder.path(), output)));
+        let dir = TempDir::of("bench");
+        let done = runtime.block_on(unless_stopped(self.measure(&options, dir.path(), output)));
         // Keep the directory only if the replicas started, because otherwise it has no logs that
         // explain the failure.
-        let has_logs = folder.path().join("replica-0.log").exists();
+        let has_logs = dir.path().join("replica-0.log").exists();
         if has_logs && done.as_ref().is_err_and(|failure| failure.code() != STOPPED) {
-            note(&format!("the replicas' logs are kept in {}", folder.path().display()));
-            std::mem::forget(folder);
+            note(&format!("the replicas' logs are kept in {}", dir.path().display()));
+            std::mem::forget(dir);
         }
         done
     }
@@ -253,21 +253,21 @@ impl Bench {
 
     async fn measure(&self, options: &Options, root: &Path, output: Output) -> Result<(), Failure> {
         let begun = Instant::now();
-        let folder = ClusterDir::new(root);
+        let dir = ClusterDir::new(root);
         let replicas = self.replicas.unwrap_or(self.mode.default_replicas());
         let cluster_settings = ClusterSettings {
             mode: self.mode.into(),
             rules: outvote_chat::NEWEST_RULES,
             ..ClusterSettings::of(replicas, self.port)
         };
-        let committee = folder.create(cluster_settings)?;
+        let committee = dir.create(cluster_settings)?;
         // If the quorum needs every replica, nothing would commit after the leader fails.
         if self.falls().is_some() && committee.committee.quorum().is_ok_and(|quorum| quorum.away() == 0) {
             return Err(Failure::usage(format!(
                 "a cluster of {replicas} cannot survive the loss of its leader. Use `--replicas 3` or more"
             )));
         }
-        check_ports(&folder.listen_addresses(None)?)?;
+        check_ports(&dir.listen_addresses(None)?)?;
         let files = ClusterFiles { folder: root.into(), committee };
         // These measurements use the replicas' default settings.
         let is_default =

@@ -62,18 +62,19 @@ pub(crate) struct GrowthCommand {
 impl GrowthCommand {
     pub(crate) fn run(self, output: Output) -> Result<(), Failure> {
         let plan = self.plan()?;
-        let folder = TempDir::of("growth");
+        let dir = TempDir::of("growth");
         let mut number = 0;
         let mut fresh = |replicas: usize| {
             // Delete the previous cluster's files, which are no longer needed.
-            let _ = std::fs::remove_dir_all(folder.cluster(number));
+            let _ = std::fs::remove_dir_all(dir.cluster(number));
             number += 1;
-            let cluster = ClusterDir::new(folder.cluster(number));
-            let made = cluster.create(ClusterSettings::of(replicas, self.port));
-            let made = made.and_then(|file| check_ports(&cluster.listen_addresses(None)?).map(|()| file));
+            let cluster = ClusterDir::new(dir.cluster(number));
+            let created = cluster.create(ClusterSettings::of(replicas, self.port));
+            let created =
+                created.and_then(|file| check_ports(&cluster.listen_addresses(None)?).map(|()| file));
             let committee =
-                made.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
-            Ok(ClusterFiles { folder: folder.cluster(number), committee })
+                created.map_err(|failure| BenchError::Cluster(format!("cannot be created: {failure}")))?;
+            Ok(ClusterFiles { folder: dir.cluster(number), committee })
         };
         let program = std::env::current_exe().map_err(Failure::failed)?;
         let runtime = multi_thread_runtime()?;
@@ -114,9 +115,9 @@ impl GrowthCommand {
 
     /// Returns the command that repeats this measurement, without the `--only` option.
     fn command(&self) -> String {
-        let mut words = "cargo xtask bench growth".to_owned();
+        let mut command_line = "cargo xtask bench growth".to_owned();
         if self.quick {
-            words += " --quick";
+            command_line += " --quick";
         }
         let numbers = [
             ("seconds", self.seconds),
@@ -126,9 +127,9 @@ impl GrowthCommand {
         ];
         for (name, value) in numbers {
             if let Some(value) = value {
-                words += &format!(" --{name} {value}");
+                command_line += &format!(" --{name} {value}");
             }
         }
-        words
+        command_line
     }
 }

@@ -50,9 +50,9 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements
     }
     note("measuring both modes on this machine. To skip this, press Ctrl-C or pass --no-measure");
     let run = || -> Result<Vec<Measurements>, Failure> {
-        let folder = TempDir::of("advise");
+        let dir = TempDir::of("advise");
         multi_thread_runtime()?.block_on(unless_stopped(async {
-            match tokio::time::timeout(TOTAL_TIMEOUT, each(quorum, ops_per_s, &folder)).await {
+            match tokio::time::timeout(TOTAL_TIMEOUT, each(quorum, ops_per_s, &dir)).await {
                 Ok(done) => done,
                 Err(_) => {
                     Err(Failure::failed("this machine is too slow or too busy to measure in half a minute"))
@@ -63,12 +63,12 @@ pub(crate) fn figures(quorum: Quorum, ops_per_s: u32) -> Result<Vec<Measurements
     run().map_err(|failure| failure.to_string())
 }
 
-async fn each(quorum: Quorum, ops_per_s: u32, folder: &TempDir) -> Result<Vec<Measurements>, Failure> {
+async fn each(quorum: Quorum, ops_per_s: u32, dir: &TempDir) -> Result<Vec<Measurements>, Failure> {
     let n = quorum.n();
     let mut all = Vec::new();
     for (mode, replicas) in [(Mode::Byzantine, n.max(4)), (Mode::Federated, n)] {
         note(&format!("measuring {replicas} replicas, {} mode", mode.name()));
-        all.push(one(mode, replicas, ops_per_s, &folder.cluster(all.len())).await?);
+        all.push(one(mode, replicas, ops_per_s, &dir.cluster(all.len())).await?);
     }
     // Put the recommended mode first.
     if quorum.f() == 0 {
@@ -78,23 +78,23 @@ async fn each(quorum: Quorum, ops_per_s: u32, folder: &TempDir) -> Result<Vec<Me
 }
 
 async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Measurements, Failure> {
-    let folder = ClusterDir::new(root);
+    let dir = ClusterDir::new(root);
     let port = free_ports(replicas).map_err(failure_of)?;
-    let committee = folder.create(ClusterSettings { mode, ..ClusterSettings::of(replicas, port) })?;
-    check_ports(&folder.listen_addresses(None)?)?;
+    let committee = dir.create(ClusterSettings { mode, ..ClusterSettings::of(replicas, port) })?;
+    check_ports(&dir.listen_addresses(None)?)?;
     let program = std::env::current_exe().map_err(Failure::failed)?;
     let mut cluster = Cluster::start(&program, "kv", ClusterFiles { folder: root.into(), committee })
         .map_err(failure_of)?;
     let silent: &(dyn Fn(&str) + Sync) = &|_| {};
     let options = Options { clients: CLIENTS, measured: MEASURED, warm_up: WARM_UP, ..Options::default() };
-    let most = outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?;
-    let at_ops_per_s = (f64::from(wanted) <= SUSTAINABLE_LOAD * most.ops_per_s).then_some(wanted);
+    let peak = outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?;
+    let at_ops_per_s = (f64::from(wanted) <= SUSTAINABLE_LOAD * peak.ops_per_s).then_some(wanted);
     let latency = match at_ops_per_s {
         Some(rate) => {
             let options = Options { rate: Some(rate.into()), ..options };
             outvote_bench::throughput(&mut cluster, &options, silent).await.map_err(failure_of)?.latency_ms
         }
-        None => most.latency_ms,
+        None => peak.latency_ms,
     };
     let failover_ms = if cluster.quorum().away() > 0 {
         Some(
@@ -110,12 +110,12 @@ async fn one(mode: Mode, replicas: usize, wanted: u32, root: &Path) -> Result<Me
     Ok(Measurements {
         mode: mode.name().into(),
         replicas,
-        ops_per_s: most.ops_per_s,
+        ops_per_s: peak.ops_per_s,
         at_ops_per_s,
         p50_ms: latency.p50,
         p99_ms: latency.p99,
-        cpu_us_per_op: most.cpu_us_per_op,
-        written_bytes_per_op: most.written_bytes_per_op,
+        cpu_us_per_op: peak.cpu_us_per_op,
+        written_bytes_per_op: peak.written_bytes_per_op,
         failover_ms,
     })
 }

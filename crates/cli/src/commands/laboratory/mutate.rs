@@ -100,11 +100,11 @@ impl Mutate {
         std::fs::write(&path, verdict.end.text.as_deref().unwrap_or_default())
             .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
         let liars: Vec<u16> = game.liars.iter().map(|liar| liar.0).collect();
-        let made: Vec<String> =
+        let mutations: Vec<String> =
             tally.counts().iter().map(|(mutation, count)| format!("{count} {}", name(mutation))).collect();
         let failure = verdict.end.failure.as_ref().map(|(name, details)| format!("{name}: {details}"));
         let result = json!({
-            "seed": seed, "replicas": game.replicas, "liars": liars, "mutations": made, "failure": failure,
+            "seed": seed, "replicas": game.replicas, "liars": liars, "mutations": mutations, "failure": failure,
             "blocks": verdict.blocks, "accusations": verdict.end.accusations, "frames": verdict.end.frames,
             "recovery_us": verdict.end.recovery_us, "trace": path,
         });
@@ -117,7 +117,7 @@ impl Mutate {
                 verdict.blocks,
                 verdict.end.frames,
                 path.display(),
-                made.join(", ")
+                mutations.join(", ")
             )
         })?;
         match verdict.end.failure {
@@ -129,9 +129,9 @@ impl Mutate {
 
 /// Formats a mutation as its message kind, field and change.
 fn name(mutation: &Mutation) -> String {
-    let (kind, field, deed) = mutation;
+    let (kind, field, action) = mutation;
     let dot = if field.is_empty() { "" } else { "." };
-    format!("{}{dot}{field} {}", kind.name(), deed.name())
+    format!("{}{dot}{field} {}", kind.name(), action.name())
 }
 
 /// Describes a failed run, with the command that replays it.

@@ -94,10 +94,10 @@ impl Twins {
         let bar = bar(0, "{bar:40} {pos}/{len} scenarios, {msg}");
         let mut reported = 0;
         let report = campaign(&options, |report| {
-            if let (0, Some(total), Some(words)) = (report.scenarios, report.total, report.unreduced) {
+            if let (0, Some(total), Some(details)) = (report.scenarios, report.total, report.unreduced) {
                 bar.suspend(|| {
                     note(&format!(
-                        "{total} scenarios, reduced from {words} by skipping scenarios that differ only \
+                        "{total} scenarios, reduced from {details} by skipping scenarios that differ only \
                          in how the replicas are numbered"
                     ))
                 });
@@ -107,8 +107,8 @@ impl Twins {
             bar.set_position(report.scenarios);
             let bad = report.violations + report.stalls;
             bar.set_message(format!("{:.0} per second, {bad} failed", report.scenarios_per_s));
-            for (scenario, name, words) in report.failures.iter().skip(reported) {
-                bar.suspend(|| note(&failing(scenario, name, words)));
+            for (scenario, name, details) in report.failures.iter().skip(reported) {
+                bar.suspend(|| note(&failing(scenario, name, details)));
             }
             reported = report.failures.len();
         })
@@ -130,7 +130,7 @@ impl Twins {
         let path = self.trace.clone().unwrap_or_else(|| "twins.trace".into());
         std::fs::write(&path, verdict.end.text.as_deref().unwrap_or_default())
             .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
-        let failure = verdict.end.failure.as_ref().map(|(name, words)| format!("{name}: {words}"));
+        let failure = verdict.end.failure.as_ref().map(|(name, details)| format!("{name}: {details}"));
         let result = json!({
             "scenario": scenario.to_string(), "failure": failure, "blocks": verdict.committed,
             "accusations": verdict.end.accusations, "frames": verdict.end.frames, "recovery_us": verdict.end.recovery_us,
@@ -147,15 +147,15 @@ impl Twins {
             )
         })?;
         match verdict.end.failure {
-            Some((name, words)) => Err(Failure::failed(failing(&scenario, &name, &words))),
+            Some((name, details)) => Err(Failure::failed(failing(&scenario, &name, &details))),
             None => Ok(()),
         }
     }
 }
 
 /// Describes a failed scenario, with the command that replays it.
-fn failing(scenario: &Scenario, name: &str, words: &str) -> String {
-    format!("{name}: {words}\nreplay it with: outvote twins --scenario {scenario}")
+fn failing(scenario: &Scenario, name: &str, details: &str) -> String {
+    format!("{name}: {details}\nreplay it with: outvote twins --scenario {scenario}")
 }
 
 fn to_json_value(report: &Report) -> Value {
@@ -173,7 +173,7 @@ fn to_json_value(report: &Report) -> Value {
 
 fn to_text(report: &Report) -> String {
     let list = match (report.total, report.unreduced) {
-        (Some(total), Some(words)) => format!(" of {total} (reduced from {words})"),
+        (Some(total), Some(details)) => format!(" of {total} (reduced from {details})"),
         _ => String::from(" (random sample)"),
     };
     format!(

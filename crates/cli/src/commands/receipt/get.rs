@@ -6,8 +6,8 @@ use crate::cluster_report;
 use crate::connection::connect;
 use crate::failure::Failure;
 use crate::files;
-use crate::home_folder::HomeFolder;
-use crate::home_folder::lineage_at;
+use crate::home_dir::HomeDir;
+use crate::home_dir::lineage_at;
 use crate::output::{Output, line};
 use clap::{Args, value_parser};
 use outvote::{Client, ClientError, Receipt, Sequence, Ticket};
@@ -33,7 +33,7 @@ const POSITION_HINT: &str =
 )]
 pub(crate) struct Get {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The number of the block that executed the operation.
     #[arg(value_parser = value_parser!(u64).range(1..), required_unless_present = "of")]
     sequence: Option<u64>,
@@ -69,7 +69,7 @@ impl Get {
     }
 
     async fn at(&self, sequence: Sequence, position: u32) -> Result<Receipt, Failure> {
-        let origin = self.folder.origin();
+        let origin = self.home_dir.origin();
         let Some(block) = origin.block(sequence) else {
             return Err(Failure::failed(format!(
                 "block {sequence} belongs to an earlier cluster, which ended with block {}, so this \
@@ -78,24 +78,25 @@ impl Get {
                 origin.sequence
             )));
         };
-        let client = connect(&self.folder, None).await?;
+        let client = connect(&self.home_dir, None).await?;
         // A replica without the operation may just be lagging, so wait for the receipt until it is
         // certain that none exists.
         tokio::select! {
             receipt = client.receipt_at(block, position) => Ok(receipt?),
-            why = wait_until_known_uncommitted(&client, block, origin) => Err(why),
-            why = wait_until_known_absent(&client, block, position, origin) => Err(why),
+            reason = wait_until_known_uncommitted(&client, block, origin) => Err(reason),
+            reason = wait_until_known_absent(&client, block, position, origin) => Err(reason),
         }
     }
 
     /// Fetches the receipt for the final outcome of the request in an earlier receipt.
     async fn outcome_of(&self, earlier: &Path) -> Result<Receipt, Failure> {
-        let checked = verify::check(earlier, &lineage_at(&self.folder.committee_path()?)?)?;
-        let (known, ..) = checked
-            .map_err(|why| Failure::failed(format!("{} is not a valid receipt: {why}", earlier.display())))?;
+        let checked = verify::check(earlier, &lineage_at(&self.home_dir.committee_path()?)?)?;
+        let (known, ..) = checked.map_err(|reason| {
+            Failure::failed(format!("{} is not a valid receipt: {reason}", earlier.display()))
+        })?;
         let operation = &known.operation;
         let ticket = Ticket { session: PublicKey(operation.session.0), nonce: Nonce(operation.nonce) };
-        let client = connect(&self.folder, None).await?;
+        let client = connect(&self.home_dir, None).await?;
         // Supply the payload from the earlier receipt, because replicas may withhold it from
         // outsiders.
         let asking = client.receipt_knowing(ticket, operation.index, vec![operation.payload.0.clone()]);

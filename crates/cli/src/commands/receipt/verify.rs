@@ -2,7 +2,7 @@
 
 use crate::failure::Failure;
 use crate::files;
-use crate::home_folder::{lineage_at, origin_in};
+use crate::home_dir::{lineage_at, origin_in};
 use crate::output::Output;
 use clap::Args;
 use outvote::{Conclusion, ProvenOperation, Receipt, ReceiptError, Sequence};

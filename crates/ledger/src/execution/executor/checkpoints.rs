@@ -23,7 +23,7 @@ impl Executor {
         }
         // The flush took all changes from the overlay, so the bucket hashes match the checkpoint
         // until the next block is executed.
-        let due = self.due_here();
+        let due = self.current_checkpoint();
         let root = due.as_ref().map_or_else(|| self.store.root(), |due| due.state_root);
         if let Some(due) = due.as_ref().filter(|_| planted::is_on(Bug::CheckpointToldEarly)) {
             self.unreported_checkpoints.push((due.sequence(), due.state_root));
@@ -38,7 +38,7 @@ impl Executor {
     }
 
     /// Describes the current state as a checkpoint. Returns `None` at genesis.
-    fn due_here(&mut self) -> Option<PendingCheckpoint> {
+    fn current_checkpoint(&mut self) -> Option<PendingCheckpoint> {
         let header = self.executed.header.clone()?;
         Some(PendingCheckpoint {
             header,
@@ -50,7 +50,7 @@ impl Executor {
     /// Takes a snapshot of the durable state, which must be up to date with the last executed
     /// block.
     pub(crate) fn take_snapshot(&mut self) -> Result<(), ExecutionError> {
-        self.due = self.due_here();
+        self.due = self.current_checkpoint();
         self.take_due_snapshot()
     }
 

@@ -76,13 +76,13 @@ impl Followers {
 
     /// Marks the follower's next page as queued. Returns false if the connection is not a follower
     /// or its page was already queued.
-    pub(super) fn join_line(&mut self, id: ConnectionId) -> bool {
+    pub(super) fn enqueue_page(&mut self, id: ConnectionId) -> bool {
         let follower = self.by_connection.get_mut(&id);
         follower.is_some_and(|follower| !std::mem::replace(&mut follower.is_in_line, true))
     }
 
     /// Marks the follower's page as no longer queued, and returns its position.
-    fn leave_line(&mut self, id: ConnectionId) -> Option<Follower> {
+    fn dequeue_page(&mut self, id: ConnectionId) -> Option<Follower> {
         let follower = self.by_connection.get_mut(&id)?;
         follower.is_in_line = false;
         Some(*follower)
@@ -93,7 +93,7 @@ impl Lookups {
     /// Sends the next page of a stream if it is available and flow control allows it, and then
     /// queues the following page.
     pub(super) fn push_page(&mut self, id: ConnectionId) -> Result<(), NodeError> {
-        let Some(follower) = self.followers.leave_line(id) else { return Ok(()) };
+        let Some(follower) = self.followers.dequeue_page(id) else { return Ok(()) };
         // B1: limit the blocks and bytes that are sent ahead of the follower's acknowledgements.
         let is_far_ahead = follower.next.0 > follower.acknowledged.0.saturating_add(FOLLOW_WINDOW_BLOCKS);
         // C4, D17: each block carries this replica's signed reply, so the replica must be allowed

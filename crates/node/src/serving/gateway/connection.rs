@@ -11,7 +11,7 @@ use super::requests::{LOOKUP_COST, Submitter};
 use super::restart_duplicates::RestartDuplicates;
 use super::{ConnectionId, GatewayJob, GatewaySender};
 use crate::execution::ExecutionJob;
-use crate::process::{DemoBehaviour, OnBehaved, Workers};
+use crate::process::{BehaviourCallback, DemoBehaviour, Workers};
 use crate::serving::attestation::{Subject, attest};
 use crate::serving::{MembershipService, Orderer, ServingState, status_statement};
 use outvote_bounds::TokenBucket;
@@ -169,9 +169,9 @@ async fn read(id: ConnectionId, mut reader: FrameReader, context: &Arc<Connectio
             () = fault.notified() => return tokio::time::sleep(BAD_SIGNATURE_PAUSE).await,
         };
         let Ok(Some(frame)) = frame else { return };
-        if ToReplica::brings_requests(&frame) {
+        if ToReplica::is_submit(&frame) {
             asking.hand_over();
-            let Ok(next) = submitter.take_in(frame, &mut pace).await else { return };
+            let Ok(next) = submitter.ingest(frame, &mut pace).await else { return };
             wait = next;
             continue;
         }
@@ -313,7 +313,7 @@ fn switch(
     context: &ConnectionContext,
 ) {
     let gateway = context.ports.gateway.clone();
-    let answer: OnBehaved = Box::new(move |verdict| {
+    let answer: BehaviourCallback = Box::new(move |verdict| {
         let refusal = Blob::new(verdict.err().unwrap_or_default().into_bytes()).unwrap_or_default();
         let message = Box::new(ToClient::Behaved { id: query, refusal });
         let _ = gateway.send(GatewayJob::Send { id, message });

@@ -18,11 +18,11 @@ impl InlineVerify {
     /// should be handled inline. Otherwise, clients that resend a lot would fill the workers' queue
     /// with empty jobs and delay real verification.
     pub(super) fn needs_no_worker(&self, now: Instant, requests: usize, signatures: usize) -> bool {
-        signatures == 0 || ((requests, signatures) == (1, 1) && self.may_check_here(now))
+        signatures == 0 || ((requests, signatures) == (1, 1) && self.may_verify_inline(now))
     }
 
     /// Returns true, and records the time, if an inline verification is allowed now.
-    fn may_check_here(&self, now: Instant) -> bool {
+    fn may_verify_inline(&self, now: Instant) -> bool {
         // The value is only a timestamp, which is valid even if the mutex is poisoned.
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let may = last.is_none_or(|last| now.saturating_duration_since(last) >= EVERY);

@@ -140,7 +140,7 @@ impl Lookups {
                         turns.push(turn);
                     }
                     LookupJob::Stop => return Ok(()),
-                    other => self.take_in(other),
+                    other => self.ingest(other),
                 }
                 if outcomes.len() >= OUTCOMES_AT_ONCE {
                     break;
@@ -153,7 +153,7 @@ impl Lookups {
     }
 
     /// Handles a job. Work that needs a lookup is queued until its connection's turn.
-    fn take_in(&mut self, job: LookupJob) {
+    fn ingest(&mut self, job: LookupJob) {
         match job {
             LookupJob::Open { id, frames } => self.connections.open(id, frames),
             LookupJob::Close(id) => self.close(id),
@@ -193,7 +193,7 @@ impl Lookups {
     /// Queues the next page of this connection's block stream, unless it has no stream or a page is
     /// already queued.
     pub(super) fn continue_stream(&mut self, id: ConnectionId) {
-        if self.followers.join_line(id) {
+        if self.followers.enqueue_page(id) {
             self.lines.push(id, Job::Page);
         }
     }
@@ -219,11 +219,11 @@ impl Lookups {
 
     /// Queues a message for a client, and disconnects the client if it does not read its messages.
     pub(super) fn send(&mut self, id: ConnectionId, message: ToClient) {
-        if let Some(deaf) = self.connections.send(id, message) {
-            self.close(deaf);
+        if let Some(unresponsive) = self.connections.send(id, message) {
+            self.close(unresponsive);
             // The gateway task owns the connection's primary queue handle. Sending fails only if
             // the node is stopping.
-            let _ = self.gateway.send(GatewayJob::Close(deaf));
+            let _ = self.gateway.send(GatewayJob::Close(unresponsive));
         }
     }
 

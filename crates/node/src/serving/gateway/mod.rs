@@ -173,8 +173,8 @@ impl Gateway {
     /// Queues a message for a client. A client that does not read is disconnected, and can ask
     /// again on a new connection.
     fn send(&mut self, id: ConnectionId, message: ToClient) {
-        if let Some(deaf) = self.connections.send(id, message) {
-            self.close(deaf);
+        if let Some(unresponsive) = self.connections.send(id, message) {
+            self.close(unresponsive);
         }
     }
 

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 /// The replica counts as overloaded if requests wait this many microseconds for verification and
 /// for the core.
-const CROWDED_FROM_US: u64 = 100_000;
+const OVERLOADED_FROM_US: u64 = 100_000;
 
 /// The minimum queueing time of any request since the last check, in microseconds. All requests
 /// waited at least this long.
@@ -23,7 +23,7 @@ impl QueueLatency {
     /// Returns true if every request since the last check waited long, and resets the measurement.
     pub(crate) fn was_high(&self) -> bool {
         // The value is still `u64::MAX` if no request arrived.
-        (CROWDED_FROM_US..u64::MAX).contains(&self.0.swap(u64::MAX, Ordering::Relaxed))
+        (OVERLOADED_FROM_US..u64::MAX).contains(&self.0.swap(u64::MAX, Ordering::Relaxed))
     }
 }
 

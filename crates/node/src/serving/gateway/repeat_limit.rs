@@ -24,12 +24,12 @@ const BACKLOG_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of duplicates of pending requests that throttled connections may have queued
 /// for the core. This many cost the core roughly ten milliseconds. If the core gets little
 /// processor time, the rate limit alone would let them pile up ahead of new requests.
-const REPEATS_UNDER_WAY: usize = 4_096;
+const REPEATS_IN_FLIGHT: usize = 4_096;
 /// The maximum number of concurrent outcome lookups for throttled connections.
 const ANSWERS_AT_ONCE: usize = 256;
 /// The maximum resend allowance that a connection can accumulate. It covers the requests that a few
 /// thousand users behind one connection may have in flight when a leader fails.
-const REPEATS_EARNED_MAX: usize = 65_536;
+const RESEND_CREDIT_MAX: usize = 65_536;
 
 /// The shared rate limit for connections that resend more than they have earned. Many such
 /// connections together cost the replica no more than one would, and each gets its turn. Pending
@@ -57,7 +57,7 @@ impl RepeatLimit {
         let executed = TokenBucket::new(EXECUTED_PER_SECOND, EXECUTED_BURST, now);
         let others = TokenBucket::new(REPEATS_PER_SECOND, REPEATS_BURST, now);
         let buckets = Arc::new(Mutex::new([executed, others]));
-        let under_way = Arc::new(Semaphore::new(REPEATS_UNDER_WAY));
+        let under_way = Arc::new(Semaphore::new(REPEATS_IN_FLIGHT));
         Self { buckets, under_way, answers: Budget::new(ANSWERS_AT_ONCE) }
     }
 
@@ -75,7 +75,7 @@ impl RepeatLimit {
 /// bring real work must not (P9).
 #[derive(Debug)]
 pub(crate) struct Repeats {
-    earned: ResendCredit,
+    resend_credit: ResendCredit,
     line: RepeatLimit,
 }
 
@@ -87,14 +87,14 @@ impl ResendCredit {
     /// Credits `count` new requests with valid signatures.
     pub(crate) fn add(&self, count: usize) {
         // Concurrent calls may exceed the limit slightly, but later calls see that and add nothing.
-        if self.0.load(Ordering::Relaxed) < REPEATS_EARNED_MAX {
+        if self.0.load(Ordering::Relaxed) < RESEND_CREDIT_MAX {
             self.0.fetch_add(count, Ordering::Relaxed);
         }
     }
 
     /// Spends up to `count` earned resends, and returns how many were spent.
     fn take(&self, count: usize) -> usize {
-        let rest = |earned: usize| Some(earned.saturating_sub(count));
+        let rest = |resend_credit: usize| Some(resend_credit.saturating_sub(count));
         self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, rest).unwrap_or_default().min(count)
     }
 }
@@ -121,26 +121,26 @@ impl Repeats {
             return Some((room, None));
         }
         drop(room);
-        let count = u32::try_from(count.min(REPEATS_UNDER_WAY)).ok()?;
+        let count = u32::try_from(count.min(REPEATS_IN_FLIGHT)).ok()?;
         let places = Arc::clone(&self.line.under_way).acquire_many_owned(count).await.ok()?;
         Some((again.await?, Some(places)))
     }
 
     /// Creates the resend limit of a new connection, which has earned nothing yet.
     pub(crate) fn new(line: &RepeatLimit) -> Self {
-        Self { earned: ResendCredit::default(), line: line.clone() }
+        Self { resend_credit: ResendCredit::default(), line: line.clone() }
     }
 
-    pub(crate) fn earned(&self) -> &ResendCredit {
-        &self.earned
+    pub(crate) fn resend_credit(&self) -> &ResendCredit {
+        &self.resend_credit
     }
 
     /// Charges the duplicates, and returns how long to pause reading, if at all. The earned
     /// allowance is spent on pending requests first.
     pub(crate) fn charge(&self, now: Instant, count: Repeated) -> Option<Duration> {
-        let earned = self.earned.take(count.executed + count.others);
-        let others = count.others.saturating_sub(earned);
-        let executed = count.executed - earned.saturating_sub(count.others);
+        let resend_credit = self.resend_credit.take(count.executed + count.others);
+        let others = count.others.saturating_sub(resend_credit);
+        let executed = count.executed - resend_credit.saturating_sub(count.others);
         self.line.charge(now, Repeated { executed, others })
     }
 }

@@ -54,11 +54,11 @@ impl<'a> Submitter<'a> {
 
     /// Looks up a request's outcome for the client. Returns how long to pause reading, if at all.
     pub(super) fn ask(&mut self, now: Instant, session: PublicKey, nonce: Nonce) -> Option<Duration> {
-        self.outcomes.tell(now, vec![(session, nonce)], Repeated { executed: 0, others: 1 })
+        self.outcomes.send_known_outcomes(now, vec![(session, nonce)], Repeated { executed: 0, others: 1 })
     }
 
     /// Handles a message that submits requests. Returns how long to pause reading, if at all.
-    pub(super) async fn take_in(
+    pub(super) async fn ingest(
         &mut self,
         frame: Vec<u8>,
         pace: &mut TokenBucket,
@@ -74,16 +74,20 @@ impl<'a> Submitter<'a> {
         let recent = &context.state.recent_requests;
         let (done, requests): (Vec<Request>, Vec<Request>) =
             requests.into_inner().into_iter().partition(|request| recent.has(&request.digest()));
-        let (now, brought) = (Instant::now(), requests.len() + done.len());
+        let (now, submitted) = (Instant::now(), requests.len() + done.len());
         let is_old = |r: &&Request| !context.restart_duplicates.is_new(&r.body.session, r.body.nonce);
         let lookups = requests.iter().filter(is_old);
-        let cost = brought + lookups.count() * LOOKUP_COST;
+        let cost = submitted + lookups.count() * LOOKUP_COST;
         // P8: check sizes, keys and duplicates before verifying any signature.
         let names = names_of(&requests);
         let pending = context.checker.prepare(requests);
         let fresh = pending.checks.len();
-        let others = brought.saturating_sub(fresh + done.len());
-        let in_line = self.outcomes.tell(now, names_of(&done), Repeated { executed: done.len(), others });
+        let others = submitted.saturating_sub(fresh + done.len());
+        let in_line = self.outcomes.send_known_outcomes(
+            now,
+            names_of(&done),
+            Repeated { executed: done.len(), others },
+        );
         // Charge at least 1, because even a message without requests has to be read.
         let wait = pace.charge(now, cost.max(fresh).max(1)).max(in_line);
         if names.is_empty() {
@@ -135,7 +139,7 @@ impl<'a> Submitter<'a> {
             judged,
             turns: self.outcomes.turns.clone(),
             fault: self.fault(),
-            earned: self.outcomes.repeats.earned().clone(),
+            resend_credit: self.outcomes.repeats.resend_credit().clone(),
         };
         if is_inline {
             submission.finish(context.checker.judge(&rest));
@@ -152,19 +156,24 @@ struct Outcomes<'a> {
     repeats: Repeats,
     context: &'a Arc<ConnectionContext>,
     /// When the connection was last sent `NotYet` because it is throttled.
-    told_at: Option<Instant>,
+    notified_at: Option<Instant>,
 }
 
 impl<'a> Outcomes<'a> {
     fn of(id: ConnectionId, context: &'a Arc<ConnectionContext>) -> Self {
         let turns = Budget::new(REPEATS_ANSWERED_AT_ONCE);
-        Self { id, turns, repeats: Repeats::new(&context.repeat_limit), context, told_at: None }
+        Self { id, turns, repeats: Repeats::new(&context.repeat_limit), context, notified_at: None }
     }
 
     /// B3: looks up the outcomes of these requests if the connection has a free lookup permit.
     /// Otherwise the client has to ask again. Also charges the resent requests to the rate limit,
     /// and returns how long to pause reading, if at all.
-    fn tell(&mut self, now: Instant, names: Vec<(PublicKey, Nonce)>, repeated: Repeated) -> Option<Duration> {
+    fn send_known_outcomes(
+        &mut self,
+        now: Instant,
+        names: Vec<(PublicKey, Nonce)>,
+        repeated: Repeated,
+    ) -> Option<Duration> {
         let wait = self.repeats.charge(now, repeated);
         let answer = if wait.is_some() { self.repeats.answer().map(Some) } else { Some(None) };
         if let Some((turn, answer)) = self.turns.take(1).zip(answer)
@@ -175,9 +184,10 @@ impl<'a> Outcomes<'a> {
             let _ = self.context.ports.lookups.send(LookupJob::Outcomes { id: self.id, names, turn });
         }
         // While reading is paused, only a write can detect that the client has disconnected.
-        let is_told = self.told_at.is_some_and(|at| now.saturating_duration_since(at) < NOTIFY_INTERVAL);
-        if wait.is_some() && !is_told {
-            self.told_at = Some(now);
+        let is_notified =
+            self.notified_at.is_some_and(|at| now.saturating_duration_since(at) < NOTIFY_INTERVAL);
+        if wait.is_some() && !is_notified {
+            self.notified_at = Some(now);
             let message = Box::new(ToClient::NotYet(self.context.state.policy.hint()));
             let _ = self.context.ports.gateway.send(GatewayJob::Send { id: self.id, message });
         }
@@ -212,21 +222,21 @@ struct Submission {
     /// Notified if a signature is invalid.
     fault: Arc<Notify>,
     /// The connection's resend allowance, which valid signatures increase.
-    earned: ResendCredit,
+    resend_credit: ResendCredit,
 }
 
 impl Submission {
     /// Takes the results for the remaining signatures, and passes the valid requests to the core.
     fn finish(self, found: Vec<bool>) {
-        let Self { id, context, names, pending, known, judged, timed, turns, fault, earned } = self;
+        let Self { id, context, names, pending, known, judged, timed, turns, fault, resend_credit } = self;
         let ports = &context.ports;
         if let Some(judged) = judged.filter(|_| found.iter().all(|verdict| *verdict)) {
-            judged.were_good();
+            judged.mark_valid();
         }
         let verdicts = [known, found].concat();
         // Only newly verified signatures earn an allowance, because a known signature means a
         // resent request.
-        earned.add(verdicts.iter().filter(|verdict| **verdict).count());
+        resend_credit.add(verdicts.iter().filter(|verdict| **verdict).count());
         let mut good = Vec::with_capacity(names.len());
         for (verdict, (session, nonce)) in context.checker.finish(pending, &verdicts).into_iter().zip(names) {
             match verdict {
@@ -250,8 +260,8 @@ impl Submission {
                 }
             }
         }
-        let brought = good.iter().map(|request| (request.body.session, request.body.nonce));
-        context.state.session_owners.note(id, brought);
+        let submitted = good.iter().map(|request| (request.body.session, request.body.nonce));
+        context.state.session_owners.note(id, submitted);
         ports.orderer.submit(good, Box::new(timed));
     }
 }

@@ -30,7 +30,7 @@ pub(crate) struct CreditInUse {
 
 impl CreditInUse {
     /// Records that all these signatures were valid, which returns twice their credit.
-    pub(crate) fn were_good(self) {
+    pub(crate) fn mark_valid(self) {
         let total = self.credit.total.load(Ordering::Relaxed);
         // Concurrent calls may exceed the limit slightly, but later calls see that and add nothing.
         let more = self.count.min(VERIFIED_AT_ONCE_MAX.saturating_sub(total));
@@ -81,7 +81,7 @@ impl SignatureCredit {
             if found.len() < next || !found.iter().all(|verdict| *verdict) {
                 return Err([vec![true; good], found].concat());
             }
-            judged.were_good();
+            judged.mark_valid();
             good += next;
         }
     }

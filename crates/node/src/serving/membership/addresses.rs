@@ -144,12 +144,11 @@ impl AddressBook {
         let all = if announced.by == announced.of { &mut self.own } else { &mut self.proposed };
         // H25: the newest address wins. Only a new machine's first proposer may state its address,
         // because a liar that also approves the change could otherwise redirect the other members.
-        let stays = |held: &Announcement| {
+        let keep = |held: &Announcement| {
             let is_fresh = held.replaced_at.is_some_and(|at| at.elapsed() < REPLACED_AFTER);
             held.signed.body.time >= announced.time || held.signed.body.by != announced.by || is_fresh
         };
-        if all.get(&announced.of).is_some_and(stays) || announced.time.0 > now.0.saturating_add(AHEAD_MAX_US)
-        {
+        if all.get(&announced.of).is_some_and(keep) || announced.time.0 > now.0.saturating_add(AHEAD_MAX_US) {
             return Ok(false);
         }
         let check =

@@ -141,7 +141,7 @@ impl GossipPeer {
             NodeStatus { may_vote: news.may_vote, entered: news.is_in_epoch.then_some(news.epoch) };
         let has_caught_up = news.executed.plus(LAG_BLOCKS) >= goal;
         // The news describes the machine that answered, even if another one was expected.
-        membership.on_heard(
+        membership.on_peer_status(
             shown,
             ReceivedStatus { at: Instant::now(), standing, executed: news.executed, has_caught_up },
         );

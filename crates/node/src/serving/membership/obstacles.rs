@@ -112,17 +112,17 @@ impl NewcomerObstacle {
             Self::FewMembersReachIt,
             Self::Unconfirmed,
         ];
-        known.into_iter().find(|obstacle| obstacle.words().0 == code).unwrap_or_default()
+        known.into_iter().find(|obstacle| obstacle.texts().0 == code).unwrap_or_default()
     }
 
     /// Explains the obstacle of the new machine that has this code and this address.
     pub(super) fn explain(self, machine: &str, address: &str) -> Explanation {
-        let (code, reason, remedy) = self.words();
+        let (code, reason, remedy) = self.texts();
         let reason = format!("the new machine {machine} {}", reason.replace("ADDRESS", address));
         Explanation { code, reason, remedy }
     }
 
-    const fn words(self) -> (&'static str, &'static str, &'static str) {
+    const fn texts(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Connecting => ("connecting", "is being contacted at ADDRESS", ""),
             Self::Unreachable => ("unreachable", "does not answer at ADDRESS", CORRECT_ADDRESS),

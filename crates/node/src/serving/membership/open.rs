@@ -46,7 +46,7 @@ impl Entry {
         self.consents.contains_key(newcomer)
     }
 
-    pub(crate) fn brings(&self, newcomer: &PublicKey) -> bool {
+    pub(crate) fn adds_member(&self, newcomer: &PublicKey) -> bool {
         self.change.come.iter().any(|member| member.consensus_key == *newcomer)
     }
 

@@ -101,10 +101,10 @@ impl MembershipState {
     fn obstacle(&self, entry: &Entry, quorum: Quorum, me: &PublicKey) -> Option<Explanation> {
         let (present, change) = (self.lineage.present(), &entry.change);
         let answers = |member: &Member| member.consensus_key == *me || self.heard(member).is_some();
-        let numbers = |is_meant: &dyn Fn(&Member) -> bool| -> Vec<u16> {
+        let numbers = |is_selected: &dyn Fn(&Member) -> bool| -> Vec<u16> {
             (0..)
                 .zip(present.members.iter())
-                .filter(|(_, member)| is_meant(member))
+                .filter(|(_, member)| is_selected(member))
                 .map(|(id, _)| id)
                 .collect()
         };

@@ -108,7 +108,7 @@ pub enum ChangeRefusal {
     Unheard(String),
 }
 
-fn place_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRefusal> {
+fn replica_id_in(committee: &Committee, key: &PublicKey) -> Result<ReplicaId, ChangeRefusal> {
     let found =
         (0..).map(ReplicaId).zip(committee.members.iter()).find(|(_, member)| member.consensus_key == *key);
     found.map(|(id, _)| id).ok_or(ChangeRefusal::NoMember)
@@ -138,7 +138,7 @@ impl MembershipState {
         if self.newcomers().any(|own| own.consensus_key == *me && Some(own.link_key) == answered) {
             return None;
         }
-        let is_there = |member: &Member| match answered {
+        let is_present = |member: &Member| match answered {
             Some(link_key) => member.link_key == link_key,
             None => {
                 let place = self.addresses.place(&member.consensus_key);
@@ -147,7 +147,7 @@ impl MembershipState {
         };
         // A new machine may take over the address of the member that it replaces.
         let is_replaced =
-            |id| self.open.wanted().any(|entry| entry.brings(me) && entry.change.leave.contains(&id));
+            |id| self.open.wanted().any(|entry| entry.adds_member(me) && entry.change.leave.contains(&id));
         let members = (0..).map(ReplicaId).zip(self.lineage.present().members.iter());
         let members =
             members.filter(|(id, _)| !is_replaced(*id)).map(|(id, member)| (member, format!("replica {id}")));
@@ -155,7 +155,7 @@ impl MembershipState {
             .newcomers()
             .map(|member| (member, format!("the new machine {}", super::newcomer_code(member))));
         let mut machines = members.chain(newcomers);
-        machines.find(|(member, _)| member.consensus_key != *me && is_there(member)).map(|(_, name)| name)
+        machines.find(|(member, _)| member.consensus_key != *me && is_present(member)).map(|(_, name)| name)
     }
 }
 
@@ -166,7 +166,7 @@ impl SharedMembership {
 
     /// Returns the committee index of the member with this key.
     pub(crate) fn place_of(&self, key: &dyn Scheme) -> Result<ReplicaId, ChangeRefusal> {
-        place_in(&self.present(), &key.public_key())
+        replica_id_in(&self.present(), &key.public_key())
     }
 
     fn take_own(&self, committee: &Committee, changes: Vec<OpenChange>, addresses: Vec<SignedAddress>) {
@@ -205,8 +205,8 @@ impl SharedMembership {
     }
 
     /// H1, H4: builds the change for a request, and checks it against the membership rules.
-    pub(crate) fn draft(&self, wish: Wish) -> Result<Proposal, ChangeRefusal> {
-        let Wish { mode, mut leave, come } = wish;
+    pub(crate) fn draft(&self, request: Wish) -> Result<Proposal, ChangeRefusal> {
+        let Wish { mode, mut leave, come } = request;
         if let Some(place) = come.iter().map(place_of).find(|place| !place.is_sound()) {
             return Err(bad_address(&place));
         }
@@ -245,7 +245,7 @@ impl SharedMembership {
     ) -> Result<(super::open::Entry, Committee, ReplicaId), ChangeRefusal> {
         let known = self.known();
         let present = known.lineage.present().clone();
-        let me = place_in(&present, &key.public_key())?;
+        let me = replica_id_in(&present, &key.public_key())?;
         Ok((known.open.get(&id).cloned().ok_or(ChangeRefusal::Unknown(id))?, present, me))
     }
 
@@ -342,7 +342,7 @@ impl SharedMembership {
 }
 
 fn approved(key: &dyn Scheme, present: &Committee, change: &Change) -> Result<OpenChange, ChangeRefusal> {
-    let me = place_in(present, &key.public_key())?;
+    let me = replica_id_in(present, &key.public_key())?;
     let signature = sign_body(key, &present.domain(), change.approval_of(me)).signature;
     Ok(OpenChange { approvals: BoundedVec::truncated(vec![(me, signature)]), ..unsigned(change) })
 }

@@ -150,7 +150,7 @@ impl MembershipState {
             let (of, by) = (signed.body.of, signed.body.by);
             let is_by = |(id, _)| present.member(id).is_some_and(|member| member.consensus_key == by);
             let is_proposer =
-                || self.open.wanted().any(|entry| entry.brings(&of) && entry.approvals().any(is_by));
+                || self.open.wanted().any(|entry| entry.adds_member(&of) && entry.approvals().any(is_by));
             if peers.contains_key(&of) && (by == of || is_proposer()) {
                 *has_changed |= self.addresses.take((verifier, &clients, now), signed)?;
             }
@@ -191,7 +191,7 @@ impl MembershipState {
                         "this open change was cancelled because another change took effect first: propose it again if it is still needed"
                     );
                 }
-                self.go_to(lineage);
+                self.switch_to(lineage);
                 *has_changed = true;
                 Ok(true)
             }
@@ -221,14 +221,14 @@ impl MembershipState {
         tracing::error!("{error}");
         let before = self.lineage.proofs().iter().take_while(|proof| proof.epoch() < Some(*epoch)).cloned();
         if is_open && let Ok(common) = Lineage::of(verifier, self.lineage.first().clone(), before) {
-            self.go_to(common);
+            self.switch_to(common);
         }
         let report = ForkReport { epoch: epoch.0, signed_both: signers.iter().map(|id| id.0).collect() };
         self.fork = Some(Fork { report, proofs });
         true
     }
 
-    fn go_to(&mut self, lineage: Lineage) {
+    fn switch_to(&mut self, lineage: Lineage) {
         (self.lineage, self.open, self.stable) = (Arc::new(lineage), OpenChanges::default(), None);
     }
 
@@ -288,7 +288,7 @@ impl SharedMembership {
         self.version.subscribe()
     }
 
-    pub(crate) fn hearings(&self) -> watch::Receiver<()> {
+    pub(crate) fn status_updates(&self) -> watch::Receiver<()> {
         self.heard.subscribe()
     }
 
@@ -328,7 +328,7 @@ impl SharedMembership {
         });
     }
 
-    pub(super) fn on_heard(&self, of: PublicKey, heard: ReceivedStatus) {
+    pub(super) fn on_peer_status(&self, of: PublicKey, heard: ReceivedStatus) {
         self.known().heard.insert(of, heard);
         self.heard.send_replace(());
     }

@@ -14,7 +14,7 @@ use outvote_command::cluster_report::{add_machine_names, gather};
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
 use outvote_command::following;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::{Output, confirm, note};
 use outvote_command::time_format::day;
 use outvote_crypto::shell::shell_word;
@@ -30,7 +30,7 @@ const NEEDS_SNAPSHOT: &str = "this cluster started from a snapshot and has no ch
 #[derive(Debug, Args)]
 pub struct SigningOptions {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// Signs without asking for confirmation. Required in scripts.
     #[arg(long)]
     yes: bool,
@@ -52,11 +52,11 @@ struct OperatorSession {
 }
 
 impl OperatorSession {
-    fn open(folder: &HomeFolder) -> Result<Self, Failure> {
-        let (runtime, operator) = (runtime()?, operator_of(folder)?);
-        runtime.block_on(following::may_follow(folder))?;
+    fn open(home_dir: &HomeDir) -> Result<Self, Failure> {
+        let (runtime, operator) = (runtime()?, operator_of(dir)?);
+        runtime.block_on(following::may_follow(dir))?;
         let open = runtime.block_on(operator.changes()).map_err(refused)?;
-        let (key, file) = (Home::new(folder.path()).keys()?.consensus.public_key(), operator.committee());
+        let (key, file) = (Home::new(dir.path()).keys()?.consensus.public_key(), operator.committee());
         let own = (0..).zip(file.committee.members.iter()).find(|(_, member)| member.consensus_key == key);
         let me = own.ok_or_else(|| refused(ChangeRefusal::NoMember))?.0;
         Ok(Self { runtime, operator, me, open })
@@ -74,7 +74,7 @@ impl OperatorSession {
     }
 
     /// Explains why no open change begins with these digits.
-    fn why_not_open(&self, digits: &str) -> String {
+    fn explain_not_open(&self, digits: &str) -> String {
         let lineage = self.operator.lineage();
         let borders: Vec<_> = lineage.proofs().iter().filter_map(|proof| proof.border()).collect();
         let mut changes =
@@ -100,17 +100,17 @@ impl OperatorSession {
 
     /// Refuses a new machine that has the address of a member that stays. Returns a warning for
     /// each new machine that does not answer at its address.
-    fn check_addresses(&self, come: &[Newcomer], leave: &[u16]) -> Result<Vec<String>, Failure> {
+    fn check_addresses(&self, joining: &[Newcomer], leave: &[u16]) -> Result<Vec<String>, Failure> {
         let (file, mut warnings) = (self.operator.committee(), Vec::new());
-        for new in come {
+        for new in joining {
             let (address, answered) =
                 (&new.address, self.runtime.block_on(Operator::link_key_at(&new.address)));
             if answered == Some(new.member.link_key) {
                 continue;
             }
             let members = (0..).zip(file.committee.members.iter().zip(&file.addresses));
-            let mut staying = members.filter(|(id, _)| !leave.contains(id));
-            let owner = staying.find(|(_, (member, own))| {
+            let mut remaining = members.filter(|(id, _)| !leave.contains(id));
+            let owner = remaining.find(|(_, (member, own))| {
                 answered == Some(member.link_key) || own.eq_ignore_ascii_case(address)
             });
             if let Some((id, _)) = owner {
@@ -130,10 +130,10 @@ impl OperatorSession {
 
     /// Returns the open change whose ID begins with these digits, and its summary.
     fn find(&self, hooks: &dyn Hooks, digits: &str) -> Result<(&OpenChange, ChangeSummary), Failure> {
-        let is_meant = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
-        let open = match self.open.iter().filter(is_meant).collect::<Vec<_>>()[..] {
+        let is_selected = |open: &&OpenChange| open.change.id().to_hex().starts_with(digits);
+        let open = match self.open.iter().filter(is_selected).collect::<Vec<_>>()[..] {
             [open] => open,
-            [] => return Err(Failure::usage(self.why_not_open(digits))),
+            [] => return Err(Failure::usage(self.explain_not_open(digits))),
             _ => {
                 return Err(Failure::usage(format!(
                     "more than one open change begins with `{digits}`. Give more digits of its ID, \
@@ -145,12 +145,12 @@ impl OperatorSession {
             let (address, http, name) = Default::default();
             self.operator.place_of(member).unwrap_or(Newcomer { member: *member, address, http, name })
         };
-        let come: Vec<Newcomer> = open.change.come.iter().map(place).collect();
+        let joining: Vec<Newcomer> = open.change.come.iter().map(place).collect();
         let mut summary =
-            ChangeSummary::of(hooks, &open.change, &come, &self.operator.committee(), &self.report()?)?;
-        let stands = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
+            ChangeSummary::of(hooks, &open.change, &joining, &self.operator.committee(), &self.report()?)?;
+        let is_valid = |id: &ReplicaId| open.withdrawals.iter().all(|(other, _)| other != id);
         summary.approved_by =
-            open.approvals.iter().map(|(id, _)| *id).filter(stands).map(|id| id.0).collect();
+            open.approvals.iter().map(|(id, _)| *id).filter(is_valid).map(|id| id.0).collect();
         Ok((open, summary))
     }
 }
@@ -162,8 +162,8 @@ impl SigningOptions {
         wanted: &ChangeArguments,
         output: Output,
     ) -> Result<(), Failure> {
-        let come = newcomers(&wanted.come)?;
-        let session = OperatorSession::open(&self.folder)?;
+        let joining = newcomers(&wanted.come)?;
+        let session = OperatorSession::open(&self.home_dir)?;
         let file = session.operator.committee();
         let n = file.addresses.len();
         if let Some(id) = wanted.leave.iter().find(|id| usize::from(**id) >= n) {
@@ -172,10 +172,10 @@ impl SigningOptions {
                 n - 1
             )));
         }
-        let unreached = session.check_addresses(&come, &wanted.leave)?;
+        let unreached = session.check_addresses(&joining, &wanted.leave)?;
         let leave = wanted.leave.iter().copied().map(ReplicaId).collect();
-        let wish = Wish { mode: wanted.mode.map(Into::into), leave, come: come.clone() };
-        let proposal = session.operator.draft(wish).map_err(refused)?;
+        let request = Wish { mode: wanted.mode.map(Into::into), leave, come: joining.clone() };
+        let proposal = session.operator.draft(request).map_err(refused)?;
         // Reject a duplicate proposal. It would have a different expiry time, so approvals of the
         // two would not add up.
         let new = &proposal.change;
@@ -189,11 +189,11 @@ impl SigningOptions {
             )));
         }
         let report = session.report()?;
-        let mut summary = ChangeSummary::of(hooks, new, &come, &file, &report)?;
+        let mut summary = ChangeSummary::of(hooks, new, &joining, &file, &report)?;
         summary.warnings.extend(unreached);
         let has_checkpoint =
             list(&report, "replicas").any(|replica| replica["stable_checkpoint"].as_u64() > Some(0));
-        if !come.is_empty() && !has_checkpoint && !self.folder.handovers().is_empty() {
+        if !joining.is_empty() && !has_checkpoint && !self.home_dir.handovers().is_empty() {
             summary.warnings.push(NEEDS_SNAPSHOT.into());
         }
         self.ask(&summary, "Propose and approve this change?")?;
@@ -202,7 +202,7 @@ impl SigningOptions {
     }
 
     pub(super) fn approve(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
-        let session = OperatorSession::open(&self.folder)?;
+        let session = OperatorSession::open(&self.home_dir)?;
         let (open, summary) = session.find(hooks, digits)?;
         self.ask(&summary, "Approve this change?")?;
         session.runtime.block_on(session.operator.approve(open.change.id())).map_err(refused)?;
@@ -210,7 +210,7 @@ impl SigningOptions {
     }
 
     pub(super) fn withdraw(&self, hooks: &dyn Hooks, digits: &str, output: Output) -> Result<(), Failure> {
-        let session = OperatorSession::open(&self.folder)?;
+        let session = OperatorSession::open(&self.home_dir)?;
         let (open, mut summary) = session.find(hooks, digits)?;
         if !summary.approved_by.contains(&session.me) {
             return Err(refused(ChangeRefusal::NotApproved));
@@ -273,16 +273,16 @@ fn newcomers(given: &[String]) -> Result<Vec<Newcomer>, Failure> {
     given.iter().zip(&parts).map(newcomer).collect()
 }
 
-fn operator_of(folder: &HomeFolder) -> Result<Operator, Failure> {
-    folder.committee_path()?;
-    let home = Home::new(folder.path());
+fn operator_of(home_dir: &HomeDir) -> Result<Operator, Failure> {
+    dir.committee_path()?;
+    let home = Home::new(dir.path());
     if !home.config().exists() {
-        let homes = ClusterDir::new(folder.path()).homes();
+        let homes = ClusterDir::new(dir.path()).homes();
         let such = homes.first().map(|home| format!(", such as --home {}", shell_word(home)));
         return Err(Failure::usage(format!(
             "this command signs with a replica's key, but {} is not a replica directory. Pass one with \
              --home{}",
-            folder.path().display(),
+            dir.path().display(),
             such.unwrap_or_default()
         )));
     }
@@ -319,16 +319,16 @@ pub struct Announce {
     #[arg(long, value_name = "HOST:PORT", value_parser = PublicAddress::parse_web)]
     http: Option<PublicAddress>,
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 impl Announce {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (runtime, operator, address) = (runtime()?, operator_of(&self.folder)?, self.address.as_str());
-        runtime.block_on(following::may_follow(&self.folder))?;
+        let (runtime, operator, address) = (runtime()?, operator_of(&self.home_dir)?, self.address.as_str());
+        runtime.block_on(following::may_follow(&self.home_dir))?;
         let announcing = operator.announce(address, self.http.as_ref().map(PublicAddress::as_str));
         let notified = runtime.block_on(announcing).map_err(refused)?;
-        let keys = Home::new(self.folder.path()).keys()?;
+        let keys = Home::new(self.home_dir.path()).keys()?;
         let own = Member { consensus_key: keys.consensus.public_key(), link_key: keys.link.public_key() };
         self.update_noted_address(&operator, &own);
         self.warn_of_shared_web_address(&operator, &own);
@@ -366,7 +366,7 @@ impl Announce {
     /// A new machine signs the address in its `config/address` whenever it is proposed again, so
     /// that file must not keep the old address. The announcement is valid even if this fails.
     fn update_noted_address(&self, operator: &Operator, own: &Member) {
-        let home = Home::new(self.folder.path());
+        let home = Home::new(self.home_dir.path());
         let is_newcomer = !operator.committee().committee.members.contains(own);
         if let Some(place) = operator.place_of(own).filter(|_| is_newcomer)
             && let Err(error) = home.note_address(&place.address, &place.http, &place.name)

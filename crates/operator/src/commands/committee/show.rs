@@ -8,7 +8,7 @@ use outvote_command::address::PublicAddress;
 use outvote_command::cluster_report::gather;
 use outvote_command::connection::runtime;
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::{HomeFolder, lineage_at};
+use outvote_command::home_dir::{HomeDir, lineage_at};
 use outvote_command::output::Output;
 use outvote_command::seen;
 use outvote_command::{files, following};
@@ -24,12 +24,12 @@ const DIGEST_DIGITS_MIN: usize = 32;
 #[command(after_help = "Example: outvote committee show --home ./ada")]
 pub struct Show {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 impl Show {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (latest, report) = runtime()?.block_on(following::survey_and_save(&self.folder))?;
+        let (latest, report) = runtime()?.block_on(following::survey_and_save(&self.home_dir))?;
         let file = &latest.file;
         let members = file.committee.members.iter().zip(&file.addresses).enumerate();
         let members = members.map(|(id, (member, address))| {
@@ -76,7 +76,7 @@ fn to_text(shown: &Value, report: &Value) -> String {
 #[command(after_help = "Example: outvote committee fetch --from eve.example.org:4100 -o committee.toml")]
 pub struct Fetch {
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
     /// The file to write. By default, the committee is saved inside the --home directory.
     #[arg(short = 'o', long)]
     file: Option<PathBuf>,
@@ -92,9 +92,9 @@ pub struct Fetch {
 
 impl Fetch {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let (runtime, known) = (runtime()?, self.folder.committee()?);
+        let (runtime, known) = (runtime()?, self.home_dir.committee()?);
         let also: Vec<String> = self.from.iter().map(|address| address.as_str().into()).collect();
-        let latest = runtime.block_on(following::find(&self.folder, &also))?;
+        let latest = runtime.block_on(following::find(&self.home_dir, &also))?;
         let (committee, is_later) = (&latest.file.committee, latest.file.committee != known.committee);
         if !is_later && !has_answered(&runtime.block_on(gather(latest.file.clone()))?) {
             return Err(Failure::failed(
@@ -102,7 +102,7 @@ impl Fetch {
                  member with --from HOST:PORT",
             ));
         }
-        let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.folder));
+        let (name, is_recent) = (committee.config_digest().to_hex(), seen::is_recent(&self.home_dir));
         // H23: after a long time without contact, a later committee is accepted only if the user
         // supplies its digest.
         match &self.committee {
@@ -120,8 +120,10 @@ impl Fetch {
             Some(path) => self.write(path, &latest)?,
             // H23: the user supplied no digest, so write nothing. Writing would make the directory
             // look recently updated.
-            None if !is_recent && self.committee.is_none() => self.folder.committee_path()?,
-            None => following::save(&self.folder, &latest).map(|()| self.folder.saved_committee_path())?,
+            None if !is_recent && self.committee.is_none() => self.home_dir.committee_path()?,
+            None => {
+                following::save(&self.home_dir, &latest).map(|()| self.home_dir.saved_committee_path())?
+            }
         };
         let (epoch, n) = (committee.epoch.0, committee.members.len());
         let result = json!({"committee": name, "epoch": epoch, "members": n, "file": path.to_string_lossy()});
@@ -142,7 +144,7 @@ impl Fetch {
                 path.display()
             )));
         }
-        files::replace_public(&path, following::text_of(&self.folder, latest).as_bytes())?;
+        files::replace_public(&path, following::text_of(&self.home_dir, latest).as_bytes())?;
         Ok(path)
     }
 }

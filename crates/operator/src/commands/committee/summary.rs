@@ -70,11 +70,11 @@ impl ChangeSummary {
         let place = |member: &Member| next.iter().position(|other| other == member);
         let mut lines = Vec::new();
         for (id, (member, address)) in file.committee.members.iter().zip(&file.addresses).enumerate() {
-            let who = replica_label(&report["replicas"][id]);
+            let label = replica_label(&report["replicas"][id]);
             match place(member) {
-                None => lines.push(format!("leaves:  {who} at {address}")),
+                None => lines.push(format!("leaves:  {label} at {address}")),
                 Some(new) if new != id => {
-                    lines.push(format!("stays:   {who}, and is renumbered to replica {new}"))
+                    lines.push(format!("stays:   {label}, and is renumbered to replica {new}"))
                 }
                 Some(_) => {}
             }
@@ -87,9 +87,10 @@ impl ChangeSummary {
         };
         let come: Vec<JoiningReplica> = come.iter().map(joining).collect();
         for JoiningReplica { id, name, address, code } in &come {
-            let whose = if name.is_empty() { "a new".into() } else { format!("{}'s", escape_name(name)) };
+            let possessive =
+                if name.is_empty() { "a new".into() } else { format!("{}'s", escape_name(name)) };
             lines.push(format!(
-                "joins:   {whose} machine at {address}, as replica {}",
+                "joins:   {possessive} machine at {address}, as replica {}",
                 id.unwrap_or_default()
             ));
             lines.push(format!(
@@ -136,30 +137,30 @@ impl ChangeSummary {
 
     fn warn_of_machines(&mut self, hooks: &dyn Hooks, file: &CommitteeFile, report: &Value) {
         for (id, replica) in (0..).zip(list(report, "replicas")) {
-            let (who, is_missing) =
+            let (label, is_missing) =
                 (replica_label(replica), is_offline(replica) || replica["observer"] == true);
             if self.leave.contains(&id) {
                 self.warnings
-                    .extend(hooks.removal_warning().map(|warning| format!("{who} leaves. {warning}")));
+                    .extend(hooks.removal_warning().map(|warning| format!("{label} leaves. {warning}")));
             }
             self.warnings.push(match (self.leave.contains(&id), is_missing) {
                 (true, true) => {
                     format!(
-                        "{who} may never learn that it was removed. Save its client/ directory, and then \
+                        "{label} may never learn that it was removed. Save its client/ directory, and then \
                          destroy its disk and all copies of its keys/, because those keys can still sign \
                          for this committee"
                     )
                 }
                 (false, true) if self.after.n > self.before.n => {
                     format!(
-                        "{who} is not voting, and adding a replica does not make up for that. If it \
+                        "{label} is not voting, and adding a replica does not make up for that. If it \
                          will not come back, replace it first"
                     )
                 }
-                (false, true) => format!("{who} is not voting, but stays in the committee"),
+                (false, true) => format!("{label} is not voting, but stays in the committee"),
                 (false, false) if replica["reachable"] == true && replica["standing"].is_null() => {
                     format!(
-                        "{who} runs an older program, which would stop at this change because it does \
+                        "{label} runs an older program, which would stop at this change because it does \
                          not support membership changes. Upgrade it first"
                     )
                 }

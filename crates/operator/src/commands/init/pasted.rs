@@ -8,7 +8,7 @@ const KEY_DIGITS: usize = 64;
 /// Returns the JSON object or the one-line form without code fences, quotation marks, line wraps
 /// and surrounding text. The caller validates its fields.
 pub(super) fn identity_in(text: &str) -> Result<String, &'static str> {
-    let words = words_of(text);
+    let words = split_words(text);
     let joined = words.concat();
     let starts: Vec<usize> =
         (0..joined.len()).filter(|at| starts_with_keys(&joined.as_bytes()[*at..])).collect();
@@ -25,7 +25,7 @@ pub(super) fn identity_in(text: &str) -> Result<String, &'static str> {
 }
 
 /// Splits the text at white space, which no identity contains, and restores plain characters.
-fn words_of(text: &str) -> Vec<String> {
+fn split_words(text: &str) -> Vec<String> {
     let plain = |sign: char| match sign {
         '\u{201c}'..='\u{201f}' | '«' | '»' | '\u{2033}' | '\u{ff02}' => Some('"'),
         '\u{2010}'..='\u{2013}' | '\u{2212}' => Some('-'),

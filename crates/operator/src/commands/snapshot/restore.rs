@@ -4,7 +4,7 @@ use crate::snapshot_source::SnapshotSource;
 use clap::Args;
 use outvote::Home;
 use outvote_command::failure::Failure;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::Output;
 use serde_json::json;
 use std::path::PathBuf;
@@ -17,12 +17,12 @@ pub struct Restore {
     /// The snapshot file from which the cluster was created.
     file: PathBuf,
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 impl Restore {
     pub(super) fn run(self, output: Output) -> Result<(), Failure> {
-        let home = Home::new(self.folder.path());
+        let home = Home::new(self.home_dir.path());
         let (source, shown) = (SnapshotSource::open(&self.file)?, home.root().display());
         source.check_disk_space(home.root(), 1)?;
         source.restore(&home)?;

@@ -11,7 +11,7 @@ use outvote::{Home, Saving, Snapshot};
 use outvote_command::connection::multi_thread_runtime;
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_command::home_folder::{DEFAULT_HOME, HomeFolder};
+use outvote_command::home_dir::{DEFAULT_HOME, HomeDir};
 use outvote_command::output::{Output, note};
 use outvote_command::stopping::unless_stopped;
 use outvote_node::StoppedReplica;
@@ -55,8 +55,9 @@ impl Save {
         // After an interrupt, exit without waiting for the blocking disk task.
         runtime.shutdown_background();
         let snapshot = done.inspect_err(|_| saving.discard())?;
-        for folder in self.homes.iter().map(ClusterDir::new).filter(|folder| !folder.homes().is_empty()) {
-            folder.record_snapshot(&self.file);
+        for home_dir in self.homes.iter().map(ClusterDir::new).filter(|home_dir| !home_dir.homes().is_empty())
+        {
+            home_dir.record_snapshot(&self.file);
         }
         let key = snapshot.key_file();
         let mut shown = to_json_value(&snapshot);
@@ -78,8 +79,9 @@ impl Save {
         let (homes, _locks) = self.homes()?;
         if let ([home], [_, ..]) = (&homes[..], &consents[..]) {
             let replica = open_replica(hooks, home, None)?;
-            let (snapshot, faults) =
-                with_spinner("saving the state", |tell| saving.run_with(replica, &consents, tell))?;
+            let (snapshot, faults) = with_spinner("saving the state", |on_progress| {
+                saving.run_with(replica, &consents, on_progress)
+            })?;
             faults.iter().for_each(|fault| note(&format!("warning: a signature was ignored: {fault}")));
             SnapshotMarker::Signed.mark(home)?;
             return Ok(snapshot);
@@ -93,9 +95,10 @@ impl Save {
             application = replica.application()?;
             replicas.push(replica);
         }
-        let (snapshot, mismatched) = with_spinner("saving the state", |tell| saving.run(replicas, tell))?;
-        for (id, why) in mismatched {
-            note(&format!("warning: the state of replica {id} differs from the signed state: {why}"));
+        let (snapshot, mismatched) =
+            with_spinner("saving the state", |on_progress| saving.run(replicas, on_progress))?;
+        for (id, reason) in mismatched {
+            note(&format!("warning: the state of replica {id} differs from the signed state: {reason}"));
         }
         // Errors are ignored: the marker only warns operators, and the snapshot is complete without
         // it.
@@ -108,15 +111,15 @@ impl Save {
     fn homes(&self) -> Result<(Vec<PathBuf>, Vec<File>), Failure> {
         let (mut homes, mut locks) = (Vec::new(), Vec::new());
         for path in &self.homes {
-            let folder = ClusterDir::new(path);
-            let own = folder.homes();
+            let home_dir = ClusterDir::new(path);
+            let own = home_dir.homes();
             if own.is_empty() {
                 homes.push(path.clone());
             } else {
-                locks.push(folder.lock().map_err(|_| demo_still_running(path))?);
+                locks.push(home_dir.lock().map_err(|_| demo_still_running(path))?);
                 // Skip replicas that have left the committee, because they cannot sign.
-                match (HomeFolder { home: path.clone() }).committee() {
-                    Ok(file) => homes.extend(folder.member_dirs(&file).into_iter().map(|(_, home)| home)),
+                match (HomeDir { home: path.clone() }).committee() {
+                    Ok(file) => homes.extend(home_dir.member_dirs(&file).into_iter().map(|(_, home)| home)),
                     Err(_) => homes.extend(own),
                 }
             }

@@ -8,7 +8,7 @@ use clap::Args;
 use outvote::{Consent, PublicKey};
 use outvote_command::failure::Failure;
 use outvote_command::files;
-use outvote_command::home_folder::HomeFolder;
+use outvote_command::home_dir::HomeDir;
 use outvote_command::output::{Output, note};
 use serde_json::{Value, json};
 use std::path::Path;
@@ -27,12 +27,12 @@ pub struct Sign {
     #[arg(value_parser = request)]
     request: PublicKey,
     #[command(flatten)]
-    folder: HomeFolder,
+    home_dir: HomeDir,
 }
 
 impl Sign {
     pub(super) fn run(self, hooks: &dyn Hooks, output: Output) -> Result<(), Failure> {
-        let home = self.folder.path();
+        let home = self.home_dir.path();
         let consent = Consent::give(open_replica(hooks, home, None)?, self.request)?;
         // Mark the directory before printing the signatures, because from then on the data may
         // continue in another cluster.

@@ -64,8 +64,8 @@ impl HeldBlock {
 
     /// Returns the total size of the batches received so far.
     pub(super) fn held(&self) -> usize {
-        let is_here = |at: usize| self.block.is_some() || self.parts.get(at).is_some_and(Option::is_some);
-        let named = self.header.body.batches.iter().enumerate().filter(|(at, _)| is_here(*at));
+        let is_held = |at: usize| self.block.is_some() || self.parts.get(at).is_some_and(Option::is_some);
+        let named = self.header.body.batches.iter().enumerate().filter(|(at, _)| is_held(*at));
         named.map(|(_, batch)| usize::try_from(batch.bytes).unwrap_or(usize::MAX)).sum()
     }
 

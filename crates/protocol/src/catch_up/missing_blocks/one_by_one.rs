@@ -39,21 +39,21 @@ impl Replica {
             self.catch_up.committed.is_none() || height.since(self.chain.committed) <= ONE_BY_ONE_MAX;
         // B2: these blocks are certified, so they may exceed the budget if nothing else makes
         // progress.
-        let has_room = self.catch_up.in_vain > 1 || self.chain.has_room_for(0);
-        self.catch_up.in_vain > 0 && is_near && has_room
+        let has_room = self.catch_up.failed_rounds > 1 || self.chain.has_room_for(0);
+        self.catch_up.failed_rounds > 0 && is_near && has_room
     }
 
     /// D23: returns true if a failed range fetch should fall back to fetching blocks individually.
     pub(crate) fn may_gather(&self) -> bool {
-        self.catch_up.in_vain == 0 || (self.catch_up.in_vain == 1 && !self.chain.has_room_for(0))
+        self.catch_up.failed_rounds == 0 || (self.catch_up.failed_rounds == 1 && !self.chain.has_room_for(0))
     }
 
     /// D23: switches to individual fetches. No peer has the whole range, but each block may survive
     /// on some peer.
     pub(crate) fn gather_one_by_one(&mut self) {
-        self.catch_up.in_vain = self.catch_up.in_vain.saturating_add(1);
+        self.catch_up.failed_rounds = self.catch_up.failed_rounds.saturating_add(1);
         self.catch_up.end_range(self.now);
-        self.pursue_all();
+        self.request_all_missing();
     }
 
     /// C5: fetches the blocks up to `end` individually, because they do not fit into one message.
@@ -66,8 +66,8 @@ impl Replica {
     /// C5: returns to range fetches once the individually fetched blocks have all arrived.
     pub(super) fn end_one_by_one(&mut self) {
         let chain = &mut self.chain;
-        let is_here = |end: &mut Certificate| chain.holds(end.id, end.sequence);
-        if let Some(end) = self.catch_up.one_by_one_until.take_if(is_here) {
+        let is_held = |end: &mut Certificate| chain.holds(end.id, end.sequence);
+        if let Some(end) = self.catch_up.one_by_one_until.take_if(is_held) {
             self.on_certificate(end, None);
             self.catch_up.wake(self.now);
         }

@@ -410,9 +410,9 @@ impl Device {
     }
 }
 
-pub(super) fn seals(town: &Town, asker: &KeyPair, rooms: &[&str]) -> Done<Vec<EncryptionStatus>> {
+pub(super) fn seals(town: &Town, caller: &KeyPair, rooms: &[&str]) -> Done<Vec<EncryptionStatus>> {
     let rooms = BoundedVec::truncated(rooms.iter().map(|room| RoomName((*room).into())).collect());
-    match town.ask_as(asker, &ChatQuestion::Seals { rooms })? {
+    match town.ask_as(caller, &ChatQuestion::Seals { rooms })? {
         ChatAnswer::Seals { seals } => Ok(seals),
         other => panic!("seals are expected, not {other:?}"),
     }

@@ -270,10 +270,10 @@ impl World {
                 self.lately = self.members.clone();
                 self.count("rotation");
             }
-            ChatOperation::Admit { person, first_key, .. } => self.come(person, first_key, "admitted"),
+            ChatOperation::Admit { person, first_key, .. } => self.add_joiner(person, first_key, "admitted"),
             ChatOperation::RedeemTicket { .. } if !self.members.contains_key(&sent.person) => {
                 let link = self.links.iter().find(|link| link.0.public_key() == sent.signed.author).unwrap();
-                self.come(sent.person, link.2, "by link");
+                self.add_joiner(sent.person, link.2, "by link");
             }
             ChatOperation::CreateTicket { .. } => self.count("link"),
             ChatOperation::Invite { .. } => return Err("somebody came in without a signature".into()),
@@ -286,7 +286,7 @@ impl World {
         Ok(())
     }
 
-    fn come(&mut self, person: PublicKey, first_key: u64, how: &'static str) {
+    fn add_joiner(&mut self, person: PublicKey, first_key: u64, how: &'static str) {
         if !self.members.contains_key(&person) {
             let first_key = if first_key == FROM_NOW_ON { self.keys.len() as u64 + 1 } else { first_key };
             self.members.insert(person, first_key);

@@ -7,30 +7,29 @@ use crate::rules::LOBBY;
 use crate::store::Records;
 use outvote_types::PublicKey;
 
-/// G33: rejects a query unless a registered user signed it, with the exceptions below. `asker` is
+/// G33: rejects a query unless a registered user signed it, with the exceptions below. `caller` is
 /// the verified signer.
 pub(super) fn check(
-    asker: Option<PublicKey>,
+    caller: Option<PublicKey>,
     question: &ChatQuestion,
     state: Records<'_>,
 ) -> Result<(), Refusal> {
     if !state.is_by_invitation()? {
         return Ok(());
     }
-    let is_answered = match (question, asker) {
+    let is_answered = match (question, caller) {
         (ChatQuestion::Rules {} | ChatQuestion::Ticket { .. }, _) => true,
         (_, None) => false,
-        (_, Some(asker)) if state.identity(&asker)?.is_some() => true,
-        (ChatQuestion::Identity { key }, Some(asker)) => *key == asker,
+        (_, Some(caller)) if state.identity(&caller)?.is_some() => true,
+        (ChatQuestion::Identity { key }, Some(caller)) => *key == caller,
         // A new device may query its own status, and the pairing offer whose code it holds.
         (ChatQuestion::MyDevices {} | ChatQuestion::Offer { .. }, _) => true,
         // The holder of a valid link may query the link's room, and whether a name is available.
-        (ChatQuestion::IdentityByName { .. } | ChatQuestion::Seals { .. }, Some(asker)) => {
-            opened_by(&asker, state)?.is_some()
+        (ChatQuestion::IdentityByName { .. } | ChatQuestion::Seals { .. }, Some(caller)) => {
+            opened_by(&caller, state)?.is_some()
         }
-        (ChatQuestion::Titles { rooms }, Some(asker)) => {
-            opened_by(&asker, state)?.is_some_and(|opened| rooms.iter().all(|RoomName(room)| *room == opened))
-        }
+        (ChatQuestion::Titles { rooms }, Some(caller)) => opened_by(&caller, state)?
+            .is_some_and(|opened| rooms.iter().all(|RoomName(room)| *room == opened)),
         _ => false,
     };
     if is_answered { Ok(()) } else { Err(Refusal::InvitationNeeded) }

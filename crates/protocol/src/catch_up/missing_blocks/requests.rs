@@ -67,12 +67,12 @@ impl Replica {
             }
         }
         if !known {
-            self.pursue(id);
+            self.request_next_piece(id);
         }
     }
 
     /// Requests the next missing piece of a needed block, unless a request is outstanding.
-    fn pursue(&mut self, id: Digest) {
+    fn request_next_piece(&mut self, id: Digest) {
         let now = self.now;
         let Some(need) = self.catch_up.needs.get(&id) else { return };
         // Return early if possible: this runs at every step, and walking the chain can be slow.
@@ -171,18 +171,18 @@ impl Replica {
     /// immediately.
     pub(crate) fn on_block_gone(&mut self, from: ReplicaId) {
         let now = self.now;
-        let mut goes_on = BTreeSet::new();
+        let mut continues = BTreeSet::new();
         for (piece, piece_fetch) in &mut self.catch_up.piece_fetches {
             if piece_fetch.on_gone(from, now) {
-                goes_on.insert(*piece);
+                continues.insert(*piece);
             }
         }
         for need in self.catch_up.needs.values_mut() {
-            if need.piece().is_some_and(|piece| goes_on.contains(&piece)) {
+            if need.piece().is_some_and(|piece| continues.contains(&piece)) {
                 need.due = now;
             }
         }
-        self.pursue_all();
+        self.request_all_missing();
     }
 
     /// D25: reports to the operator, once, a committed block that no peer can supply.
@@ -203,8 +203,8 @@ impl Replica {
                 self.accept_early();
             }
             let chain = &mut self.chain;
-            let is_here = |kept: &mut Certificate| chain.holds(kept.id, kept.sequence);
-            if let Some(certificate) = self.catch_up.kept(phase).take_if(is_here) {
+            let is_held = |kept: &mut Certificate| chain.holds(kept.id, kept.sequence);
+            if let Some(certificate) = self.catch_up.kept(phase).take_if(is_held) {
                 self.on_certificate(certificate, None);
             } else if phase == Phase::Commit && self.catch_up.committed.is_some() {
                 // N14: lower commit certificates may be waiting too.
@@ -213,13 +213,13 @@ impl Replica {
         }
         self.try_open();
         self.try_new_view();
-        self.pursue_all();
+        self.request_all_missing();
     }
 
-    pub(super) fn pursue_all(&mut self) {
+    pub(super) fn request_all_missing(&mut self) {
         let ids: Vec<Digest> = self.catch_up.needs.keys().copied().collect();
         for id in ids {
-            self.pursue(id);
+            self.request_next_piece(id);
         }
         self.fetch_for_kept_certificates();
         if self.catch_up.needs.is_empty() {
@@ -242,7 +242,7 @@ impl Replica {
     /// Retries the fetches whose responses are overdue.
     pub(crate) fn fetch_on_time(&mut self) {
         if !self.catch_up.needs.is_empty() {
-            self.pursue_all();
+            self.request_all_missing();
             self.range_on_time();
         }
         self.fetch_missing_batches();

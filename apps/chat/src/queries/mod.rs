@@ -2,7 +2,7 @@
 //! which caller may see which data.
 
 mod access;
-mod asker;
+mod caller;
 mod devices;
 mod entries;
 mod files;
@@ -26,7 +26,7 @@ type Result = std::result::Result<ChatAnswer, Refusal>;
 
 /// Answers a query under the chat's current rules version.
 pub(crate) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
-    if state.rules()?.are_first() { first(question, state) } else { asker::answer(question, state) }
+    if state.rules()?.are_first() { first(question, state) } else { caller::answer(question, state) }
 }
 
 /// Answers the queries of rules version 1, and rejects newer queries exactly as an older program

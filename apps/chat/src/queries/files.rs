@@ -20,8 +20,7 @@ pub(super) fn pieces(
 ) -> Result {
     let stored: Option<StoredFile> = state.load(&keys::file(&room.name, author, file))?;
     // A partly uploaded file is reported as missing.
-    let stored =
-        stored.filter(|stored| stored.pieces == stored.pieces_in_all()).ok_or(Refusal::NoSuchFile)?;
+    let stored = stored.filter(|stored| stored.pieces == stored.piece_count()).ok_or(Refusal::NoSuchFile)?;
     let (mut data, mut next) = (Vec::new(), from);
     while next < stored.pieces && data.len() + PIECE_BYTES <= PAGE_BYTES_MAX {
         let piece = state.0.get(&keys::piece(&room.name, author, file, next));

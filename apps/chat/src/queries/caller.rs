@@ -31,23 +31,23 @@ pub(super) fn answer(question: ChatQuestion, state: Records<'_>) -> Result {
             }
             check(&reader, asked, &question, &signature, state)?;
             let question = ChatQuestion::decode(&question).map_err(|_| Refusal::BadOperation("question"))?;
-            check_outsider(devices::asker(reader, &question, state)?, question, state)
+            check_outsider(devices::caller(reader, &question, state)?, question, state)
         }
         ChatQuestion::Vouched { approval, question } if state.rules()?.has_access_control() => {
-            for_machine(&approval, &question, state)
+            for_replica(&approval, &question, state)
         }
         question => check_outsider(Caller(None, None), question, state),
     }
 }
 
-fn check_outsider(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
-    access::check(asker.0, &question, state)?;
-    answer_to(asker, question, state)
+fn check_outsider(caller: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
+    access::check(caller.0, &question, state)?;
+    answer_to(caller, question, state)
 }
 
 /// G34: answers a query signed by a replica. A replica may read data that is open to all users, and
 /// may also look up a link's room and a device's user.
-fn for_machine(approval: &GivenApproval, question: &[u8], state: Records<'_>) -> Result {
+fn for_replica(approval: &GivenApproval, question: &[u8], state: Records<'_>) -> Result {
     if state.0.is_ordered() {
         return Err(Refusal::AskAgain);
     }
@@ -57,7 +57,7 @@ fn for_machine(approval: &GivenApproval, question: &[u8], state: Records<'_>) ->
         return Err(Refusal::BadOperation("question that a member signed"));
     }
     match ChatQuestion::decode(question).map_err(|_| Refusal::BadOperation("question"))? {
-        ChatQuestion::Ticket { key } => invitations::for_machine(&key, state),
+        ChatQuestion::Ticket { key } => invitations::for_replica(&key, state),
         ChatQuestion::Whose { keys } => devices::people_of(&keys, state),
         question => answer_to(Caller(None, None), question, state),
     }
@@ -107,14 +107,14 @@ impl Caller {
     }
 }
 
-fn answer_to(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
+fn answer_to(caller: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
     match question {
         // Under older rules, reject newer queries exactly as an older program would.
         ChatQuestion::Tickets { .. } | ChatQuestion::Ticket { .. } if !state.rules()?.has_links() => {
             Err(Refusal::BadOperation("question"))
         }
         ChatQuestion::Titles { .. } if !state.rules()?.has_titles() => Err(Refusal::BadOperation("question")),
-        ChatQuestion::Titles { rooms } => titles::of_rooms(asker, rooms.into_inner(), state),
+        ChatQuestion::Titles { rooms } => titles::of_rooms(caller, rooms.into_inner(), state),
         ChatQuestion::Devices { .. }
         | ChatQuestion::MyDevices {}
         | ChatQuestion::Offer { .. }
@@ -123,50 +123,52 @@ fn answer_to(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Resul
         {
             Err(Refusal::BadOperation("question"))
         }
-        ChatQuestion::Devices { people } => devices::lists(asker, &people, state),
-        ChatQuestion::MyDevices {} => devices::mine(asker, state),
-        ChatQuestion::Offer { key } => devices::offer(asker, &key, state),
-        ChatQuestion::Whose { keys } => devices::whose(asker, &keys, state),
-        ChatQuestion::Tickets { room } => invitations::of_room(asker, &asker.load_room(&room, state)?, state),
-        ChatQuestion::Ticket { key } => invitations::get_one(asker, &key, state),
+        ChatQuestion::Devices { people } => devices::lists(caller, &people, state),
+        ChatQuestion::MyDevices {} => devices::mine(caller, state),
+        ChatQuestion::Offer { key } => devices::offer(caller, &key, state),
+        ChatQuestion::Whose { keys } => devices::whose(caller, &keys, state),
+        ChatQuestion::Tickets { room } => {
+            invitations::of_room(caller, &caller.load_room(&room, state)?, state)
+        }
+        ChatQuestion::Ticket { key } => invitations::get_one(caller, &key, state),
         ChatQuestion::Seals { .. }
         | ChatQuestion::Roster { .. }
         | ChatQuestion::Rotations { .. }
         | ChatQuestion::SharedKeys { .. }
-        | ChatQuestion::KeyRequests { .. } => sealing::answer(asker, question, state),
+        | ChatQuestion::KeyRequests { .. } => sealing::answer(caller, question, state),
         ChatQuestion::Rules {} => {
             Ok(ChatAnswer::Rules { version: state.rules()?.version, time_us: state.time()?.0 })
         }
-        ChatQuestion::MyRooms { seen, limit } => summary::mine(asker, &seen, page(limit), state),
-        ChatQuestion::Summary { mark } => summary::get_one(asker, &mark, state),
+        ChatQuestion::MyRooms { seen, limit } => summary::mine(caller, &seen, page(limit), state),
+        ChatQuestion::Summary { mark } => summary::get_one(caller, &mark, state),
         ChatQuestion::Entries { room, before, after, limit } => {
             let window = super::history::Window { before, after, limit: page(limit) };
-            entries::page(&asker.load_room(&room, state)?, &window, state)
+            entries::page(&caller.load_room(&room, state)?, &window, state)
         }
         ChatQuestion::People { room, after, limit } => {
-            people::of_room(&asker.load_room(&room, state)?, after, page(limit), state)
+            people::of_room(&caller.load_room(&room, state)?, after, page(limit), state)
         }
         ChatQuestion::Directory { starts_with, after, limit } => {
             people::directory(&starts_with, after.as_deref(), page(limit), state)
         }
         ChatQuestion::File { room, author, file, from } => {
-            files::pieces(&asker.load_room(&room, state)?, &author, &file, from, state)
+            files::pieces(&caller.load_room(&room, state)?, &author, &file, from, state)
         }
         ChatQuestion::Seats {} if state.rules()?.has_access_control() => invitations::seats(state),
         ChatQuestion::Signed { .. } => Err(Refusal::BadOperation("question")),
-        older => first(proven(asker, older, state)?, state),
+        older => first(proven(caller, older, state)?, state),
     }
 }
 
 /// Rewrites a query from rules version 1 to use the stored room name, and the authenticated caller
 /// in place of the claimed one.
 fn proven(
-    asker: Caller,
+    caller: Caller,
     question: ChatQuestion,
     state: Records<'_>,
 ) -> std::result::Result<ChatQuestion, Refusal> {
-    let room = |typed: String| asker.load_room(&typed, state).map(|room| room.name);
-    let reader = asker.0;
+    let room = |typed: String| caller.load_room(&typed, state).map(|room| room.name);
+    let reader = caller.0;
     Ok(match question {
         ChatQuestion::Rooms { after, limit, .. } => ChatQuestion::Rooms { as_key: reader, after, limit },
         ChatQuestion::Room { room: typed } => ChatQuestion::Room { room: room(typed)? },

@@ -2,7 +2,7 @@
 
 use super::Result;
 use super::access::opened_by;
-use super::asker::Caller;
+use super::caller::Caller;
 use super::history::PAGE_BYTES_MAX;
 use crate::answer::ChatAnswer;
 use crate::keys::sealing as rows;
@@ -18,12 +18,12 @@ const REQUESTS_MAX: usize = 8 * MAX_READERS;
 
 /// G55: answers these queries only for the room's members. Wrapped and shared keys are returned
 /// only to the current devices of the user for whom they were encrypted.
-pub(super) fn answer(asker: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
+pub(super) fn answer(caller: Caller, question: ChatQuestion, state: Records<'_>) -> Result {
     if !state.rules()?.seals_rooms() {
         return Err(Refusal::BadOperation("question"));
     }
-    let person = asker.0.ok_or(Refusal::SignatureMissing)?;
-    let closed = |typed: &str| match asker.load_room(typed, state)? {
+    let person = caller.0.ok_or(Refusal::SignatureMissing)?;
+    let closed = |typed: &str| match caller.load_room(typed, state)? {
         room if room.record.access == Access::Public => Err(Refusal::RoomIsPublic(room.name)),
         room => Ok(room.name),
     };
@@ -33,10 +33,10 @@ pub(super) fn answer(asker: Caller, question: ChatQuestion, state: Records<'_>) 
     };
     match question {
         ChatQuestion::Seals { rooms } if rooms.is_empty() => {
-            seals(asker, state.sealed_rooms(&person)?, state)
+            seals(caller, state.sealed_rooms(&person)?, state)
         }
         ChatQuestion::Seals { rooms } => {
-            seals(asker, rooms.into_inner().into_iter().map(|RoomName(room)| room).collect(), state)
+            seals(caller, rooms.into_inner().into_iter().map(|RoomName(room)| room).collect(), state)
         }
         ChatQuestion::Roster { room } => roster(&closed(&room)?, state),
         ChatQuestion::Rotations { room, after, reader } => {
@@ -56,12 +56,12 @@ pub(super) fn answer(asker: Caller, question: ChatQuestion, state: Records<'_>) 
 
 /// Returns the encryption status of rooms. The holder of a valid link may query it too, because
 /// joining requires the newest rotation's ID. The status does not reveal the roster.
-fn seals(asker: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
-    let (invited_to, now) = (asker.0.map_or(Ok(None), |key| opened_by(&key, state))?, state.time()?);
+fn seals(caller: Caller, rooms: Vec<String>, state: Records<'_>) -> Result {
+    let (invited_to, now) = (caller.0.map_or(Ok(None), |key| opened_by(&key, state))?, state.time()?);
     let mut seals = Vec::new();
     for room in rooms {
-        let (name, member) = match asker.load_room(&room, state) {
-            Ok(loaded) => (loaded.name, asker.0),
+        let (name, member) = match caller.load_room(&room, state) {
+            Ok(loaded) => (loaded.name, caller.0),
             Err(Refusal::NotShown(name)) if invited_to.as_ref() == Some(&name) => (name, None),
             Err(Refusal::NotShown(_)) => continue,
             Err(other) => return Err(other),

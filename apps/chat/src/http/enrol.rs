@@ -30,16 +30,17 @@ pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Resu
         encryption_key: [0; 32],
         previous: Digest::ZERO,
     };
-    does(first, Some(&own), &opening).await?;
-    does(first, Some(&own), &redeeming(&first.2)).await?;
-    does(first, None, &ChatOperation::Join { room: LOBBY.into() }).await?;
+    execute_as(first, Some(&own), &opening).await?;
+    execute_as(first, Some(&own), &redeeming(&first.2)).await?;
+    execute_as(first, None, &ChatOperation::Join { room: LOBBY.into() }).await?;
     for guests in guests.chunks(MAX_GUESTS.into()) {
         let link = Arc::new(KeyPair::generate().map_err(|error| error.to_string())?);
         let (key, opens) = (link.public_key(), Opens::room(LOBBY.into(), MAX_GUESTS));
         let until = WallTime(u64::MAX);
-        does(first, None, &ChatOperation::CreateTicket { key, opens, until, label: String::new() }).await?;
+        execute_as(first, None, &ChatOperation::CreateTicket { key, opens, until, label: String::new() })
+            .await?;
         for guest in guests {
-            does(guest, Some(&link), &redeeming(&guest.2)).await?;
+            execute_as(guest, Some(&link), &redeeming(&guest.2)).await?;
         }
     }
     Ok(())
@@ -47,7 +48,7 @@ pub async fn let_in(home: &Path, people: &[(Client, PublicKey, String)]) -> Resu
 
 /// Submits an operation and waits for its outcome. If `link` is given, that key signs as the
 /// author.
-async fn does(
+async fn execute_as(
     (client, session, name): &(Client, PublicKey, String),
     link: Option<&Arc<KeyPair>>,
     operation: &ChatOperation,

@@ -23,19 +23,19 @@ pub const GATHERED_HOME: &str = "~/.local/share/outvote";
 
 /// The directory that a command works on.
 #[derive(Clone, Debug, Args)]
-pub struct HomeFolder {
+pub struct HomeDir {
     /// A replica directory, or the directory of a demo or test network.
     #[arg(long, env = "OUTVOTE_HOME", default_value = DEFAULT_HOME)]
     pub home: PathBuf,
 }
 
-impl From<&HomeFolder> for ClientDir {
-    fn from(folder: &HomeFolder) -> Self {
-        folder.dir()
+impl From<&HomeDir> for ClientDir {
+    fn from(home_dir: &HomeDir) -> Self {
+        home_dir.dir()
     }
 }
 
-impl Default for HomeFolder {
+impl Default for HomeDir {
     fn default() -> Self {
         let home = std::env::var_os("OUTVOTE_HOME").filter(|home| !home.is_empty());
         Self { home: expanded(home.unwrap_or_else(|| DEFAULT_HOME.into()).into()) }
@@ -53,7 +53,7 @@ pub fn default_replica_home() -> &'static str {
 /// The default directory for commands that talk to a cluster: the one that `outvote join` created
 /// here, unless the demo is running here too. Otherwise it is [`default_replica_home`].
 pub fn default_client_home() -> &'static str {
-    let demo = HomeFolder { home: DEFAULT_HOME.into() };
+    let demo = HomeDir { home: DEFAULT_HOME.into() };
     let is_demo_running = || demo.committee().is_ok_and(|file| !are_all_stopped(&file.addresses));
     let has_joined = Path::new(JOINED_HOME).join("committee.toml").is_file();
     if has_joined && !is_demo_running() { JOINED_HOME } else { default_replica_home() }
@@ -73,7 +73,7 @@ pub fn expanded(path: PathBuf) -> PathBuf {
     }
 }
 
-impl HomeFolder {
+impl HomeDir {
     /// The directory that a command which talks to a cluster uses without `--home`.
     pub fn for_clients() -> Self {
         if is_set("OUTVOTE_HOME") { Self::default() } else { Self { home: default_client_home().into() } }

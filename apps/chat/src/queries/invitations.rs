@@ -1,7 +1,7 @@
 //! Queries about invitation links and their status.
 
 use super::Result;
-use super::asker::Caller;
+use super::caller::Caller;
 use crate::answer::{ChatAnswer, MemberView};
 use crate::invitation_state::{InvitationState, InvitationStatus, InvitationView, Opens, OwnerView};
 use crate::operation::Role;
@@ -18,10 +18,10 @@ use std::cmp::Reverse;
 const NEVER_US: u64 = (1 << 53) - 1;
 
 /// G24: lists a room's links. Moderators and owners see all links, and other users see their own.
-pub(super) fn of_room(asker: Caller, room: &LoadedRoom, state: Records<'_>) -> Result {
-    let sees_all = asker.0.is_some_and(|asker| room.staff.role(&asker) >= Role::Moderator);
+pub(super) fn of_room(caller: Caller, room: &LoadedRoom, state: Records<'_>) -> Result {
+    let sees_all = caller.0.is_some_and(|caller| room.staff.role(&caller) >= Role::Moderator);
     let mut invitations = state.invitations(&room.name)?;
-    invitations.retain(|(_, invitation)| sees_all || asker.0 == Some(invitation.by));
+    invitations.retain(|(_, invitation)| sees_all || caller.0 == Some(invitation.by));
     invitations.sort_by_key(|(key, invitation)| (Reverse(invitation.created), *key));
     let invitations = invitations.into_iter().map(|(key, invitation)| view(key, invitation, state));
     Ok(ChatAnswer::Tickets { tickets: invitations.collect::<std::result::Result<_, _>>()? })
@@ -50,9 +50,9 @@ fn view(
 
 /// Returns a link's status. Only the holder of the link's secret key sees its room and creator,
 /// because others can learn the public key when somebody uses the link.
-pub(super) fn get_one(asker: Caller, key: &PublicKey, state: Records<'_>) -> Result {
+pub(super) fn get_one(caller: Caller, key: &PublicKey, state: Records<'_>) -> Result {
     let mut ticket = status(key, state)?;
-    if ticket.state != InvitationState::Open || asker.0 != Some(*key) {
+    if ticket.state != InvitationState::Open || caller.0 != Some(*key) {
         (ticket.room, ticket.by) = (None, None);
     }
     Ok(ChatAnswer::Ticket { ticket })
@@ -60,7 +60,7 @@ pub(super) fn get_one(asker: Caller, key: &PublicKey, state: Records<'_>) -> Res
 
 /// Returns a link's full status to a replica. The replica needs it to notify its HTTP clients of
 /// the room that a guest joined, because the result in the block omits the room.
-pub(super) fn for_machine(key: &PublicKey, state: Records<'_>) -> Result {
+pub(super) fn for_replica(key: &PublicKey, state: Records<'_>) -> Result {
     Ok(ChatAnswer::Ticket { ticket: status(key, state)? })
 }
 

@@ -1,7 +1,7 @@
 //! Queries about device lists, pairing offers and the user to whom a key belongs.
 
 use super::Result;
-use super::asker::Caller;
+use super::caller::Caller;
 use crate::answer::ChatAnswer;
 use crate::devices::{DeviceRefusal, KeyStanding, KeyUsed, ListsAfter, OfferView, OwnDevices, PersonDevices};
 use crate::keys::{self, DeviceRecordKind};
@@ -16,7 +16,7 @@ const LISTS_BYTES: usize = 512 * 1024;
 
 /// G36: maps the key that signed a query to its user. G45: a recovery code or a revoked key may
 /// query only its own user's device lists.
-pub(super) fn asker(
+pub(super) fn caller(
     key: PublicKey,
     question: &ChatQuestion,
     state: Records<'_>,
@@ -37,13 +37,13 @@ pub(super) fn asker(
 
 /// Checks that the caller is a registered user. Device lists and their labels are never public,
 /// even in the demo.
-fn check_is_person(asker: Caller, state: Records<'_>) -> std::result::Result<(), Refusal> {
-    let person = asker.0.ok_or(Refusal::SignatureMissing)?;
+fn check_is_person(caller: Caller, state: Records<'_>) -> std::result::Result<(), Refusal> {
+    let person = caller.0.ok_or(Refusal::SignatureMissing)?;
     state.identity(&person)?.map(drop).ok_or(Refusal::NotRegistered)
 }
 
-pub(super) fn lists(asker: Caller, asked: &[ListsAfter], state: Records<'_>) -> Result {
-    check_is_person(asker, state)?;
+pub(super) fn lists(caller: Caller, asked: &[ListsAfter], state: Records<'_>) -> Result {
+    check_is_person(caller, state)?;
     let (mut people, mut bytes) = (Vec::new(), 0);
     for &ListsAfter { person, after } in asked {
         state.identity(&person)?.ok_or(Refusal::NoSuchKey(person))?;
@@ -75,8 +75,8 @@ pub(super) fn lists(asker: Caller, asked: &[ListsAfter], state: Records<'_>) -> 
     Ok(ChatAnswer::Devices { people })
 }
 
-pub(super) fn mine(asker: Caller, state: Records<'_>) -> Result {
-    let key = asker.1.ok_or(Refusal::SignatureMissing)?;
+pub(super) fn mine(caller: Caller, state: Records<'_>) -> Result {
+    let key = caller.1.ok_or(Refusal::SignatureMissing)?;
     let device = state.device(&key)?.ok_or(Refusal::NotRegistered)?;
     let (person, standing) = (device.person, device.standing());
     let listing = state.devices_of(&person)?;
@@ -93,10 +93,10 @@ pub(super) fn mine(asker: Caller, state: Records<'_>) -> Result {
 }
 
 /// G42: returns a pairing offer only to the holder of its pairing code and to the user who made it.
-pub(super) fn offer(asker: Caller, key: &PublicKey, state: Records<'_>) -> Result {
+pub(super) fn offer(caller: Caller, key: &PublicKey, state: Records<'_>) -> Result {
     let now = state.time()?;
     let offer = state.offer(key)?.filter(|offer| {
-        (asker.1 == Some(*key) || asker.0 == Some(offer.person))
+        (caller.1 == Some(*key) || caller.0 == Some(offer.person))
             && (offer.answer.is_some() || now < offer.until)
     });
     let Some(offer) = offer else { return Ok(ChatAnswer::Offer { offer: None }) };
@@ -105,8 +105,8 @@ pub(super) fn offer(asker: Caller, key: &PublicKey, state: Records<'_>) -> Resul
     Ok(ChatAnswer::Offer { offer: Some(view) })
 }
 
-pub(super) fn whose(asker: Caller, keys: &[PublicKey], state: Records<'_>) -> Result {
-    check_is_person(asker, state)?;
+pub(super) fn whose(caller: Caller, keys: &[PublicKey], state: Records<'_>) -> Result {
+    check_is_person(caller, state)?;
     people_of(keys, state)
 }
 

@@ -17,7 +17,7 @@ pub(super) fn list(
 ) -> Result {
     let room = state.room(&name)?;
     state.check_access(&name, &room, reader.as_ref())?;
-    let from = keys::behind_member(&name, after.as_ref());
+    let from = keys::after_member(&name, after.as_ref());
     let pairs = state.0.range(&from, &keys::end_of_members(&name), limit as usize);
     let is_last = pairs.len() < limit as usize;
     let mut members = Vec::with_capacity(pairs.len());

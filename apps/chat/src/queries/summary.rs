@@ -1,7 +1,7 @@
 //! Queries for the room list, which shows each room's latest message and unread count.
 
 use super::Result;
-use super::asker::Caller;
+use super::caller::Caller;
 use super::entries::EntryReader;
 use super::history::PAGE_BYTES_MAX;
 use crate::answer::ChatAnswer;
@@ -24,10 +24,10 @@ type Outcome<T> = std::result::Result<T, Refusal>;
 const ROOMS_MAX: usize = 4096;
 /// How many of a room's last entries are searched for the latest message. Reactions, edits and
 /// notices are skipped.
-const LATEST_AMONG: u64 = 50;
+const LATEST_SEARCH_ENTRIES: u64 = 50;
 /// The total number of entries that one query may read to find latest messages. It is bounded
 /// because a query delays block execution. Any remaining rooms get no preview.
-const LOOKED_AT_MAX: u32 = 5000;
+const ENTRY_READS_MAX: u32 = 5000;
 /// The cap on a room's unread count. This value means "this many or more".
 const UNREAD_MAX: u32 = 100;
 /// The total number of entries that one query may read to count unread messages.
@@ -36,8 +36,8 @@ const COUNTED_MAX: u32 = 5000;
 /// bytes.
 const SEALED_PREVIEW_BYTES: usize = 1024;
 
-pub(super) fn mine(asker: Caller, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
-    let Some(reader) = asker.0 else { return Err(Refusal::SignatureMissing) };
+pub(super) fn mine(caller: Caller, seen: &[ReadMark], limit: u32, state: Records<'_>) -> Result {
+    let Some(reader) = caller.0 else { return Err(Refusal::SignatureMissing) };
     let prefix = keys::room_of(&reader, "");
     let mut by_time = Vec::new();
     for (key, _) in state.0.prefix(&prefix, ROOMS_MAX) {
@@ -66,9 +66,9 @@ pub(super) fn mine(asker: Caller, seen: &[ReadMark], limit: u32, state: Records<
     Ok(ChatAnswer::MyRooms { rooms, others })
 }
 
-pub(super) fn get_one(asker: Caller, mark: &ReadMark, state: Records<'_>) -> Result {
-    let room = asker.load_room(&mark.room, state)?;
-    let mut summaries = Summaries::new(asker.0, state);
+pub(super) fn get_one(caller: Caller, mark: &ReadMark, state: Records<'_>) -> Result {
+    let room = caller.load_room(&mark.room, state)?;
+    let mut summaries = Summaries::new(caller.0, state);
     Ok(ChatAnswer::Summary { summary: Box::new(summaries.of(&room, Some(mark.next))?) })
 }
 
@@ -79,12 +79,18 @@ struct Summaries<'a> {
     /// The remaining budget of entry reads for counting unread messages.
     left: u32,
     /// The remaining budget of entry reads for finding latest messages.
-    looks: u32,
+    reads_left: u32,
 }
 
 impl<'a> Summaries<'a> {
     fn new(reader: Option<PublicKey>, state: Records<'a>) -> Self {
-        Self { reader, entries: EntryReader::new(state), state, left: COUNTED_MAX, looks: LOOKED_AT_MAX }
+        Self {
+            reader,
+            entries: EntryReader::new(state),
+            state,
+            left: COUNTED_MAX,
+            reads_left: ENTRY_READS_MAX,
+        }
     }
 
     fn of(&mut self, room: &LoadedRoom, seen: Option<u64>) -> Outcome<RoomSummary> {
@@ -131,12 +137,12 @@ impl<'a> Summaries<'a> {
     }
 
     fn latest(&mut self, room: &str, next_index: u64) -> Outcome<Option<EntryView>> {
-        for index in (next_index.saturating_sub(LATEST_AMONG)..next_index).rev() {
-            let Some(looks) = self.looks.checked_sub(1) else { break };
-            self.looks = looks;
+        for index in (next_index.saturating_sub(LATEST_SEARCH_ENTRIES)..next_index).rev() {
+            let Some(reads_left) = self.reads_left.checked_sub(1) else { break };
+            self.reads_left = reads_left;
             let entry = self.state.entry(room, index)?;
             let content = &entry.body.content;
-            if Content::is_said(content) && !self.is_sealed_about(content)? && !entry.message.deleted {
+            if Content::is_standalone(content) && !self.is_sealed_about(content)? && !entry.message.deleted {
                 let is_short = EncryptedMessage::is_kind_of(content) && content.len() <= SEALED_PREVIEW_BYTES;
                 let entry = self.entries.read(room, index)?;
                 if is_short && self.state.rules()?.seals_rooms() {
@@ -162,7 +168,7 @@ impl<'a> Summaries<'a> {
             let is_own = self.reader == Some(entry.message.author);
             let is_named = self.reader.is_some_and(|reader| entry.body.notify.contains(&reader));
             let is_about = self.is_sealed_about(&entry.body.content)?;
-            let is_news = (Content::is_said(&entry.body.content) && (is_named || !is_about))
+            let is_news = (Content::is_standalone(&entry.body.content) && (is_named || !is_about))
                 || (is_named
                     && Content::edited_index(&entry.body.content).is_some()
                     && self.state.rules()?.counts_mentions_in_edits());

@@ -20,7 +20,7 @@ pub(super) fn list(
     limit: u32,
     state: Records<'_>,
 ) -> Result {
-    let from = keys::behind_room(after.as_deref());
+    let from = keys::after_room(after.as_deref());
     let wanted = from..keys::end_of_rooms();
     let mut pairs = state.0.range(&wanted.start, &wanted.end, ROOMS_SCANNED_MAX);
     pairs.extend(state.unwritten_rows().into_iter().filter(|(key, _)| wanted.contains(key)));

@@ -59,7 +59,7 @@ pub struct NewDirectory {
     root: PathBuf,
     is_part: fn(&str) -> bool,
     /// The directories that had to be created, innermost first.
-    made: Vec<PathBuf>,
+    created: Vec<PathBuf>,
     is_kept: bool,
     /// True if the expected entries were empty at the start. All their contents were then added by
     /// this process, so cleanup may follow symbolic links.
@@ -76,7 +76,7 @@ impl NewDirectory {
     /// is not writable.
     pub fn begin(root: &Path, is_part: fn(&str) -> bool) -> Result<Self, NodeError> {
         let failed = |source| NodeError::Write { path: root.into(), source };
-        let made = missing(root).map_err(failed)?;
+        let created = missing(root).map_err(failed)?;
         fs::create_dir_all(root).map_err(failed)?;
         let lock = File::open(root).map_err(failed)?;
         // If the file system does not support locks, concurrent callers are not detected.
@@ -95,7 +95,8 @@ impl NewDirectory {
             return Err(NodeError::HomeExists { path: root.into() });
         }
         let (is_kept, was_empty) = (false, !is_left_over);
-        let mut directory = Self { root: root.into(), is_part, made, is_kept, was_empty, lock: Some(lock) };
+        let mut directory =
+            Self { root: root.into(), is_part, created, is_kept, was_empty, lock: Some(lock) };
         if is_left_over {
             directory.clear().map_err(failed)?;
             directory.was_empty = true;
@@ -146,7 +147,7 @@ impl Drop for NewDirectory {
         if self.clear().is_ok() {
             let _ = fs::remove_file(self.root.join(MARK));
         }
-        for directory in &self.made {
+        for directory in &self.created {
             let _ = fs::remove_dir(directory);
         }
     }

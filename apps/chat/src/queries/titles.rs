@@ -2,7 +2,7 @@
 
 use super::Result;
 use super::access::opened_by;
-use super::asker::Caller;
+use super::caller::Caller;
 use crate::answer::ChatAnswer;
 use crate::keys;
 use crate::question::RoomName;
@@ -12,11 +12,11 @@ use crate::title::RoomTitle;
 
 /// G11: returns a room's title to its readers and to the holder of a valid link to it. For any
 /// other caller the room is omitted, as if it had no title.
-pub(super) fn of_rooms(asker: Caller, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
-    let invited_to = asker.0.map(|key| opened_by(&key, state)).transpose()?.flatten();
+pub(super) fn of_rooms(caller: Caller, rooms: Vec<RoomName>, state: Records<'_>) -> Result {
+    let invited_to = caller.0.map(|key| opened_by(&key, state)).transpose()?.flatten();
     let mut titles = Vec::new();
     for RoomName(room) in rooms {
-        let name = match asker.load_room(&room, state) {
+        let name = match caller.load_room(&room, state) {
             Ok(loaded) => loaded.name,
             Err(Refusal::NotShown(name)) if invited_to.as_ref() == Some(&name) => name,
             Err(Refusal::NotShown(_)) => continue,
