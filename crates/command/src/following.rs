@@ -11,9 +11,9 @@ use serde_json::Value;
 
 /// H23: the error after 180 days without contact. It deliberately omits the new committee's digest,
 /// which must come from an operator.
-pub const STALE_COMMITTEE: &str = "the replicas report a membership change, but this directory has had no contact with its cluster for 180 \
-    days. The change cannot be trusted automatically, because it could be forged with the keys of retired replicas. Ask an operator \
-    for the committee's name, which `outvote committee show` prints on their machine, and run `outvote committee fetch --committee NAME`";
+pub const STALE_COMMITTEE: &str = "the cluster's membership has changed, and this directory has not contacted the cluster for \
+    180 days, which is too long to verify the change automatically. Ask an operator to run `outvote committee show` and send you \
+    the digest on its `committee` line. Then run `outvote committee fetch --committee NAME`, with that digest as NAME";
 
 /// See [`following::find`].
 pub async fn find(home_dir: &HomeDir, also: &[String]) -> Result<LatestCommittee, Failure> {

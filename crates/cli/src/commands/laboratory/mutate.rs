@@ -110,9 +110,9 @@ impl Mutate {
         });
         output.print(&result, |_| {
             format!(
-                "seed {seed}, {} replicas, liars {liars:?}: {} blocks committed, {} frames; the trace \
-                 is in {}\n\
-                 {}",
+                "seed {seed}, {} replicas, lying replicas {liars:?}: {} blocks committed, {} network \
+                 messages; the trace is in {}\n\
+                 mutations applied to the liars' messages: {}",
                 game.replicas,
                 verdict.blocks,
                 verdict.end.frames,

@@ -191,7 +191,7 @@ impl Sim {
         let never = report.coverage.pairs().never;
         if self.require_coverage && !never.is_empty() {
             return Err(Failure::failed(format!(
-                "incomplete coverage: {} pairs were never seen together: {}",
+                "incomplete coverage: {} pairs never occurred (try more seeds): {}",
                 never.len(),
                 never.join(", ")
             )));

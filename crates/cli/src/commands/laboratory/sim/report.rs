@@ -61,17 +61,17 @@ pub(super) fn to_text(report: &Report) -> String {
     let shown = &pairs.never[..pairs.never.len().min(PAIRS_SHOWN)];
     let never = match pairs.never.len() - shown.len() {
         _ if shown.is_empty() => String::new(),
-        0 => format!("\nnever seen together: {}", shown.join(", ")),
+        0 => format!("\npairs not covered: {}", shown.join(", ")),
         more => {
-            format!("\nnever seen together: {} and {more} more (`--output json` has all)", shown.join(", "))
+            format!("\npairs not covered: {} and {more} more (see `--output json`)", shown.join(", "))
         }
     };
     format!(
-        "{} seeds from {}: {} violations, {} stalls\n\
-         {} operations committed, {} views entered, {:.0} simulated seconds in {:.1} s ({:.1} seeds \
+        "{} runs starting at seed {}: {} invariant violations, {} stalls\n\
+         {} operations committed, {} view changes, {:.0} simulated seconds in {:.1} s ({:.1} seeds \
          per second)\n\
          faults: {}\n\
-         coverage: {} of {} pairs of message, state and fault were seen together{never}\n\
+         coverage: {} of {} possible pairs of message type, replica state and fault occurred{never}\n\
          trace hash {}",
         report.seeds,
         report.first_seed,
