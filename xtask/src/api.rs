@@ -13,7 +13,7 @@ pub use compare::compare;
 pub use index::Index;
 pub use listing::list;
 
-use crate::process::{cargo, run_behind};
+use crate::process::{cargo, run_low_priority};
 use crate::report::Report;
 use crate::tree::Tree;
 use std::fs;
@@ -77,7 +77,7 @@ fn document(tree: &Tree) -> Result<PathBuf, String> {
     let rustdoc = tree.path(RUSTDOC_JSON);
     // Selecting the whole workspace reuses the dependencies that the other steps have checked.
     let arguments = ["doc", "--quiet", "--workspace", "--lib", "--no-deps", "--release"];
-    match run_behind(tree.root(), &cargo(), &arguments, &[("RUSTDOC", &rustdoc.to_string_lossy())]) {
+    match run_low_priority(tree.root(), &cargo(), &arguments, &[("RUSTDOC", &rustdoc.to_string_lossy())]) {
         Ok(finished) if finished.success => Ok(directory),
         Ok(finished) => Err(format!("rustdoc could not write JSON\n{}", finished.tail())),
         Err(error) => Err(format!("cannot start cargo doc: {error}")),

@@ -9,7 +9,7 @@ mod catch;
 mod programs;
 pub mod table;
 
-pub use bank::{Planted, bugs_in};
+pub use bank::{InjectedBug, bugs_in};
 
 use crate::report::Report;
 use crate::tree::Tree;
@@ -59,7 +59,7 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
     }
     let programs = match Programs::build(tree) {
         Ok(programs) => programs,
-        Err(why) => return Ok(Report::one_failed(why)),
+        Err(reason) => return Ok(Report::one_failed(reason)),
     };
     writeln!(out, "| bug | rule | what is wrong | place | caught by | after |\n|---|---|---|---|---|---|")?;
     let mut seeds = Vec::new();
@@ -71,22 +71,22 @@ pub fn run(tree: &Tree, selection: Selection<'_>, out: &mut impl Write) -> io::R
                 seeds.extend(caught.seeds());
                 line(out, bug, row, &caught)?;
             }
-            Err(why) => report.failures.push(format!("{}: {why}", row.bug)),
+            Err(reason) => report.failures.push(format!("{}: {reason}", row.bug)),
         }
     }
     seeds.sort_unstable();
-    if let (Some(median), Some(most)) = (seeds.get(seeds.len() / 2), seeds.last()) {
+    if let (Some(median), Some(max)) = (seeds.get(seeds.len() / 2), seeds.last()) {
         let count = seeds.len();
         writeln!(
             out,
-            "\n{} injected bugs detected, {count} of them by campaigns: median {median} seeds, maximum {most}.",
+            "\n{} injected bugs detected, {count} of them by campaigns: median {median} seeds, maximum {max}.",
             report.passed - checks
         )?;
     }
     Ok(report)
 }
 
-fn line(out: &mut impl Write, bug: &Planted, row: &Row, caught: &Caught) -> io::Result<()> {
+fn line(out: &mut impl Write, bug: &InjectedBug, row: &Row, caught: &Caught) -> io::Result<()> {
     let (by, after) = match caught {
         Caught::Campaign { checker, seeds } => (format!("campaign, {checker}"), format!("{seeds} seeds")),
         Caught::Test => (row.catcher.describe(), String::from("1 run")),
@@ -96,7 +96,7 @@ fn line(out: &mut impl Write, bug: &Planted, row: &Row, caught: &Caught) -> io::
 }
 
 /// What is planted and not hunted, or hunted and not planted.
-fn unpaired(planted: &[Planted]) -> Vec<String> {
+fn unpaired(planted: &[InjectedBug]) -> Vec<String> {
     let bare = planted.iter().filter(|bug| !ROWS.iter().any(|row| row.bug == bug.name));
     let bare = bare.map(|bug| {
         format!("{} has no row in xtask/src/bugs/table.rs; name the test that detects it", bug.name)

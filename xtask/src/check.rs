@@ -83,7 +83,8 @@ pub fn main_with(arguments: &[String]) -> ExitCode {
         ["bugs", "--only", bug] => plant(Selection::One(bug), &mut io::stdout().lock()),
         ["check", "--list"] => list(&mut io::stdout().lock()).map(|()| true),
         ["proof", only @ ..] if only.len() < 2 => {
-            proof::stories(&Tree::own(), only.first().copied(), &mut io::stdout().lock()).map(|()| true)
+            proof::counterexamples(&Tree::own(), only.first().copied(), &mut io::stdout().lock())
+                .map(|()| true)
         }
         ["bench", "peers", arguments @ ..] => peers(&Tree::own(), arguments),
         ["bench", "growth", arguments @ ..] => growth(&Tree::own(), arguments),
@@ -144,6 +145,6 @@ fn faults(tree: &Tree, shown: &Shown) -> io::Result<bool> {
     let Some(book) = steps::faults::book(tree) else {
         return writeln!(io::stderr(), "testing/faults.md is missing").map(|()| false);
     };
-    let players = steps::faults::players(tree);
-    print_faults(&book, &players, &Results::load(tree), shown, &mut io::stdout().lock())
+    let covering_tests = steps::faults::covering_tests(tree);
+    print_faults(&book, &covering_tests, &Results::load(tree), shown, &mut io::stdout().lock())
 }

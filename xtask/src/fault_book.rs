@@ -62,7 +62,7 @@ pub struct Faults {
 
 /// A test, or an entry of a nightly run, that plays a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Player {
+pub struct CoveringTest {
     /// The file, from the root of the tree.
     pub path: String,
     /// The line of the comment that names the row.
@@ -73,9 +73,9 @@ pub struct Player {
 
 /// Who plays which row, and the comments that could not be read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Players {
+pub struct CoveringTests {
     /// By row.
-    pub by_row: BTreeMap<String, Vec<Player>>,
+    pub by_row: BTreeMap<String, Vec<CoveringTest>>,
     /// What is wrong with the comments.
     pub complaints: Vec<String>,
 }
@@ -118,13 +118,13 @@ pub fn read_faults(text: &str) -> Faults {
             state,
         });
     }
-    let order = order_complaints(&book.rows);
+    let order = numbering_errors(&book.rows);
     book.complaints.extend(order);
     book
 }
 
 /// Rows of a letter follow each other without a gap, from 01.
-fn order_complaints(rows: &[Fault]) -> Vec<String> {
+fn numbering_errors(rows: &[Fault]) -> Vec<String> {
     let mut next: BTreeMap<&str, u32> = BTreeMap::new();
     let mut found = Vec::new();
     for row in rows {
@@ -143,16 +143,16 @@ fn read_state(text: &str) -> Option<State> {
     if text.is_empty() {
         return Some(State::Tested);
     }
-    let (kind, why) = text.split_once(':')?;
-    let why = why.trim();
-    if why.is_empty() {
+    let (kind, reason) = text.split_once(':')?;
+    let reason = reason.trim();
+    if reason.is_empty() {
         return None;
     }
     match kind {
-        "in part" => Some(State::InPart(why.to_owned())),
-        "later" => Some(State::Later(why.to_owned())),
-        "open" => Some(State::Open(why.to_owned())),
-        "by design" => Some(State::ByDesign(why.to_owned())),
+        "in part" => Some(State::InPart(reason.to_owned())),
+        "later" => Some(State::Later(reason.to_owned())),
+        "open" => Some(State::Open(reason.to_owned())),
+        "by design" => Some(State::ByDesign(reason.to_owned())),
         _ => None,
     }
 }
@@ -177,8 +177,8 @@ pub fn tag(comment: &str) -> Option<&str> {
 
 /// The rows that comments of Rust sources name. `sources` are pairs of path and text.
 #[must_use]
-pub fn players_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> Players {
-    let mut players = Players::default();
+pub fn covering_tests_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> CoveringTests {
+    let mut covering_tests = CoveringTests::default();
     for (path, text) in sources {
         let is_rust = path.ends_with(".rs");
         let comments: Vec<Option<String>> = if is_rust {
@@ -190,13 +190,13 @@ pub fn players_in<'a>(sources: impl IntoIterator<Item = (&'a str, &'a str)>) -> 
         let lines: Vec<&str> = text.lines().collect();
         for (index, comment) in comments.iter().enumerate() {
             let Some(list) = comment.as_deref().and_then(tag) else { continue };
-            players.read_tag(path, index, list, &lines);
+            covering_tests.read_tag(path, index, list, &lines);
         }
     }
-    players
+    covering_tests
 }
 
-impl Players {
+impl CoveringTests {
     /// Reads one list of rows, and what stands below it.
     fn read_tag(&mut self, path: &str, index: usize, list: &str, lines: &[&str]) {
         let place = format!("{path}:{}", index + 1);
@@ -210,7 +210,7 @@ impl Players {
         }
         for number in list.split(',').map(str::trim) {
             if is_number(number) {
-                let player = Player { path: path.to_owned(), line: index + 1, name: item.name.clone() };
+                let player = CoveringTest { path: path.to_owned(), line: index + 1, name: item.name.clone() };
                 self.by_row.entry(number.to_owned()).or_default().push(player);
             } else {
                 self.complaints
@@ -280,10 +280,12 @@ fn word(text: &str) -> String {
 /// The book without the excuses that are none any more: a row that is `open` and has a test by now
 /// is tested.
 #[must_use]
-pub fn settled(text: &str, players: &Players) -> String {
+pub fn settled(text: &str, covering_tests: &CoveringTests) -> String {
     let is_settled = |line: &str| {
         let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-        cells.len() == CELLS + 2 && players.by_row.contains_key(cells[1]) && cells[CELLS].starts_with("open:")
+        cells.len() == CELLS + 2
+            && covering_tests.by_row.contains_key(cells[1])
+            && cells[CELLS].starts_with("open:")
     };
     let line_of = |line: &str| {
         let kept = line.rsplitn(3, '|').nth(2).filter(|_| is_settled(line));
@@ -294,9 +296,9 @@ pub fn settled(text: &str, players: &Players) -> String {
 
 /// What is missing between the book and the tests.
 #[must_use]
-pub fn fault_coverage(book: &Faults, players: &Players) -> Vec<String> {
-    let mut complaints = players.complaints.clone();
-    for (number, places) in &players.by_row {
+pub fn fault_coverage(book: &Faults, covering_tests: &CoveringTests) -> Vec<String> {
+    let mut complaints = covering_tests.complaints.clone();
+    for (number, places) in &covering_tests.by_row {
         let is_known = book.rows.iter().any(|row| row.number == *number);
         let strangers = places.iter().filter(|_| !is_known);
         complaints.extend(strangers.map(|player| {
@@ -305,7 +307,7 @@ pub fn fault_coverage(book: &Faults, players: &Players) -> Vec<String> {
     }
     for row in &book.rows {
         let number = &row.number;
-        let place = players.by_row.get(number).and_then(|players| players.first());
+        let place = covering_tests.by_row.get(number).and_then(|covering_tests| covering_tests.first());
         match (&row.state, place) {
             (State::Tested | State::InPart(_), None) => {
                 complaints.push(format!("no test names, in a comment `// {MARK} ...`, {number}"));

@@ -1,7 +1,7 @@
 //! `cargo xtask faults`: prints the fault catalogue, with the tests that cover each fault and their
 //! latest results.
 
-use crate::fault_book::{Fault, Faults, Player, Players, State};
+use crate::fault_book::{CoveringTest, CoveringTests, Fault, Faults, State};
 use crate::results::{Results, TestResult};
 use std::io::{self, Write};
 
@@ -25,14 +25,14 @@ const NEVER: &str = "not run here yet";
 /// When nothing can be written to `out`.
 pub fn print_faults(
     book: &Faults,
-    players: &Players,
+    covering_tests: &CoveringTests,
     results: &Results,
     shown: &Shown,
     out: &mut impl Write,
 ) -> io::Result<bool> {
     let rows: Vec<&Fault> = book.rows.iter().filter(|row| is_shown(row, shown)).collect();
     for row in &rows {
-        let tests = players.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
+        let tests = covering_tests.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
         print_row(row, tests, results, out)?;
         if matches!(shown, Shown::Row(_)) {
             writeln!(out, "     expected: {}\n     measure:  {}", row.expected, row.measure)?;
@@ -43,7 +43,7 @@ pub fn print_faults(
             writeln!(out, "There is no row {number} in testing/faults.md.")?
         }
         Shown::Row(_) => {}
-        Shown::All | Shown::Open => writeln!(out, "{}", sums(book, players, results))?,
+        Shown::All | Shown::Open => writeln!(out, "{}", sums(book, covering_tests, results))?,
     }
     Ok(!rows.is_empty() || *shown == Shown::Open)
 }
@@ -56,22 +56,22 @@ fn is_shown(row: &Fault, shown: &Shown) -> bool {
     }
 }
 
-fn print_row(row: &Fault, tests: &[Player], results: &Results, out: &mut impl Write) -> io::Result<()> {
+fn print_row(row: &Fault, tests: &[CoveringTest], results: &Results, out: &mut impl Write) -> io::Result<()> {
     let state = match &row.state {
         State::Tested => String::new(),
-        State::InPart(why) => format!("   [in part: {why}]"),
-        State::Later(why) => format!("   [later: {why}]"),
-        State::Open(why) => format!("   [open: {why}]"),
-        State::ByDesign(why) => format!("   [by design: {why}]"),
+        State::InPart(reason) => format!("   [in part: {reason}]"),
+        State::Later(reason) => format!("   [later: {reason}]"),
+        State::Open(reason) => format!("   [open: {reason}]"),
+        State::ByDesign(reason) => format!("   [by design: {reason}]"),
     };
     let last = last_result(row, tests, results).map_or(String::new(), |last| format!("   {last}"));
     writeln!(out, "{}  {}{last}{state}", row.number, row.fault)?;
     for test in tests {
-        let said = results.of(test).map_or_else(
+        let output = results.of(test).map_or_else(
             || NEVER.to_owned(),
             |(verdict, dated)| format!("{}, {} at {}", verdict.word(), dated.date, dated.commit),
         );
-        writeln!(out, "     {}: {}   {said}", test.path, test.name)?;
+        writeln!(out, "     {}: {}   {output}", test.path, test.name)?;
     }
     for night in results.nights.get(&row.number).into_iter().flatten() {
         let detail = if night.detail.is_empty() { String::new() } else { format!(": {}", night.detail) };
@@ -82,7 +82,7 @@ fn print_row(row: &Fault, tests: &[Player], results: &Results, out: &mut impl Wr
 
 /// The word on a row: a failure counts before a test that passed, and that before one that was
 /// skipped.
-fn last_result(row: &Fault, tests: &[Player], results: &Results) -> Option<&'static str> {
+fn last_result(row: &Fault, tests: &[CoveringTest], results: &Results) -> Option<&'static str> {
     let nights = results.nights.get(&row.number).into_iter().flatten().map(|night| night.verdict);
     let known: Vec<TestResult> =
         tests.iter().filter_map(|test| results.of(test)).map(|(verdict, _)| verdict).chain(nights).collect();
@@ -99,11 +99,11 @@ fn last_result(row: &Fault, tests: &[Player], results: &Results) -> Option<&'sta
     }
 }
 
-fn sums(book: &Faults, players: &Players, results: &Results) -> String {
+fn sums(book: &Faults, covering_tests: &CoveringTests, results: &Results) -> String {
     let count =
         |is_counted: fn(&State) -> bool| book.rows.iter().filter(|row| is_counted(&row.state)).count();
     let failed = book.rows.iter().filter(|row| {
-        let tests = players.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
+        let tests = covering_tests.by_row.get(&row.number).map(Vec::as_slice).unwrap_or_default();
         last_result(row, tests, results) == Some(TestResult::Failed.word())
     });
     format!(

@@ -69,14 +69,14 @@ struct Outcome {
 pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::Result<bool> {
     let options = match read(arguments) {
         Ok(options) => options,
-        Err(why) => return writeln!(out, "{why}").map(|()| false),
+        Err(reason) => return writeln!(out, "{reason}").map(|()| false),
     };
     let tests = tree.read(TESTS).unwrap_or_default();
     let targets = targets(&tests);
     if let Some((target, file)) = &options.replay {
         return match prepare(tree, &BTreeSet::from([program_of(target)]), out)? {
             Ok(()) => replay(tree, target, file),
-            Err(why) => writeln!(out, "{why}").map(|()| false),
+            Err(reason) => writeln!(out, "{reason}").map(|()| false),
         };
     }
     let chosen: Vec<&Target> = targets
@@ -91,8 +91,8 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
         return writeln!(out, "there is no such target; there are {}", names.join(", ")).map(|()| false);
     }
     let programs = chosen.iter().map(|target| program_of(&target.name)).collect();
-    if let Err(why) = prepare(tree, &programs, out)? {
-        return writeln!(out, "{why}").map(|()| false);
+    if let Err(reason) = prepare(tree, &programs, out)? {
+        return writeln!(out, "{reason}").map(|()| false);
     }
     let mut outcomes = BTreeMap::new();
     for target in chosen {
@@ -222,14 +222,14 @@ fn fuzz(tree: &Tree, target: &Target, options: &Options, out: &mut impl Write) -
         .stderr(Stdio::piped())
         .spawn()?;
     let mut outcome = Outcome::default();
-    let mut said = Vec::new();
+    let mut recent_lines = Vec::new();
     if let Some(stderr) = child.stderr.take() {
-        listen(stderr, target, &mut outcome, &mut said, out)?;
+        listen(stderr, target, &mut outcome, &mut recent_lines, out)?;
     }
     // A program that has tried nothing has found nothing either.
     outcome.is_good = child.wait()?.success() && outcome.crash.is_none() && outcome.executions > 0;
     if !outcome.is_good {
-        writeln!(out, "{}", said.join("\n"))?;
+        writeln!(out, "{}", recent_lines.join("\n"))?;
         let file = outcome.crash.clone().unwrap_or_default();
         writeln!(out, "replay it: cargo xtask fuzz --replay {} {}", target.name, shown(tree, &file))?;
     }
@@ -247,7 +247,7 @@ fn listen(
     stderr: impl io::Read,
     target: &Target,
     outcome: &mut Outcome,
-    said: &mut Vec<String>,
+    recent_lines: &mut Vec<String>,
     out: &mut impl Write,
 ) -> io::Result<()> {
     let mut last = Instant::now();
@@ -268,9 +268,9 @@ fn listen(
             writeln!(out, "{:<15} {line}", target.name)?;
             out.flush()?;
         }
-        said.push(line);
-        if said.len() > SHOWN_LINES {
-            said.remove(0);
+        recent_lines.push(line);
+        if recent_lines.len() > SHOWN_LINES {
+            recent_lines.remove(0);
         }
     }
     Ok(())

@@ -47,7 +47,8 @@ pub use arrows::{Package, violations};
 pub use check::main_with;
 pub use dependencies::{Dependency, Rules, any_version, foreign_sources, read_dependencies};
 pub use fault_book::{
-    Fault, Faults, Player, Players, State, fault_coverage, players_in, read_faults, settled, tag,
+    CoveringTest, CoveringTests, Fault, Faults, State, covering_tests_in, fault_coverage, read_faults,
+    settled, tag,
 };
 pub use faults::{Shown, print_faults};
 pub use folders::{forbidden_imports, paths_in};
@@ -60,8 +61,10 @@ pub use nightly::judges_coverage;
 pub use programs::{Program, programs_in};
 pub use quick::folders_of;
 pub use report::{Report, Totals};
-pub use results::{Dated, Night, Outcome, Results, TestResult, libtest_results, page_results, spec_results};
-pub use rule_book::{Book, Citations, cited_in, coverage, read_book, unknown};
+pub use results::{
+    Dated, NightlyResult, Outcome, Results, TestResult, libtest_results, page_results, spec_results,
+};
+pub use rule_book::{Book, Citations, cited_in, coverage, read_rules, unknown};
 pub use rust_source::{Function, Line, functions, lines};
 pub use scenario_book::{Scenarios, read_scenarios, scenario_coverage, scenarios_in};
 pub use steps::{purity, tests, tidy};

@@ -50,7 +50,7 @@ pub(crate) fn run_with(
 }
 
 /// The same for work that only computes: it takes what processor time others leave.
-pub(crate) fn run_behind(
+pub(crate) fn run_low_priority(
     folder: &Path,
     program: &str,
     arguments: &[&str],

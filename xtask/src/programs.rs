@@ -45,7 +45,7 @@ impl Program {
 /// What a program said, and how long it took.
 pub(crate) struct ProgramRun {
     pub(crate) program: Program,
-    pub(crate) said: io::Result<Finished>,
+    pub(crate) output: io::Result<Finished>,
     pub(crate) seconds: f64,
 }
 
@@ -89,7 +89,7 @@ pub(crate) struct Schedule {
 }
 
 /// Runs these programs, and hands each to `ended`. Gives back those that did not begin in time.
-pub(crate) fn play(
+pub(crate) fn run_programs(
     tree: &Tree,
     mut programs: Vec<Program>,
     pace: Schedule,
@@ -122,9 +122,10 @@ pub(crate) fn play(
                     // As Cargo has it for them; else it would be that of this program.
                     let folder = program.folder.to_string_lossy().into_owned();
                     let environment = [environment, &[("CARGO_MANIFEST_DIR", folder.as_str())]].concat();
-                    let said = run_with(&program.folder, "sh", &["-c", WITH_ALL_FILES, &path], &environment);
+                    let output =
+                        run_with(&program.folder, "sh", &["-c", WITH_ALL_FILES, &path], &environment);
                     // Whoever counts is there until all have ended.
-                    let _ = done.send(ProgramRun { program, said, seconds: start.elapsed().as_secs_f64() });
+                    let _ = done.send(ProgramRun { program, output, seconds: start.elapsed().as_secs_f64() });
                 }
             });
         }

@@ -8,7 +8,7 @@ mod term;
 mod z3;
 
 use crate::report::Report;
-use crate::rule_book::{PROTOCOL_BOOK, read_book};
+use crate::rule_book::{PROTOCOL_RULES, read_rules};
 use crate::tree::Tree;
 use model::Model;
 use std::io::{self, Write};
@@ -22,15 +22,15 @@ const QUORUMS: &str = "testing/proof/quorums.smt2";
 pub(crate) fn run(tree: &Tree) -> Report {
     match Z3::install(tree) {
         Ok(z3) => check(tree, &z3).unwrap_or_else(Report::one_failed),
-        Err(why) => Report::one_skipped(why),
+        Err(reason) => Report::one_skipped(reason),
     }
 }
 
 fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
     let (model, mut report) = (read(tree)?, Report::default());
-    let book = read_book(&tree.read(PROTOCOL_BOOK).unwrap_or_default());
+    let book = read_rules(&tree.read(PROTOCOL_RULES).unwrap_or_default());
     let unknown = model.rules.iter().filter(|rule| !book.rules.contains_key(*rule));
-    report.check(unknown.map(|rule| format!("{MODEL} cites {rule}, which {PROTOCOL_BOOK} lacks")).collect());
+    report.check(unknown.map(|rule| format!("{MODEL} cites {rule}, which {PROTOCOL_RULES} lacks")).collect());
     let sizes = z3.ask(&tree.read(QUORUMS).ok_or(format!("{QUORUMS} is missing"))?)?;
     let mut verdicts = induction::prove(z3, &model)?;
     verdicts.extend(sizes.iter().map(|answer| (QUORUMS.to_owned(), answer.word().to_owned())));
@@ -60,7 +60,7 @@ fn check(tree: &Tree, z3: &Z3) -> Result<Report, String> {
 }
 
 /// `cargo xtask proof [MISTAKE]`: the shortest runs in which mistakes break safety.
-pub(crate) fn stories(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn counterexamples(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> io::Result<()> {
     let (model, z3) = (read(tree).map_err(io::Error::other)?, Z3::install(tree).map_err(io::Error::other)?);
     let names: Vec<&str> = model.mistakes.iter().map(|(name, _)| name.as_str()).collect();
     if only.is_some_and(|name| !names.contains(&name)) {
@@ -78,7 +78,7 @@ pub(crate) fn stories(tree: &Tree, only: Option<&str>, out: &mut impl Write) -> 
 
 fn read(tree: &Tree) -> Result<Model, String> {
     Model::read(&tree.read(MODEL).ok_or(format!("{MODEL} is missing"))?)
-        .map_err(|why| format!("{MODEL}, {why}"))
+        .map_err(|reason| format!("{MODEL}, {reason}"))
 }
 
 fn safety(model: &Model) -> Vec<&Term> {

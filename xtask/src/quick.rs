@@ -5,7 +5,7 @@ use crate::process::{cargo, run};
 use crate::programs::{self, Program, Schedule};
 use crate::report::Report;
 use crate::steps::clippy::clippy;
-use crate::steps::tests::play;
+use crate::steps::tests::run_programs;
 use crate::tree::Tree;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -22,7 +22,7 @@ pub(crate) fn check(tree: &Tree) -> Report {
     let until = Some(Instant::now() + TIME_LIMIT);
     let (crates, selection) = match changed(tree).and_then(|paths| tests_of(tree, &folders_of(&paths))) {
         Ok(found) => found,
-        Err(why) => return Report::one_failed(why),
+        Err(reason) => return Report::one_failed(reason),
     };
     let selection: Vec<&str> = selection.iter().map(String::as_str).collect();
     // The whole workspace is selected, so that nothing is built anew for other features.
@@ -35,9 +35,9 @@ pub(crate) fn check(tree: &Tree) -> Report {
         match programs::build(tree, &selection) {
             Ok(programs) => {
                 let programs = programs.into_iter().filter(is_changed).collect();
-                report.add(play(tree, "quick", programs, Schedule { at_a_time: 2, until }));
+                report.add(run_programs(tree, "quick", programs, Schedule { at_a_time: 2, until }));
             }
-            Err(why) => report.failures.push(why),
+            Err(reason) => report.failures.push(reason),
         }
     }
     report

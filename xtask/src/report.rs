@@ -31,8 +31,8 @@ impl Report {
 
     /// A report of one check that could not be made here.
     #[must_use]
-    pub fn one_skipped(why: impl Into<String>) -> Self {
-        Self { skipped: vec![why.into()], ..Self::default() }
+    pub fn one_skipped(reason: impl Into<String>) -> Self {
+        Self { skipped: vec![reason.into()], ..Self::default() }
     }
 
     /// One check: passed when `complaints` is empty, else each complaint is a failure of its own.

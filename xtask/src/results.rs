@@ -1,7 +1,7 @@
 //! Stores the latest result of each test. `cargo xtask check` writes the results, and `cargo xtask
 //! faults` reads them.
 
-use crate::fault_book::{Player, with_prefix};
+use crate::fault_book::{CoveringTest, with_prefix};
 use crate::process;
 use crate::tree::Tree;
 use serde_json::{Value, json};
@@ -69,7 +69,7 @@ pub struct Dated {
 
 /// What a nightly command found about one row.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Night {
+pub struct NightlyResult {
     /// The day, as the command wrote it.
     pub date: String,
     /// What was run.
@@ -86,7 +86,7 @@ pub struct Results {
     /// By the part of the gate that ran them.
     pub parts: BTreeMap<String, Dated>,
     /// By row.
-    pub nights: BTreeMap<String, Vec<Night>>,
+    pub nights: BTreeMap<String, Vec<NightlyResult>>,
 }
 
 impl Results {
@@ -136,7 +136,7 @@ impl Results {
         for (row, found) in rows {
             let Some(verdict) = found["result"].as_str().and_then(TestResult::of) else { continue };
             let test = found["test"].as_str().or(value["command"].as_str()).unwrap_or_default();
-            self.nights.entry(with_prefix(row)).or_default().push(Night {
+            self.nights.entry(with_prefix(row)).or_default().push(NightlyResult {
                 date: text_of(found.get("date").unwrap_or(&value["date"])),
                 test: test.to_owned(),
                 verdict,
@@ -148,7 +148,7 @@ impl Results {
     /// What became of a test when it last ran: the worst of all that bear its name, and the day and
     /// commit.
     #[must_use]
-    pub fn of(&self, player: &Player) -> Option<(TestResult, &Dated)> {
+    pub fn of(&self, player: &CoveringTest) -> Option<(TestResult, &Dated)> {
         let found = self.parts.values().flat_map(|dated| {
             dated.tests.iter().filter(|test| is_same(player, test)).map(move |test| (test.verdict, dated))
         });
@@ -161,7 +161,7 @@ fn text_of(value: &Value) -> String {
 }
 
 /// Whether a runner's words mean the test that a comment stands above.
-fn is_same(player: &Player, test: &Outcome) -> bool {
+fn is_same(player: &CoveringTest, test: &Outcome) -> bool {
     if !player.path.ends_with(".rs") {
         let fits = match player.name.split_once(VALUE_OPENS) {
             Some((before, rest)) => {
@@ -174,8 +174,8 @@ fn is_same(player: &Player, test: &Outcome) -> bool {
     }
     let (module, name) = test.name.rsplit_once("::").unwrap_or(("", &test.name));
     let file = player.path.rsplit('/').next().unwrap_or_default().trim_end_matches(".rs");
-    let is_there = player.path.ends_with(&test.target) || module.rsplit("::").next() == Some(file);
-    name == player.name && is_there
+    let is_present = player.path.ends_with(&test.target) || module.rsplit("::").next() == Some(file);
+    name == player.name && is_present
 }
 
 /// Keeps what became of the tests of one part of the gate. What other parts have left there stays.

@@ -9,17 +9,17 @@ use std::collections::{BTreeMap, BTreeSet};
 const LETTERS: &str = "QMNVTDCERPXWBGH";
 
 /// The protocol's rules.
-pub(crate) const PROTOCOL_BOOK: &str = "docs/reference/protocol-rules.md";
+pub(crate) const PROTOCOL_RULES: &str = "docs/reference/protocol-rules.md";
 /// The chat's rules, which have the letter G.
-pub(crate) const CHAT_BOOK: &str = "docs/reference/chat.md";
+pub(crate) const CHAT_RULES: &str = "docs/reference/chat.md";
 
 /// The book in which a rule of this number belongs.
-pub(crate) fn book_of(number: &str) -> &'static str {
-    if number.starts_with('G') { CHAT_BOOK } else { PROTOCOL_BOOK }
+pub(crate) fn rules_document_of(number: &str) -> &'static str {
+    if number.starts_with('G') { CHAT_RULES } else { PROTOCOL_RULES }
 }
 
 /// The most digits that a rule's number has; `P256` and the like are no rules.
-const MOST_DIGITS: usize = 2;
+const MAX_DIGITS: usize = 2;
 
 /// The rules of the book.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,7 +36,7 @@ pub type Citations = BTreeMap<String, String>;
 /// Reads the book. A rule is a list item `- **V3** text`; any other number in the text must be one
 /// of these.
 #[must_use]
-pub fn read_book(text: &str) -> Book {
+pub fn read_rules(text: &str) -> Book {
     let mut book = Book::default();
     for (index, line) in text.lines().enumerate() {
         let Some(rest) = line.strip_prefix("- **") else { continue };
@@ -89,7 +89,9 @@ pub fn coverage(book: &Book, code: &Citations, tests: &Citations) -> Vec<String>
 pub fn unknown(book: &Book, citations: &Citations) -> Vec<String> {
     let strangers = citations.iter().filter(|(number, _)| !book.rules.contains_key(*number));
     strangers
-        .map(|(number, place)| format!("{place} cites {number}, which {} does not have", book_of(number)))
+        .map(|(number, place)| {
+            format!("{place} cites {number}, which {} does not have", rules_document_of(number))
+        })
         .collect()
 }
 
@@ -113,7 +115,7 @@ fn is_number(word: &str) -> bool {
     let letter_fits = characters.next().is_some_and(|letter| LETTERS.contains(letter));
     let digits = characters.as_str();
     letter_fits
-        && (1..=MOST_DIGITS).contains(&digits.len())
+        && (1..=MAX_DIGITS).contains(&digits.len())
         && digits.bytes().all(|digit| digit.is_ascii_digit())
         && !digits.starts_with('0')
 }

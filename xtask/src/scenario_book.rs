@@ -31,8 +31,8 @@ pub fn read_scenarios(text: &str) -> Scenarios {
                 book.complaints.push(format!("line {place}: scenario {number} is listed twice"));
             }
         } else if let Some((number, what)) = item(line) {
-            let (kind, why) = what.split_once(':').unwrap_or((what, ""));
-            if why.trim().is_empty() || !matches!(kind, "later" | "in part") {
+            let (kind, reason) = what.split_once(':').unwrap_or((what, ""));
+            if reason.trim().is_empty() || !matches!(kind, "later" | "in part") {
                 book.complaints.push(format!(
                     "line {place}: write `- Scenario {number} later: why` or `- Scenario {number} in part: why`"
                 ));

@@ -15,9 +15,9 @@ const COUNT: &str = "1000000";
 /// The row that all of them play.
 const ROW: &str = "F-P12";
 /// What a test says when it has tried all of its schedules.
-const WELL: &str = " schedules, none failed";
+const PASSED_MARK: &str = " schedules, none failed";
 /// What a test says when one of them failed.
-const BADLY: &str = ": failed under schedule ";
+const FAILED_MARK: &str = ": failed under schedule ";
 
 const USAGE: &str = "cargo xtask schedules [--count N] [--seed S] [--only TEST]";
 
@@ -50,10 +50,10 @@ pub(crate) fn run(tree: &Tree, arguments: &[&str], out: &mut impl Write) -> io::
     let (mut well, mut badly) = (0u64, Vec::new());
     for line in child.stdout.take().into_iter().flat_map(|stdout| BufReader::new(stdout).lines()) {
         let line = line?;
-        if line.ends_with(WELL) {
+        if line.ends_with(PASSED_MARK) {
             well += 1;
             writeln!(out, "{}", line.rsplit(" ... ").next().unwrap_or(&line))?;
-        } else if line.contains(BADLY) {
+        } else if line.contains(FAILED_MARK) {
             badly.push(line.rsplit(" ... ").next().unwrap_or(&line).to_owned());
             writeln!(out, "{line}")?;
         } else if line.starts_with("OUTVOTE_SCHEDULE=") {

@@ -131,9 +131,9 @@ pub async fn run(
                     is_out: false,
                 });
             }
-            Err(why) => {
-                say(&format!("skipped {}: {why}", system.about.name));
-                skipped.push(Skipped::new(&system, why.to_string()));
+            Err(reason) => {
+                say(&format!("skipped {}: {reason}", system.about.name));
+                skipped.push(Skipped::new(&system, reason.to_string()));
             }
         }
     }
@@ -152,8 +152,8 @@ pub async fn run(
     }
     let mut rows = Vec::new();
     for one in ready {
-        if let Some(why) = one.trouble {
-            skipped.push(Skipped::new(&one.system, why));
+        if let Some(reason) = one.trouble {
+            skipped.push(Skipped::new(&one.system, reason));
         }
         if !one.rounds.is_empty() {
             rows.push(Row::new(&one.system, one.version, one.rounds));
@@ -185,11 +185,11 @@ impl Campaign<'_> {
         let (plan, about) = (self.plan, &one.system.about);
         let turn = SystemRun::of(plan.table, about, share);
         if one.is_out || turn.loads() == 0 {
-            return self.progress.leave_out(turn.loads());
+            return self.progress.skip(turn.loads());
         }
         let place = format!("round {number} of {}, {}, {}", plan.rounds, machine(share), about.name);
-        let tell = |loads: usize, words: &str| self.progress.tell(loads, &format!("{place}: {words}"));
-        let say = |words: &str| tell(0, words);
+        let notify = |loads: usize, words: &str| self.progress.report(loads, &format!("{place}: {words}"));
+        let say = |words: &str| report(0, words);
         let folder =
             self.ground.folder.join(format!("{}-{number}-{}", about.name, share.unwrap_or_default()));
         let mut driver = match (one.system.kind, &one.programs) {
@@ -213,9 +213,9 @@ impl Campaign<'_> {
             (Kind::Foreign(_), None) => unreachable!("whatever is not ours was got with its programs"),
         };
         let (round, failures) = match (fresh(&folder), turn) {
-            (Err(why), _) => (None, vec![why.to_string()]),
-            (Ok(()), SystemRun::Row) => row(&mut driver, &tell).await,
-            (Ok(()), SystemRun::Works(works)) => points(&mut driver, share, works, &tell).await,
+            (Err(reason), _) => (None, vec![reason.to_string()]),
+            (Ok(()), SystemRun::Row) => row(&mut driver, &notify).await,
+            (Ok(()), SystemRun::Works(works)) => points(&mut driver, share, works, &notify).await,
         };
         drop(driver);
         one.is_out = share.is_none() && round.is_none();
@@ -234,7 +234,7 @@ impl Campaign<'_> {
 /// What a turn measured, if anything, and what failed.
 type Outcome = (Option<Round>, Vec<String>);
 
-async fn row(driver: &mut Driver<'_>, tell: &dyn Fn(usize, &str)) -> Outcome {
+async fn row(driver: &mut Driver<'_>, notify: &dyn Fn(usize, &str)) -> Outcome {
     match driver.round().await {
         Ok(round) => {
             let words = format!(
@@ -244,12 +244,12 @@ async fn row(driver: &mut Driver<'_>, tell: &dyn Fn(usize, &str)) -> Outcome {
                 round.steady.latency_ms.p99,
                 round.failovers_ms
             );
-            tell(LOADS_OF_A_ROW, &words);
+            report(LOADS_OF_A_ROW, &words);
             (Some(round), Vec::new())
         }
-        Err(why) => {
-            tell(LOADS_OF_A_ROW, &format!("failed: {why}"));
-            (None, vec![why.to_string()])
+        Err(reason) => {
+            report(LOADS_OF_A_ROW, &format!("failed: {reason}"));
+            (None, vec![reason.to_string()])
         }
     }
 }
@@ -258,18 +258,18 @@ async fn points(
     driver: &mut Driver<'_>,
     share: CpuShare,
     works: Vec<Workload>,
-    tell: &dyn Fn(usize, &str),
+    notify: &dyn Fn(usize, &str),
 ) -> Outcome {
     let (mut points, mut failures) = (Vec::new(), Vec::new());
     for work in works {
         let what = work.to_text();
         if failures.len() >= FAILURES_MAX {
-            tell(1, &format!("{what}: left out"));
+            report(1, &format!("{what}: left out"));
             continue;
         }
         match driver.work(work).await {
             Ok(measure) => {
-                tell(
+                report(
                     1,
                     &format!(
                         "{what}: {:.0} a second, p50 {:.2} ms",
@@ -278,9 +278,9 @@ async fn points(
                 );
                 points.push(Point { share, work, measure });
             }
-            Err(why) => {
-                tell(1, &format!("{what}: failed: {why}"));
-                failures.push(format!("{}, {what}: {why}", machine(share)));
+            Err(reason) => {
+                report(1, &format!("{what}: failed: {reason}"));
+                failures.push(format!("{}, {what}: {reason}", machine(share)));
             }
         }
     }

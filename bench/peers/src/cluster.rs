@@ -92,7 +92,7 @@ impl Cluster {
         for (process, member) in self.processes.iter_mut().zip(&self.members) {
             if let Some(status) = process.ended() {
                 let program = member.program.display().to_string();
-                let why = format!("ended ({status}): {}", last_log_line(&process.said()));
+                let why = format!("ended ({status}): {}", last_log_line(&process.log_text()));
                 return Err(PeerError::Program { program, why });
             }
         }

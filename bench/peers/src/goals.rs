@@ -53,7 +53,7 @@ impl Goal {
     pub fn allowed(&self) -> String {
         match self.bound {
             Bound::AtLeast(least) => format!("at least {least}{}", self.unit),
-            Bound::AtMost(most) => format!("at most {most}{}", self.unit),
+            Bound::AtMost(max) => format!("at most {max}{}", self.unit),
         }
     }
 
@@ -105,7 +105,7 @@ pub fn goals(rows: &[Row]) -> Vec<Goal> {
     let goal = |((what, unit, bound), (measured, byzantine)): (_, (Option<f64>, _))| {
         let is_met = measured.map(|measured| match bound {
             Bound::AtLeast(least) => measured >= least,
-            Bound::AtMost(most) => measured <= most,
+            Bound::AtMost(max) => measured <= max,
         });
         Goal { what, unit, bound, measured, is_met, byzantine }
     };

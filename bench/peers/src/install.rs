@@ -84,9 +84,9 @@ impl Tools {
         let folder = self.folder.join(format!("etcd-{ETCD_VERSION}"));
         let path = folder.join("etcd");
         if !path.is_file() {
-            build_etcd(&folder).map_err(|why| PeerError::Missing {
+            build_etcd(&folder).map_err(|reason| PeerError::Missing {
                 program: "etcd",
-                why: format!("{why}; it takes Go, which builds {ETCD_MODULE}"),
+                why: format!("{reason}; it takes Go, which builds {ETCD_MODULE}"),
             })?;
         }
         let version = first_line(&path, "--version").replace("etcd Version: ", "");
@@ -103,9 +103,9 @@ impl Tools {
         if !path.is_file() {
             let command = format!("{COMETBFT}@v{COMETBFT_VERSION}");
             let built = done(Command::new("go").args(["install", &command]).env("GOBIN", &bin));
-            built.map_err(|why| PeerError::Missing {
+            built.map_err(|reason| PeerError::Missing {
                 program: "CometBFT",
-                why: format!("{why}; it takes Go, which `go install {command}` needs"),
+                why: format!("{reason}; it takes Go, which `go install {command}` needs"),
             })?;
         }
         // Its own word for it lags behind its module's.

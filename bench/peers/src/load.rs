@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use crate::error::PeerError;
 use crate::plan::{PAYLOAD_BYTES, Plan};
-use crate::processes::{answer_of, tied};
+use crate::processes::{output_of, tied};
 use crate::statistics::Measurement;
 use crate::workload::Reads;
 use serde_json::Value;
@@ -80,7 +80,7 @@ pub(crate) async fn load(
             command.args((reads == Reads::Agreed).then_some("--serializable"));
         }
     }
-    let answer = answer_of(program, command, folder, warm_up + measured + PATIENCE).await;
+    let answer = output_of(program, command, folder, warm_up + measured + PATIENCE).await;
     cluster.check()?;
     Measurement::read(&parsed(&answer?)?)
 }
@@ -97,7 +97,7 @@ pub(crate) async fn kill_leader(
 ) -> Result<f64, PeerError> {
     let mut command = command(program, cluster, shape);
     command.args(["--kill", &cluster.pids()]);
-    let answer = parsed(&answer_of(program, command, folder, PATIENCE).await?)?;
+    let answer = parsed(&output_of(program, command, folder, PATIENCE).await?)?;
     let unknown = || PeerError::Program { program: "load".into(), why: format!("says {answer}") };
     let leader = answer["leader"].as_u64().and_then(|leader| usize::try_from(leader).ok());
     cluster.start_again(leader.ok_or_else(unknown)?)?;

@@ -89,7 +89,7 @@ fn main() -> ExitCode {
             ExitCode::from(ENDED_BY_SIGNAL)
         }
         Err(error) => {
-            say(&error.to_string());
+            print_line(&error.to_string());
             ExitCode::FAILURE
         }
     }
@@ -108,8 +108,8 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
         _ => Table::Systems,
     };
     plan.shares = plan.table.shares();
-    if let Err(why) = ControlGroup::share("probe", 100) {
-        say(&format!("equal CPU limits are not measured: {why}"));
+    if let Err(reason) = ControlGroup::share("probe", 100) {
+        print_line(&format!("equal CPU limits are not measured: {reason}"));
         plan.shares.clear();
     }
     plan.rounds = arguments.rounds.unwrap_or(plan.rounds).max(1);
@@ -121,7 +121,7 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
         tools: Tools { folder: arguments.tools.clone(), sources: arguments.sources.clone() },
         folder: folder.into(),
     };
-    let found = run(&ground, &plan, &say).await?;
+    let found = run(&ground, &plan, &print_line).await?;
     let is_whole = found.1.is_empty();
     let report = PeersReport::new(&plan, found, host(), command(arguments), today());
     let words = match arguments.output {
@@ -135,13 +135,13 @@ async fn measure(arguments: &Arguments, folder: &Path) -> Result<(), PeerError> 
     }
     if let Some(docs) = arguments.docs.as_deref().filter(|_| is_for_the_page(arguments)) {
         page::write(&report, docs)?;
-        say(&format!("wrote {}", docs.join("reference/benchmarks.md").display()));
+        print_line(&format!("wrote {}", docs.join("reference/benchmarks.md").display()));
     }
     if is_whole {
         // What cannot be removed lies in the target folder.
         let _ = std::fs::remove_dir_all(folder);
     } else {
-        say(&format!("what failed is kept in {}", folder.display()));
+        print_line(&format!("what failed is kept in {}", folder.display()));
     }
     Ok(())
 }
@@ -169,7 +169,7 @@ fn command(arguments: &Arguments) -> String {
     words
 }
 
-fn say(line: &str) {
+fn print_line(line: &str) {
     // The terminal may be gone.
     let _ = writeln!(std::io::stderr(), "{line}");
 }

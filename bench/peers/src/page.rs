@@ -75,8 +75,8 @@ fn goals(report: &PeersReport) -> String {
 
 /// A table, its drawing, and how both were made.
 fn beside_etcd(report: &PeersReport, table: &str) -> String {
-    let made = format!("{}. Made on {} by `{}`.", report.host, report.date, report.command);
-    format!("{table}{}\n{}\n{}", shown(report), wrap_text(&made, ""), lacking(report))
+    let provenance = format!("{}. Made on {} by `{}`.", report.host, report.date, report.command);
+    format!("{table}{}\n{}\n{}", shown(report), wrap_text(&provenance, ""), not_measured(report))
 }
 
 fn shown(report: &PeersReport) -> String {
@@ -84,7 +84,7 @@ fn shown(report: &PeersReport) -> String {
 }
 
 /// What was not measured, and why.
-fn lacking(report: &PeersReport) -> String {
+fn not_measured(report: &PeersReport) -> String {
     let mut text = String::new();
     if report.shares.is_empty() {
         text += "\nThis host gives no control groups, so equal CPU limits were not measured.\n";
@@ -139,10 +139,10 @@ fn systems(report: &PeersReport) -> String {
             .map(|row| format!("`{}`, {} {}: {}.", row.name, row.system, row.version, row.client)),
     );
     text += &list(report.rows.iter().filter_map(|row| {
-        let remark = row.rounds.iter().find_map(|round| round.remark.as_ref())?;
-        Some(format!("`{}`, {}.", row.name, cell(&without_folders(remark))))
+        let note = row.rounds.iter().find_map(|round| round.remark.as_ref())?;
+        Some(format!("`{}`, {}.", row.name, cell(&without_folders(note))))
     }));
-    text += &lacking(report);
+    text += &not_measured(report);
     text.trim_end().to_owned() + "\n"
 }
 

@@ -27,13 +27,13 @@ pub(crate) fn bars(
 ) -> String {
     let rows: Vec<(&Row, f64)> =
         report.rows.iter().filter_map(|row| Some((row, pick(row).filter(|value| *value > 0.0)?))).collect();
-    let most = rows.iter().map(|(_, value)| *value).fold(f64::MIN_POSITIVE, f64::max);
+    let max = rows.iter().map(|(_, value)| *value).fold(f64::MIN_POSITIVE, f64::max);
     let mut svg = Svg::new(LEFT + LENGTH + 120.0, 44.0 + BAR * rows.len() as f64);
     svg.text((10.0, 20.0), 14.0, Anchor::Start, title);
     for (number, (row, value)) in rows.iter().enumerate() {
         let top = 34.0 + BAR * number as f64;
         let fill = if row.system == "Outvote" { OURS } else { OTHERS };
-        let length = (LENGTH * value / most).max(1.0);
+        let length = (LENGTH * value / max).max(1.0);
         svg.text((LEFT - 8.0, top + 14.0), 12.0, Anchor::End, &row.short_name());
         svg.rectangle((LEFT, top + 2.0), (length, BAR - 8.0), fill);
         svg.text(

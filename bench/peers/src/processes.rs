@@ -47,7 +47,7 @@ pub(crate) fn start(command: Command, log: &Path) -> Result<Process, PeerError> 
 ///
 /// # Errors
 /// When it fails or takes too long: its last words.
-pub(crate) async fn answer_of(
+pub(crate) async fn output_of(
     program: &Path,
     command: Command,
     folder: &Path,
@@ -57,7 +57,7 @@ pub(crate) async fn answer_of(
     std::fs::write(&log, "").map_err(|source| PeerError::File { path: log.clone(), source })?;
     let mut process = GracefulProcess(start(command, &log)?);
     let status = process.0.end(patience).await;
-    let words = process.0.said();
+    let words = process.0.log_text();
     let how = match status {
         Some(status) if status.success() => return Ok(words),
         Some(status) => status.to_string(),

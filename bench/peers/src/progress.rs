@@ -20,13 +20,13 @@ impl<'a> Progress<'a> {
     }
 
     /// So many will not be tried.
-    pub(crate) fn leave_out(&self, loads: usize) {
+    pub(crate) fn skip(&self, loads: usize) {
         self.left.set(self.left.get().saturating_sub(loads));
     }
 
     /// So many were tried, with this outcome.
-    pub(crate) fn tell(&self, loads: usize, words: &str) {
-        self.leave_out(loads);
+    pub(crate) fn report(&self, loads: usize, words: &str) {
+        self.skip(loads);
         self.done.set(self.done.get() + loads);
         let each = self.begun.elapsed().as_secs_f64() / self.done.get().max(1) as f64;
         let seconds = (each * self.left.get() as f64) as u64;

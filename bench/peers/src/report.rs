@@ -225,7 +225,7 @@ impl PeersReport {
     #[must_use]
     pub fn to_text(&self) -> String {
         let mut words = match self.table {
-            Table::Systems => self.systems_in_words() + "\n" + &tables::rivals(self),
+            Table::Systems => self.describe_systems() + "\n" + &tables::rivals(self),
             Table::Ladder => tables::ladder(self),
             Table::Reads => tables::reads(self),
         };
@@ -235,7 +235,7 @@ impl PeersReport {
         words.trim_end().to_owned()
     }
 
-    fn systems_in_words(&self) -> String {
+    fn describe_systems(&self) -> String {
         let mut words = format!(
             "{:<20} {:>7} {:>10} {:>12} {:>12} {:>12}  switched off\n",
             "system", "members", "ops/s", "one, p50 ms", "70 %, p99 ms", "failover ms"
@@ -253,7 +253,7 @@ impl PeersReport {
             );
         }
         let ratios = self.ratios_to_etcd;
-        let told = |name: &str, value: Option<f64>| {
+        let describe = |name: &str, value: Option<f64>| {
             value.map_or_else(String::new, |value| format!("  {name} {value:.2}"))
         };
         for goal in &self.goals {
@@ -261,11 +261,11 @@ impl PeersReport {
             words += &format!("{:<58} {found:<24} {}\n", goal.what, goal.verdict());
         }
         words += "four byzantine replicas by etcd with three members:";
-        words += &told("signed each", ratios.signed_each);
-        words += &told("envelope of 50", ratios.envelope_50);
-        words += &told("p50 of one in flight", ratios.p50_one_in_flight);
-        words += &told("p99 at 70 %", ratios.p99_at_70_percent);
-        words += &told("failover", ratios.failover);
+        words += &describe("signed each", ratios.signed_each);
+        words += &describe("envelope of 50", ratios.envelope_50);
+        words += &describe("p50 of one in flight", ratios.p50_one_in_flight);
+        words += &describe("p99 at 70 %", ratios.p99_at_70_percent);
+        words += &describe("failover", ratios.failover);
         words
     }
 }

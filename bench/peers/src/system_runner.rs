@@ -55,8 +55,8 @@ impl SystemRunner<'_> {
     async fn measure(&mut self, clients: usize, besides: ExtraLoad) -> Result<Measurement, PeerError> {
         let shape = LoadProfile { clients, ..self.foreign.saturating };
         let first = self.once(shape, besides).await;
-        let Err(why) = first else { return first };
-        (self.say)(&format!("started again, since it did not serve: {why}"));
+        let Err(reason) = first else { return first };
+        (self.say)(&format!("started again, since it did not serve: {reason}"));
         self.once(shape, besides).await
     }
 
@@ -78,7 +78,7 @@ impl SystemRunner<'_> {
         let mut measured = Round { saturated, one_in_flight, ..Round::default() };
         match self.measure(self.foreign.saturating.clients, even).await {
             Ok(steady) => measured.steady = steady,
-            Err(why) => measured.remark = Some(format!("at 70 %: {why}")),
+            Err(reason) => measured.remark = Some(format!("at 70 %: {reason}")),
         }
         let mut cluster = self.start()?;
         for kill in 0..self.plan.kills {
@@ -88,8 +88,8 @@ impl SystemRunner<'_> {
             match kill_leader(self.load, &mut cluster, self.foreign.saturating, self.folder).await {
                 Ok(ms) => measured.failovers_ms.push(ms),
                 // What it does with all members alive stands all the same.
-                Err(why) => {
-                    measured.remark = Some(format!("after the kill of its leader: {why}"));
+                Err(reason) => {
+                    measured.remark = Some(format!("after the kill of its leader: {reason}"));
                     break;
                 }
             }

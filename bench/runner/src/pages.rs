@@ -34,7 +34,7 @@ const REST: &str = "is about as long as what people write to each other";
 const REPLICA: usize = 0;
 /// How long is waited for the last messages.
 const LAST_MESSAGES: Duration = Duration::from_secs(5);
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Which stream pages hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -203,19 +203,19 @@ pub(crate) async fn measure(
     let (seen, answered) = (Arc::new(Recorder::new(from, until)), Arc::new(Recorder::new(from, until)));
     let (mut looking, mut writing) = (LoadGenerator::default(), LoadGenerator::default());
     for stream in streams {
-        looking.add(look(stream, reading, Arc::clone(&sent), Arc::clone(&seen)));
+        looking.add(watch(stream, reading, Arc::clone(&sent), Arc::clone(&seen)));
     }
     meanwhile(&mut looking);
     let schedules = loops::open(PEOPLE, plan.rate as f64, move |intended| intended >= until)?;
     for ((person, _), schedule) in people.iter().cloned().zip(schedules) {
         writing.add(write(person, phrases, schedule, Arc::clone(&sent), Arc::clone(&answered)));
     }
-    looking.go_on(plan.warm_up).await?;
+    looking.run_for(plan.warm_up).await?;
     let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
     let looked_at_before = Usage::of(cluster.pid(REPLICA));
     let mut rss_most = rss_before;
     while Instant::now() < until {
-        looking.go_on(until.saturating_duration_since(Instant::now()).min(LOOK_EVERY)).await?;
+        looking.run_for(until.saturating_duration_since(Instant::now()).min(POLL_INTERVAL)).await?;
         cluster.check()?;
         rss_most = rss_most.max(rss_mib(cluster));
         progress(&format!("{} messages sent", answered.count()));
@@ -226,7 +226,7 @@ pub(crate) async fn measure(
     let (sent, end) = (answered.timed(), Instant::now() + LAST_MESSAGES);
     let expected = sent * plan.pages as u64;
     while seen.timed() < expected && Instant::now() < end {
-        looking.go_on(Duration::from_millis(10)).await?;
+        looking.run_for(Duration::from_millis(10)).await?;
     }
     let report = PagesReport {
         n: cluster.n(),
@@ -270,11 +270,13 @@ pub(crate) async fn people(
         (person.clone(), key.public_key(), format!("person-{number}"))
     });
     let (home, named) = (cluster.files.home(REPLICA), named.collect::<Vec<_>>());
-    (phrases.let_in)(&home, &named).await.map_err(|why| BenchError::Cluster(format!("is closed: {why}")))?;
+    (phrases.let_in)(&home, &named)
+        .await
+        .map_err(|reason| BenchError::Cluster(format!("is closed: {reason}")))?;
     Ok(people)
 }
 
-async fn say(person: &Client, payload: Vec<u8>) -> Result<Outcome, BenchError> {
+async fn send_message(person: &Client, payload: Vec<u8>) -> Result<Outcome, BenchError> {
     let payload = Blob::new(payload).unwrap_or_default();
     let submission = person.start(vec![Operation { author: None, query: false, payload }]);
     Ok(outcome(person, submission, || ()).await?)
@@ -297,7 +299,7 @@ async fn write(
         let (person, answered) = (person.clone(), Arc::clone(&answered));
         let payload = (phrases.say)(ROOM, &format!("message {number} {REST}"));
         async move {
-            match say(&person, payload).await? {
+            match send_message(&person, payload).await? {
                 Outcome::Committed(_) => answered.committed(0, intended, Instant::now(), 1),
                 other => return Err(BenchError::Cluster(format!("refuses a message: {other:?}"))),
             }
@@ -322,7 +324,7 @@ async fn open_page(address: &str, reading: StreamKind, own_rooms: &str) -> Resul
 }
 
 /// Sees what comes, for ever.
-async fn look(
+async fn watch(
     mut stream: TcpStream,
     reading: StreamKind,
     sent: Sent,

@@ -117,8 +117,8 @@ pub fn signing<'a>(
             let is_shared = !is_signed && cost_of == SignedPart::Questions;
             let reading = if is_signed || is_shared { StreamKind::Signed } else { StreamKind::Unsigned };
             let paths_of = |((_, key), page): (&(_, Arc<KeyPair>), u32)| {
-                let (asker, number) = if is_shared { (&people[0].1, 0) } else { (key, page) };
-                let public = (phrases.public_rooms)(asker, &clients, number);
+                let (caller, number) = if is_shared { (&people[0].1, 0) } else { (key, page) };
+                let public = (phrases.public_rooms)(caller, &clients, number);
                 let asked = [(phrases.own_rooms)(key, &clients, ROOM, page), public];
                 asked.map(|question| match reading {
                     StreamKind::Unsigned => format!("/api/v1/ask?question={question}"),

@@ -26,7 +26,7 @@ use std::sync::Arc;
 /// Sits between a replica and the network, and alters its events and actions. The replica's own
 /// code stays honest.
 ///
-/// The caller passes each event through [`hear`](Self::hear), the resulting actions through
+/// The caller passes each event through [`on_event`](Self::on_event), the resulting actions through
 /// [`act`](Self::act), and messages to clients through [`answer`](Self::answer). At
 /// [`wake_at`](Self::wake_at), it calls [`act`](Self::act) with no actions to collect delayed
 /// messages.
@@ -115,9 +115,9 @@ impl Adversary {
 
     /// Returns the event to pass to the replica, or `None` to drop it.
     #[must_use]
-    pub fn hear(&mut self, now: Instant, event: Event) -> Option<Event> {
+    pub fn on_event(&mut self, now: Instant, event: Event) -> Option<Event> {
         match &mut self.liar {
-            Some(liar) => liar.hear(&mut self.toolkit, now, event),
+            Some(liar) => liar.on_event(&mut self.toolkit, now, event),
             None => Some(event),
         }
     }

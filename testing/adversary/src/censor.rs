@@ -1,6 +1,6 @@
 //! A leader that never proposes one client's requests.
 
-use crate::context::{LiarContext, hear_some};
+use crate::context::{LiarContext, filter_requests};
 use crate::liar::Liar;
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, PublicKey};
@@ -25,8 +25,8 @@ impl Censor {
 }
 
 impl Liar for Censor {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
-        hear_some(event, |request| !self.is_victim(request.body.session))
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+        filter_requests(event, |request| !self.is_victim(request.body.session))
     }
 
     fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {

@@ -117,7 +117,7 @@ pub fn read(frame: &[u8]) -> Option<Message> {
 }
 
 /// Removes from an event the direct or relayed requests that `hears` rejects.
-pub(crate) fn hear_some(event: Event, mut hears: impl FnMut(&Request) -> bool) -> Option<Event> {
+pub(crate) fn filter_requests(event: Event, mut hears: impl FnMut(&Request) -> bool) -> Option<Event> {
     let relayed = event.bytes().filter(|bytes| bytes.first() == Some(&RELAY)).and_then(read);
     match (event, relayed) {
         (Event::Requests(mut requests), _) => {

@@ -48,7 +48,7 @@ impl Delayer {
         Self { what: DelayedMessage::Votes, late_by_us: VOTES_LATE_BY_US, one_in: 1, seen: 0 }
     }
 
-    fn is_meant(&self, action: &Action) -> bool {
+    fn should_delay(&self, action: &Action) -> bool {
         let Action::Send { frame, .. } = action else { return false };
         // Check the tag first, to avoid decoding other messages.
         let is_near = frame.first().is_some_and(|tag| *tag <= 2);
@@ -63,7 +63,7 @@ impl Delayer {
 
 impl Liar for Delayer {
     fn act(&mut self, toolkit: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
-        if !self.is_meant(&action) {
+        if !self.should_delay(&action) {
             out.push(action);
             return;
         }

@@ -116,7 +116,7 @@ fn other_commit(vote: &Vote) -> Vote {
 }
 
 impl Liar for Equivocator {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         // Check the tag first, to avoid decoding other messages.
         if event.bytes().and_then(<[u8]>::first).is_some_and(|tag| *tag < 2) {
             match event.message().as_deref() {

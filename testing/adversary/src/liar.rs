@@ -10,7 +10,7 @@ pub trait Liar: Send {
     /// Intercepts an event, and may change or drop it before the replica sees it. The simulator
     /// uses shared frames, so read a frame through its [bytes](Event::bytes) or its
     /// [message](Event::message).
-    fn hear(&mut self, _toolkit: &mut LiarContext, _now: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _toolkit: &mut LiarContext, _now: Instant, event: Event) -> Option<Event> {
         Some(event)
     }
 

@@ -73,7 +73,7 @@ impl Omitter {
 }
 
 impl Liar for Omitter {
-    fn hear(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // While omitting COMMIT, also drop incoming ones. Otherwise its replica would keep
         // committing while the others are stuck, and would never help to end the view.
         let is_deaf = self.left_out(now).contains(&COMMIT);
@@ -97,8 +97,8 @@ impl Liar for Omitter {
             return Some(answer);
         }
         // This method has no clock, so alternate by counting results.
-        let is_told = self.results % (2 * RESULTS) < RESULTS;
+        let is_reported = self.results % (2 * RESULTS) < RESULTS;
         self.results = self.results.wrapping_add(1);
-        is_told.then_some(answer)
+        is_reported.then_some(answer)
     }
 }

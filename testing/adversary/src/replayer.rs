@@ -26,7 +26,7 @@ impl Replayer {
 }
 
 impl Liar for Replayer {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             self.remember(Arc::from(bytes));
         }

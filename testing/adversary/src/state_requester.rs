@@ -53,7 +53,7 @@ impl StateRequester {
 }
 
 impl Liar for StateRequester {
-    fn hear(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
         // Drop the large useless responses without decoding them. Only a range may be one that the
         // replica really requested.

@@ -1,6 +1,6 @@
 //! A leader that proposes only one request at a time.
 
-use crate::context::{LiarContext, hear_some, read};
+use crate::context::{LiarContext, filter_requests, read};
 use crate::liar::Liar;
 use outvote_replica::{Action, Event};
 use outvote_types::{Instant, Message};
@@ -27,9 +27,9 @@ impl TinyBatcher {
 }
 
 impl Liar for TinyBatcher {
-    fn hear(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // At most one request is admitted, and the rest are dropped.
-        hear_some(event, |_| self.has_room(now))
+        filter_requests(event, |_| self.has_room(now))
     }
 
     fn act(&mut self, _: &mut LiarContext, _: Instant, action: Action, out: &mut Vec<Action>) {

@@ -65,10 +65,10 @@ impl Withholder {
     /// happens once the view after a block's own view has ended.
     fn show(&mut self, toolkit: &mut LiarContext, now: Instant, status: &Status) {
         let Some(aloud) = self.aloud.filter(|_| self.shows_at <= now) else { return };
-        let is_meant = |certificate: &&Certificate| {
+        let is_selected = |certificate: &&Certificate| {
             certificate.rank() > status.rank && certificate.view.next() < aloud.view
         };
-        let shown = self.certificates.iter().filter(is_meant).cloned();
+        let shown = self.certificates.iter().filter(is_selected).cloned();
         let shown: Vec<Message> = shown.map(Message::Certificate).collect();
         if shown.is_empty() {
             return;
@@ -82,7 +82,7 @@ impl Withholder {
     }
 
     /// Returns true if this outgoing message should really be sent.
-    fn is_aloud(&mut self, toolkit: &LiarContext, message: &Message) -> bool {
+    fn should_send(&mut self, toolkit: &LiarContext, message: &Message) -> bool {
         let vote = match message {
             Message::Propose(propose) => &propose.prepare,
             Message::Prepare(prepare) => &prepare.vote,
@@ -100,7 +100,7 @@ impl Withholder {
     /// Returns true if a DATA response is sent unchanged. Most are dropped, and are replaced with
     /// "gone" only after a manifest has been sent, because peers would otherwise never ask for
     /// that.
-    fn hands_over(&mut self, to: Recipients, frame: &[u8], out: &mut Vec<Action>) -> bool {
+    fn passes_unchanged(&mut self, to: Recipients, frame: &[u8], out: &mut Vec<Action>) -> bool {
         if frame.starts_with(&MANIFEST) {
             self.has_shown = true;
             return true;
@@ -113,7 +113,7 @@ impl Withholder {
 }
 
 impl Liar for Withholder {
-    fn hear(&mut self, toolkit: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, toolkit: &mut LiarContext, now: Instant, event: Event) -> Option<Event> {
         // Check the tag first, to avoid decoding other messages.
         match event.bytes().and_then(<[u8]>::first) {
             // Hide votes from the replica, or it would make progress or raise its lock while the
@@ -149,10 +149,10 @@ impl Liar for Withholder {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         let is_said = match frame.first() {
             Some(&(PROPOSE | PREPARE | SUSPECT)) => {
-                read(frame).is_some_and(|message| self.is_aloud(toolkit, &message))
+                read(frame).is_some_and(|message| self.should_send(toolkit, &message))
             }
             Some(&(COMMIT | CHECKPOINT)) => false,
-            Some(&DATA) => self.hands_over(*to, frame, out),
+            Some(&DATA) => self.passes_unchanged(*to, frame, out),
             _ => true,
         };
         if is_said {

@@ -7,14 +7,14 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Direction {
     /// From the end that connects to the target.
-    There,
+    Forward,
     /// From the target to the end that connects.
     Back,
 }
 
 impl Direction {
     /// Both.
-    pub const BOTH: [Self; 2] = [Self::There, Self::Back];
+    pub const BOTH: [Self; 2] = [Self::Forward, Self::Back];
 }
 
 /// How late bytes are. Their order stays: what comes after a late piece is as late.
@@ -49,7 +49,7 @@ pub enum Flow {
     Stalled,
     /// They are taken and thrown away. A connection that lost some is reset when this ends, since
     /// its bytes are none any more.
-    Swallowed,
+    Discarded,
 }
 
 /// How bytes travel in one direction.
@@ -110,14 +110,14 @@ impl Link {
     #[must_use]
     pub const fn conditions(&self, direction: Direction) -> &Conditions {
         match direction {
-            Direction::There => &self.there,
+            Direction::Forward => &self.there,
             Direction::Back => &self.back,
         }
     }
 
     pub(crate) const fn conditions_mut(&mut self, direction: Direction) -> &mut Conditions {
         match direction {
-            Direction::There => &mut self.there,
+            Direction::Forward => &mut self.there,
             Direction::Back => &mut self.back,
         }
     }

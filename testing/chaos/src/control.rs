@@ -127,7 +127,7 @@ impl Control {
             accepted: of(&counters.accepted),
             open: of(&counters.open),
             resets: of(&counters.resets),
-            bytes_there: of(&counters.bytes[Direction::There as usize]),
+            bytes_there: of(&counters.bytes[Direction::Forward as usize]),
             bytes_back: of(&counters.bytes[Direction::Back as usize]),
             swallowed: of(&counters.swallowed),
             flipped: of(&counters.flipped),

@@ -74,18 +74,18 @@ impl<'a> Relay<'a> {
         let mut is_over = false;
         loop {
             let conditions = *self.settings.borrow_and_update().link.conditions(self.direction);
-            if self.has_swallowed && conditions.flow != Flow::Swallowed {
+            if self.has_swallowed && conditions.flow != Flow::Discarded {
                 return Err(RelayError);
             }
             // A swallowed stream keeps its connection, whatever its ends do: a hole says nothing.
-            if is_over && self.queue.is_empty() && conditions.flow != Flow::Swallowed {
+            if is_over && self.queue.is_empty() && conditions.flow != Flow::Discarded {
                 return Ok(writer.shutdown().await?);
             }
             let reads = !is_over
                 && match conditions.flow {
                     Flow::Open => self.queued < QUEUED_BYTES_MAX,
                     Flow::Stalled => false,
-                    Flow::Swallowed => true,
+                    Flow::Discarded => true,
                 };
             let next = self.queue.front().filter(|_| conditions.flow == Flow::Open);
             let next = next.map(|piece| (piece, self.leaves_at(piece, &conditions)));
@@ -101,7 +101,7 @@ impl<'a> Relay<'a> {
                 changed = self.settings.changed() => if changed.is_err() { return Err(RelayError) },
                 read = reader.read(&mut buffer), if reads => match read {
                     // That one end is gone is lost like all that it said.
-                    Ok(0) | Err(_) if conditions.flow == Flow::Swallowed => {
+                    Ok(0) | Err(_) if conditions.flow == Flow::Discarded => {
                         (is_over, self.has_swallowed) = (true, true);
                     }
                     Ok(0) => is_over = true,
@@ -115,7 +115,7 @@ impl<'a> Relay<'a> {
 
     /// Bytes came in.
     fn take(&mut self, bytes: &[u8], conditions: &Conditions) {
-        if conditions.flow == Flow::Swallowed {
+        if conditions.flow == Flow::Discarded {
             self.has_swallowed = true;
             self.shared.counters.swallowed.fetch_add(bytes.len() as u64, Ordering::Relaxed);
             return;
@@ -126,7 +126,7 @@ impl<'a> Relay<'a> {
         }
         let mut due = Instant::now() + self.random.delay(conditions.delay);
         if let Some(period) = conditions.lump {
-            due = self.next_lump(due, period);
+            due = self.next_burst(due, period);
         }
         self.queued += bytes.len();
         self.queue.push_back(Chunk { due, bytes, sent: 0 });
@@ -143,7 +143,7 @@ impl<'a> Relay<'a> {
     }
 
     /// The first moment of a lump from `due` on.
-    fn next_lump(&self, due: Instant, period: Duration) -> Instant {
+    fn next_burst(&self, due: Instant, period: Duration) -> Instant {
         let period_ns = period.as_nanos().max(1);
         let passed = due.saturating_duration_since(self.begun).as_nanos();
         let late = u64::try_from((period_ns - passed % period_ns) % period_ns).unwrap_or(0);

@@ -123,7 +123,7 @@ async fn what_comes_after_a_late_piece_keeps_its_place() {
 async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::There, Conditions::default().with_flow(Flow::Stalled));
+    stage.control.set(Direction::Forward, Conditions::default().with_flow(Flow::Stalled));
     near.write_all(b"heard later").await.unwrap();
     far.write_all(b"heard at once").await.unwrap();
     assert_eq!(received(&mut near, 13).await, b"heard at once");
@@ -137,7 +137,7 @@ async fn one_stalled_direction_leaves_the_other_open_and_loses_nothing() {
 async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::default().with_flow(Flow::Swallowed));
+    stage.control.set_both(Conditions::default().with_flow(Flow::Discarded));
     near.write_all(b"into nowhere").await.unwrap();
     stage.until("it is swallowed", |counts| counts.swallowed == 12).await;
     assert_eq!(stage.control.counts().bytes_there, 0);
@@ -151,7 +151,7 @@ async fn a_hole_takes_everything_says_nothing_and_ends_in_a_reset() {
 async fn a_hole_does_not_say_that_the_other_end_hung_up() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set_both(Conditions::default().with_flow(Flow::Swallowed));
+    stage.control.set_both(Conditions::default().with_flow(Flow::Discarded));
     near.write_all(b"into nowhere").await.unwrap();
     stage.until("it is swallowed", |counts| counts.swallowed == 12).await;
     drop(near);
@@ -210,7 +210,7 @@ async fn a_line_that_is_down_resets_everybody_until_it_is_up() {
 async fn slices_are_single_bytes_and_lumps_are_whole() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::There, Conditions { slice: Some(1), ..Conditions::default() });
+    stage.control.set(Direction::Forward, Conditions { slice: Some(1), ..Conditions::default() });
     let bytes = content(500);
     near.write_all(&bytes).await.unwrap();
     assert!(received(&mut far, 500).await == bytes);
@@ -233,7 +233,7 @@ async fn a_bounded_rate_is_shared_by_all_connections() {
         (stage.connect().await, stage.connect().await);
     stage
         .control
-        .set(Direction::There, Conditions { bytes_per_second: Some(50_000), ..Conditions::default() });
+        .set(Direction::Forward, Conditions { bytes_per_second: Some(50_000), ..Conditions::default() });
     let bytes = content(5_000);
     let begun = Instant::now();
     near.write_all(&bytes).await.unwrap();
@@ -249,7 +249,7 @@ async fn a_bounded_rate_is_shared_by_all_connections() {
 async fn flipped_bits_are_counted_and_no_byte_is_lost() {
     let stage = Stage::new().await;
     let (mut near, mut far) = stage.connect().await;
-    stage.control.set(Direction::There, Conditions { flip_every: Some(100), ..Conditions::default() });
+    stage.control.set(Direction::Forward, Conditions { flip_every: Some(100), ..Conditions::default() });
     let bytes = content(50_000);
     let (sent, got) = tokio::join!(near.write_all(&bytes), received(&mut far, bytes.len()));
     sent.unwrap();

@@ -8,10 +8,10 @@
 pub fn bounded<T>(input: usize, times: usize, constant: usize, work: impl FnOnce() -> T) -> T {
     let mut result = None;
     let info = allocation_counter::measure(|| result = Some(work()));
-    let most = (input * times + constant) as u64;
+    let max = (input * times + constant) as u64;
     assert!(
-        info.bytes_max <= most,
-        "{} bytes were held for an input of {input} bytes, {most} at most",
+        info.bytes_max <= max,
+        "{} bytes were held for an input of {input} bytes, {max} at most",
         info.bytes_max
     );
     let Some(result) = result else { unreachable!("the work was done") };

@@ -46,13 +46,13 @@ pub fn explore<M: Fn() + Send + Sync + 'static>(model: M) {
     let failed = run(drawn, &model, &tried).or_else(|| run(preferring, &model, &tried));
     let tried = tried.load(Ordering::Relaxed);
     if let Some(why) = failed {
-        say(&format!(
+        print_line(&format!(
             "{program}: {test}: failed under schedule {tried} of {count}, seed {seed}. The schedule stands above; it is played again by\n\
              {REPLAY_VARIABLE}=\"SCHEDULE\" cargo test --release -p outvote-schedules --test {program} {test} -- --exact"
         ));
         resume_unwind(why);
     }
-    say(&format!("{program}: {test}: {tried} schedules, none failed"));
+    print_line(&format!("{program}: {test}: {tried} schedules, none failed"));
 }
 
 type Failure = Box<dyn std::any::Any + Send>;
@@ -90,6 +90,6 @@ fn names<M>() -> (&'static str, &'static str) {
 }
 
 #[allow(clippy::print_stdout, reason = "a test's figure and its failure are shown with its output")]
-fn say(text: &str) {
+fn print_line(text: &str) {
     println!("{text}");
 }

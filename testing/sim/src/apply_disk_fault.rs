@@ -12,7 +12,7 @@ const HANGS_US: u64 = 4_000_000;
 
 impl World {
     /// Something happens to a disk.
-    pub(crate) fn strike_disk(&mut self, fault: &Fault) {
+    pub(crate) fn inject_disk_fault(&mut self, fault: &Fault) {
         match fault {
             Fault::FlushFails(id, down_us) => self.machines[id.index()].flush_fails = Some(*down_us),
             Fault::DiskFull(id) => self.machines[id.index()].is_full = true,
@@ -61,7 +61,7 @@ impl World {
     }
 
     /// The disk works again; a process whose flush never returned is ended by its watchdog.
-    pub(crate) fn mend_disk(&mut self, id: ReplicaId) {
+    pub(crate) fn repair_disk(&mut self, id: ReplicaId) {
         let machine = &mut self.machines[id.index()];
         (machine.flush_fails, machine.is_full, machine.is_unreadable) = (None, false, false);
         if std::mem::take(&mut machine.is_stuck) {
@@ -70,7 +70,7 @@ impl World {
     }
 
     /// The disk takes so long from now on. A flush that never returns goes on never returning.
-    pub(crate) fn pace_disk(&mut self, id: ReplicaId, takes_us: u64) {
+    pub(crate) fn set_disk_latency(&mut self, id: ReplicaId, takes_us: u64) {
         let machine = &mut self.machines[id.index()];
         machine.disk_us = takes_us;
         machine.is_stuck |= takes_us >= STUCK_US;

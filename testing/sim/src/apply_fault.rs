@@ -47,7 +47,7 @@ impl World {
                 self.machines[id.index()].clock_us += step;
                 self.show_clocks();
             }
-            Fault::Disk(id, takes) => self.pace_disk(*id, *takes),
+            Fault::Disk(id, takes) => self.set_disk_latency(*id, *takes),
             Fault::Behave(id, behaviour) => self.machines[id.index()].adversary.behave(*behaviour),
             Fault::Mood(mood) => self.links.mood = *mood,
             Fault::CopyDisk(id) => self.machines[id.index()].copy_disk(),
@@ -60,7 +60,7 @@ impl World {
             | Fault::Rot(..)
             | Fault::LoseState(_)
             | Fault::LoseWrite(..)
-            | Fault::LoseSuffix(..) => self.strike_disk(fault),
+            | Fault::LoseSuffix(..) => self.inject_disk_fault(fault),
         }
     }
 
@@ -87,10 +87,10 @@ impl World {
             machine.state = State::of(id, &status, machine.is_fetching());
             self.checkers.on_start(id, &status, &machine.disk, machine.disk.found().first_start);
         }
-        self.judge_words(id, &actions);
+        self.check_old_copy_message(id, &actions);
         let machine = &mut self.machines[id.index()];
         let actions = machine.adversary.act(machine.monotonic(now_us), actions);
-        self.carry_out(id, actions);
+        self.perform(id, actions);
         self.start_ledger(id);
     }
 
@@ -109,10 +109,10 @@ impl World {
         if self.machines[id.index()].replica.is_none() {
             return;
         }
-        self.judge_signatures(id);
+        self.check_signatures(id);
         let promised = self.machines[id.index()].disk.promise().copied();
         self.machines[id.index()].crash(&mut self.random, torn, scattered);
-        self.judge_promise(id, promised);
+        self.check_promise(id, promised);
         self.checkers.on_crash(id);
         for peer in self.quorum.members().filter(|peer| *peer != id) {
             self.schedule_link(peer, id, false);
@@ -197,7 +197,7 @@ impl World {
         let takes = self.plan.disk_us;
         for id in self.quorum.members() {
             self.resume(id);
-            self.mend_disk(id);
+            self.repair_disk(id);
             self.machines[id.index()].disk_us = takes;
             self.machines[id.index()].clock_us = 0;
             self.restart(id);

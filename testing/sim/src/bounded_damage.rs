@@ -29,12 +29,12 @@ impl World {
         let Some(rotten) = drawn.find(|rotten| is_unbounded || self.is_bounded(machine, rotten)) else {
             return false;
         };
-        let lost: Vec<String> = rotten.lost.iter().map(in_words).collect();
+        let lost: Vec<String> = rotten.lost.iter().map(describe).collect();
         let what = format!("{id}: {}, with {lost:?}", rotten.sectors);
         self.trace.note(self.now_us, &"rot", id.0, &what, what.as_bytes());
         let promised = machine.disk.promise().copied();
         self.machines[id.index()].disk.rot(rotten);
-        self.judge_promise(id, promised);
+        self.check_promise(id, promised);
         true
     }
 

@@ -82,7 +82,7 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report, &Outcome)) 
     let mut report = Report { first_seed: options.first_seed, ..Report::default() };
     let one = |number| {
         let seed = options.first_seed.saturating_add(number);
-        Run::of(seed, options.mode, options.trust, options.replicas).play(false)
+        Run::of(seed, options.mode, options.trust, options.replicas).simulate(false)
     };
     let seeds = if options.time.is_some() { u64::MAX } else { options.seeds };
     in_order(seeds, options.jobs, one, |_, outcome| {

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// After this long without an answer everybody is asked.
-const PATIENCE_US: u64 = 1_500_000;
+const TIMEOUT_US: u64 = 1_500_000;
 /// The longest pause between two tries.
 const PATIENCE_MAX_US: u64 = 4_000_000;
 
@@ -140,7 +140,7 @@ impl Client {
         let mut out = Vec::new();
         for pending in self.pending.values_mut().filter(|pending| pending.again_at <= now_us) {
             pending.tries += 1;
-            pending.again_at = now_us + (PATIENCE_US << pending.tries.min(3)).min(PATIENCE_MAX_US);
+            pending.again_at = now_us + (TIMEOUT_US << pending.tries.min(3)).min(PATIENCE_MAX_US);
             out.push((pending.request.clone(), true));
         }
         if self.next <= self.total && self.pending.len() < self.window && self.next_at <= now_us {
@@ -156,7 +156,7 @@ impl Client {
     /// Waits for an answer to this request of its own.
     pub fn track(&mut self, request: Request, now_us: u64) {
         let digest = request.digest();
-        let again_at = now_us + PATIENCE_US;
+        let again_at = now_us + TIMEOUT_US;
         let pending = Pending { digest, tries: 0, again_at, words: BTreeMap::new(), request };
         self.pending.insert(pending.request.body.nonce, pending);
     }
@@ -182,10 +182,10 @@ impl Client {
         if !is_covered || !self.scheme.verify_one(&check) {
             return Vec::new();
         }
-        bundle.results.iter().filter_map(|result| self.weigh_one(&reply.body, result)).collect()
+        bundle.results.iter().filter_map(|result| self.check_single_reply(&reply.body, result)).collect()
     }
 
-    fn weigh_one(&mut self, reply: &Reply, result: &ProvenResult) -> Option<Accepted> {
+    fn check_single_reply(&mut self, reply: &Reply, result: &ProvenResult) -> Option<Accepted> {
         // Its requests have one operation.
         let [OperationOutcome { kind, answer }] = &*result.operations else { return None };
         let is_final = matches!(kind, ResultKind::Applied | ResultKind::Refused);

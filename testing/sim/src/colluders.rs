@@ -86,7 +86,7 @@ fn plan(seed: u64, replicas: usize, random: &mut Random) -> Plan {
 }
 
 /// Plays one seed: a fork of which too few are named, or an honest member named, is a violation.
-pub(crate) fn play(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
+pub(crate) fn simulate(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
     let mut random = Random::new(seed ^ SALT);
     let mut outcome = Outcome::blank(seed, replicas);
     let Ok(quorum) = Quorum::of(Mode::Byzantine, replicas) else { return outcome };

@@ -140,7 +140,7 @@ impl Disk {
         let (ticket, _) = self.waiting.get(self.flushing.checked_sub(1)?)?;
         let (ticket, records) = (*ticket, self.take_flush());
         if let Some(astray) = self.next_write.take() {
-            self.write_astray(&records, astray);
+            self.write_misdirected(&records, astray);
         } else {
             sound(write(&mut self.log, &records));
             records.into_iter().for_each(|record| self.note(record));
@@ -182,9 +182,9 @@ impl Disk {
         let (mut files, mut has_gap) = (self.log.disk().clone(), false);
         files.clear_faults();
         files.crash_with(|piece| {
-            let is_there = random.chance(SURVIVING_PPM);
-            has_gap |= !is_there && matches!(piece.kind, PieceKind::Sector(_));
-            is_there && (scattered || !has_gap)
+            let is_present = random.chance(SURVIVING_PPM);
+            has_gap |= !is_present && matches!(piece.kind, PieceKind::Sector(_));
+            is_present && (scattered || !has_gap)
         });
         self.replace(sound(Self::open(files)));
     }

@@ -23,9 +23,9 @@ pub(crate) enum SimEvent {
     /// A client wants to act.
     ClientWake { client: usize },
     /// What a session says arrives at a replica.
-    Asked { client: usize, to: ReplicaId, message: Box<ToReplica> },
+    FromSession { client: usize, to: ReplicaId, message: Box<ToReplica> },
     /// What a replica says arrives at a session.
-    Told { client: usize, from: ReplicaId, message: Box<ToClient> },
+    ToSession { client: usize, from: ReplicaId, message: Box<ToClient> },
     /// A session's timer rings.
     SessionWake { client: usize },
     /// A session's link to a replica came up or went down.

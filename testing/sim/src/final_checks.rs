@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 impl World {
     /// B3: a node does not hear a member for a while that brought bad signatures. Here everybody is
     /// heard at once, so nobody would miss a correct one that passes on what it has not checked.
-    pub(crate) fn judge_signatures(&mut self, at: ReplicaId) {
+    pub(crate) fn check_signatures(&mut self, at: ReplicaId) {
         let Some(replica) = self.machines[at.index()].replica.as_ref().filter(|_| !self.plan.lies(at)) else {
             return;
         };
@@ -22,7 +22,7 @@ impl World {
 
     /// D12, D13: within the bound, a log that is read anew has the promise that it had, or a later
     /// one.
-    pub(crate) fn judge_promise(&mut self, at: ReplicaId, before: Option<VotingState>) {
+    pub(crate) fn check_promise(&mut self, at: ReplicaId, before: Option<VotingState>) {
         let now = self.machines[at.index()].disk.promise().copied();
         let counter = |promise: Option<VotingState>| promise.map(|promise| promise.counter);
         if counter(now) < counter(before) && !self.plan.lies(at) && !self.plan.beyond_bound {
@@ -47,9 +47,9 @@ impl World {
     }
 
     /// The run is over, and with it all processes.
-    pub(crate) fn judge_end(&mut self) {
+    pub(crate) fn check_end(&mut self) {
         for id in self.quorum.members() {
-            self.judge_signatures(id);
+            self.check_signatures(id);
         }
         self.compare_states();
     }

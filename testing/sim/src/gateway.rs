@@ -60,15 +60,15 @@ impl World {
         if let (true, Some(replica), Some(hint)) = (up, &machine.replica, machine.hint()) {
             let cluster = self.committee.cluster_id();
             let welcome = ToClient::Welcome { cluster, hint, executed: replica.status().executed };
-            self.tell(client, peer, welcome);
+            self.send_to_session(client, peer, welcome);
         }
         self.on_session(client);
     }
 
     /// Lets a session do what is due.
     pub fn on_session(&mut self, client: usize) {
-        let told = self.sessions.iter().map(SessionClient::seen).max();
-        self.sessions[client].told_to_any = told.unwrap_or_default();
+        let reported = self.sessions.iter().map(SessionClient::seen).max();
+        self.sessions[client].told_to_any = reported.unwrap_or_default();
         for wish in self.sessions[client].act(self.now_us) {
             match wish {
                 SessionAction::Send(to, message) => {
@@ -76,7 +76,7 @@ impl World {
                         requests.iter().for_each(|request| self.checkers.on_signed(request));
                     }
                     let at_us = self.session_arrival(client, to);
-                    self.schedule(at_us, SimEvent::Asked { client, to, message });
+                    self.schedule(at_us, SimEvent::FromSession { client, to, message });
                 }
                 SessionAction::Accepted(accepted) => self.checkers.on_accepted(&accepted),
                 SessionAction::Refused(nonce, request) => {
@@ -86,9 +86,10 @@ impl World {
                 SessionAction::Fault(name, what) => {
                     self.checkers.report(name, format!("session {client}: {what}"))
                 }
-                SessionAction::Distrust(replica, why) => {
+                SessionAction::Distrust(replica, reason) => {
                     if !self.plan.lies(replica) {
-                        let what = format!("session {client} distrusts {replica}, which is correct: {why}");
+                        let what =
+                            format!("session {client} distrusts {replica}, which is correct: {reason}");
                         self.checkers.report("honest-accused", what);
                     }
                 }
@@ -125,22 +126,23 @@ impl World {
     }
 
     /// A replica says something to a session, unless it lies.
-    pub(crate) fn tell(&mut self, client: usize, from: ReplicaId, message: ToClient) {
+    pub(crate) fn send_to_session(&mut self, client: usize, from: ReplicaId, message: ToClient) {
         let Some(message) = self.machines[from.index()].adversary.answer(message) else { return };
         let at_us = self.session_arrival(client, from);
-        self.schedule(at_us, SimEvent::Told { client, from, message: Box::new(message) });
+        self.schedule(at_us, SimEvent::ToSession { client, from, message: Box::new(message) });
     }
 
     /// R8: where one answer is enough, sessions hear of a new leader at once.
-    pub(crate) fn tell_of_view(&mut self, at: ReplicaId) {
+    pub(crate) fn announce_view(&mut self, at: ReplicaId) {
         let hint = self.machines[at.index()].hint().filter(|_| self.quorum.one_answer_suffices());
         if let Some(hint) = hint.filter(|_| !self.links.without_clients.contains(&at)) {
-            (0..self.sessions.len()).for_each(|client| self.tell(client, at, ToClient::NotYet(hint)));
+            (0..self.sessions.len())
+                .for_each(|client| self.send_to_session(client, at, ToClient::NotYet(hint)));
         }
     }
 
     /// What a session says reaches a replica.
-    pub(crate) fn on_asked(&mut self, client: usize, to: ReplicaId, message: ToReplica) {
+    pub(crate) fn on_session_message(&mut self, client: usize, to: ReplicaId, message: ToReplica) {
         let machine = &mut self.machines[to.index()];
         if machine.replica.is_none() {
             return;
@@ -156,7 +158,7 @@ impl World {
                 if let Some(block) = machine.executed_in(&session, nonce) {
                     self.answer_again(to, session, nonce, &block);
                 } else if let Some(hint) = machine.hint() {
-                    self.tell(client, to, ToClient::NotYet(hint));
+                    self.send_to_session(client, to, ToClient::NotYet(hint));
                 }
             }
             ToReplica::Session(key) => {
@@ -166,9 +168,9 @@ impl World {
                 );
             }
             ToReplica::Query { id, min_sequence, question } => {
-                let asker = QuerySender::Question { client, id, question: Digest::of(&question) };
+                let caller = QuerySender::Question { client, id, question: Digest::of(&question) };
                 let (question, whom) = (question.into_inner(), Some(client as u64));
-                self.hand_over(to, Input::Query { asker: whom, question, min_sequence, to: asker });
+                self.hand_over(to, Input::Query { asker: whom, question, min_sequence, to: caller });
             }
             ToReplica::Inspect { id, .. } => {
                 // R9: sessions ask for no other report, and read nothing else of this one.
@@ -178,7 +180,7 @@ impl World {
                     machine.word.sign_status(StatusStatement { locked, may_vote, ..Default::default() });
                 let json =
                     Blob::new(SignedStatement::from(&signed).to_json().into_bytes()).unwrap_or_default();
-                self.tell(client, to, ToClient::Report { id, json });
+                self.send_to_session(client, to, ToClient::Report { id, json });
             }
             // Receipts are put together from ring 3's archive, and the rest is for operators and
             // followers.
@@ -203,7 +205,7 @@ impl World {
         } else {
             ToClient::Invalid { session, nonce, reason: Blob::default() }
         };
-        self.tell(client, at, message);
+        self.send_to_session(client, at, message);
     }
 
     pub(crate) fn session_of(&self, key: &PublicKey) -> Option<usize> {

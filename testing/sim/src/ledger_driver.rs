@@ -75,7 +75,7 @@ impl World {
             ledger.start(now)
         };
         machine.ledger_wakes_at = ledger.wake_at();
-        self.carry_out_of_ledger(at, started);
+        self.perform_ledger_outputs(at, started);
         self.arrange_wake(at);
     }
 
@@ -102,10 +102,10 @@ impl World {
         let Some(ledger) = &mut machine.ledger else { return };
         let stepped = ledger.step(now, input);
         machine.ledger_wakes_at = ledger.wake_at();
-        self.carry_out_of_ledger(at, stepped);
+        self.perform_ledger_outputs(at, stepped);
     }
 
-    fn carry_out_of_ledger(
+    fn perform_ledger_outputs(
         &mut self,
         at: ReplicaId,
         outputs: Result<Vec<Output<QuerySender>>, ExecutionError>,
@@ -114,7 +114,7 @@ impl World {
         match outputs {
             Ok(outputs) => {
                 for output in outputs {
-                    self.carry_out_one_of_ledger(at, output);
+                    self.perform_ledger_output(at, output);
                     // A step that follows from it may have been the process's last.
                     if self.machines[at.index()].incarnation != incarnation {
                         return;
@@ -125,7 +125,7 @@ impl World {
         }
     }
 
-    fn carry_out_one_of_ledger(&mut self, at: ReplicaId, output: Output<QuerySender>) {
+    fn perform_ledger_output(&mut self, at: ReplicaId, output: Output<QuerySender>) {
         match output {
             Output::Executed(block) => {
                 self.checkers.on_executed(at, &block);
@@ -157,11 +157,11 @@ impl World {
                     }
                     _ => unreachable!("a ledger answers what it was asked"),
                 };
-                self.tell(client, at, message);
+                self.send_to_session(client, at, message);
             }
-            Output::ToOrdering(told) => {
-                self.note_told(at, &told);
-                self.feed(at, Event::FromLedger(told));
+            Output::ToOrdering(reported) => {
+                self.record_ledger_output(at, &reported);
+                self.feed(at, Event::FromLedger(reported));
             }
             Output::ReleaseLog { below } => self.machines[at.index()].disk.retain_from(below),
             Output::ReadState { to, state, bucket, after } => {
@@ -180,8 +180,8 @@ impl World {
     }
 
     /// What judges and tests want to know of what a ledger says.
-    fn note_told(&mut self, at: ReplicaId, told: &FromLedger) {
-        match told {
+    fn record_ledger_output(&mut self, at: ReplicaId, message: &FromLedger) {
+        match message {
             FromLedger::Executed { sequence, state_root, .. } => {
                 // Of a block that was executed before, nobody may know the root any more.
                 let is_first = self.machines[at.index()].told_again.take() != Some(*sequence);

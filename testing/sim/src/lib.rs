@@ -60,9 +60,9 @@ pub mod outcome;
 
 pub mod shrink;
 
-pub mod arena;
 pub mod epochs;
 pub mod mutation;
+pub mod scenario_cluster;
 pub mod twins;
 
 pub mod campaign;

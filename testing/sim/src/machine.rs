@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// A liar floods others with one in so many of its replica's messages.
-const BURDENS_EVERY: u64 = 4;
+const FLOOD_EVERY: u64 = 4;
 /// Microseconds between the simulation's origin and the Unix epoch.
 const WALL_US: u64 = 1_700_000_000_000_000;
 
@@ -158,7 +158,7 @@ impl Machine {
             word: ReplySigner::new(Arc::clone(&scheme), committee, id),
             scheme,
             replica: None,
-            adversary: adversary.sparing(BURDENS_EVERY),
+            adversary: adversary.sparing(FLOOD_EVERY),
             disk: Disk::first(committee),
             archive: archive_of(&backend),
             ledger: None,

@@ -282,7 +282,7 @@ impl Links {
     }
 
     /// What becomes of a message.
-    pub fn fate(
+    pub fn delivery_of(
         &mut self,
         random: &mut Random,
         now_us: u64,

@@ -60,7 +60,7 @@ impl World {
     /// What a replica with an old copy says, and what it is reminded of, is judged although it
     /// counts among the liars. It is what its process says: the liar before it may keep words back
     /// that others then find in a certificate.
-    pub(crate) fn judge_words(&mut self, from: ReplicaId, actions: &[Action]) {
+    pub(crate) fn check_old_copy_message(&mut self, from: ReplicaId, actions: &[Action]) {
         if !self.checkers.has_old_copy(from) {
             return;
         }
@@ -74,7 +74,7 @@ impl World {
     }
 
     /// Looks at a reminder after it has arrived.
-    pub(crate) fn judge_reminder(&mut self, from: ReplicaId, to: ReplicaId, frame: &SharedFrame) {
+    pub(crate) fn check_reminder(&mut self, from: ReplicaId, to: ReplicaId, frame: &SharedFrame) {
         if !self.checkers.has_old_copy(to) {
             return;
         }

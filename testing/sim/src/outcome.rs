@@ -15,7 +15,7 @@ use outvote_types::{Digest, Mode as Trust};
 use std::collections::BTreeMap;
 
 /// After everything was mended, all work must be done within this time; more is a stall.
-pub const PATIENCE_US: u64 = 60_000_000;
+pub const TIMEOUT_US: u64 = 60_000_000;
 /// Then all correct replicas must have caught up within this time.
 const CATCH_UP_US: u64 = 15_000_000;
 /// Frames for each committed block and simulated second, times n squared, at most.
@@ -84,10 +84,10 @@ impl Run {
 
     /// Plays it.
     #[must_use]
-    pub fn play(&self, keep_text: bool) -> Outcome {
+    pub fn simulate(&self, keep_text: bool) -> Outcome {
         let mut outcome = match self.mode {
-            Mode::LiarsBeyond => colluders::play(self.seed, self.replicas, keep_text),
-            Mode::TrustedLiar => trusted_liar::play(self.seed, keep_text),
+            Mode::LiarsBeyond => colluders::simulate(self.seed, self.replicas, keep_text),
+            Mode::TrustedLiar => trusted_liar::simulate(self.seed, keep_text),
             _ => run_plan(self.plan(), keep_text),
         };
         (outcome.trust, outcome.mode, outcome.reduction) = (self.trust, self.mode, self.reduction.clone());
@@ -197,13 +197,13 @@ impl Outcome {
 /// Runs one seed again and keeps the text of what happened.
 #[must_use]
 pub fn replay(seed: u64, replicas: Option<usize>) -> Outcome {
-    Run::of(seed, Mode::default(), None, replicas).play(true)
+    Run::of(seed, Mode::default(), None, replicas).simulate(true)
 }
 
 /// Runs one seed of replicas that may lie.
 #[must_use]
 pub fn run(seed: u64, replicas: usize, keep_text: bool) -> Outcome {
-    Run::of(seed, Mode::default(), Some(Trust::Byzantine), Some(replicas)).play(keep_text)
+    Run::of(seed, Mode::default(), Some(Trust::Byzantine), Some(replicas)).simulate(keep_text)
 }
 
 /// Runs one plan: the faults, the healing, and the wait for all work to be done.
@@ -264,7 +264,7 @@ pub fn heal_and_check_liveness(world: &mut World) -> Option<String> {
         return halt_or_repair(world);
     }
     let done =
-        world.run_until(PATIENCE_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
+        world.run_until(TIMEOUT_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
     if !world.checkers.found().is_empty() {
         return None;
     }
@@ -287,7 +287,7 @@ pub fn heal_and_check_liveness(world: &mut World) -> Option<String> {
             replica.assert_invariants();
         }
     }
-    world.judge_end();
+    world.check_end();
     world.checkers.on_end();
     let n = world.plan.replicas as u64;
     let seconds = (world.now_us - START_US) / 1_000_000 + 1;
@@ -319,7 +319,7 @@ fn ask_for_more(world: &mut World) {
 fn halt_or_repair(world: &mut World) -> Option<String> {
     let done =
         world.run_until(HALT_US, |world| !world.checkers.found().is_empty() || world.all_clients_done());
-    world.judge_end();
+    world.check_end();
     let names = |note: &Note| matches!(note, Note::BlockMissing { .. } | Note::Observer { .. });
     // Whoever starts with lost promises is told so by its disk, and tells people (D14, D17).
     let observes = world.correct().any(|index| world.status(index).is_some_and(|status| status.observer));

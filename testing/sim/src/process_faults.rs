@@ -30,7 +30,9 @@ impl World {
     /// The stopped process at which this happens, if it is one.
     pub(crate) fn paused_at(&self, happening: &SimEvent) -> Option<ReplicaId> {
         let at = match happening {
-            SimEvent::Frame { to, .. } | SimEvent::Submit { to, .. } | SimEvent::Asked { to, .. } => *to,
+            SimEvent::Frame { to, .. } | SimEvent::Submit { to, .. } | SimEvent::FromSession { to, .. } => {
+                *to
+            }
             SimEvent::Local { at, .. } => *at,
             _ => return None,
         };
@@ -48,7 +50,11 @@ impl World {
 
     /// How many of these actions are carried out before the process dies of them; `None` if it
     /// lives.
-    pub(crate) fn sprung(&mut self, at: ReplicaId, actions: &[Action]) -> Option<(usize, Trap)> {
+    pub(crate) fn actions_before_crash(
+        &mut self,
+        at: ReplicaId,
+        actions: &[Action],
+    ) -> Option<(usize, Trap)> {
         if self.traps.is_empty() || self.machines[at.index()].replica.is_none() {
             return None;
         }
@@ -64,7 +70,7 @@ impl World {
     }
 
     /// The process dies, and comes back after a while.
-    pub(crate) fn spring(&mut self, at: ReplicaId, trap: Trap) {
+    pub(crate) fn trigger_trap(&mut self, at: ReplicaId, trap: Trap) {
         *self.faults.entry("killed_at_step").or_default() += 1;
         self.coverage.moment("killed_at_step", self.now_us);
         self.crash(at);

@@ -28,12 +28,12 @@ impl World {
             return self.take_step(at, event);
         }
         let now = machine.monotonic(self.now_us);
-        if let Some(event) = machine.adversary.hear(now, event) {
+        if let Some(event) = machine.adversary.on_event(now, event) {
             self.take_step(at, event);
         } else {
             // Somebody else may have heard it, and have something to say.
             let actions = machine.adversary.act(now, Vec::new());
-            self.carry_out(at, actions);
+            self.perform(at, actions);
         }
     }
 
@@ -56,20 +56,20 @@ impl World {
         }
         let status = replica.status();
         let sizes = replica.sizes();
-        self.judge_words(at, &actions);
+        self.check_old_copy_message(at, &actions);
         let machine = &mut self.machines[at.index()];
         let actions = machine.adversary.act(now, actions);
         machine.state = State::of(machine.id, &status, machine.is_fetching());
         self.checkers.on_step(at, &status, &sizes);
-        self.carry_out(at, actions);
+        self.perform(at, actions);
     }
 
-    pub(crate) fn carry_out(&mut self, at: ReplicaId, mut actions: Vec<Action>) {
-        let end = self.sprung(at, &actions);
+    pub(crate) fn perform(&mut self, at: ReplicaId, mut actions: Vec<Action>) {
+        let end = self.actions_before_crash(at, &actions);
         let incarnation = self.machines[at.index()].incarnation;
         let count = end.map_or(actions.len(), |(count, _)| count);
         for action in actions.drain(..).take(count) {
-            self.carry_out_one(at, action);
+            self.perform_one(at, action);
             // A disk that takes nothing has stopped the process.
             if self.machines[at.index()].incarnation != incarnation {
                 return;
@@ -78,12 +78,12 @@ impl World {
         actions.shrink_to(SPARE_ACTIONS);
         self.spare = actions;
         if let Some((_, trap)) = end {
-            return self.spring(at, trap);
+            return self.trigger_trap(at, trap);
         }
         self.arrange_wake(at);
     }
 
-    fn carry_out_one(&mut self, at: ReplicaId, action: Action) {
+    fn perform_one(&mut self, at: ReplicaId, action: Action) {
         match action {
             Action::Write { ticket, records } => {
                 self.checkers.on_write(at, &records);
@@ -104,7 +104,7 @@ impl World {
                     LocalEvent::Event(Box::new(Event::Checked { job, verdicts })),
                 );
             }
-            Action::ToLedger(told) => self.tell_ledger(at, told),
+            Action::ToLedger(message) => self.send_to_ledger(at, message),
             Action::Accuse { charge, .. } => {
                 self.accused.push((at, charge.accused, charge.rule));
                 self.checkers.on_accused(at, charge.accused, charge.rule.describe());
@@ -118,8 +118,8 @@ impl World {
         }
     }
 
-    fn tell_ledger(&mut self, at: ReplicaId, told: ToLedger) {
-        match &told {
+    fn send_to_ledger(&mut self, at: ReplicaId, message: ToLedger) {
+        match &message {
             ToLedger::Ordered(block) => {
                 self.show_clocks();
                 let machines = &self.machines;
@@ -142,7 +142,7 @@ impl World {
             ToLedger::Serve { .. } if self.machines[at.index()].is_unreadable => return,
             _ => {}
         }
-        self.hand_over(at, Input::FromOrdering(told));
+        self.hand_over(at, Input::FromOrdering(message));
     }
 
     fn on_note(&mut self, at: ReplicaId, note: Note) {
@@ -155,7 +155,7 @@ impl World {
             Note::Ignored { .. } => return,
             Note::Entered { .. } => {
                 *self.faults.entry("view_changes").or_default() += 1;
-                self.tell_of_view(at);
+                self.announce_view(at);
             }
             Note::Observer { why } => {
                 let word = if self.checkers.has_old_copy(at) { "old_copy_noticed" } else { "observer" };
@@ -205,7 +205,7 @@ impl World {
 
     fn send_one(&mut self, from: ReplicaId, to: ReplicaId, frame: &Arc<SharedFrame>, mixed: u64) {
         self.frames += 1;
-        match self.links.fate(&mut self.random, self.now_us, from, to, frame) {
+        match self.links.delivery_of(&mut self.random, self.now_us, from, to, frame) {
             Delivery::Held => self.held.push((from, to, Arc::clone(frame))),
             Delivery::Arrives(times) => {
                 for at_us in times.into_iter().flatten() {
@@ -244,7 +244,7 @@ impl World {
         // Its next timer is set after all that is due was heard: set before, it would ring at once
         // for the same.
         if !kept.is_empty() {
-            self.carry_out(at, kept);
+            self.perform(at, kept);
         }
         if is_ledger_due {
             self.tick_ledger(at, false);

@@ -15,7 +15,7 @@ pub(crate) const CLIENT_US: (u64, u64) = (100, 2_000);
 
 impl World {
     /// The scripted clients follow to the next committee, and what is on its way to them is lost.
-    pub(crate) fn hand_clients_to(&mut self, next: &mut Self) {
+    pub(crate) fn move_clients_to(&mut self, next: &mut Self) {
         self.agenda.retain(|it| !matches!(it, SimEvent::Answer { .. } | SimEvent::ClientWake { .. }));
         next.clients = std::mem::take(&mut self.clients);
         next.client_wakes = vec![None; next.clients.len()];
@@ -93,7 +93,7 @@ impl World {
         let message = ToClient::Results { reply, hint, bundle };
         let Some(client) = client else {
             if let Some(session) = session {
-                self.tell(session, at, message);
+                self.send_to_session(session, at, message);
             }
             return;
         };
@@ -139,9 +139,9 @@ impl World {
     /// Signs a request of this client, waits for its answer, and sends it to these replicas.
     pub fn request(&mut self, client: usize, nonce: u64, payload: &[u8], targets: &[usize]) -> Request {
         let now_us = self.now_us;
-        let who: &mut Client = &mut self.clients[client];
-        let request = who.sign(nonce, payload);
-        who.track(request.clone(), now_us);
+        let submitter: &mut Client = &mut self.clients[client];
+        let request = submitter.sign(nonce, payload);
+        submitter.track(request.clone(), now_us);
         self.submit_to(&request, targets);
         self.wake(client);
         request

@@ -110,7 +110,7 @@ pub struct ShrinkResult {
 /// not fail.
 #[must_use]
 pub fn shrink(run: &Run, tries_max: usize) -> Option<ShrinkResult> {
-    let outcome = run.play(false);
+    let outcome = run.simulate(false);
     let failure = outcome.failure()?;
     let mut shrinker = Shrinker { best: run.clone(), outcome, failure, tried: 1, tries_max };
     shrinker.begin();
@@ -118,7 +118,7 @@ pub fn shrink(run: &Run, tries_max: usize) -> Option<ShrinkResult> {
         let before = shrinker.best.reduction.clone();
         shrinker.fewer_faults();
         shrinker.fewer_liars();
-        shrinker.less_else();
+        shrinker.shrink_remaining();
         if shrinker.best.reduction == before || shrinker.tried >= tries_max {
             break;
         }
@@ -145,7 +145,7 @@ impl Shrinker {
             return false;
         }
         self.tried += 1;
-        let outcome = run.play(false);
+        let outcome = run.simulate(false);
         let is_same = outcome.failure() == Some(self.failure);
         if is_same {
             (self.best, self.outcome) = (run, outcome);
@@ -198,7 +198,7 @@ impl Shrinker {
         }
     }
 
-    fn less_else(&mut self) {
+    fn shrink_remaining(&mut self) {
         self.attempt(|reduction| reduction.calm = true);
         let plan = self.best.plan();
         let last_us = plan.faults.last().map_or(START_US, |(at, _)| *at);

@@ -63,7 +63,7 @@ const GROUPS: &[Group] = &[
     // Faults: F-S09, F-S10
     (0x6c6f_7374_2d77_7269, 300_000, lost_writes),
     // Faults: F-R31, F-R32
-    (0x686f_6d65_636f_6d65, 50_000, homecoming),
+    (0x686f_6d65_636f_6d65, 50_000, long_absence),
 ];
 
 impl Plan {
@@ -86,7 +86,7 @@ impl Plan {
         let idle = self.liars.iter_mut().find(|(_, behaviour)| *behaviour == Behaviour::Honest);
         let Some((_, behaviour)) = idle.filter(|_| random.chance(500_000)) else { return };
         *behaviour = Behaviour::Omit;
-        let (absent, at) = (self.somebody_honest(&mut random), self.moment(&mut random));
+        let (absent, at) = (self.any_honest_replica(&mut random), self.moment(&mut random));
         let until = at + random.between(500_000, 8_000_000);
         self.both(at, Fault::Crash(absent), until, Fault::Restart(absent));
     }
@@ -95,12 +95,12 @@ impl Plan {
         random.between(START_US + 10_000, self.heal_us - 1)
     }
 
-    fn anybody(&self, random: &mut Random) -> ReplicaId {
+    fn any_replica(&self, random: &mut Random) -> ReplicaId {
         ReplicaId(random.below(self.replicas as u64) as u16)
     }
 
     /// Somebody who does not lie.
-    fn somebody_honest(&self, random: &mut Random) -> ReplicaId {
+    fn any_honest_replica(&self, random: &mut Random) -> ReplicaId {
         let honest: Vec<ReplicaId> =
             (0..self.replicas as u16).map(ReplicaId).filter(|id| !self.lies(*id)).collect();
         *random.pick(&honest)
@@ -125,7 +125,7 @@ fn flapping_partition(plan: &mut Plan, random: &mut Random) {
 fn odd_shapes(plan: &mut Plan, random: &mut Random) {
     let at = plan.moment(random);
     let until = at + random.between(200_000, 3_000_000);
-    let shape = if random.chance(500_000) { Fault::Ring } else { Fault::Bridge(plan.anybody(random)) };
+    let shape = if random.chance(500_000) { Fault::Ring } else { Fault::Bridge(plan.any_replica(random)) };
     plan.both(at, shape, until, Fault::Mend);
 }
 
@@ -141,7 +141,7 @@ fn swizzle_clog(plan: &mut Plan, random: &mut Random) {
     let middle = begin + random.between(50_000, 1_500_000);
     let end = middle + random.between(50_000, 3_000_000);
     for _ in 0..random.between(1, plan.replicas as u64 * 2) {
-        let (from, to) = (plan.anybody(random), plan.anybody(random));
+        let (from, to) = (plan.any_replica(random), plan.any_replica(random));
         if from != to {
             let (at, until) = (random.between(begin, middle), random.between(middle, end));
             plan.both(at, Fault::Clog(from, to), until, Fault::Unclog(from, to));
@@ -181,7 +181,7 @@ fn zones(plan: &mut Plan, random: &mut Random) {
 fn pauses(plan: &mut Plan, random: &mut Random) {
     let at = plan.moment(random);
     let until = at + random.between(50_000, 5_000_000);
-    let first = plan.somebody_honest(random);
+    let first = plan.any_honest_replica(random);
     let count = *random.pick(&[1, 1, (plan.replicas as u64 - 1) / 3 + 1, plan.replicas as u64]);
     for step in 0..count {
         let id = ReplicaId(((u64::from(first.0) + step) % plan.replicas as u64) as u16);
@@ -213,7 +213,7 @@ fn traps(plan: &mut Plan, random: &mut Random) {
 
 /// Power fails again while a replica comes back from it.
 fn nested_crashes(plan: &mut Plan, random: &mut Random) {
-    let id = plan.somebody_honest(random);
+    let id = plan.any_honest_replica(random);
     let mut at = plan.moment(random);
     for _ in 0..5 {
         let up = at + random.between(1_000, 100_000);
@@ -223,7 +223,7 @@ fn nested_crashes(plan: &mut Plan, random: &mut Random) {
 }
 
 fn years(plan: &mut Plan, random: &mut Random) {
-    let id = plan.anybody(random);
+    let id = plan.any_replica(random);
     let at = plan.moment(random);
     let step = if random.chance(500_000) { YEAR_US } else { -YEAR_US };
     plan.both(at, Fault::Clock(id, step), at + random.between(100_000, 2_000_000), Fault::Clock(id, -step));
@@ -235,14 +235,14 @@ const fn scattered_writes(plan: &mut Plan, _: &mut Random) {
 
 fn failing_flushes(plan: &mut Plan, random: &mut Random) {
     for _ in 0..random.between(1, 3) {
-        let (at, id) = (plan.moment(random), plan.anybody(random));
+        let (at, id) = (plan.moment(random), plan.any_replica(random));
         plan.faults.push((at, Fault::FlushFails(id, random.between(10_000, 1_000_000))));
     }
 }
 
 /// One disk is full, or all are.
 fn full_disks(plan: &mut Plan, random: &mut Random) {
-    let (at, first) = (plan.moment(random), plan.anybody(random));
+    let (at, first) = (plan.moment(random), plan.any_replica(random));
     let until = at + random.between(100_000, 3_000_000);
     let count = if random.chance(200_000) { plan.replicas as u64 } else { 1 };
     for step in 0..count {
@@ -260,7 +260,7 @@ fn full_disks(plan: &mut Plan, random: &mut Random) {
 
 /// A flush never returns; somebody ends the process after a while, or the watchdog does.
 fn stuck_disk(plan: &mut Plan, random: &mut Random) {
-    let (at, id) = (plan.moment(random), plan.anybody(random));
+    let (at, id) = (plan.moment(random), plan.any_replica(random));
     plan.faults.push((at, Fault::Disk(id, STUCK_US)));
     if random.chance(500_000) {
         let until = at + random.between(100_000, 2_000_000);
@@ -270,7 +270,7 @@ fn stuck_disk(plan: &mut Plan, random: &mut Random) {
 }
 
 fn unreadable(plan: &mut Plan, random: &mut Random) {
-    let (at, id) = (plan.moment(random), plan.anybody(random));
+    let (at, id) = (plan.moment(random), plan.any_replica(random));
     plan.both(at, Fault::Unreadable(id), at + random.between(200_000, 4_000_000), Fault::Readable(id));
 }
 
@@ -279,7 +279,7 @@ fn rot(plan: &mut Plan, random: &mut Random) {
     let count = if random.chance(300_000) { plan.replicas as u64 } else { 1 };
     let at = plan.moment(random);
     for _ in 0..count * random.between(1, 3) {
-        let id = plan.anybody(random);
+        let id = plan.any_replica(random);
         let at = at + random.below(500_000);
         plan.both(
             at,
@@ -291,7 +291,7 @@ fn rot(plan: &mut Plan, random: &mut Random) {
 }
 
 fn lost_state(plan: &mut Plan, random: &mut Random) {
-    let (at, id) = (plan.moment(random), plan.anybody(random));
+    let (at, id) = (plan.moment(random), plan.any_replica(random));
     plan.both(at, Fault::LoseState(id), at + random.between(1_000, 500_000), Fault::Restart(id));
 }
 
@@ -307,7 +307,7 @@ fn lost_writes(plan: &mut Plan, random: &mut Random) {
     if plan.liars.len() >= plan.liars_max() {
         return;
     }
-    let victim = plan.somebody_honest(random);
+    let victim = plan.any_honest_replica(random);
     plan.liars.push((victim, Behaviour::Honest));
     let at = plan.moment(random);
     match random.below(4) {
@@ -326,17 +326,17 @@ fn lost_writes(plan: &mut Plan, random: &mut Random) {
 /// many blocks. Perhaps all others start anew just before the absent one is back, and have lost
 /// what a start loses. Each request has a block of its own, and many may be under way: in a few
 /// seconds tables fill that hold more than other seeds have.
-fn homecoming(plan: &mut Plan, random: &mut Random) {
+fn long_absence(plan: &mut Plan, random: &mut Random) {
     let mut liars = Vec::new();
     while plan.liars.len() < plan.liars_max() {
-        let liar = plan.somebody_honest(random);
+        let liar = plan.any_honest_replica(random);
         plan.liars.push((liar, Behaviour::Honest));
         liars.push(liar);
     }
     if liars.is_empty() {
         return;
     }
-    let absent = plan.somebody_honest(random);
+    let absent = plan.any_honest_replica(random);
     let away_us = START_US + random.between(20_000, 1_000_000);
     let back_us = away_us + random.between(3_000_000, 9_000_000);
     plan.both(away_us, Fault::Crash(absent), back_us, Fault::Restart(absent));
@@ -346,8 +346,8 @@ fn homecoming(plan: &mut Plan, random: &mut Random) {
         plan.faults.push((turn_us, Fault::Behave(liar, behaviour)));
     }
     if random.chance(500_000) {
-        let stays = |id: &ReplicaId| *id != absent && !plan.lies(*id);
-        let others: Vec<ReplicaId> = (0..plan.replicas as u16).map(ReplicaId).filter(stays).collect();
+        let keep = |id: &ReplicaId| *id != absent && !plan.lies(*id);
+        let others: Vec<ReplicaId> = (0..plan.replicas as u16).map(ReplicaId).filter(keep).collect();
         for id in others {
             let at = back_us - random.between(20_000, 300_000);
             plan.both(at, Fault::Crash(id), at + random.between(1_000, 15_000), Fault::Restart(id));
@@ -382,7 +382,7 @@ impl Plan {
         let spread = *random.pick(&[1, 1_000_000]);
         let at = plan.moment(&mut random);
         let victims = random.between(2, replicas as u64);
-        let first = plan.anybody(&mut random);
+        let first = plan.any_replica(&mut random);
         for step in 0..victims {
             let id = ReplicaId(((u64::from(first.0) + step) % replicas as u64) as u16);
             let at = at + random.below(spread);

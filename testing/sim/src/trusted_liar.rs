@@ -20,7 +20,7 @@ const REPLICAS: usize = 3;
 /// It leads first.
 const LIAR: ReplicaId = ReplicaId(0);
 /// Whoever has not parted by then does not.
-const PATIENCE_US: u64 = 2_000_000;
+const TIMEOUT_US: u64 = 2_000_000;
 /// For so long the honest ones go on after they have parted, and compare.
 const AFTER_US: u64 = 50_000;
 /// What a game of its own means for the generator.
@@ -47,13 +47,13 @@ fn is_forked(world: &World) -> bool {
 }
 
 /// Plays one seed: a fork whose maker is not named, or an honest member named, is a violation.
-pub(crate) fn play(seed: u64, keep_text: bool) -> Outcome {
+pub(crate) fn simulate(seed: u64, keep_text: bool) -> Outcome {
     let mut outcome = Outcome::blank(seed, REPLICAS);
     let mut world = World::new(plan(seed));
     if keep_text {
         world.trace.keep_text();
     }
-    let end_us = START_US + PATIENCE_US;
+    let end_us = START_US + TIMEOUT_US;
     while !is_forked(&world) && world.now_us < end_us && world.step() {}
     let is_forked = is_forked(&world);
     (outcome.committed_ops, outcome.blocks) =

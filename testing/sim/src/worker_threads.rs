@@ -49,7 +49,7 @@ impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
         }
     }
 
-    fn tell(&self, goes_on: bool) {
+    fn notify(&self, goes_on: bool) {
         let mut line = self.line();
         line.told += 1;
         if !goes_on {
@@ -62,12 +62,12 @@ impl<T, F: Fn(u64) -> T + Sync> WorkerPool<F> {
 }
 
 /// Works on the numbers from 0 to `count` on so many threads, and hands over the results in the
-/// order of the numbers. When `tell` answers no, nothing new is begun.
+/// order of the numbers. When `notify` answers no, nothing new is begun.
 pub(crate) fn in_order<T: Send>(
     count: u64,
     jobs: usize,
     work: impl Fn(u64) -> T + Sync,
-    mut tell: impl FnMut(u64, T) -> bool,
+    mut report: impl FnMut(u64, T) -> bool,
 ) {
     let jobs = jobs.max(1);
     let crew = WorkerPool {
@@ -89,8 +89,8 @@ pub(crate) fn in_order<T: Send>(
         for (number, result) in receiver {
             early.insert(number, result);
             while let Some(result) = early.remove(&next) {
-                let goes_on = tell(next, result);
-                crew.tell(goes_on);
+                let goes_on = notify(next, result);
+                crew.notify(goes_on);
                 next += 1;
             }
         }

@@ -224,10 +224,10 @@ impl World {
                 self.client_wakes[client] = None;
                 self.on_client(client);
             }
-            SimEvent::Asked { to, .. } if self.links.without_clients.contains(&to) => {}
-            SimEvent::Asked { client, to, message } => self.on_asked(client, to, *message),
-            SimEvent::Told { from, .. } if self.links.without_clients.contains(&from) => {}
-            SimEvent::Told { client, from, message } => {
+            SimEvent::FromSession { to, .. } if self.links.without_clients.contains(&to) => {}
+            SimEvent::FromSession { client, to, message } => self.on_session_message(client, to, *message),
+            SimEvent::ToSession { from, .. } if self.links.without_clients.contains(&from) => {}
+            SimEvent::ToSession { client, from, message } => {
                 self.sessions[client].on_message(at_us, from, *message);
                 self.on_session(client);
             }
@@ -262,7 +262,7 @@ impl World {
         let from = self.machines[from.index()].id;
         self.feed(to, Event::Shared { from, frame });
         if let Some(reminder) = reminder {
-            self.judge_reminder(from, to, &reminder);
+            self.check_reminder(from, to, &reminder);
         }
     }
 
@@ -379,13 +379,13 @@ impl World {
             .sessions
             .iter()
             .flat_map(|session| session.pending_ids().map(|nonce| (session.key(), nonce)));
-        of_clients.chain(of_sessions).filter(|(key, nonce)| self.is_untold(key, *nonce)).count()
+        of_clients.chain(of_sessions).filter(|(key, nonce)| self.is_unreported(key, *nonce)).count()
     }
 
-    fn is_untold(&self, key: &PublicKey, nonce: Nonce) -> bool {
+    fn is_unreported(&self, key: &PublicKey, nonce: Nonce) -> bool {
         let machines = || self.correct().map(|index| &self.machines[index]);
-        let tell = machines().filter(|machine| machine.knows_outcome(key, nonce)).count();
-        tell < self.quorum.weak()
+        let informed = machines().filter(|machine| machine.knows_outcome(key, nonce)).count();
+        informed < self.quorum.weak()
             && machines().all(|machine| {
                 machine.has_executed(key, nonce)
                     && (machine.knows_outcome(key, nonce) || machine.has_lost(key, nonce))

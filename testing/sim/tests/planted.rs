@@ -58,7 +58,7 @@ fn verdict(world: &mut World, requests: u64, us: u64) -> Option<String> {
 /// The first seeds of replicas that trust each other.
 fn a_campaign_of_replicas_that_trust_each_other() -> Option<String> {
     let runs = (0..60).map(|seed| Run::of(seed, Mode::WithinBound, Some(Trust::Federated), Some(3)));
-    runs.map(|run| run.play(false)).find_map(|outcome| outcome.failure().map(str::to_owned))
+    runs.map(|run| run.simulate(false)).find_map(|outcome| outcome.failure().map(str::to_owned))
 }
 
 // Faults: F-T02

@@ -16,9 +16,9 @@ fn a_failing_seed_shrinks_to_a_few_faults() {
     std::panic::set_hook(Box::new(|_| {}));
     plant(Some(Bug::LeaseLostAtRestart));
     let run = |seed| Run::of(seed, Mode::WithinBound, None, Some(4));
-    let failing = (0..200).map(run).find(|run| run.play(false).failure().is_some());
+    let failing = (0..200).map(run).find(|run| run.simulate(false).failure().is_some());
     let shrunk = failing.as_ref().and_then(|run| shrink(run, TRIES));
-    let again = shrunk.as_ref().map(|shrunk| shrunk.run.play(false));
+    let again = shrunk.as_ref().map(|shrunk| shrunk.run.simulate(false));
     plant(None);
     let (failing, shrunk, again) =
         (failing.expect("one fails"), shrunk.expect("it fails"), again.expect("it plays"));
@@ -27,6 +27,6 @@ fn a_failing_seed_shrinks_to_a_few_faults() {
     assert!(shrunk.faults <= FAULTS_MAX, "{} faults are left: {}", shrunk.faults, shrunk.run.command());
     assert!(shrunk.faults <= failing.plan().faults.len());
     assert!(shrunk.run.command().contains("--keep"), "{}", shrunk.run.command());
-    let sound = shrunk.run.play(false);
+    let sound = shrunk.run.simulate(false);
     assert!(sound.passed(), "without the mistake nothing fails: {:?} {:?}", sound.violations, sound.stall);
 }

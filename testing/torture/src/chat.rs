@@ -91,7 +91,7 @@ impl ChatLoad {
             let (person, mut turn) = (Arc::new(ChatUser { client, number, record, book, last }), 0);
             clients.add(schedule, 1, move |intended| {
                 turn += 1;
-                Arc::clone(&person).say(turn - 1, intended)
+                Arc::clone(&person).send_message(turn - 1, intended)
             });
         }
         Ok(Self { record, book, clients, owner })
@@ -145,7 +145,7 @@ struct ChatUser {
 
 impl ChatUser {
     /// Says the next thing.
-    async fn say(self: Arc<Self>, turn: u64, intended: Instant) -> Result<(), Infallible> {
+    async fn send_message(self: Arc<Self>, turn: u64, intended: Instant) -> Result<(), Infallible> {
         let done = self.post(turn, intended).await;
         let removed = if turn == REMOVES_AFTER && self.number == 0 { self.remove().await } else { Ok(()) };
         if let Err(error) = done.and(removed) {
@@ -154,7 +154,7 @@ impl ChatUser {
         Ok(())
     }
 
-    fn book(&self) -> std::sync::MutexGuard<'_, ChatHistory> {
+    fn lock_history(&self) -> std::sync::MutexGuard<'_, ChatHistory> {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -171,7 +171,7 @@ impl ChatUser {
         let recorded = self.record.invoked(entry);
         let invoked = self.record.now();
         let at = {
-            let mut book = self.book();
+            let mut book = self.lock_history();
             let heard = PostOutcome::Nothing;
             book.posted.push(PostedMessage {
                 person: self.number,
@@ -184,7 +184,7 @@ impl ChatUser {
         };
         let text = message_text(self.number, number);
         let heard = match done(&self.client, &ChatOperation::Post { room: room.into(), text }).await? {
-            Ok(ChatAnswer::Posted { index, .. }) => PostOutcome::Stands(index),
+            Ok(ChatAnswer::Posted { index, .. }) => PostOutcome::Committed(index),
             Ok(other) => return Err(RoundError::failed(format!("a strange answer: {other:?}"))),
             Err(code) => PostOutcome::Refused(code),
         };
@@ -195,7 +195,7 @@ impl ChatUser {
         {
             self.record.problem(format!("message {number} of person {} was refused: {code}", self.number));
         }
-        if let Some(posted) = self.book().posted.get_mut(at) {
+        if let Some(posted) = self.lock_history().posted.get_mut(at) {
             posted.heard = heard;
         }
         Ok(())
@@ -204,7 +204,7 @@ impl ChatUser {
     async fn remove(&self) -> Result<(), RoundError> {
         must(&self.client, ChatOperation::Remove { room: CLUB.into(), member: self.last }).await?;
         let at = self.record.now();
-        self.book().removal = Some(Removal { person: PEOPLE - 1, room: CLUB.into(), at });
+        self.lock_history().removal = Some(Removal { person: PEOPLE - 1, room: CLUB.into(), at });
         Ok(())
     }
 }

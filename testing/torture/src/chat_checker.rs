@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PostOutcome {
     /// It stands at this place of the room.
-    Stands(u64),
+    Committed(u64),
     /// Refused, with this code.
     Refused(String),
     /// Not known.
@@ -72,7 +72,7 @@ pub fn check_room(
     }
     let own: Vec<&PostedMessage> = posted.iter().filter(|one| one.room == room).collect();
     let removal = removal.filter(|removal| removal.room == room);
-    let stands = |one: &&PostedMessage| matches!(one.heard, PostOutcome::Stands(_));
+    let stands = |one: &&PostedMessage| matches!(one.heard, PostOutcome::Committed(_));
     // Silence after a removal shows nothing of somebody who was never let in.
     if removal.is_some_and(|removal| !own.iter().any(|one| one.person == removal.person && stands(one))) {
         wrong.push(format!("{room}: whoever was removed had never been heard there"));
@@ -83,10 +83,10 @@ pub fn check_room(
         let text = message_text(one.person, one.number);
         let place = places.get(text.as_str()).copied();
         match (&one.heard, place) {
-            (PostOutcome::Stands(at), Some(place)) if *at != place => {
+            (PostOutcome::Committed(at), Some(place)) if *at != place => {
                 wrong.push(format!("{room}: {text} was said to stand at {at} and stands at {place}"));
             }
-            (PostOutcome::Stands(at), None) => {
+            (PostOutcome::Committed(at), None) => {
                 wrong.push(format!("{room}: {text} was said to stand at {at} and is lost"))
             }
             (PostOutcome::Refused(code), Some(place)) => {

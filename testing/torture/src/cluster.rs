@@ -19,7 +19,7 @@ pub(crate) async fn start(
     program: &Path,
     folder: &Path,
 ) -> Result<(Cluster, Option<Proxies>), RoundError> {
-    let made = Command::new(program)
+    let result = Command::new(program)
         .args(["testnet", "-n", &n.to_string(), "--mode", setting.mode.name()])
         .args(["--app", setting.app, "--starting-port"])
         .arg(free_ports(n)?.to_string())
@@ -27,8 +27,8 @@ pub(crate) async fn start(
         .arg("-o")
         .arg(folder)
         .output()?;
-    if !made.status.success() {
-        return Err(RoundError::failed(String::from_utf8_lossy(&made.stderr)));
+    if !result.status.success() {
+        return Err(RoundError::failed(String::from_utf8_lossy(&result.stderr)));
     }
     let committee = CommitteeFile::parse(&fs::read_to_string(folder.join("committee.toml"))?)
         .map_err(|error| RoundError::failed(error.to_string()))?;

@@ -53,7 +53,7 @@ impl HostRequirement {
     /// # Errors
     /// Says what the host lacks.
     pub fn check(self) -> Result<(), RoundError> {
-        let (is_there, what) = match self {
+        let (is_present, what) = match self {
             Self::PacketFilter => (
                 is_in_private_namespace() && works("nft", &["list", "ruleset"]),
                 "packet filter for us (nft, and the right to a network namespace)",
@@ -71,7 +71,7 @@ impl HostRequirement {
             }
             Self::Limits => (works("prlimit", &["--version"]), "prlimit"),
         };
-        if is_there { Ok(()) } else { Err(RoundError::Skipped(what.to_owned())) }
+        if is_present { Ok(()) } else { Err(RoundError::Skipped(what.to_owned())) }
     }
 }
 

@@ -163,7 +163,7 @@ impl Worker {
         };
         let counts = Arc::clone(&self.counts);
         async move {
-            if let (true, true, Call::Put(count)) = (flight.land(submission).await, is_count, call) {
+            if let (true, true, Call::Put(count)) = (flight.await_outcome(submission).await, is_count, call) {
                 counts.stored.fetch_max(count, Ordering::SeqCst);
                 flight.read_count(&counts).await;
             }
@@ -204,7 +204,7 @@ struct PendingOperation {
 
 impl PendingOperation {
     /// Waits for the outcome, asking again whenever a deadline passes; whether it was done.
-    async fn land(&self, submission: Submission) -> bool {
+    async fn await_outcome(&self, submission: Submission) -> bool {
         match outcome(&self.client, submission, || ()).await {
             Ok(Outcome::Committed(committed)) => {
                 let answer = committed.answer().map(KvAnswer::parse);

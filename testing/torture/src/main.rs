@@ -63,7 +63,7 @@ fn mode(name: &str) -> Result<Mode, String> {
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if !arguments.list {
-        go_apart();
+        enter_namespaces();
     }
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let done = runtime.map_err(RoundError::from).and_then(|runtime| {
@@ -80,7 +80,7 @@ fn main() -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            say(&error.to_string());
+            print_line(&error.to_string());
             ExitCode::FAILURE
         }
     }
@@ -89,7 +89,7 @@ fn main() -> ExitCode {
 /// Goes on in network and mount namespaces of its own, where that is allowed: nothing of the host
 /// can be harmed then, and no port is taken. Where it is not, this returns, and what needs them is
 /// skipped.
-fn go_apart() {
+fn enter_namespaces() {
     if is_in_private_namespace() {
         return;
     }
@@ -112,7 +112,7 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
     chosen.iter_mut().for_each(|nemesis| nemesis.setting.mode = arguments.mode);
     if arguments.list {
         for nemesis in chosen {
-            say(&format!("{:<18} {:<28} {}", nemesis.rows.join(" "), nemesis.name, nemesis.about));
+            print_line(&format!("{:<18} {:<28} {}", nemesis.rows.join(" "), nemesis.name, nemesis.about));
         }
         return Ok(true);
     }
@@ -126,7 +126,7 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
             let name = format!("outvote-torture-{}-{}-{seed}", std::process::id(), nemesis.name);
             let folder = std::env::temp_dir().join(name);
             let outcome = run_round(nemesis, replicas, seed, &arguments.program, folder).await;
-            say(&outcome.to_text());
+            print_line(&outcome.to_text());
             outcomes.push(outcome);
             keep(arguments, &outcomes)?;
         }
@@ -138,7 +138,7 @@ async fn run(arguments: &Arguments) -> Result<bool, RoundError> {
     let passed = count(|verdict| matches!(verdict, RoundResult::Passed));
     let failed = count(|verdict| matches!(verdict, RoundResult::Failed(_)));
     let operations: usize = outcomes.iter().map(|one| one.operations).sum();
-    say(&format!(
+    print_line(&format!(
         "{passed} passed, {failed} failed, {} skipped; {operations} operations judged",
         count(|verdict| matches!(verdict, RoundResult::Skipped(_)))
     ));
@@ -174,7 +174,7 @@ fn keep(arguments: &Arguments, outcomes: &[Outcome]) -> Result<(), RoundError> {
     write_results(path, outcomes, &today(), &arguments.commit, &command)
 }
 
-fn say(line: &str) {
+fn print_line(line: &str) {
     // The terminal may be gone; the results are in the file.
     let _ = writeln!(std::io::stdout(), "{line}");
 }

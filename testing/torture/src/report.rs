@@ -26,7 +26,7 @@ impl Outcome {
         };
         match &self.verdict {
             RoundResult::Passed => format!("{}{}", head("passed"), self.detail),
-            RoundResult::Skipped(why) => format!("{}{why}", head("skipped")),
+            RoundResult::Skipped(reason) => format!("{}{reason}", head("skipped")),
             RoundResult::Failed(problems) => {
                 let problems = problems.join("\n    ");
                 format!(
@@ -54,10 +54,10 @@ impl Outcome {
         }
     }
 
-    fn said(&self) -> String {
+    fn summary(&self) -> String {
         let what = match &self.verdict {
             RoundResult::Passed => self.detail.clone(),
-            RoundResult::Skipped(why) => why.clone(),
+            RoundResult::Skipped(reason) => reason.clone(),
             RoundResult::Failed(problems) => problems.join("; "),
         };
         format!("{} {} n={} seed={}: {what}", self.name, self.mode.name(), self.n, self.seed)
@@ -97,7 +97,7 @@ fn rank(word: &str) -> Option<usize> {
 
 /// The rounds of one run, together for each nemesis and size, in the order in which they were
 /// played.
-fn lasts_of(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<LatestResult> {
+fn latest_results(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<LatestResult> {
     let mut all: Vec<LatestResult> = Vec::new();
     for outcome in outcomes {
         let own = LatestResult {
@@ -106,7 +106,7 @@ fn lasts_of(outcomes: &[Outcome], date: &str, commit: &str) -> Vec<LatestResult>
             n: outcome.n,
             rows: outcome.rows.iter().map(ToString::to_string).collect(),
             result: outcome.word().to_owned(),
-            detail: outcome.said(),
+            detail: outcome.summary(),
             date: date.to_owned(),
             commit: commit.to_owned(),
         };
@@ -152,7 +152,7 @@ fn rows_from(all: &[LatestResult]) -> Map<String, Value> {
 /// that does.
 #[must_use]
 pub fn rows_of(outcomes: &[Outcome], date: &str, commit: &str) -> Map<String, Value> {
-    rows_from(&lasts_of(outcomes, date, commit))
+    rows_from(&latest_results(outcomes, date, commit))
 }
 
 /// Writes the rows of these rounds into a file of results. What is known of rounds that were not
@@ -169,11 +169,11 @@ pub fn write(
 ) -> Result<(), RoundError> {
     let text = fs::read_to_string(path).unwrap_or_default();
     let before: Value = serde_json::from_str(&text).unwrap_or_default();
-    let (all, now) = (nemeses::all(), lasts_of(outcomes, date, commit));
+    let (all, now) = (nemeses::all(), latest_results(outcomes, date, commit));
     let mut known: Vec<LatestResult> = serde_json::from_value(before["rounds"].clone()).unwrap_or_default();
     known.retain(|last| {
-        let is_there = all.iter().any(|nemesis| nemesis.name == last.name);
-        is_there && !now.iter().any(|new| new.is_of(last))
+        let is_present = all.iter().any(|nemesis| nemesis.name == last.name);
+        is_present && !now.iter().any(|new| new.is_of(last))
     });
     known.extend(now);
     known.sort_by(|one, other| (&one.name, &one.mode, one.n).cmp(&(&other.name, &other.mode, other.n)));

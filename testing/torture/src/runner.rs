@@ -7,7 +7,7 @@ use crate::linearizability::anomalies;
 use crate::load::{Load, LoadPlan};
 use crate::recorder::{HistoryRecorder, RecordedHistory};
 use crate::round::{Nemesis, Round};
-use outvote_bench::cluster::WHOLE_PATIENCE;
+use outvote_bench::cluster::HEALTHY_TIMEOUT;
 use outvote_chaos::Random;
 use outvote_types::Mode;
 use std::path::{Path, PathBuf};
@@ -15,9 +15,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The load before and after the nemesis.
-const CALM: Duration = Duration::from_secs(2);
+const BASELINE: Duration = Duration::from_secs(2);
 /// Resident memory of one replica at most, MiB.
-const MEMORY_MOST_MIB: f64 = 256.0;
+const MEMORY_MAX_MIB: f64 = 256.0;
 /// Open files may have become so many more: connections that are being made, files of the log.
 const FILES_MORE: usize = 24;
 /// Clients, each with a key of its own.
@@ -105,8 +105,8 @@ pub async fn run_round(nemesis: &Nemesis, n: usize, seed: u64, program: &Path, f
     outcome.verdict = match done {
         Ok(problems) if problems.is_empty() => RoundResult::Passed,
         Ok(problems) => RoundResult::Failed(problems),
-        Err(RoundError::Skipped(why)) => RoundResult::Skipped(format!("host has no {why}")),
-        Err(RoundError::Failed(why)) => RoundResult::Failed(vec![why]),
+        Err(RoundError::Skipped(reason)) => RoundResult::Skipped(format!("host has no {reason}")),
+        Err(RoundError::Failed(reason)) => RoundResult::Failed(vec![reason]),
     };
     outcome.took = begun.elapsed();
     if let RoundResult::Failed(problems) = &mut outcome.verdict {
@@ -163,7 +163,7 @@ async fn run(
     };
     let mut round = Round { cluster, proxies, record: load.record(), random: Random::new(seed) };
     let mut figures = Measurements::default();
-    let harmed = harm(nemesis, &mut round, &mut figures).await;
+    let harmed = run_phases(nemesis, &mut round, &mut figures).await;
     if let Some(proxies) = &round.proxies {
         proxies.heal();
     }
@@ -199,18 +199,22 @@ async fn run(
 }
 
 /// The calm before, the nemesis, and the calm after.
-async fn harm(nemesis: &Nemesis, round: &mut Round, figures: &mut Measurements) -> Result<(), RoundError> {
-    round.wait_until_serving(WHOLE_PATIENCE).await?;
-    tokio::time::sleep(CALM).await;
+async fn run_phases(
+    nemesis: &Nemesis,
+    round: &mut Round,
+    figures: &mut Measurements,
+) -> Result<(), RoundError> {
+    round.wait_until_serving(HEALTHY_TIMEOUT).await?;
+    tokio::time::sleep(BASELINE).await;
     let view = round.view().await?;
     let files = most_files(round);
     figures.note = (nemesis.play)(round).await?;
     if let Some(proxies) = &round.proxies {
         proxies.heal();
     }
-    figures.recovery = round.wait_until_serving(WHOLE_PATIENCE).await?;
+    figures.recovery = round.wait_until_serving(HEALTHY_TIMEOUT).await?;
     figures.level = round.wait_until_caught_up().await?;
-    tokio::time::sleep(CALM).await;
+    tokio::time::sleep(BASELINE).await;
     figures.views = round.view().await?.saturating_sub(view);
     figures.files_more = most_files(round).saturating_sub(files);
     Ok(())
@@ -251,15 +255,15 @@ pub fn check_history(kept: &RecordedHistory) -> Vec<String> {
 
 fn limits(nemesis: &Nemesis, kept: &RecordedHistory, figures: &Measurements) -> Vec<String> {
     let mut problems = Vec::new();
-    if figures.memory_mib > MEMORY_MOST_MIB {
+    if figures.memory_mib > MEMORY_MAX_MIB {
         problems.push(format!("a replica took {:.0} MiB", figures.memory_mib));
     }
     if figures.files_more > FILES_MORE {
         problems.push(format!("a replica has {} more open files than before", figures.files_more));
     }
     let gap = kept.worst_gap();
-    if let Some(most) = nemesis.gap_most.filter(|most| gap > *most) {
-        problems.push(format!("nothing was served for {gap:.2?}, {most:?} at most"));
+    if let Some(max) = nemesis.gap_most.filter(|max| gap > *max) {
+        problems.push(format!("nothing was served for {gap:.2?}, {max:?} at most"));
     }
     if kept.samples.is_empty() {
         problems.push("nothing was served at all".into());

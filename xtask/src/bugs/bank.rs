@@ -8,7 +8,7 @@ const LISTS: &[&str] = &["crates/types/src/planted/bugs.rs", "crates/storage/src
 
 /// A planted mistake.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Planted {
+pub struct InjectedBug {
     /// Its name.
     pub name: String,
     /// The rule, or the row of the catalogue, that it breaks.
@@ -19,7 +19,7 @@ pub struct Planted {
     pub places: Vec<String>,
 }
 
-impl Planted {
+impl InjectedBug {
     /// The first place without what all have in common.
     pub(super) fn place(&self) -> String {
         self.places.first().map_or_else(String::new, |path| path.replace("/src/", "/").replace(".rs", ""))
@@ -28,12 +28,12 @@ impl Planted {
 
 /// The mistakes that a list names, in lines `NAME: "rule", "what";`.
 #[must_use]
-pub fn bugs_in(text: &str) -> Vec<Planted> {
+pub fn bugs_in(text: &str) -> Vec<InjectedBug> {
     let read = |line: &str| {
         let (name, rest) = line.trim().strip_suffix("\";")?.split_once(": \"")?;
         let (rule, what) = rest.split_once("\", \"")?;
         let is_name = name.chars().all(char::is_alphanumeric);
-        is_name.then(|| Planted {
+        is_name.then(|| InjectedBug {
             name: name.into(),
             rule: rule.into(),
             what: what.into(),
@@ -44,8 +44,8 @@ pub fn bugs_in(text: &str) -> Vec<Planted> {
 }
 
 /// All mistakes, with their places.
-pub(super) fn bank(tree: &Tree) -> Vec<Planted> {
-    let mut planted: Vec<Planted> =
+pub(super) fn bank(tree: &Tree) -> Vec<InjectedBug> {
+    let mut planted: Vec<InjectedBug> =
         LISTS.iter().flat_map(|list| bugs_in(&tree.read(list).unwrap_or_default())).collect();
     for path in tree.rust_files(CRATE_DIRECTORIES, "src") {
         let text = tree.read(&path).unwrap_or_default();

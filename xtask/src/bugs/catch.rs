@@ -58,35 +58,36 @@ pub(super) fn catch(tree: &Tree, programs: &Programs, row: &Row) -> Result<Caugh
         Catcher::Stage(test) => (test, None),
     };
     let log = tree.target().join(LOG);
-    let said = play(program, test, &[(BUG_VARIABLE, bug), (SEEDS_VARIABLE, Some(&seeds))], &log)
+    let output = run_test(program, test, &[(BUG_VARIABLE, bug), (SEEDS_VARIABLE, Some(&seeds))], &log)
         .map_err(|error| format!("{}: {error}", program.path.display()))?;
-    verdict(row.catcher, test, &said).ok_or_else(|| {
-        let lines: Vec<&str> = said.lines().collect();
+    verdict(row.catcher, test, &output).ok_or_else(|| {
+        let lines: Vec<&str> = output.lines().collect();
         let end = lines[lines.len().saturating_sub(SHOWN_LINES)..].join("\n");
         format!("the bug was not detected by {}\n{end}", row.catcher.describe())
     })
 }
 
-fn verdict(catcher: Catcher, test: &str, said: &str) -> Option<Caught> {
-    let ended = |how: &str| said.contains(&format!("test result: {how}."));
+fn verdict(catcher: Catcher, test: &str, output: &str) -> Option<Caught> {
+    let ended = |how: &str| output.contains(&format!("test result: {how}."));
     match catcher {
         Catcher::Campaign(_) => {
-            let line = said.lines().find_map(|line| line.split_once("caught by ")).filter(|_| ended("ok"))?;
+            let line =
+                output.lines().find_map(|line| line.split_once("caught by ")).filter(|_| ended("ok"))?;
             let (checker, rest) = line.1.split_once(" after ")?;
             let seeds = rest.split(' ').next()?.parse().ok()?;
             Some(Caught::Campaign { checker: checker.to_owned(), seeds })
         }
         // The one test that was asked for, and no other way to end.
         Catcher::Test(..) => {
-            let failed = said.contains(&format!("test {test} ... FAILED")) && ended("FAILED");
+            let failed = output.contains(&format!("test {test} ... FAILED")) && ended("FAILED");
             failed.then_some(Caught::Test)
         }
-        Catcher::Stage(_) => (ended("ok") && said.contains("1 passed")).then_some(Caught::Test),
+        Catcher::Stage(_) => (ended("ok") && output.contains("1 passed")).then_some(Caught::Test),
     }
 }
 
 /// Runs one test of a program, and gives what it said.
-fn play(
+fn run_test(
     program: &Program,
     test: &str,
     variables: &[(&str, Option<&str>)],

@@ -16,16 +16,16 @@ pub(crate) fn prove(z3: &Z3, model: &Model) -> Result<Vec<Verdict>, String> {
     let mut script = Script::new(model, None, false);
     script.first_moment(true);
     ask(&mut script, "at the beginning", &model.invariant, 0, &mut asked);
-    script.say("(reset)");
+    script.append("(reset)");
     let mut text = script.text;
     let mut script = holding(model);
     ask(&mut script, "safety", &model.safety, 0, &mut asked);
     for step in &model.steps {
-        script.say("(push)");
+        script.append("(push)");
         script.step(step, 0);
-        script.say("(assert taken@0)");
+        script.append("(assert taken@0)");
         ask(&mut script, &step.guard.name, &model.invariant, 1, &mut asked);
-        script.say("(pop)");
+        script.append("(pop)");
     }
     text += &script.text;
     let answers = z3.ask(&text)?;
@@ -45,7 +45,7 @@ fn holding(model: &Model) -> Script<'_> {
 
 fn ask(script: &mut Script<'_>, place: &str, claims: &[Claim], moment: usize, asked: &mut Vec<String>) {
     for (words, formula) in claims {
-        script.say(&format!("(push)(assert (not {}))(check-sat)(pop)", script.formula(formula, moment)));
+        script.append(&format!("(push)(assert (not {}))(check-sat)(pop)", script.formula(formula, moment)));
         asked.push(format!("{place}: {words}"));
     }
 }

@@ -19,7 +19,7 @@ impl<'a> Script<'a> {
         let mut script = Self { model, mistake, is_small, text: String::new() };
         for sort in &model.sorts {
             let few: Vec<String> = sort.few.iter().map(|one| format!("({}.{one})", sort.name)).collect();
-            script.say(&if is_small {
+            script.append(&if is_small {
                 format!("(declare-datatype {} ({}))", sort.name, few.join(" "))
             } else {
                 format!("(declare-sort {} 0)", sort.name)
@@ -31,13 +31,13 @@ impl<'a> Script<'a> {
         script
     }
 
-    pub(crate) fn say(&mut self, line: &str) {
+    pub(crate) fn append(&mut self, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');
     }
 
     pub(crate) fn assert(&mut self, formula: &Term, moment: usize) {
-        self.say(&format!("(assert {})", self.formula(formula, moment)));
+        self.append(&format!("(assert {})", self.formula(formula, moment)));
     }
 
     /// Moment 0: the beginning, or any state at all.
@@ -60,7 +60,7 @@ impl<'a> Script<'a> {
         for parameter in &step.guard.parameters {
             self.declare(&format!("{parameter}@{moment}"), &[], self.sort(parameter));
         }
-        self.say(&format!("(assert (=> taken@{moment} {}))", self.formula(&step.guard.body, moment)));
+        self.append(&format!("(assert (=> taken@{moment} {}))", self.formula(&step.guard.body, moment)));
         for state in &self.model.states {
             let at = state.parameters.join(" ");
             let old = format!("({}@{moment} {at})", state.name);
@@ -82,7 +82,7 @@ impl<'a> Script<'a> {
                 // Otherwise each moment would repeat the formulas of all before it.
                 self.declare(&format!("{}@{next}", state.name), &state.parameters, "Bool");
                 let is_new = format!("(= ({}@{next} {at}) {new})", state.name);
-                self.say(&format!("(assert {})", self.quantified("all", &state.parameters, &is_new)));
+                self.append(&format!("(assert {})", self.quantified("all", &state.parameters, &is_new)));
             } else {
                 self.define(state, next, &new);
             }
@@ -137,12 +137,12 @@ impl<'a> Script<'a> {
 
     fn define(&mut self, function: &Function, moment: usize, body: &str) {
         let parameters = self.typed(&function.parameters);
-        self.say(&format!("(define-fun {}@{moment} ({parameters}) Bool {body})", function.name));
+        self.append(&format!("(define-fun {}@{moment} ({parameters}) Bool {body})", function.name));
     }
 
     fn declare(&mut self, name: &str, parameters: &[String], sort: &str) {
         let sorts: Vec<&str> = parameters.iter().map(|parameter| self.sort(parameter)).collect();
-        self.say(&format!("(declare-fun {name} ({}) {sort})", sorts.join(" ")));
+        self.append(&format!("(declare-fun {name} ({}) {sort})", sorts.join(" ")));
     }
 
     fn typed(&self, variables: &[String]) -> String {

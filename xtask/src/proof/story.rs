@@ -24,7 +24,7 @@ pub(crate) fn find(
         model.world.iter().for_each(|fact| script.assert(fact, 0));
         let turns = take_turns(&mut script, rounds);
         let goals = goals.iter().map(|goal| format!("(= {wanted} {})", script.formula(goal, turns.len())));
-        script.say(&format!("(assert (or {}))", goals.collect::<String>()));
+        script.append(&format!("(assert (or {}))", goals.collect::<String>()));
         let mut text = script.text;
         if z3.ask(&format!("{text}(check-sat)"))?.first().map(Term::word) != Some("sat") {
             continue;
@@ -45,7 +45,7 @@ fn take_turns<'a>(script: &mut Script<'a>, rounds: usize) -> Vec<&'a Step> {
         for member in &CORRECT[..if is_members { CORRECT.len() } else { 1 }] {
             script.step(step, turns.len());
             if is_members {
-                script.say(&format!("(assert (= ?m@{} Member.{member}))", turns.len()));
+                script.append(&format!("(assert (= ?m@{} Member.{member}))", turns.len()));
             }
             turns.push(step);
         }
@@ -70,10 +70,10 @@ fn tell(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, Strin
     for (step, row) in turns.iter().zip(&mut rows).filter(|(_, row)| row.first() == Some(&"true")) {
         let named = step.guard.parameters.iter().zip(&row[1..]);
         let words = named.fold(step.words.clone(), |words, (name, value)| words.replace(name, value));
-        let (who, what) = words.split_once(": ").unwrap_or(("all", &words));
+        let (replica, what) = words.split_once(": ").unwrap_or(("all", &words));
         match lines.last_mut() {
-            Some((all, last)) if last == what => *all += &format!(", {who}"),
-            _ => lines.push((who.to_owned(), what.to_owned())),
+            Some((all, last)) if last == what => *all += &format!(", {replica}"),
+            _ => lines.push((replica.to_owned(), what.to_owned())),
         }
     }
     let mut story = Vec::new();
@@ -90,7 +90,7 @@ fn tell(z3: &Z3, mut text: String, turns: &[&Step]) -> Result<Vec<String>, Strin
             story.push(format!("block {block} of view {view} is built on {parent} and holds {holds}"));
         }
     }
-    story.extend(lines.into_iter().map(|(who, what)| format!("{who}: {what}").replace("all: ", "")));
+    story.extend(lines.into_iter().map(|(replica, what)| format!("{replica}: {what}").replace("all: ", "")));
     Ok(story)
 }
 

@@ -1,7 +1,7 @@
 //! Runs clippy on every target of every crate, and on the packaged build, which lacks the `demo`
 //! feature.
 
-use crate::process::{cargo, run_behind};
+use crate::process::{cargo, run_low_priority};
 use crate::report::Report;
 use crate::tree::Tree;
 
@@ -23,7 +23,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
 /// Clippy on what these arguments select; warnings are errors.
 pub(crate) fn clippy(tree: &Tree, selection: &[&str]) -> Report {
     let arguments = [&["clippy", "--quiet"], selection, &["--", "-D", "warnings"]].concat();
-    match run_behind(tree.root(), &cargo(), &arguments, &[]) {
+    match run_low_priority(tree.root(), &cargo(), &arguments, &[]) {
         Ok(finished) if finished.success => Report::one_passed(),
         Ok(finished) => Report::one_failed(format!(
             "clippy reported problems; see `cargo clippy {}`\n{}",

@@ -1,7 +1,7 @@
 //! Checks that every crate's documentation builds without warnings, and runs its examples.
 
 use super::tests::judge;
-use crate::process::{cargo, run_behind};
+use crate::process::{cargo, run_low_priority};
 use crate::report::Report;
 use crate::tree::Tree;
 
@@ -9,7 +9,8 @@ const PAGES: &[&str] = &["doc", "--quiet", "--workspace", "--no-deps", "--releas
 const EXAMPLES: &[&str] = &["test", "--doc", "--workspace", "--release", "--no-fail-fast"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
-    let mut report = match run_behind(tree.root(), &cargo(), PAGES, &[("RUSTDOCFLAGS", "-D warnings")]) {
+    let mut report = match run_low_priority(tree.root(), &cargo(), PAGES, &[("RUSTDOCFLAGS", "-D warnings")])
+    {
         Ok(finished) if finished.success => Report::one_passed(),
         Ok(finished) => Report::one_failed(format!(
             "rustdoc reported problems; see `RUSTDOCFLAGS=\"-D warnings\" cargo doc --workspace --no-deps`\n{}",
@@ -17,7 +18,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         )),
         Err(error) => return Report::one_failed(format!("cargo doc cannot be started: {error}")),
     };
-    match run_behind(tree.root(), &cargo(), EXAMPLES, &[]) {
+    match run_low_priority(tree.root(), &cargo(), EXAMPLES, &[]) {
         Ok(finished) => {
             let examples = judge(&finished.stdout, &[]);
             if !finished.success && examples.is_good() {

@@ -2,7 +2,9 @@
 //! state explains why not.
 
 use super::rules::grouped;
-use crate::fault_book::{Faults, Players, State, fault_coverage, players_in, read_faults, settled};
+use crate::fault_book::{
+    CoveringTests, Faults, State, covering_tests_in, fault_coverage, read_faults, settled,
+};
 use crate::report::Report;
 use crate::tree::Tree;
 
@@ -10,11 +12,12 @@ const BOOK: &str = "testing/faults.md";
 /// The book has this many at least; fewer and the reader has not understood its format.
 const FEWEST_ROWS: usize = 230;
 /// Where comments may name rows.
-const TOPS: &[&str] = &["crates/", "apps/", "xtask/src/", "xtask/tests/", "testing/", "bench/"];
+const SEARCHED_DIRECTORIES: &[&str] =
+    &["crates/", "apps/", "xtask/src/", "xtask/tests/", "testing/", "bench/"];
 /// What a source ends in.
 const ENDINGS: &[&str] = &[".rs", ".ts", ".mjs"];
 /// The tests of the reader itself hold examples of what it reads.
-const NO_PLAYERS: &[&str] = &["xtask/tests/house/fault_book.rs", "xtask/src/fault_book.rs"];
+const NOT_TESTS: &[&str] = &["xtask/tests/house/fault_book.rs", "xtask/src/fault_book.rs"];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let Some(book) = book(tree) else {
@@ -26,7 +29,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         let found = book.rows.len();
         report.failures.push(format!("{BOOK} has {found} rows, expected {FEWEST_ROWS} at least"));
     }
-    let complaints = fault_coverage(&book, &players(tree));
+    let complaints = fault_coverage(&book, &covering_tests(tree));
     report.passed += book.rows.len().saturating_sub(complaints.len()) as u64;
     let failed = complaints.len() as u64;
     let grouped = grouped(complaints);
@@ -59,18 +62,18 @@ pub(crate) fn book(tree: &Tree) -> Option<Faults> {
 /// When the book cannot be read or written.
 pub(crate) fn settle(tree: &Tree) -> std::io::Result<()> {
     let text = std::fs::read_to_string(tree.path(BOOK))?;
-    std::fs::write(tree.path(BOOK), settled(&text, &players(tree)))
+    std::fs::write(tree.path(BOOK), settled(&text, &covering_tests(tree)))
 }
 
 /// The tests of the tree that name rows.
-pub(crate) fn players(tree: &Tree) -> Players {
+pub(crate) fn covering_tests(tree: &Tree) -> CoveringTests {
     let is_wanted = |path: &String| {
-        TOPS.iter().any(|top| path.starts_with(top))
+        SEARCHED_DIRECTORIES.iter().any(|top| path.starts_with(top))
             && ENDINGS.iter().any(|ending| path.ends_with(ending))
-            && !NO_PLAYERS.contains(&path.as_str())
+            && !NOT_TESTS.contains(&path.as_str())
     };
     let files = tree.files().into_iter().filter(is_wanted);
     let sources: Vec<(String, String)> =
         files.filter_map(|path| tree.read(&path).map(|text| (path, text))).collect();
-    players_in(sources.iter().map(|(path, text)| (path.as_str(), text.as_str())))
+    covering_tests_in(sources.iter().map(|(path, text)| (path.as_str(), text.as_str())))
 }

@@ -30,7 +30,7 @@ const WITH_OVERLAY: &[&str] = &["--all-features", "--target=all"];
 pub(crate) fn run(tree: &Tree) -> Report {
     let rules = match Rules::read(&tree.read(RULES).unwrap_or_default()) {
         Ok(rules) => rules,
-        Err(why) => return Report::one_failed(format!("{RULES}: {why}")),
+        Err(reason) => return Report::one_failed(format!("{RULES}: {reason}")),
     };
     let mut report = Report::default();
     let both = |build| {
@@ -42,7 +42,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
             report.check(rules.banned(&without.1));
             report.check(rules.check_with_overlay(&with.0, &with.1));
         }
-        (Err(why), _) | (_, Err(why)) => report.failures.push(why),
+        (Err(reason), _) | (_, Err(reason)) => report.failures.push(reason),
     }
     report.check(foreign_sources(&tree.read("Cargo.lock").unwrap_or_default()));
     for path in tree.files().iter().filter(|path| path.ends_with("Cargo.toml")) {
@@ -73,7 +73,7 @@ fn advisories(tree: &Tree) -> Report {
     }
     let tool = match tool(tree, "cargo-deny", VERSION) {
         Ok(tool) => tool,
-        Err(why) => return Report::one_failed(why),
+        Err(reason) => return Report::one_failed(reason),
     };
     let arguments = ["--log-level", "error", "check", "--hide-inclusion-graph", "advisories"];
     match run_program(tree.root(), &tool.to_string_lossy(), &arguments) {

@@ -1,7 +1,7 @@
 //! Checks that the injected bugs that take only seconds to detect are detected, and that the
 //! simulator reduces such a failure to a short reproduction.
 
-use super::tests::play;
+use super::tests::run_programs;
 use crate::bugs::{self, PLANTED_FEATURES, Selection};
 use crate::programs::{self, Schedule};
 use crate::report::Report;
@@ -15,8 +15,8 @@ pub(crate) fn run(tree: &Tree) -> Report {
     let features = ["--features", PLANTED_FEATURES].into_iter().chain(settings.iter().map(String::as_str));
     let selection: Vec<&str> = PLANTING.iter().copied().chain(features).collect();
     let mut report = match programs::build(tree, &selection) {
-        Ok(programs) => play(tree, "planted", programs, Schedule { at_a_time: 1, until: None }),
-        Err(why) => return Report::one_failed(why),
+        Ok(programs) => run_programs(tree, "planted", programs, Schedule { at_a_time: 1, until: None }),
+        Err(reason) => return Report::one_failed(reason),
     };
     // The table is for `cargo xtask bugs`; here what lives through counts.
     match bugs::run(tree, Selection::Quick, &mut std::io::sink()) {

@@ -140,12 +140,12 @@ fn contents(folder: &Path) -> BTreeMap<String, Vec<u8>> {
 pub(crate) fn tests(tree: &Tree) -> Report {
     let browser = match BROWSER.find_or_install(tree) {
         Ok(browser) => browser,
-        Err(why) if is_ci() => return Report::one_failed(why),
-        Err(why) => return Report::one_skipped(why),
+        Err(reason) if is_ci() => return Report::one_failed(reason),
+        Err(reason) => return Report::one_skipped(reason),
     };
     let program = match binary(tree) {
         Ok(program) => program,
-        Err(why) => return Report::one_failed(why),
+        Err(reason) => return Report::one_failed(reason),
     };
     let list = tree.target().join(RESULTS);
     // What an earlier run left there; that there was none is fine.

@@ -70,7 +70,7 @@ pub(crate) fn run(tree: &Tree) -> Report {
         };
         report.check(complaints.into_iter().map(|what| format!("{path} {what}")).collect());
     }
-    report.check(other_makers(tree));
+    report.check(unauthorised_constructors(tree));
     report
 }
 
@@ -148,7 +148,7 @@ fn bans(table: &Table, list: &str, path: &str) -> bool {
     })
 }
 
-fn other_makers(tree: &Tree) -> Vec<String> {
+fn unauthorised_constructors(tree: &Tree) -> Vec<String> {
     let makes = "constructs a Verified; only the crypto and sim crates may, after checking signatures";
     let starts = "starts a replica that shares its key; only the simulator's liars may";
     let mut found = Vec::new();

@@ -3,7 +3,7 @@
 
 use crate::report::Report;
 use crate::rule_book::{
-    Book, CHAT_BOOK, Citations, PROTOCOL_BOOK, book_of, cited_in, coverage, read_book, unknown,
+    Book, CHAT_RULES, Citations, PROTOCOL_RULES, cited_in, coverage, read_rules, rules_document_of, unknown,
 };
 use crate::tree::{CRATE_DIRECTORIES, Tree};
 
@@ -11,7 +11,7 @@ use crate::tree::{CRATE_DIRECTORIES, Tree};
 const NO_PROOF: &[&str] = &["testing/sim/", "testing/adversary/"];
 /// Each book with the fewest rules that it has. With fewer, the reader has not understood its
 /// format.
-const BOOKS: [(&str, usize); 2] = [(PROTOCOL_BOOK, 90), (CHAT_BOOK, 20)];
+const BOOKS: [(&str, usize); 2] = [(PROTOCOL_RULES, 90), (CHAT_RULES, 20)];
 
 pub(crate) fn run(tree: &Tree) -> Report {
     let (mut report, mut book) = (Report::default(), Book::default());
@@ -19,10 +19,12 @@ pub(crate) fn run(tree: &Tree) -> Report {
         let Some(text) = tree.read(path) else {
             return Report::one_failed(format!("{path} is missing"));
         };
-        let Book { rules, mut complaints } = read_book(&text);
-        let strays = rules.iter().filter(|(number, _)| book_of(number) != path);
+        let Book { rules, mut complaints } = read_rules(&text);
+        let strays = rules.iter().filter(|(number, _)| rules_document_of(number) != path);
         complaints.extend(
-            strays.map(|(number, line)| format!("line {line}: {number} belongs in {}", book_of(number))),
+            strays.map(|(number, line)| {
+                format!("line {line}: {number} belongs in {}", rules_document_of(number))
+            }),
         );
         report.check(complaints.iter().map(|complaint| format!("{path}, {complaint}")).collect());
         if rules.len() < fewest {

@@ -3,7 +3,7 @@
 
 use super::rules::{grouped, sources};
 use crate::report::Report;
-use crate::rule_book::PROTOCOL_BOOK as BOOK;
+use crate::rule_book::PROTOCOL_RULES as BOOK;
 use crate::scenario_book::{read_scenarios, scenario_coverage, scenarios_in};
 use crate::tree::Tree;
 

@@ -39,11 +39,11 @@ const SUDO: SystemPackage = SystemPackage { name: "sudo", programs: &["sudo"] };
 static BUILT: OnceLock<Result<Vec<Program>, String>> = OnceLock::new();
 
 fn built(tree: &Tree) -> Result<Vec<Program>, String> {
-    let is_told = BUILT.get().is_some();
+    let is_reported = BUILT.get().is_some();
     let built = BUILT.get_or_init(|| programs::build(tree, &[])).clone();
-    built.map_err(
-        |why| if is_told { "the tests did not compile; see the step `build`".to_owned() } else { why },
-    )
+    built.map_err(|reason| {
+        if is_reported { "the tests did not compile; see the step `build`".to_owned() } else { reason }
+    })
 }
 
 /// Builds the binary and all test programs.
@@ -51,7 +51,7 @@ pub(crate) fn build(tree: &Tree) -> Report {
     match built(tree) {
         Ok(programs) if programs.is_empty() => Report::one_failed("there is no test program"),
         Ok(_) => Report::one_passed(),
-        Err(why) => Report::one_failed(why),
+        Err(reason) => Report::one_failed(reason),
     }
 }
 
@@ -87,31 +87,31 @@ pub(crate) fn measuring(tree: &Tree) -> Report {
 fn selected(tree: &Tree, part: &str, at_a_time: usize, is_wanted: impl Fn(&Program) -> bool) -> Report {
     let pace = Schedule { at_a_time, until: None };
     match built(tree) {
-        Ok(programs) => play(tree, part, programs.into_iter().filter(is_wanted).collect(), pace),
-        Err(why) => Report::one_failed(why),
+        Ok(programs) => run_programs(tree, part, programs.into_iter().filter(is_wanted).collect(), pace),
+        Err(reason) => Report::one_failed(reason),
     }
 }
 
 /// Runs these programs, and keeps what became of each test, and how long each program took.
-pub(crate) fn play(tree: &Tree, part: &str, programs: Vec<Program>, pace: Schedule) -> Report {
+pub(crate) fn run_programs(tree: &Tree, part: &str, programs: Vec<Program>, pace: Schedule) -> Report {
     let list = tree.target().join(format!("{part}-{SKIPPED}"));
     // What an earlier run left there; that there was none is fine.
     let _ = fs::remove_file(&list);
     let environment = [(SKIPPED_VARIABLE, &*list.to_string_lossy())];
-    let (mut report, mut said, mut times) = (Report::default(), Output::default(), BTreeMap::new());
-    let late = programs::play(tree, programs, pace, &environment, |played| {
+    let (mut report, mut output, mut times) = (Report::default(), Output::default(), BTreeMap::new());
+    let late = programs::run_programs(tree, programs, pace, &environment, |played| {
         times.insert(played.program.name(), played.seconds);
-        report.failures.extend(said.take(played));
+        report.failures.extend(output.take(played));
     });
     report.skipped.extend(
         late.iter()
             .map(|program| format!("{}: the time limit was reached before it started", program.name())),
     );
     let skipped = libtest::skipped(&fs::read_to_string(&list).unwrap_or_default());
-    report.add(judge(&said.out, &skipped));
+    report.add(judge(&output.out, &skipped));
     let log = tree.target().join(format!("{part}-{LOG}"));
-    let kept = fs::write(&log, said.log)
-        .and_then(|()| results::keep(tree, part, &outcomes_of(said.outcomes, &skipped)))
+    let kept = fs::write(&log, output.log)
+        .and_then(|()| results::keep(tree, part, &outcomes_of(output.outcomes, &skipped)))
         .and_then(|()| programs::save_times(tree, times));
     if let Err(error) = kept {
         report.warnings.push(format!("cannot save the test results: {error}"));
@@ -135,7 +135,7 @@ impl Output {
     /// Takes in what a program said; what is wrong with its end, if no failed test explains it.
     fn take(&mut self, played: ProgramRun) -> Option<String> {
         let name = played.program.name();
-        let finished = match played.said {
+        let finished = match played.output {
             Ok(finished) => finished,
             Err(error) => return Some(format!("{name} cannot be started: {error}")),
         };

@@ -1,7 +1,8 @@
 //! The book of faults, how tests name its rows, and what is found wrong between the two.
 
 use xtask::{
-    Faults, Outcome, Player, Results, Shown, State, TestResult, fault_coverage, players_in, read_faults,
+    CoveringTest, Faults, Outcome, Results, Shown, State, TestResult, covering_tests_in, fault_coverage,
+    read_faults,
 };
 
 const BOOK: &str = "# Faults\n\n| row | fault | expected | measure | state |\n| --- | --- | --- | --- | --- |\n\
@@ -45,10 +46,10 @@ fn a_list_above_a_test_or_an_entry_names_its_rows() {
                 // Faults: F-R02\n(0x66_6c, 60_000, blip),\n";
     let page =
         "// Faults: F-W01\ntest('text is text', async () => {});\n// Faults: F-W02\nconst payloads = 3;\n";
-    let players =
-        players_in([("crates/a/tests/t.rs", rust), ("apps/chat/web/tests/browser/x.spec.ts", page)]);
-    assert_eq!(players.complaints, Vec::<String>::new());
-    let found: Vec<(&str, &str, usize)> = players
+    let covering_tests =
+        covering_tests_in([("crates/a/tests/t.rs", rust), ("apps/chat/web/tests/browser/x.spec.ts", page)]);
+    assert_eq!(covering_tests.complaints, Vec::<String>::new());
+    let found: Vec<(&str, &str, usize)> = covering_tests
         .by_row
         .iter()
         .flat_map(|(row, all)| all.iter().map(move |it| (row.as_str(), it.name.as_str(), it.line)))
@@ -71,39 +72,42 @@ fn a_list_above_a_test_or_an_entry_names_its_rows() {
 #[test]
 fn a_list_may_stand_between_an_attribute_and_its_test() {
     let text = "/// Words.\n#[test]\n// Faults: F-N01\nfn it_lives() {}\n";
-    let players = players_in([("crates/a/tests/t.rs", text)]);
-    assert_eq!((players.by_row.len(), players.complaints.len()), (1, 0), "{players:?}");
+    let covering_tests = covering_tests_in([("crates/a/tests/t.rs", text)]);
+    assert_eq!((covering_tests.by_row.len(), covering_tests.complaints.len()), (1, 0), "{covering_tests:?}");
 }
 
 #[test]
 fn only_a_comment_of_its_own_that_begins_so_is_a_list() {
     let text = "// See Faults: F-N01\nlet a = \"// Faults: F-N02\";\nlet b = 1; // Faults: F-N03\n";
-    assert!(players_in([("crates/a/src/t.rs", text)]).by_row.is_empty());
+    assert!(covering_tests_in([("crates/a/src/t.rs", text)]).by_row.is_empty());
 }
 
 #[test]
 fn a_list_above_nothing_above_a_helper_or_with_other_words_is_found() {
     let text = "// Faults: F-N01\n\nfn f() {}\n// Faults: F-N01\nfn helper() {}\n// Faults: F-N01 and F-N02\n#[test]\nfn a_test() {}\n\
                 // Faults: F-N01";
-    let players = players_in([("crates/a/tests/t.rs", text)]);
-    assert!(players.by_row.is_empty(), "{players:?}");
+    let covering_tests = covering_tests_in([("crates/a/tests/t.rs", text)]);
+    assert!(covering_tests.by_row.is_empty(), "{covering_tests:?}");
     let places: Vec<&str> =
-        players.complaints.iter().map(|what| &what[.."crates/a/tests/t.rs:1".len()]).collect();
+        covering_tests.complaints.iter().map(|what| &what[.."crates/a/tests/t.rs:1".len()]).collect();
     assert_eq!(
         places,
         [1, 4, 6, 9].map(|line| format!("crates/a/tests/t.rs:{line}")),
         "{:?}",
-        players.complaints
+        covering_tests.complaints
     );
     // A run of a night is no test, and lives in the sources.
-    assert_eq!(players_in([("crates/a/src/t.rs", "// Faults: F-N01\nfn play() {}\n")]).by_row.len(), 1);
+    assert_eq!(
+        covering_tests_in([("crates/a/src/t.rs", "// Faults: F-N01\nfn play() {}\n")]).by_row.len(),
+        1
+    );
 }
 
 #[test]
 fn a_row_that_lost_its_test_is_found_and_so_is_a_state_that_is_not_true() {
     let text = "// Faults: F-P01, F-P02, F-W01, F-X99\n#[test]\nfn a_test() {}\n";
-    let players = players_in([("t.rs", text)]);
-    let complaints = fault_coverage(&book(), &players);
+    let covering_tests = covering_tests_in([("t.rs", text)]);
+    let complaints = fault_coverage(&book(), &covering_tests);
     assert_eq!(
         complaints,
         [
@@ -115,27 +119,28 @@ fn a_row_that_lost_its_test_is_found_and_so_is_a_state_that_is_not_true() {
             "t.rs:1 tests F-W01; clear the state of its row, or write `in part: ...` there",
         ]
     );
-    let players = players_in([("t.rs", "// Faults: F-N01, F-N02\n#[test]\nfn a_test() {}\n")]);
-    assert_eq!(fault_coverage(&book(), &players), Vec::<String>::new());
+    let covering_tests = covering_tests_in([("t.rs", "// Faults: F-N01, F-N02\n#[test]\nfn a_test() {}\n")]);
+    assert_eq!(fault_coverage(&book(), &covering_tests), Vec::<String>::new());
 }
 
 #[test]
 fn an_open_row_that_has_a_test_by_now_is_settled_and_no_other_line_changes() {
-    let players = players_in([("t.rs", "// Faults: F-P01, F-P02, F-N02\n#[test]\nfn a_test() {}\n")]);
-    assert_eq!(xtask::settled(BOOK, &players), BOOK.replace(" open: no time ", "  "));
+    let covering_tests =
+        covering_tests_in([("t.rs", "// Faults: F-P01, F-P02, F-N02\n#[test]\nfn a_test() {}\n")]);
+    assert_eq!(xtask::settled(BOOK, &covering_tests), BOOK.replace(" open: no time ", "  "));
 }
 
-fn printed(players: &xtask::Players, results: &Results, shown: &Shown) -> String {
+fn printed(covering_tests: &xtask::CoveringTests, results: &Results, shown: &Shown) -> String {
     let mut out = Vec::new();
-    let _ = xtask::print_faults(&book(), players, results, shown, &mut out);
+    let _ = xtask::print_faults(&book(), covering_tests, results, shown, &mut out);
     String::from_utf8_lossy(&out).into_owned()
 }
 
 #[test]
 fn the_table_says_where_a_row_is_tested_and_what_came_of_it() {
     let text = "// Faults: F-N01, F-N02\n#[test]\nfn a_test() {}\n\n// Faults: F-N01\n#[test]\nfn another_test() {}\n";
-    let players = players_in([("crates/a/tests/t.rs", text)]);
-    let fresh = printed(&players, &Results::default(), &Shown::All);
+    let covering_tests = covering_tests_in([("crates/a/tests/t.rs", text)]);
+    let fresh = printed(&covering_tests, &Results::default(), &Shown::All);
     assert!(
         fresh.contains(
             "F-N01  loss   not run here yet\n     crates/a/tests/t.rs: a_test   not run here yet\n"
@@ -160,7 +165,7 @@ fn the_table_says_where_a_row_is_tested_and_what_came_of_it() {
         r#"{"rows": {"F-N02": {"result": "skipped", "detail": "no netem", "test": "torture loss"}}, "date": "2026-11-28",
             "command": "cargo xtask torture"}"#,
     );
-    let after = printed(&players, &results, &Shown::All);
+    let after = printed(&covering_tests, &results, &Shown::All);
     assert!(
         after
             .contains("F-N01  loss   failed\n     crates/a/tests/t.rs: a_test   passed, 2026-11-29 at abc\n"),
@@ -170,19 +175,20 @@ fn the_table_says_where_a_row_is_tested_and_what_came_of_it() {
     assert!(after.contains("     nightly torture loss   skipped, 2026-11-28: no netem\n"), "{after}");
     assert!(after.contains("1 failed when they last ran"), "{after}");
 
-    let open = printed(&players, &results, &Shown::Open);
+    let open = printed(&covering_tests, &results, &Shown::Open);
     assert!(!open.contains("F-N01") && open.contains("F-N02") && open.contains("F-P01"), "{open}");
-    let one = printed(&players, &results, &Shown::Row("F-N01".to_owned()));
+    let one = printed(&covering_tests, &results, &Shown::Row("F-N01".to_owned()));
     assert!(
         one.contains("expected: safe") && one.contains("measure:  70 %") && !one.contains("F-N02"),
         "{one}"
     );
-    assert!(printed(&players, &results, &Shown::Row("Z01".to_owned())).contains("no row Z01"));
+    assert!(printed(&covering_tests, &results, &Shown::Row("Z01".to_owned())).contains("no row Z01"));
 }
 
 #[test]
 fn a_result_counts_for_the_test_of_its_file_alone() {
-    let player = |path: &str, name: &str| Player { path: path.to_owned(), line: 1, name: name.to_owned() };
+    let player =
+        |path: &str, name: &str| CoveringTest { path: path.to_owned(), line: 1, name: name.to_owned() };
     let outcome = |target: &str, name: &str, verdict| Outcome {
         target: target.to_owned(),
         name: name.to_owned(),

@@ -86,13 +86,13 @@ fn prepare(
 ) -> Result<Vec<Member>, PeerError> {
     let (clients, links) = addresses(members)?;
     let Some((_, links)) = links.first().and_then(|link| link.split_once(':')) else { return Ok(Vec::new()) };
-    let made = Command::new(&programs.member)
+    let result = Command::new(&programs.member)
         .args(["testnet", "--v", &members.to_string(), "--starting-ip-address", "127.0.0.1"])
         .args(["--p2p-port", links, "--o"])
         .arg(folder.join("net"))
         .stdin(Stdio::null())
         .output();
-    match made {
+    match result {
         Ok(output) if output.status.success() => {}
         Ok(output) => {
             let why = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -5,7 +5,7 @@ use super::{Kind, System, SystemInfo};
 use crate::error::PeerError;
 use crate::load::parsed;
 use crate::plan::{PAYLOAD_BYTES, Plan, STEADY_SHARE};
-use crate::processes::{answer_of, tied};
+use crate::processes::{output_of, tied};
 use crate::report::{EACH, ENVELOPE, FEDERATED, FEDERATED_ENVELOPE};
 use crate::statistics::{Measurement, Round};
 use crate::workload::{CpuShare, Reads, Workload};
@@ -179,6 +179,6 @@ impl Bench<'_> {
         command.args(numbers.iter().map(|(name, number)| format!("{name}={number}"))).args(words);
         // Its clusters lie on the same disk as everybody's.
         command.env("TMPDIR", folder);
-        parsed(&answer_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await?)
+        parsed(&output_of(program, command, folder, plan.warm_up + plan.measured + PATIENCE).await?)
     }
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 /// How long a crowd may take to say what it did: it has a small share of the processors, or what
 /// others leave of them.
-const CROWD_PATIENCE: Duration = Duration::from_secs(30);
+const ATTACKERS_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a slow disk takes for each sync, microseconds.
 const SLOW_SYNC_US: u32 = 20_000;
 /// Priority where no group can be made: the least there is.
@@ -71,19 +71,19 @@ impl AttackerProcess {
         Ok(Self { name, process, _share: None })
     }
 
-    fn failed(&self, why: &str) -> BenchError {
-        BenchError::Cluster(format!("is not attacked: the crowd {} {why}", self.name))
+    fn failed(&self, reason: &str) -> BenchError {
+        BenchError::Cluster(format!("is not attacked: the crowd {} {reason}", self.name))
     }
 
-    fn tell(&mut self, word: &str) -> Result<(), BenchError> {
-        self.process.tell(word).map_err(|error| self.failed(&format!("ended: {error}")))
+    fn send_line(&mut self, word: &str) -> Result<(), BenchError> {
+        self.process.send_line(word).map_err(|error| self.failed(&format!("ended: {error}")))
     }
 
     async fn rest(&mut self) -> Result<AttackerCounts, BenchError> {
-        self.tell("rest")?;
-        let until = Instant::now() + CROWD_PATIENCE;
+        self.send_line("rest")?;
+        let until = Instant::now() + ATTACKERS_TIMEOUT;
         loop {
-            let counts = self.process.said().lines().find_map(|line| serde_json::from_str(line).ok());
+            let counts = self.process.log_text().lines().find_map(|line| serde_json::from_str(line).ok());
             if let Some(counts) = counts {
                 return Ok(counts);
             }
@@ -170,7 +170,7 @@ impl Attackers {
             }
             cluster.behave(id, behaviour).await?;
         }
-        self.crowd.as_mut().map_or(Ok(()), |crowd| crowd.tell("go"))?;
+        self.crowd.as_mut().map_or(Ok(()), |crowd| crowd.send_line("go"))?;
         if matches!(self.attacker, Attacker::ColdStart(_)) {
             cluster.kill(leader)?;
             cluster.start_one(leader)?;

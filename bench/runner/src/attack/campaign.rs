@@ -135,9 +135,9 @@ pub(crate) async fn saturation(program: &Path, files: ClusterFiles) -> Result<f6
     let cluster = Cluster::start(program, "kv", files)?;
     let recorder = Arc::new(Recorder::with_samples());
     let mut users = HonestLoad::saturating(&cluster.files.committee, &recorder).await?;
-    users.go_on(SATURATION_WARM_UP).await?;
+    users.run_for(SATURATION_WARM_UP).await?;
     let from = recorder.now();
-    users.go_on(SATURATION_MEASURED).await?;
+    users.run_for(SATURATION_MEASURED).await?;
     let measured = Span::new(from, recorder.now());
     drop(users);
     cluster.stop().await;

@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 /// Load before the first baseline.
 const WARM_UP: Duration = Duration::from_secs(2);
 /// How often replicas are looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The longest saturated attack.
 const SATURATED_MAX: Duration = Duration::from_secs(6);
 /// How finely throughput is drawn.
@@ -132,12 +132,12 @@ impl<'a> Experiment<'a> {
                 counts.connections, counts.cut_off, counts.messages
             )
         }));
-        let is_new = |remark: &&str| !report.remarks.iter().any(|said| said == remark);
-        let remark = self.attackers.remark.filter(is_new);
-        report.remarks.extend(remark.map(str::to_owned));
+        let is_new = |note: &&str| !report.remarks.iter().any(|earlier| earlier == note);
+        let note = self.attackers.remark.filter(is_new);
+        report.remarks.extend(note.map(str::to_owned));
         report.rss_mib_each.resize(self.cluster.n(), None);
-        for (most, seen) in report.rss_mib_each.iter_mut().zip(self.rss_mib) {
-            *most = [*most, seen].into_iter().flatten().max_by(f64::total_cmp);
+        for (max, seen) in report.rss_mib_each.iter_mut().zip(self.rss_mib) {
+            *max = [*max, seen].into_iter().flatten().max_by(f64::total_cmp);
         }
         report.rss_mib = report.rss_mib_each.iter().flatten().copied().fold(0.0, f64::max);
         self.cluster.stop().await;
@@ -151,7 +151,7 @@ impl<'a> Experiment<'a> {
     ) -> Result<(Round, Vec<Sample>), BenchError> {
         let recorder = Arc::new(Recorder::with_samples());
         let mut users = HonestLoad::at_rate(&self.committee, self.setting.rate, &recorder).await?;
-        users.go_on(WARM_UP).await?;
+        users.run_for(WARM_UP).await?;
         let round = self.round(&mut users, &recorder, attack, report).await?;
         refusals(&recorder, report);
         Ok((round, recorder.samples_since(round.baseline.from_us)))
@@ -168,7 +168,7 @@ impl<'a> Experiment<'a> {
         let views_before = self.cluster.view(&[]).await?;
         let begun = self.begin_attack().await?;
         let liars = self.attackers.liars();
-        self.go_on(users, begun + attack).await?;
+        self.run_for(users, begun + attack).await?;
         let attack = Span::new(recorder.at(begun), recorder.now());
         report.liars.extend(liars.iter().copied());
         report.liars.sort_unstable();
@@ -182,7 +182,7 @@ impl<'a> Experiment<'a> {
         report.accused.sort_unstable();
         report.accused.dedup();
         let mut round = Round { baseline, attack, after: Span::new(ended, ended) };
-        self.calm_down(users, recorder, &mut round).await?;
+        self.await_recovery(users, recorder, &mut round).await?;
         Ok(round)
     }
 
@@ -201,21 +201,21 @@ impl<'a> Experiment<'a> {
 
     /// Goes on under attack until then, and looks at the memory of honest replicas: those that lie
     /// may use what they want.
-    async fn go_on(&mut self, users: &mut HonestLoad, until: Instant) -> Result<(), BenchError> {
+    async fn run_for(&mut self, users: &mut HonestLoad, until: Instant) -> Result<(), BenchError> {
         let liars = self.attackers.liars();
         while Instant::now() < until {
-            users.go_on(LOOK_EVERY.min(until.saturating_duration_since(Instant::now()))).await?;
+            users.run_for(POLL_INTERVAL.min(until.saturating_duration_since(Instant::now()))).await?;
             self.cluster.check()?;
-            for (id, most) in self.rss_mib.iter_mut().enumerate().filter(|(id, _)| !liars.contains(id)) {
+            for (id, max) in self.rss_mib.iter_mut().enumerate().filter(|(id, _)| !liars.contains(id)) {
                 let now = self.cluster.pid(id).map(|pid| Usage::of([pid]).rss_mib);
-                *most = [*most, now].into_iter().flatten().max_by(f64::total_cmp);
+                *max = [*max, now].into_iter().flatten().max_by(f64::total_cmp);
             }
         }
         Ok(())
     }
 
     /// Waits until users are served as before, or for as long as the plan says.
-    async fn calm_down(
+    async fn await_recovery(
         &mut self,
         users: &mut HonestLoad,
         recorder: &Recorder,
@@ -225,7 +225,7 @@ impl<'a> Experiment<'a> {
         let p50 = latency_ms(&before, round.baseline, 0.5).unwrap_or_default();
         let until = Instant::now() + self.patience;
         loop {
-            users.go_on(LOOK_EVERY).await?;
+            users.run_for(POLL_INTERVAL).await?;
             self.cluster.check()?;
             round.after.until_us = recorder.now();
             let samples = recorder.samples_since(round.after.from_us);
@@ -240,10 +240,10 @@ impl<'a> Experiment<'a> {
         let plan = self.setting.plan;
         let recorder = Arc::new(Recorder::with_samples());
         let mut users = HonestLoad::saturating(&self.committee, &recorder).await?;
-        users.go_on(WARM_UP / 2).await?;
+        users.run_for(WARM_UP / 2).await?;
         let baseline = span(&mut users, &recorder, plan.baseline.min(SATURATED_MAX)).await?;
         let begun = self.begin_attack().await?;
-        self.go_on(&mut users, begun + plan.attack.min(SATURATED_MAX)).await?;
+        self.run_for(&mut users, begun + plan.attack.min(SATURATED_MAX)).await?;
         let attack = Span::new(recorder.at(begun), recorder.now());
         self.end_attack().await?;
         let samples = recorder.samples_since(baseline.from_us);
@@ -257,22 +257,22 @@ impl<'a> Experiment<'a> {
         report.attack_s = plan.attack.as_secs_f64();
         let calm = Arc::new(Recorder::with_samples());
         let mut users = HonestLoad::at_rate(&committee, self.setting.rate, &calm).await?;
-        users.go_on(WARM_UP).await?;
+        users.run_for(WARM_UP).await?;
         let usual = span(&mut users, &calm, plan.baseline).await?;
         drop(users);
         let p50 = latency_ms(&calm.samples_since(usual.from_us), usual, 0.5).unwrap_or_default();
 
         let recorder = Arc::new(Recorder::with_samples());
         let mut users = HonestLoad::many_saturating(&committee, &recorder).await?;
-        users.go_on(WARM_UP).await?;
+        users.run_for(WARM_UP).await?;
         let baseline = span(&mut users, &recorder, plan.baseline).await?;
         drop(users);
         let views_before = self.cluster.view(&[]).await?;
         let mut users = HonestLoad::overload(&committee, self.setting.saturation, &recorder).await?;
         // The crowd is new, as the one of the baseline was.
-        users.go_on(WARM_UP).await?;
+        users.run_for(WARM_UP).await?;
         let begun = Instant::now();
-        self.go_on(&mut users, begun + plan.attack).await?;
+        self.run_for(&mut users, begun + plan.attack).await?;
         let attack = Span::new(recorder.at(begun), recorder.now());
         drop(users);
         report.view_changes = self.cluster.view(&[]).await?.saturating_sub(views_before);
@@ -280,7 +280,7 @@ impl<'a> Experiment<'a> {
         let mut users = HonestLoad::at_rate(&committee, self.setting.rate, &calm).await?;
         let from = calm.now();
         let mut after = Round { baseline: usual, after: Span::new(from, from), ..Round::default() };
-        self.calm_down(&mut users, &calm, &mut after).await?;
+        self.await_recovery(&mut users, &calm, &mut after).await?;
         let samples = recorder.samples_since(baseline.from_us);
         let rate = goodput(&samples, baseline);
         let round = Round { baseline, attack, after: Span::new(attack.until_us, attack.until_us) };
@@ -294,13 +294,13 @@ impl<'a> Experiment<'a> {
 /// Goes on for a while; from when until when that was.
 async fn span(users: &mut HonestLoad, recorder: &Recorder, pause: Duration) -> Result<Span, BenchError> {
     let from = recorder.now();
-    users.go_on(pause).await?;
+    users.run_for(pause).await?;
     Ok(Span::new(from, recorder.now()))
 }
 
 fn refusals(recorder: &Recorder, report: &mut RowReport) {
-    if let (refused @ 1.., Some(why)) = recorder.refusals() {
-        report.remarks.push(format!("{refused} requests of honest users were refused, first: {why}"));
+    if let (refused @ 1.., Some(reason)) = recorder.refusals() {
+        report.remarks.push(format!("{refused} requests of honest users were refused, first: {reason}"));
     }
 }
 

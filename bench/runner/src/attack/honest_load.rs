@@ -60,8 +60,8 @@ impl HonestLoad {
         recorder: &Arc<Recorder>,
     ) -> Result<Self, BenchError> {
         let (workers, is_over) = (signed_up(committee, users).await?, Arc::<AtomicBool>::default());
-        let told = Arc::clone(&is_over);
-        let schedules = open(users, rate, move |_| told.load(Ordering::Relaxed))?;
+        let stop = Arc::clone(&is_over);
+        let schedules = open(users, rate, move |_| stop.load(Ordering::Relaxed))?;
         Ok(Self::begin(workers, schedules, NONCE_WINDOW as usize, recorder, is_over))
     }
 
@@ -108,8 +108,8 @@ impl HonestLoad {
     }
 
     /// Goes on for a while, and ends early when a user fails.
-    pub(crate) async fn go_on(&mut self, pause: Duration) -> Result<(), BenchError> {
-        self.crowd.go_on(pause).await
+    pub(crate) async fn run_for(&mut self, pause: Duration) -> Result<(), BenchError> {
+        self.crowd.run_for(pause).await
     }
 }
 

@@ -85,7 +85,7 @@ fn section(report: &AttackReport) -> String {
     text += &format!(
         "\nThe goal for memory is {RSS_MAX_MIB:.0} MiB. Bold figures mark attacks that missed a goal.\n"
     );
-    text += &remarks(report);
+    text += &notes(report);
     let drawings: String =
         shown(report).map(|row| format!("![Throughput under {0}](attacks/{0}.svg)\n\n", row.name)).collect();
     if !drawings.is_empty() {
@@ -95,16 +95,16 @@ fn section(report: &AttackReport) -> String {
 }
 
 /// What was missed, and what could not be done here.
-fn remarks(report: &AttackReport) -> String {
-    let told: Vec<&RowReport> = report.rows.iter().filter(|row| !row.remarks.is_empty()).collect();
-    if told.is_empty() {
+fn notes(report: &AttackReport) -> String {
+    let noted: Vec<&RowReport> = report.rows.iter().filter(|row| !row.remarks.is_empty()).collect();
+    if noted.is_empty() {
         return "\nEvery goal was met.\n".to_owned();
     }
     let mut text = "\n## Remarks\n\n".to_owned();
-    for row in told {
-        let remarks: Vec<String> = row.remarks.iter().map(|remark| cell(remark)).collect();
+    for row in noted {
+        let notes: Vec<String> = row.remarks.iter().map(|note| cell(note)).collect();
         let (ids, verdict) = (fault_numbers(&row.ids), row.verdict.to_text());
-        let line = format!("- {ids} `{}` {verdict}: {}", row.name, remarks.join("; "));
+        let line = format!("- {ids} `{}` {verdict}: {}", row.name, notes.join("; "));
         text += &format!("{}\n", wrap_text(&line, "  "));
     }
     text

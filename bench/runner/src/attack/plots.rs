@@ -63,10 +63,10 @@ pub(super) fn throughput(row: &RowReport) -> String {
     const TOP: f64 = 30.0;
     const BOTTOM: f64 = 30.0;
     let mut svg = Svg::new(WIDTH, HEIGHT);
-    let most = row.series.iter().copied().fold(row.rate, f64::max).max(1.0) * 1.05;
+    let max = row.series.iter().copied().fold(row.rate, f64::max).max(1.0) * 1.05;
     let steps = row.series.len().max(2) as f64;
     let x = |step: f64| LEFT + (WIDTH - LEFT - 10.0) * step / (steps - 1.0);
-    let y = |ops: f64| TOP + (HEIGHT - TOP - BOTTOM) * (1.0 - ops / most);
+    let y = |ops: f64| TOP + (HEIGHT - TOP - BOTTOM) * (1.0 - ops / max);
     let (from, until) = (row.series_attack.0 as f64, (row.series_attack.1 as f64).min(steps - 1.0));
     svg.rectangle((x(from), TOP), (x(until) - x(from), HEIGHT - TOP - BOTTOM), ATTACK);
     svg.text(

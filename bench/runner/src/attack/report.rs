@@ -139,14 +139,14 @@ impl RowReport {
         if let Some(steady) = goal.steady.filter(|steady| self.steady < *steady) {
             missed.push(format!("keeps {} of {} steadily", percent(self.steady), percent(steady)));
         }
-        if let Some(most) = goal.p99_ratio.filter(|most| self.p99_ratio() > *most) {
-            missed.push(format!("p99 is {:.2} times the baseline's, above {most}", self.p99_ratio()));
+        if let Some(max) = goal.p99_ratio.filter(|max| self.p99_ratio() > *max) {
+            missed.push(format!("p99 is {:.2} times the baseline's, above {max}", self.p99_ratio()));
         }
-        if let Some(most) = goal.view_changes.filter(|most| self.view_changes > *most) {
-            missed.push(format!("{} changes of the leader, above {most}", self.view_changes));
+        if let Some(max) = goal.view_changes.filter(|max| self.view_changes > *max) {
+            missed.push(format!("{} changes of the leader, above {max}", self.view_changes));
         }
-        if let Some(most) = goal.hangover_s.filter(|most| self.hangover_s.is_none_or(|after| after > *most)) {
-            missed.push(format!("users notice it {most} s after its end"));
+        if let Some(max) = goal.hangover_s.filter(|max| self.hangover_s.is_none_or(|after| after > *max)) {
+            missed.push(format!("users notice it {max} s after its end"));
         }
         let guilty = |liar: &usize| self.accused.contains(&(*liar as u64));
         let all_guilty = self.unproven.is_empty() && self.liars.iter().all(guilty);

@@ -39,8 +39,8 @@ impl Launch {
 
     /// No more than so many open files.
     #[must_use]
-    pub fn open_files(most: u64) -> Self {
-        Self { through: vec!["prlimit".into(), format!("--nofile={most}:{most}")], environment: Vec::new() }
+    pub fn open_files(max: u64) -> Self {
+        Self { through: vec!["prlimit".into(), format!("--nofile={max}:{max}")], environment: Vec::new() }
     }
 
     /// `PROGRAM start --app APP --home HOME`.

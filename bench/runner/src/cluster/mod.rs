@@ -22,7 +22,7 @@ pub use launch::{Launch, Tracer};
 pub use ports::{LINKS_ABOVE, free_ports};
 pub use process::{Process, shutdown_signal};
 pub use proxies::Proxies;
-pub use status::{ReplicaStatus, WHOLE_PATIENCE};
+pub use status::{HEALTHY_TIMEOUT, ReplicaStatus};
 
 use crate::costs::Usage;
 use crate::error::BenchError;
@@ -33,7 +33,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// How long replicas may take to stop cleanly before they are killed.
-const STOP_PATIENCE: Duration = Duration::from_secs(10);
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default)]
 struct Replica {
@@ -176,7 +176,7 @@ impl Cluster {
         let process = self.take(id);
         let killed = Instant::now();
         let gone = process.map_or(Ok(()), Process::kill);
-        gone.map_err(|error| self.trouble(id, format!("cannot be waited for: {error}")))?;
+        gone.map_err(|error| self.replica_error(id, format!("cannot be waited for: {error}")))?;
         Ok(killed)
     }
 
@@ -197,15 +197,15 @@ impl Cluster {
         process.signal(Signal::TERM);
         match process.end(patience).await {
             Some(status) if status.success() => Ok(begun.elapsed()),
-            Some(status) => Err(self.trouble(id, format!("was told to stop and ended with {status}"))),
-            None => Err(self.trouble(id, format!("did not stop within {patience:?}"))),
+            Some(status) => Err(self.replica_error(id, format!("was told to stop and ended with {status}"))),
+            None => Err(self.replica_error(id, format!("did not stop within {patience:?}"))),
         }
     }
 
     /// Stops all of them cleanly.
     pub async fn stop(mut self) {
         (0..self.n()).for_each(|id| self.signal(id, Signal::TERM));
-        let until = Instant::now() + STOP_PATIENCE;
+        let until = Instant::now() + STOP_TIMEOUT;
         for process in self.replicas.iter_mut().filter_map(|replica| replica.process.as_mut()) {
             process.end(until.saturating_duration_since(Instant::now())).await;
         }
@@ -219,18 +219,19 @@ impl Cluster {
     pub fn check(&mut self) -> Result<(), BenchError> {
         let ended = |replica: &mut Replica| replica.process.as_mut().and_then(Process::ended);
         let found = self.replicas.iter_mut().enumerate().find_map(|(id, one)| Some((id, ended(one)?)));
-        found.map_or(Ok(()), |(id, status)| Err(self.trouble(id, format!("ended by itself ({status})"))))
+        found
+            .map_or(Ok(()), |(id, status)| Err(self.replica_error(id, format!("ended by itself ({status})"))))
     }
 
     /// Something about a replica, with the last that it said.
-    fn trouble(&self, id: usize, what: String) -> BenchError {
+    fn replica_error(&self, id: usize, what: String) -> BenchError {
         BenchError::Replica { id, what, last: self.last_log_line(id), log: self.files.log(id) }
     }
 
     /// The last line of a replica's log.
     #[must_use]
     pub fn last_log_line(&self, id: usize) -> String {
-        let said = std::fs::read(self.files.log(id)).unwrap_or_default();
-        String::from_utf8_lossy(&said).lines().last().unwrap_or_default().to_owned()
+        let output = std::fs::read(self.files.log(id)).unwrap_or_default();
+        String::from_utf8_lossy(&output).lines().last().unwrap_or_default().to_owned()
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// How often is looked whether a process has ended.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A process that ends with this value.
 #[derive(Debug)]
@@ -41,14 +41,14 @@ impl Process {
     ///
     /// # Errors
     /// When it does not listen any more.
-    pub fn tell(&mut self, line: &str) -> io::Result<()> {
+    pub fn send_line(&mut self, line: &str) -> io::Result<()> {
         let ended = || io::Error::from(io::ErrorKind::BrokenPipe);
         self.child.stdin.as_mut().ok_or_else(ended)?.write_all(format!("{line}\n").as_bytes())
     }
 
     /// What it has said.
     #[must_use]
-    pub fn said(&self) -> String {
+    pub fn log_text(&self) -> String {
         fs::read(&self.log).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default()
     }
 
@@ -82,7 +82,7 @@ impl Process {
             if ended.is_some() || Instant::now() > until {
                 return ended;
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -95,7 +95,7 @@ impl Process {
         self.signal(Signal::TERM);
         let until = Instant::now() + patience;
         while self.ended().is_none() && Instant::now() < until {
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 

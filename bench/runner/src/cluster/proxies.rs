@@ -62,7 +62,7 @@ impl Proxies {
 
     /// What replica `from` sends to replica `to` travels like this.
     pub fn set(&self, from: usize, to: usize, conditions: Conditions) {
-        let direction = if from < to { Direction::There } else { Direction::Back };
+        let direction = if from < to { Direction::Forward } else { Direction::Back };
         if let Some(control) = self.between(from, to) {
             control.set(direction, conditions);
         }

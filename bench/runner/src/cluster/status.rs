@@ -11,12 +11,12 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 /// How long a cluster may take for any one thing, on a busy machine.
-pub const WHOLE_PATIENCE: Duration = Duration::from_secs(60);
+pub const HEALTHY_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long one replica's report is waited for.
-const REPORT_PATIENCE: Duration = Duration::from_secs(1);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long one is waited for that must be had: who was under attack takes its time.
-const NEEDED_REPORT_PATIENCE: Duration = Duration::from_secs(10);
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const NEEDED_REPORT_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What one replica says of itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,13 +65,13 @@ impl Cluster {
 
     async fn report(&self, id: usize, what: &str, patience: Duration) -> Option<Value> {
         let asked = self.watcher.as_ref()?.inspect(ReplicaId(u16::try_from(id).ok()?), what);
-        let told = tokio::time::timeout(patience, asked).await.ok()?.ok()?;
-        serde_json::from_str(&told).ok()
+        let response = tokio::time::timeout(patience, asked).await.ok()?.ok()?;
+        serde_json::from_str(&response).ok()
     }
 
     /// What a replica says of itself; nothing where it does not answer, or nobody watches.
     pub async fn status(&self, id: usize) -> Option<ReplicaStatus> {
-        ReplicaStatus::of(&self.report(id, "status", REPORT_PATIENCE).await?, id)
+        ReplicaStatus::of(&self.report(id, "status", REPORT_TIMEOUT).await?, id)
     }
 
     /// What all replicas say.
@@ -89,15 +89,15 @@ impl Cluster {
         what: &str,
         pick: impl Fn(&[Option<ReplicaStatus>]) -> Option<T>,
     ) -> Result<T, BenchError> {
-        let until = Instant::now() + WHOLE_PATIENCE;
+        let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
             let all = self.statuses().await;
             match pick(&all) {
                 Some(found) => return Ok(found),
                 None if Instant::now() > until => {
-                    return Err(BenchError::Cluster(format!("{what} within {WHOLE_PATIENCE:?}: {all:?}")));
+                    return Err(BenchError::Cluster(format!("{what} within {HEALTHY_TIMEOUT:?}: {all:?}")));
                 }
-                None => tokio::time::sleep(LOOK_EVERY).await,
+                None => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }
@@ -159,16 +159,16 @@ impl Cluster {
     /// What an honest replica says. It is asked again for a while: a missing answer must not
     /// pass for a thing that did not happen.
     async fn needed_report(&self, id: usize, what: &str) -> Result<Value, BenchError> {
-        let until = Instant::now() + WHOLE_PATIENCE;
+        let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
-            match self.report(id, what, NEEDED_REPORT_PATIENCE).await {
+            match self.report(id, what, NEEDED_REPORT_TIMEOUT).await {
                 Some(report) => return Ok(report),
                 None if Instant::now() > until => {
                     return Err(BenchError::Cluster(format!(
                         "has replica {id}, which does not tell its {what}"
                     )));
                 }
-                None => tokio::time::sleep(LOOK_EVERY).await,
+                None => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }
@@ -183,12 +183,12 @@ impl Cluster {
             return Err(BenchError::Cluster("is not watched".into()));
         };
         let (replica, until) =
-            (ReplicaId(u16::try_from(id).unwrap_or(u16::MAX)), Instant::now() + NEEDED_REPORT_PATIENCE);
+            (ReplicaId(u16::try_from(id).unwrap_or(u16::MAX)), Instant::now() + NEEDED_REPORT_TIMEOUT);
         loop {
             match watcher.behave(replica, behaviour).await {
                 Ok(()) => return Ok(()),
                 Err(error) if Instant::now() > until => return Err(error.into()),
-                Err(_) => tokio::time::sleep(LOOK_EVERY).await,
+                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }
@@ -205,7 +205,7 @@ impl Cluster {
     /// # Errors
     /// When it does not say it.
     pub async fn wait_for_executed(&self, id: usize) -> Result<u64, BenchError> {
-        let until = Instant::now() + WHOLE_PATIENCE;
+        let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
             match self.executed(id).await {
                 Some(blocks) => return Ok(blocks),
@@ -214,7 +214,7 @@ impl Cluster {
                         "has replica {id}, which does not say how far it is"
                     )));
                 }
-                None => tokio::time::sleep(LOOK_EVERY).await,
+                None => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }
@@ -236,14 +236,14 @@ impl Cluster {
                 return Ok(begun.elapsed());
             }
             self.check()?;
-            if begun.elapsed() > WHOLE_PATIENCE {
+            if begun.elapsed() > HEALTHY_TIMEOUT {
                 let places = all.iter().map(|own| own.as_ref().map(|own| (own.executed, own.view)));
                 let places: Vec<_> = places.collect();
                 return Err(BenchError::Cluster(format!(
-                    "has not caught up to {height} within {WHOLE_PATIENCE:?}: (executed, view) {places:?}"
+                    "has not caught up to {height} within {HEALTHY_TIMEOUT:?}: (executed, view) {places:?}"
                 )));
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -252,7 +252,7 @@ impl Cluster {
     /// # Errors
     /// When they do not in time, or two digests of the same place differ.
     pub async fn wait_until_healthy(&mut self) -> Result<ReplicaStatus, BenchError> {
-        let until = Instant::now() + WHOLE_PATIENCE;
+        let until = Instant::now() + HEALTHY_TIMEOUT;
         loop {
             let all = self.statuses().await;
             let answered: Vec<&ReplicaStatus> = all.iter().flatten().collect();
@@ -269,9 +269,9 @@ impl Cluster {
             }
             self.check()?;
             if Instant::now() > until {
-                return Err(BenchError::Cluster(format!("is not whole within {WHOLE_PATIENCE:?}: {all:?}")));
+                return Err(BenchError::Cluster(format!("is not whole within {HEALTHY_TIMEOUT:?}: {all:?}")));
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }

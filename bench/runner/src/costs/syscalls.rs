@@ -40,15 +40,16 @@ pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
     let mut calls = Vec::new();
     for line in trace.lines() {
         let Some((thread, rest)) = line.trim_start().split_once(' ') else { continue };
-        let Some((time, said)) = rest.trim_start().split_once(' ') else { continue };
+        let Some((time, output)) = rest.trim_start().split_once(' ') else { continue };
         let (Ok(thread), Ok(time)) = (thread.parse::<u32>(), time.parse::<f64>()) else { continue };
-        if said.ends_with("<unfinished ...>") {
-            unfinished.insert(thread, (time, said));
+        if output.ends_with("<unfinished ...>") {
+            unfinished.insert(thread, (time, output));
             continue;
         }
-        let begun = if said.starts_with("<... ") { unfinished.remove(&thread) } else { Some((time, said)) };
-        let Some(((begun, asked), (result, lasted))) = begun.zip(outcome(said)) else { continue };
-        if let Some(deed) = deed(asked, result) {
+        let begun =
+            if output.starts_with("<... ") { unfinished.remove(&thread) } else { Some((time, output)) };
+        let Some(((begun, asked), (result, lasted))) = begun.zip(outcome(output)) else { continue };
+        if let Some(deed) = effect_of(asked, result) {
             calls.push(Syscall { thread, deed, begun, ended: begun + lasted });
         }
     }
@@ -56,13 +57,13 @@ pub fn parse_syscalls(trace: &str) -> Vec<Syscall> {
 }
 
 /// What a call gave back, and how long it took: `... = 360 <0.000049>`.
-fn outcome(said: &str) -> Option<(i64, f64)> {
-    let (_, end) = said.rsplit_once(" = ")?;
+fn outcome(output: &str) -> Option<(i64, f64)> {
+    let (_, end) = output.rsplit_once(" = ")?;
     let (result, lasted) = (end.split(' ').next()?, end.rsplit_once('<')?.1);
     Some((result.parse().ok()?, lasted.trim_end_matches('>').parse().ok()?))
 }
 
-fn deed(asked: &str, result: i64) -> Option<SyscallEffect> {
+fn effect_of(asked: &str, result: i64) -> Option<SyscallEffect> {
     let (call, about) = asked.split_once('(')?;
     let is_socket = about.split(',').next().is_some_and(|file| file.contains("<socket:"));
     match call {

@@ -25,7 +25,7 @@ const STEP: Duration = Duration::from_millis(100);
 const PATIENCE: u32 = 4;
 /// So long it may take in any case: a process and its files take their time on a slow disk, however
 /// short it was gone.
-const PATIENCE_MIN: Duration = Duration::from_secs(60);
+const TIMEOUT_MIN: Duration = Duration::from_secs(60);
 /// Bytes of an operation of that load.
 const PAYLOAD_BYTES: usize = 256;
 
@@ -57,27 +57,27 @@ async fn measure(field: &mut Environment<'_>) -> Result<CatchUpRow, BenchError> 
     let mut users = HonestLoad::at_rate(&cluster.files.committee, rate, &recorder).await?;
     let missed = field.plan.missed;
     (field.progress)(&format!("catch-up: {rate:.0} operations a second for {} s", missed.as_secs()));
-    users.go_on(missed.min(BEFORE_KILL)).await?;
+    users.run_for(missed.min(BEFORE_KILL)).await?;
     cluster.kill(WIPED)?;
-    users.go_on(missed.saturating_sub(BEFORE_KILL)).await?;
+    users.run_for(missed.saturating_sub(BEFORE_KILL)).await?;
     cluster.files.wipe(WIPED)?;
-    let row = come_back(&mut cluster, &mut users, missed).await?;
+    let row = rejoin(&mut cluster, &mut users, missed).await?;
     cluster.stop().await;
     Ok(CatchUpRow { rate, payload_bytes: PAYLOAD_BYTES, missed_s: missed.as_secs_f64(), ..row })
 }
 
 /// Starts the wiped replica and looks at it until it is where the others are.
-async fn come_back(
+async fn rejoin(
     cluster: &mut Cluster,
     users: &mut HonestLoad,
     missed: Duration,
 ) -> Result<CatchUpRow, BenchError> {
     let missed_blocks = cluster.wait_for_executed(0).await?;
-    let (begun, patience) = (Instant::now(), (missed * PATIENCE).max(PATIENCE_MIN));
+    let (begun, patience) = (Instant::now(), (missed * PATIENCE).max(TIMEOUT_MIN));
     cluster.start_one(WIPED)?;
     let mut samples: Vec<(f64, u64, u64)> = Vec::new();
     loop {
-        users.go_on(STEP).await?;
+        users.run_for(STEP).await?;
         cluster.check()?;
         // The others are asked first: who has what they had then has caught up.
         let theirs = cluster.executed(0).await.unwrap_or_default();

@@ -27,7 +27,7 @@ const STEP: Duration = Duration::from_millis(500);
 /// Longer than any history takes.
 const FOR_EVER: Duration = Duration::from_secs(30 * 24 * 3600);
 /// How long a replica may take to restart.
-const RESTART_PATIENCE: Duration = Duration::from_secs(120);
+const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a replica is gone before it is started again.
 const GONE: Duration = Duration::from_millis(200);
 /// How long the others settle before that.
@@ -86,7 +86,7 @@ async fn grow(
     let every = (field.plan.operations / SAMPLES).max(1);
     let mut next = 0;
     loop {
-        crowd.go_on(STEP).await?;
+        crowd.run_for(STEP).await?;
         cluster.check()?;
         let operations = recorder.count();
         (row.operations, row.seconds) = (operations, begun.elapsed().as_secs_f64());
@@ -123,9 +123,9 @@ async fn restart(cluster: &mut Cluster) -> Result<f64, BenchError> {
     let begun = Instant::now();
     cluster.start_one(last)?;
     while cluster.executed(last).await.is_none_or(|own| own < theirs) {
-        if begun.elapsed() > RESTART_PATIENCE {
-            let why = "has a replica that is not back two minutes after its restart";
-            return Err(BenchError::Cluster(why.into()));
+        if begun.elapsed() > RESTART_TIMEOUT {
+            let reason = "has a replica that is not back two minutes after its restart";
+            return Err(BenchError::Cluster(reason.into()));
         }
         cluster.check()?;
         tokio::time::sleep(Duration::from_millis(10)).await;

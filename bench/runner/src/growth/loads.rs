@@ -13,11 +13,11 @@ const CROWD: (usize, usize) = (256, 4);
 /// Requests of each under way at most where batches are as large as can be.
 const BATCH_IN_FLIGHT: usize = 32;
 /// Batches under way that there are requests for: a pipeline of eight, and as many that wait.
-const BATCHES_UNDER_WAY: usize = 16;
+const BATCHES_IN_FLIGHT: usize = 16;
 /// Bytes of an operation there: 4,096 of them must fit into a batch.
 const BATCH_PAYLOAD: usize = 64;
 /// Bytes of operations under way at most, so that latency is not that of a queue of large ones.
-const UNDER_WAY_BYTES: usize = 4 << 20;
+const IN_FLIGHT_BYTES: usize = 4 << 20;
 /// Members at which loads begin to take longer to settle on one machine.
 const SETTLE_MEMBERS: usize = 4;
 
@@ -53,7 +53,7 @@ fn settled(options: Options, n: usize) -> Options {
 fn in_flight_of(batch: usize) -> usize {
     match batch {
         0 => BATCH_IN_FLIGHT,
-        batch => (batch * BATCHES_UNDER_WAY).div_ceil(CROWD.0).clamp(1, BATCH_IN_FLIGHT),
+        batch => (batch * BATCHES_IN_FLIGHT).div_ceil(CROWD.0).clamp(1, BATCH_IN_FLIGHT),
     }
 }
 
@@ -68,7 +68,7 @@ fn points(field: &Environment<'_>, series: ScalingSeries) -> Vec<Point> {
         ScalingSeries::Payload => {
             let bytes = |value: usize| {
                 let payload_bytes = value + PAYLOAD_MIN;
-                let under_way = (UNDER_WAY_BYTES / payload_bytes).clamp(1, CROWD.0 * CROWD.1);
+                let under_way = (IN_FLIGHT_BYTES / payload_bytes).clamp(1, CROWD.0 * CROWD.1);
                 let clients = under_way.min(CROWD.0);
                 Options { payload_bytes, ..options(field, (clients, under_way / clients)) }
             };

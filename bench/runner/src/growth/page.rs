@@ -56,7 +56,7 @@ const fn remark(series: ScalingSeries) -> &'static str {
 }
 
 /// How a series was measured.
-fn made(record: &Record) -> String {
+fn method(record: &Record) -> String {
     let length = match record.rows {
         Rows::Loads(_) => {
             format!(" {:.0} s for each point, or longer, after a warm-up.", record.seconds)
@@ -128,7 +128,7 @@ fn part(series: ScalingSeries, record: &Record) -> String {
             paragraph(about) + &tables::catch_up(rows)
         }
     };
-    format!("### {title}\n\n{}{body}{}{}\n", made(record), skipped(record), pictures(series, record))
+    format!("### {title}\n\n{}{body}{}{}\n", method(record), skipped(record), pictures(series, record))
 }
 
 /// What a page says of a series already: one of them can be measured without the records of the

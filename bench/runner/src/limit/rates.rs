@@ -85,8 +85,8 @@ fn per_round(mut round: impl FnMut()) -> f64 {
 
 /// Processor time of this thread; the clock on the wall where the kernel does not tell.
 fn thread_seconds() -> f64 {
-    let told = fs::read_to_string("/proc/thread-self/schedstat").ok();
-    let nanoseconds = told.and_then(|text| text.split_ascii_whitespace().next()?.parse::<u64>().ok());
+    let schedstat = fs::read_to_string("/proc/thread-self/schedstat").ok();
+    let nanoseconds = schedstat.and_then(|text| text.split_ascii_whitespace().next()?.parse::<u64>().ok());
     match nanoseconds {
         Some(nanoseconds) => nanoseconds as f64 / 1e9,
         None => wall_seconds(),

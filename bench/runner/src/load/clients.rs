@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 /// How long the cluster may take until it can be reached, on a busy machine.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(60);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the last requests may take.
 const LAST_REQUESTS: Duration = Duration::from_secs(60);
 
@@ -23,12 +23,12 @@ const LAST_REQUESTS: Duration = Duration::from_secs(60);
 /// # Errors
 /// When they cannot.
 pub async fn connect(committee: &CommitteeFile, tunables: Tunables) -> Result<Client, BenchError> {
-    Ok(Client::builder(committee.clone()).tunables(tunables).patience(CONNECT_PATIENCE).connect().await?)
+    Ok(Client::builder(committee.clone()).tunables(tunables).patience(CONNECT_TIMEOUT).connect().await?)
 }
 
 /// Waits until every replica can be reached.
 pub(crate) async fn reach_all(client: &Client) -> Result<(), BenchError> {
-    let until = Instant::now() + CONNECT_PATIENCE;
+    let until = Instant::now() + CONNECT_TIMEOUT;
     while client.links().await?.iter().any(|link| !link.up) {
         if Instant::now() > until {
             return Err(BenchError::Cluster("cannot be reached whole: a replica does not answer".into()));
@@ -122,7 +122,7 @@ impl Worker {
         let first = self.made;
         self.made += self.operations as u64;
         let number = self.number as u64;
-        let operations = (first..self.made).map(|made| self.payloads.operation(number, made)).collect();
+        let operations = (first..self.made).map(|created| self.payloads.operation(number, created)).collect();
         let (session, operations) = (self.key.public_key(), BoundedVec::truncated(operations));
         let request =
             sign_request(&*self.key, &self.domain, RequestBody { session, nonce: self.nonce, operations });
@@ -151,8 +151,8 @@ impl Worker {
     pub(crate) async fn submit_one(&mut self) -> Result<(), BenchError> {
         let recorder = Arc::new(Recorder::with_samples());
         self.request(Instant::now(), Arc::clone(&recorder)).await?;
-        let refused = |why| BenchError::Cluster(format!("refused an operation: {why}"));
-        recorder.refusals().1.map_or(Ok(()), |why| Err(refused(why)))
+        let refused = |reason| BenchError::Cluster(format!("refused an operation: {reason}"));
+        recorder.refusals().1.map_or(Ok(()), |reason| Err(refused(reason)))
     }
 
     /// Submits by this schedule, with so many requests under way at most.
@@ -183,7 +183,7 @@ impl LoadGenerator {
     }
 
     /// Lets them work for a while, and ends early when one fails.
-    pub(crate) async fn go_on(&mut self, pause: Duration) -> Result<(), BenchError> {
+    pub(crate) async fn run_for(&mut self, pause: Duration) -> Result<(), BenchError> {
         let failed = async {
             while let Some(ended) = self.next().await {
                 ended?;

@@ -1,7 +1,7 @@
 //! Measures the throughput, latency and cost of reads, with and without concurrent writes.
 
 use super::throughput::work_until;
-use super::throughput_report::{CpuSeconds, costs_in_words};
+use super::throughput_report::{CpuSeconds, describe_costs};
 use super::{MeasurementFuture, Progress};
 use crate::cluster::Cluster;
 use crate::costs::{Breakdown, Cost, Usage};
@@ -89,7 +89,7 @@ impl ReadsReport {
             self.ordered_reads,
             if *writers > 0 { &written } else { "" },
             self.cpu_us_per_op,
-            costs_in_words(&self.costs),
+            describe_costs(&self.costs),
         );
         text.trim_end().to_owned()
     }
@@ -139,8 +139,8 @@ async fn measure(
     work_until(from, &mut crowd, cluster, &written, &|_| progress("warming up")).await?;
     let (replicas_before, clients_before) = (cluster.usage(), Usage::of_this_process());
     let breakdown_before = Breakdown::of(cluster.pids());
-    let tell = |_| progress(&format!("{} answers read", read.count()));
-    work_until(until, &mut crowd, cluster, &written, &tell).await?;
+    let notify = |_| progress(&format!("{} answers read", read.count()));
+    work_until(until, &mut crowd, cluster, &written, &notify).await?;
     let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
     let breakdown = Breakdown::of(cluster.pids());
     crowd.finish().await?;

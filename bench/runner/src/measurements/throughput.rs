@@ -19,7 +19,7 @@ const DEFAULT_BATCH: usize = 50;
 /// Refusals after which a measurement makes no sense.
 const REFUSALS_MAX: u64 = 1000;
 /// How often is said how far it is.
-const TELL_EVERY: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What was counted while the load ran.
 struct Counted {
@@ -74,16 +74,16 @@ async fn measure(
     let breakdown_before = Breakdown::of(cluster.pids());
     let folder = cluster.files.folder.clone();
     let sampler = options.kinds.then(|| Sampler::start(cluster.pids(), options.measured, &folder));
-    let tell = |count| progress(&format!("{count} operations committed"));
-    work_until(until, &mut crowd, cluster, &recorder, &tell).await?;
+    let notify = |count| progress(&format!("{count} operations committed"));
+    work_until(until, &mut crowd, cluster, &recorder, &notify).await?;
     let (replicas, clients) = (cluster.usage() - replicas_before, Usage::of_this_process() - clients_before);
     let breakdown = Breakdown::of(cluster.pids());
     let blocks = blocks(cluster).await.saturating_sub(blocks_before);
     let samples = sampler.map(|sampler| sampler.and_then(Sampler::finish));
     crowd.finish().await?;
     cluster.check()?;
-    if let (refused @ 1.., Some(why)) = recorder.refusals() {
-        progress(&format!("{refused} requests were refused, first: {why}"));
+    if let (refused @ 1.., Some(reason)) = recorder.refusals() {
+        progress(&format!("{refused} requests were refused, first: {reason}"));
     }
     progress("measuring this machine's signatures and hashes");
     let batch = mean_batch(&recorder, options, blocks);
@@ -91,8 +91,8 @@ async fn measure(
     let counted = Counted { recorder, replicas, clients, batch };
     let report = report(cluster, options, &payloads, &rates, &counted, load_before);
     let kinds = samples.map(|samples| samples.map(|samples| kinds_of(&samples, report.cpu_us_per_op)));
-    let kinds = kinds.transpose().unwrap_or_else(|why| {
-        progress(&format!("no table of the kinds of work: {why}"));
+    let kinds = kinds.transpose().unwrap_or_else(|reason| {
+        progress(&format!("no table of the kinds of work: {reason}"));
         None
     });
     let costs = breakdown.costs_since(&breakdown_before, report.committed_ops);
@@ -106,15 +106,15 @@ pub(super) async fn work_until(
     crowd: &mut LoadGenerator,
     cluster: &mut Cluster,
     recorder: &Recorder,
-    tell: &(dyn Fn(u64) + Sync),
+    notify: &(dyn Fn(u64) + Sync),
 ) -> Result<(), BenchError> {
     while Instant::now() < until {
-        crowd.go_on(until.saturating_duration_since(Instant::now()).min(TELL_EVERY)).await?;
+        crowd.run_for(until.saturating_duration_since(Instant::now()).min(PROGRESS_INTERVAL)).await?;
         cluster.check()?;
-        if let (REFUSALS_MAX.., Some(why)) = recorder.refusals() {
-            return Err(BenchError::Cluster(format!("refuses the load: {why}")));
+        if let (REFUSALS_MAX.., Some(reason)) = recorder.refusals() {
+            return Err(BenchError::Cluster(format!("refuses the load: {reason}")));
         }
-        tell(recorder.count());
+        send_line(recorder.count());
     }
     Ok(())
 }

@@ -83,7 +83,7 @@ pub struct ThroughputReport {
 }
 
 /// A line for each kind of work.
-pub(super) fn costs_in_words(costs: &[Cost]) -> String {
+pub(super) fn describe_costs(costs: &[Cost]) -> String {
     let line = |cost: &Cost| {
         let (work, us, system) = (cost.work, cost.us(), cost.system_us);
         format!("            {us:7.1} us {work} ({system:.1} of it in the kernel)\n")
@@ -127,7 +127,7 @@ impl ThroughputReport {
             self.load_average.0,
             self.load_average.1,
             self.cores,
-            costs_in_words(&self.costs) + &self.kinds_in_words(),
+            describe_costs(&self.costs) + &self.describe_kinds(),
             self.rss_mib_max,
             self.limit_ops_per_s,
             self.fraction_of_limit * 100.0,
@@ -135,7 +135,7 @@ impl ThroughputReport {
         )
     }
 
-    fn kinds_in_words(&self) -> String {
+    fn describe_kinds(&self) -> String {
         if self.kinds.is_empty() {
             return String::new();
         }

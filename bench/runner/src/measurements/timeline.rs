@@ -134,8 +134,8 @@ impl TimelineReport {
 }
 
 impl SyscallCounts {
-    fn add(&mut self, deed: SyscallEffect, count: f64) {
-        *match deed {
+    fn add(&mut self, action: SyscallEffect, count: f64) {
+        *match action {
             SyscallEffect::Reads => &mut self.reads,
             SyscallEffect::Writes => &mut self.writes,
             SyscallEffect::Wakes => &mut self.wakes,
@@ -146,8 +146,8 @@ impl SyscallCounts {
 
 /// When each step but the last was done, from the calls of one operation.
 fn moments(calls: &[(&'static str, Syscall)], quorum: usize) -> [Option<f64>; 5] {
-    let nth = |thread: &str, deed: SyscallEffect, index: usize| {
-        let of = calls.iter().filter(|(name, call)| *name == thread && call.deed == deed);
+    let nth = |thread: &str, action: SyscallEffect, index: usize| {
+        let of = calls.iter().filter(|(name, call)| *name == thread && call.deed == action);
         let mut ends: Vec<f64> = of.map(|(_, call)| call.ended).collect();
         ends.sort_by(f64::total_cmp);
         ends.get(index).copied()
@@ -198,7 +198,7 @@ async fn measure(cluster: &Cluster, progress: Progress<'_>) -> Result<TimelineRe
 
 /// Begins to trace all replicas.
 async fn trace(cluster: &Cluster, file: &std::path::Path) -> Result<Process, BenchError> {
-    let refused = |why: String| BenchError::Cluster(format!("cannot be traced by `strace`: {why}"));
+    let refused = |reason: String| BenchError::Cluster(format!("cannot be traced by `strace`: {reason}"));
     let mut command = Command::new("strace");
     command.args(SHOWN).arg("-o").arg(file);
     for pid in cluster.pids() {
@@ -210,7 +210,7 @@ async fn trace(cluster: &Cluster, file: &std::path::Path) -> Result<Process, Ben
     // Idle replicas say something, too.
     while fs::metadata(file).map_or(0, |about| about.len()) == 0 {
         if tracer.ended().is_some() || Instant::now() > until {
-            return Err(refused(tracer.said().lines().last().unwrap_or("it shows nothing").to_owned()));
+            return Err(refused(tracer.log_text().lines().last().unwrap_or("it shows nothing").to_owned()));
         }
         tokio::time::sleep(PAUSE).await;
     }

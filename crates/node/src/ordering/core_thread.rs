@@ -330,9 +330,9 @@ impl CoreThread {
     fn step(&mut self, event: Event) -> Instant {
         let now = self.clock.now();
         if let (Some(recorder), Event::Frame { from, bytes }) = (&self.recorder, &event) {
-            recorder.hear(Clock::wall(), self.report.identity.me, *from, bytes);
+            recorder.record_frame(Clock::wall(), self.report.identity.me, *from, bytes);
         }
-        let actions = match self.lies.hear(now, event) {
+        let actions = match self.lies.on_event(now, event) {
             Some(event) => self.replica.step(now, Clock::wall(), event),
             None => Vec::new(),
         };

@@ -62,7 +62,7 @@ mod honest {
         pub(crate) fn switch(&mut self, _behaviour: &str) -> Result<(), String> {
             Err(IMPOSSIBLE.into())
         }
-        pub(crate) fn hear(&mut self, _now: Instant, event: Event) -> Option<Event> {
+        pub(crate) fn on_event(&mut self, _now: Instant, event: Event) -> Option<Event> {
             Some(event)
         }
         pub(crate) fn distort(&mut self, _now: Instant, actions: Vec<Action>) -> Vec<Action> {

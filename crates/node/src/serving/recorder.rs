@@ -46,7 +46,7 @@ impl Recorder {
     }
 
     /// Records a frame received from a peer.
-    pub fn hear(&self, now: WallTime, me: ReplicaId, from: ReplicaId, bytes: &[u8]) {
+    pub fn record_frame(&self, now: WallTime, me: ReplicaId, from: ReplicaId, bytes: &[u8]) {
         if self.lines.receiver_count() > 0
             && let Ok(message) = decode::<Message>(bytes)
         {

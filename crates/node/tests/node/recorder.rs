@@ -23,10 +23,10 @@ fn commit(place: u64) -> Vec<u8> {
 #[test]
 fn lines_have_the_form_of_the_simulators_traces_and_nothing_is_written_for_nobody() {
     let recorder = Recorder::default();
-    recorder.hear(NOW, ME, ReplicaId(2), &commit(7));
+    recorder.record_frame(NOW, ME, ReplicaId(2), &commit(7));
     let mut lines = recorder.watch();
-    recorder.hear(NOW, ME, ReplicaId(2), b"no message");
-    recorder.hear(NOW, ME, ReplicaId(2), &commit(7));
+    recorder.record_frame(NOW, ME, ReplicaId(2), b"no message");
+    recorder.record_frame(NOW, ME, ReplicaId(2), &commit(7));
     recorder.note(NOW, ME, &Note::Opened { view: View(3) });
     let heard = lines.try_recv().unwrap();
     // The first step: what came before anybody watched took none.
@@ -44,7 +44,7 @@ fn of_a_flood_whole_blocks_are_shown() {
     let mut lines = recorder.watch();
     let mut second = |second: u64| {
         for place in (1..=1000).flat_map(|place| [place; 9]) {
-            recorder.hear(WallTime(second * 1_000_000), ME, ReplicaId(2), &commit(place));
+            recorder.record_frame(WallTime(second * 1_000_000), ME, ReplicaId(2), &commit(place));
         }
         let place = |line: &str| line.split(' ').nth(6).unwrap_or_default().to_string();
         std::iter::from_fn(|| lines.try_recv().ok()).map(|line| place(&line)).collect::<Vec<String>>()

@@ -211,7 +211,7 @@ const fn is_rare(message: &Message) -> bool {
 }
 
 impl Liar for Mutator {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(message) = event.message() {
             self.remember(&message);
         }
@@ -222,8 +222,8 @@ impl Liar for Mutator {
         let Action::Send { to, frame, .. } = &action else { return out.push(action) };
         let Some(message) = read(frame) else { return out.push(action) };
         let percent = self.habits.percent.max(if is_rare(&message) { RARE_PERCENT } else { 0 });
-        let is_meant = toolkit.dice.chance(percent);
-        let changed = is_meant.then(|| self.mutated(toolkit, &message));
+        let is_selected = toolkit.dice.chance(percent);
+        let changed = is_selected.then(|| self.mutated(toolkit, &message));
         self.remember(&message);
         match changed {
             None => out.push(action),

@@ -10,14 +10,14 @@ use outvote_types::{Answer, PublicKey};
 
 /// Operations and questions stand one after the other, each with its author or kind and its length
 /// before it.
-fn play<A: Application>(application: A, script: &[u8], check: impl Fn(&Answer)) {
+fn run_inputs<A: Application>(application: A, script: &[u8], check: impl Fn(&Answer)) {
     let mut sandbox = Sandbox::new(application);
     let mut rest = script;
-    while let [who, length, more @ ..] = rest {
+    while let [name, length, more @ ..] = rest {
         let (bytes, behind) = more.split_at(more.len().min(usize::from(*length)));
         rest = behind;
-        let answer = match who {
-            0..128 => sandbox.apply(PublicKey([who % 4; 32]), bytes),
+        let answer = match name {
+            0..128 => sandbox.apply(PublicKey([name % 4; 32]), bytes),
             _ => sandbox.query(bytes),
         };
         check(&answer);
@@ -29,11 +29,11 @@ fn play<A: Application>(application: A, script: &[u8], check: impl Fn(&Answer)) 
 
 pub(crate) fn run(input: &[u8]) {
     match choice(input, 2) {
-        Some((0, script)) => play(Chat, script, |answer| {
+        Some((0, script)) => run_inputs(Chat, script, |answer| {
             let is_foreign = matches!(ChatAnswer::parse(answer), Err(ChatError::Foreign(_)));
             assert!(!is_foreign, "the chat answers in its own words");
         }),
-        Some((_, script)) => play(Kv, script, |answer| {
+        Some((_, script)) => run_inputs(Kv, script, |answer| {
             let is_foreign = matches!(KvAnswer::parse(answer), Err(KvError::Foreign(_)));
             assert!(!is_foreign, "the store answers in its own words");
         }),
@@ -41,8 +41,8 @@ pub(crate) fn run(input: &[u8]) {
     }
 }
 
-fn step(who: u8, bytes: &[u8]) -> Vec<u8> {
-    [&[who, u8::try_from(bytes.len()).unwrap_or(u8::MAX)], bytes].concat()
+fn step(name: u8, bytes: &[u8]) -> Vec<u8> {
+    [&[name, u8::try_from(bytes.len()).unwrap_or(u8::MAX)], bytes].concat()
 }
 
 pub(crate) fn seeds() -> Vec<Vec<u8>> {

@@ -97,9 +97,9 @@ fn introduced(stream: &mut ScriptedStream<'_>, ours: &ClusterIdentity) {
     let peer_key = LinkKey::new(KeyPair::from_seed([2; 32])).public_key();
     let introduction = InstanceExchange { key: &key, cluster: ours, own, peer_key: &peer_key, peer: &peer };
     if let Ok(ExchangeOutcome::WeAreYounger { elder }) = now(introduction.make(stream)) {
-        let told = &stream.bytes_read()[24..];
+        let message = &stream.bytes_read()[24..];
         let proof = DuplicateProof::sign(&key, &ours.cluster, elder, own);
-        assert!(told[24..].starts_with(&proof.signature.0), "nobody else can have signed it");
+        assert!(message[24..].starts_with(&proof.signature.0), "nobody else can have signed it");
     }
 }
 

@@ -9,7 +9,7 @@ use std::path::Path;
 /// What is said of an error names no more of a hostile file than fits on a page.
 const ERROR_CHARACTERS_MAX: usize = 2048;
 
-fn is_fit_to_print(error: &dyn std::error::Error) {
+fn assert_printable(error: &dyn std::error::Error) {
     let text = error.to_string();
     assert!(text.len() <= ERROR_CHARACTERS_MAX, "{} characters of an error", text.len());
 }
@@ -23,17 +23,17 @@ pub(crate) fn run(input: &[u8]) {
                 let again = CommitteeFile::parse(&file.to_toml());
                 assert!(again.is_ok_and(|again| again.committee == file.committee), "written and read again");
             }
-            Err(error) => is_fit_to_print(&error),
+            Err(error) => assert_printable(&error),
         },
         1 => {
             if let Err(error) = NodeConfig::parse(text, Path::new("config.toml")) {
-                is_fit_to_print(&error);
+                assert_printable(&error);
             }
         }
         _ => {
             for role in [KeyRole::Consensus, KeyRole::Link] {
                 if let Err(error) = KeyFile::parse(Path::new("a.key"), text, role) {
-                    is_fit_to_print(&error);
+                    assert_printable(&error);
                 }
             }
         }

@@ -121,7 +121,7 @@ pub(crate) fn run(input: &[u8]) {
                 Some(TransferOutput::Blame { from, why }) => {
                     assert_eq!(from, LIAR, "an honest peer is blamed: {why}")
                 }
-                Some(TransferOutput::GivenUp) => panic!("two honest peers have everything"),
+                Some(TransferOutput::Abandoned) => panic!("two honest peers have everything"),
                 Some(TransferOutput::Done { certificate, .. }) => {
                     assert_eq!(certificate, source.certificate);
                     let root = executor.snapshots().last().map(|state| state.state_root());

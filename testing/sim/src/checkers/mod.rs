@@ -183,10 +183,10 @@ impl Checkers {
             return;
         }
         // A vote is repeated, and a transfer may have taken the state back since.
-        let most = self.durable.entry(from).or_default();
-        *most = (*most).max(durable.unwrap_or_default());
-        if vote.sequence > *most {
-            let what = format!("{from} votes for the checkpoint at {}, durable up to {most}", vote.sequence);
+        let max = self.durable.entry(from).or_default();
+        *max = (*max).max(durable.unwrap_or_default());
+        if vote.sequence > *max {
+            let what = format!("{from} votes for the checkpoint at {}, durable up to {max}", vote.sequence);
             self.report("send-before-durable", what);
         }
     }
@@ -352,7 +352,7 @@ impl Checkers {
 
     /// A replica with an old copy sends a message.
     pub fn on_old_copy_message(&mut self, from: ReplicaId, message: &Message) {
-        let verdict = self.rollback.on_spoken(from, message, self.now_us);
+        let verdict = self.rollback.on_sent(from, message, self.now_us);
         self.take(verdict);
     }
 
@@ -362,10 +362,10 @@ impl Checkers {
     }
 
     /// A replica stops voting for good.
-    pub fn on_observer(&mut self, replica: ReplicaId, why: &str) {
-        self.rollback.on_found_out(replica);
+    pub fn on_observer(&mut self, replica: ReplicaId, reason: &str) {
+        self.rollback.on_rollback_detected(replica);
         if self.is_correct(replica) && !self.rollback.has(replica) {
-            self.report("silenced", format!("{replica} votes no more although it lost nothing: {why}"));
+            self.report("silenced", format!("{replica} votes no more although it lost nothing: {reason}"));
         }
     }
 

@@ -13,7 +13,7 @@ type RankFields = (View, Sequence);
 
 /// How long those who owe a reminder may take: some rounds of STATUS, of which the network loses a
 /// part.
-const PATIENCE_US: u64 = 5_000_000;
+const TIMEOUT_US: u64 = 5_000_000;
 
 /// How long a replica may take to believe what it is shown: many signatures at once are judged on
 /// another thread, after those that came before on the same link.
@@ -107,7 +107,7 @@ impl RollbackChecker {
         }
     }
 
-    pub(super) fn on_spoken(&mut self, from: ReplicaId, message: &Message, now_us: u64) -> CheckResult {
+    pub(super) fn on_sent(&mut self, from: ReplicaId, message: &Message, now_us: u64) -> CheckResult {
         let Some(old) = self.old.get_mut(&from) else { return Ok(()) };
         let kind = match message {
             Message::Propose(propose) if propose.prepare.body.replica == from => 0,
@@ -159,7 +159,7 @@ impl RollbackChecker {
     }
 
     /// It votes no more: one reminder was enough, and the others' may have been lost.
-    pub(super) fn on_found_out(&mut self, replica: ReplicaId) {
+    pub(super) fn on_rollback_detected(&mut self, replica: ReplicaId) {
         if let Some(old) = self.old.get_mut(&replica) {
             old.owing.clear();
             old.shown = None;
@@ -170,7 +170,7 @@ impl RollbackChecker {
     /// Everything is mended and all links came up again.
     pub(super) fn on_end(&self, now_us: u64) -> CheckResult {
         self.old.iter().try_for_each(|(replica, old)| old.believes(*replica, now_us))?;
-        let is_due = |old: &OldCopy| old.since_us.is_some_and(|at| now_us.saturating_sub(at) >= PATIENCE_US);
+        let is_due = |old: &OldCopy| old.since_us.is_some_and(|at| now_us.saturating_sub(at) >= TIMEOUT_US);
         for (replica, old) in self.old.iter().filter(|(_, old)| is_due(old)) {
             if let Some((by, place)) = old.owing.first_key_value() {
                 return Err(("rollback", format!("{by} never showed {replica} its COMMIT at {place:?}")));

@@ -96,14 +96,14 @@ impl VoteChecker {
     /// N19: a leader that is believed may count its own COMMIT before it has told anybody of it,
     /// and tells of the highest alone.
     pub(super) fn on_certificate(&mut self, from: ReplicaId, certificate: &Certificate) -> CheckResult {
-        let is_cast = |voter: ReplicaId| voter == from || self.has_spoken_for(voter, certificate);
+        let is_cast = |voter: ReplicaId| voter == from || self.has_proposed_and_committed(voter, certificate);
         let cast: Vec<ReplicaId> =
             certificate.votes.iter().map(|(voter, _)| *voter).filter(|voter| is_cast(*voter)).collect();
         cast.into_iter().try_for_each(|voter| self.on_vote(voter, &certificate.vote_of(voter)))
     }
 
     /// Whether this replica has proposed the block, and sent a COMMIT for a later one of the view.
-    fn has_spoken_for(&self, voter: ReplicaId, certificate: &Certificate) -> bool {
+    fn has_proposed_and_committed(&self, voter: ReplicaId, certificate: &Certificate) -> bool {
         let (view, sequence) = (certificate.view, certificate.sequence);
         let later = self.votes.iter().rev().take_while(|(place, _)| *place > (view, sequence));
         let mut of_view = later.filter(|(place, _)| place.0 == view);

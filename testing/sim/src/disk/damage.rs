@@ -166,7 +166,7 @@ impl Disk {
         self.next_write = Some(MisdirectedWrite(over));
     }
 
-    pub(super) fn write_astray(&mut self, records: &[Record], MisdirectedWrite(over): MisdirectedWrite) {
+    pub(super) fn write_misdirected(&mut self, records: &[Record], MisdirectedWrite(over): MisdirectedWrite) {
         let (file_before, before) = last_file(self.log.disk());
         sound(write(&mut self.log, records));
         let (file, mut bytes) = last_file(self.log.disk());

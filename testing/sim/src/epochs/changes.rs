@@ -119,15 +119,15 @@ impl Epochs {
             self.homes[homes[liar.index()]].faulty_from.get_or_insert(epoch);
         }
         let mut world = World::assembled(plan, committee, machines, self.now_us());
-        self.present().hand_clients_to(&mut world);
+        self.present().move_clients_to(&mut world);
         self.present().checkers.swap_history(&mut world.checkers);
         self.worlds.push(world);
         self.complete.push(Vec::new());
-        self.judge_committee();
+        self.check_committee();
     }
 
     /// H1, H9, H11: it begins on a change, and is what that says.
-    fn judge_committee(&mut self) {
+    fn check_committee(&mut self) {
         let (epoch, base) = (self.epoch(), self.lineage.base());
         let border = self.lineage.proofs().last().and_then(|proof| proof.headers.first());
         let change =

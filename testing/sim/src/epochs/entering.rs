@@ -37,17 +37,17 @@ impl Epochs {
         home != other && !is_cut && self.is_awake(other)
     }
 
-    pub(super) fn attend(&mut self, home: usize) {
+    pub(super) fn advance_home(&mut self, home: usize) {
         // Its state was lost, and the start has found that.
         if self.machine(home).is_some_and(|machine| machine.is_away) {
-            self.vacate(home, false);
+            self.stop_replica(home, false);
         }
         if !self.is_awake(home) {
             return;
         }
         self.ask_for_proofs(home);
         match self.homes[home].seat {
-            Some(seat) => self.attend_replica(home, seat),
+            Some(seat) => self.advance_replica(home, seat),
             None => self.enter(home, None),
         }
     }
@@ -60,14 +60,14 @@ impl Epochs {
         }
         let other = self.random.below(self.homes.len() as u64) as usize;
         let proofs = self.homes[other].lineage.proofs().iter().enumerate().skip(known);
-        let told = proofs.filter(|(epoch, _)| self.homes[other].was_correct_before(epoch + 1));
-        let told: Vec<EpochChangeProof> = told.map(|(_, proof)| proof.clone()).collect();
+        let offered = proofs.filter(|(epoch, _)| self.homes[other].was_correct_before(epoch + 1));
+        let offered: Vec<EpochChangeProof> = offered.map(|(_, proof)| proof.clone()).collect();
         if self.reaches(home, other) {
-            told.into_iter().for_each(|proof| self.take_sound(home, proof));
+            offered.into_iter().for_each(|proof| self.accept_valid_proof(home, proof));
         }
     }
 
-    fn take_sound(&mut self, home: usize, proof: EpochChangeProof) {
+    fn accept_valid_proof(&mut self, home: usize, proof: EpochChangeProof) {
         if let Err(error) = self.bring(home, proof) {
             self.present().checkers.report("border", format!("home {home} refuses a proof: {error}"));
         }
@@ -89,9 +89,9 @@ impl Epochs {
         Ok(())
     }
 
-    fn attend_replica(&mut self, home: usize, (epoch, place): (usize, usize)) {
+    fn advance_replica(&mut self, home: usize, (epoch, place): (usize, usize)) {
         if let Some(proof) = self.worlds[epoch].machines[place].ended.take() {
-            self.take_sound(home, *proof);
+            self.accept_valid_proof(home, *proof);
         }
         if self.worlds[epoch].status(place).is_some_and(|status| status.stable > Sequence(0)) {
             // H17
@@ -111,8 +111,8 @@ impl Epochs {
         let is_late = self.now_us() >= self.homes[home].heard_us + FINISH_US;
         if enters || state >= next.sequence || (is_late && self.source_for(home).is_some()) {
             // As a rule the process lives on, and so does its ledger.
-            let lives = enters && !self.dies(home);
-            let ledger = self.vacate(home, lives);
+            let lives = enters && !self.maybe_crash(home);
+            let ledger = self.stop_replica(home, lives);
             if self.is_awake(home) {
                 self.enter(home, ledger);
             }
@@ -120,7 +120,7 @@ impl Epochs {
     }
 
     /// Ends a home's replica, and gives its ledger if that lives on.
-    fn vacate(&mut self, home: usize, lives: bool) -> Option<Ledger<QuerySender>> {
+    fn stop_replica(&mut self, home: usize, lives: bool) -> Option<Ledger<QuerySender>> {
         let (epoch, place) = self.homes[home].seat.take()?;
         let (store, log, ledger) = self.within(epoch, |world| {
             let machine = &mut world.machines[place];
@@ -142,7 +142,7 @@ impl Epochs {
     }
 
     /// Perhaps the process is killed here, and is down for a while.
-    fn dies(&mut self, home: usize) -> bool {
+    fn maybe_crash(&mut self, home: usize) -> bool {
         let now_us = self.now_us();
         let dies = self.is_stormy && now_us < self.present().plan.heal_us && self.random.chance(DIES_PPM);
         if dies {
@@ -154,7 +154,7 @@ impl Epochs {
 
     /// Takes steps into the present epoch until there is none, or the process dies.
     fn enter(&mut self, home: usize, mut ledger: Option<Ledger<QuerySender>>) {
-        while self.step_in(home, &mut ledger) && (ledger.is_some() || !self.dies(home)) {}
+        while self.step_in(home, &mut ledger) && (ledger.is_some() || !self.maybe_crash(home)) {}
     }
 
     /// Takes one durable step of entering, as a start that finds the home as it is. Says whether
@@ -176,7 +176,7 @@ impl Epochs {
                 *self.present().faults.entry("state_copied").or_default() += 1;
             }
             StartupStep::Enter { promise, .. } => {
-                self.judge_entry(home, promise.as_ref());
+                self.check_entry(home, promise.as_ref());
                 self.homes[home]
                     .logs
                     .push((epoch, Disk::with(promise.map(Record::Promise).into_iter().collect())));
@@ -196,7 +196,7 @@ impl Epochs {
     }
 
     /// H13, H14, by what the world knows of this home.
-    fn judge_entry(&mut self, home: usize, promise: Option<&VotingState>) {
+    fn check_entry(&mut self, home: usize, promise: Option<&VotingState>) {
         let one = &self.homes[home];
         let epoch = one.lineage.epoch();
         let border =
@@ -229,14 +229,14 @@ impl Epochs {
             let store = match self.machine(other) {
                 Some(machine) if machine.executor()?.restarts_at() >= base => Store::of(machine).copy(),
                 // H21: who has left serves until a checkpoint of a later epoch is stable.
-                None if source.store.state >= base && !self.has_gone(other) => source.store.copy(),
+                None if source.store.state >= base && !self.has_left(other) => source.store.copy(),
                 _ => return None,
             };
             (store.is_whole && store.state >= base && !is_ahead).then_some(store)
         })
     }
 
-    fn has_gone(&self, home: usize) -> bool {
+    fn has_left(&self, home: usize) -> bool {
         let stable = self.lineage.committee(Epoch(self.stable as u64));
         let one = &self.homes[home];
         one.ran_in.is_some_and(|last| (last.0 as usize) < self.stable)
@@ -263,7 +263,7 @@ impl Epochs {
 
     /// A home is killed, and stays down for so long.
     pub fn kill(&mut self, home: usize, down_us: u64) {
-        self.vacate(home, false);
+        self.stop_replica(home, false);
         self.homes[home].down_until_us = self.now_us() + down_us;
     }
 

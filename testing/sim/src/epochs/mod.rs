@@ -19,7 +19,7 @@ pub use home::Home;
 pub use seeds::{SeedSummary, run_seed, search};
 
 use crate::checkers::Violation;
-use crate::outcome::{PATIENCE_US, describe, heal_and_check_liveness};
+use crate::outcome::{TIMEOUT_US, describe, heal_and_check_liveness};
 use crate::plan::Plan;
 use crate::random::Random;
 use crate::world::World;
@@ -116,7 +116,7 @@ impl Epochs {
             });
         }
         self.show_changes();
-        (0..self.homes.len()).for_each(|home| self.attend(home));
+        (0..self.homes.len()).for_each(|home| self.advance_home(home));
     }
 
     /// Runs until it is so or a rule is broken, or for so long at most; says whether it came to be.
@@ -148,7 +148,7 @@ impl Epochs {
     /// Waits until this epoch is entered, mends it, and has all work done. Says what went wrong:
     /// the name of a checker or "stall", and more.
     pub fn settle(&mut self, epoch: usize) -> Option<String> {
-        let stall = if self.run_until(PATIENCE_US, |epochs| epochs.has_entered(epoch)) {
+        let stall = if self.run_until(TIMEOUT_US, |epochs| epochs.has_entered(epoch)) {
             heal_and_check_liveness(self.present())
         } else {
             Some(format!("epoch {epoch} is not entered; {}", self.describe()))

@@ -3,7 +3,7 @@
 
 use super::Epochs;
 use crate::campaign::cluster_mode_for_seed;
-use crate::outcome::PATIENCE_US;
+use crate::outcome::TIMEOUT_US;
 use crate::panics::caught;
 use crate::plan::{Fault, Plan, START_US};
 use crate::worker_threads::in_order;
@@ -83,24 +83,24 @@ impl Epochs {
             let calm_in_us = self.present().plan.heal_us.saturating_sub(self.now_us());
             let wait_us = if self.random.chance(250_000) { 0 } else { self.random.below(calm_in_us) };
             self.run_for(wait_us);
-            self.want_more();
+            self.request_more();
             for _ in 0..self.random.between(1, 2) {
                 let (mode, leave, come) = self.draw_change();
                 if let Err(error) = self.change(mode, &leave, come) {
                     return Some(format!("refused: {error}"));
                 }
             }
-            if !self.run_until(calm_in_us + 2 * PATIENCE_US, |epochs| epochs.epoch() > epoch) {
+            if !self.run_until(calm_in_us + 2 * TIMEOUT_US, |epochs| epochs.epoch() > epoch) {
                 break;
             }
-            self.want_more();
+            self.request_more();
         }
         let calm_in_us = self.present().plan.heal_us.saturating_sub(self.now_us());
         self.run_for(calm_in_us + 1);
         self.settle(changes)
     }
 
-    fn want_more(&mut self) {
+    fn request_more(&mut self) {
         let world = self.present();
         for client in 0..world.clients.len() {
             world.clients[client].add_requests(REQUESTS);

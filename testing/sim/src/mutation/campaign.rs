@@ -1,7 +1,7 @@
 //! Runs many message mutation scenarios on several threads.
 
 use super::runner::{MutationScenario, ScenarioResult, fixtures, run_scenario};
-use crate::arena::Fixtures;
+use crate::scenario_cluster::Fixtures;
 use crate::worker_threads::in_order;
 use outvote_adversary::mutator::{Mutation, MutationCounts, all_mutations};
 use std::collections::BTreeMap;

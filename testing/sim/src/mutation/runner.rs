@@ -1,8 +1,8 @@
 //! Runs the message mutation scenario that one seed generates.
 
-use crate::arena::{Arena, FinalState, Fixtures, failure_of};
 use crate::network::Kind;
 use crate::random::Random;
+use crate::scenario_cluster::{FinalState, Fixtures, ScenarioCluster, failure_of};
 use outvote_adversary::mutator::{MutationCounts, Mutator, MutatorSettings, Scope};
 use outvote_adversary::{Adversary, Behaviour};
 use outvote_types::{ReplicaId, View};
@@ -18,7 +18,7 @@ const LONG_INTERVAL: u64 = 1_024;
 /// Requests, each in a block of its own, that an exile misses.
 const EXILE_REQUESTS: u64 = 12;
 /// After the last round everything must be done within this time.
-const PATIENCE_US: u64 = 120_000_000;
+const TIMEOUT_US: u64 = 120_000_000;
 /// Kinds that a round may lose altogether.
 const LOSABLE: [Kind; 5] = [Kind::Commit, Kind::Prepare, Kind::NewView, Kind::Propose, Kind::Certificate];
 
@@ -123,7 +123,7 @@ pub fn run_scenario(
             stage.arena.shuffle(random.number());
         }
         if let Some(exile) = game.exile {
-            stage.banish(exile);
+            stage.isolate(exile);
         }
         // What an exile has missed is gone, or it would not be behind for long.
         stage.arena.retain_dropped();
@@ -138,22 +138,22 @@ pub fn run_scenario(
     result
 }
 
-fn arena<'k>(kit: &'k Fixtures, game: &MutationScenario, tally: &MutationCounts) -> Arena<'k> {
-    let mut arena = Arena::new(kit, &[], false, &game.liars);
+fn arena<'k>(kit: &'k Fixtures, game: &MutationScenario, tally: &MutationCounts) -> ScenarioCluster<'k> {
+    let mut cluster = ScenarioCluster::new(kit, &[], false, &game.liars);
     for id in &game.liars {
         let seed = game.seed ^ u64::from(id.0) << 48;
         if let Ok(mut adversary) =
             Adversary::new(Behaviour::Honest, kit.scheme(*id), &kit.committee, *id, seed)
         {
             adversary.lie(Box::new(Mutator::new(game.habits, tally.clone())));
-            arena.world.machines[id.index()].adversary = adversary;
+            cluster.world.machines[id.index()].adversary = adversary;
         }
     }
-    arena
+    cluster
 }
 
 struct ScenarioRunner<'k> {
-    arena: Arena<'k>,
+    arena: ScenarioCluster<'k>,
     game: &'k MutationScenario,
     view: View,
     /// Clients whose request is known to somebody.
@@ -162,7 +162,7 @@ struct ScenarioRunner<'k> {
 
 impl ScenarioRunner<'_> {
     /// The others go on without this one, further than single blocks are asked for.
-    fn banish(&mut self, exile: usize) {
+    fn isolate(&mut self, exile: usize) {
         let split: Vec<u8> = (0..self.arena.instances()).map(|seat| u8::from(seat == exile)).collect();
         self.arena.partition(&split);
         for _ in 0..EXILE_REQUESTS {
@@ -176,7 +176,7 @@ impl ScenarioRunner<'_> {
     }
 
     fn round(&mut self, random: &mut Random) {
-        if !self.arena.is_sound() {
+        if !self.arena.has_no_violation() {
             return;
         }
         self.partition(random);
@@ -250,9 +250,9 @@ impl ScenarioRunner<'_> {
 
     fn end(self, result: &mut ScenarioResult) {
         // R4: clients without an answer ask everybody in the end; and one more has something new.
-        result.end = self.arena.end(PATIENCE_US, |arena| {
-            for seat in 0..arena.instances() {
-                (0..self.asked).chain([CLIENTS - 1]).for_each(|client| arena.ask(seat, client as usize, 0));
+        result.end = self.arena.end(TIMEOUT_US, |cluster| {
+            for seat in 0..cluster.instances() {
+                (0..self.asked).chain([CLIENTS - 1]).for_each(|client| cluster.ask(seat, client as usize, 0));
             }
         });
         result.blocks = result.end.blocks;

@@ -4,7 +4,7 @@ use super::orbits::{Alphabet, Orbits};
 use super::runner::{ROUNDS_MAX, ScenarioResult, fixtures, run_scenario};
 use super::sample::sample;
 use super::scenario::Scenario;
-use crate::arena::Fixtures;
+use crate::scenario_cluster::Fixtures;
 use crate::worker_threads::in_order;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -142,7 +142,7 @@ impl Source {
         }
     }
 
-    fn play(&self, number: u64) -> Option<(Scenario, ScenarioResult)> {
+    fn simulate(&self, number: u64) -> Option<(Scenario, ScenarioResult)> {
         let scenario = self.scenario(number)?;
         let kit = self.kits.get(&(scenario.replicas, scenario.instances()))?;
         let result = run_scenario(kit, &scenario, false);
@@ -180,7 +180,7 @@ pub fn campaign(options: &Options, mut progress: impl FnMut(&Report)) -> Result<
         in_order(
             chunk,
             options.jobs,
-            |number| source.play(first + number),
+            |number| source.simulate(first + number),
             |_, played| {
                 if let Some((scenario, result)) = played {
                     report.count(scenario, result);

@@ -1,16 +1,16 @@
 //! Runs one Twins scenario.
 
 use super::scenario::{Round, RoundLeader, Scenario};
-use crate::arena::{Arena, FinalState, Fixtures, failure_of};
 use crate::network::Kind;
 use crate::random::Random;
+use crate::scenario_cluster::{FinalState, Fixtures, ScenarioCluster, failure_of};
 use outvote_types::{ReplicaId, View};
 use std::collections::BTreeSet;
 
 /// Rounds of a scenario at most.
 pub const ROUNDS_MAX: usize = 64;
 /// After the last round everything must be done within this time.
-const PATIENCE_US: u64 = 60_000_000;
+const TIMEOUT_US: u64 = 60_000_000;
 /// In this time a leader proposes what it has, also on top of slots in flight.
 const LINGER_US: u64 = 40_000;
 /// How long the first sight of each other takes after a round at least.
@@ -41,7 +41,7 @@ pub fn run_scenario(kit: &Fixtures, scenario: &Scenario, keep_text: bool) -> Sce
     let mut result = ScenarioResult::default();
     let failure = failure_of(|| {
         let mut game = ScenarioRunner::new(kit, scenario, keep_text);
-        game.play();
+        game.simulate();
         game.end(&mut result);
     });
     if failure.is_some() {
@@ -51,7 +51,7 @@ pub fn run_scenario(kit: &Fixtures, scenario: &Scenario, keep_text: bool) -> Sce
 }
 
 struct ScenarioRunner<'k> {
-    arena: Arena<'k>,
+    arena: ScenarioCluster<'k>,
     scenario: &'k Scenario,
     view: View,
     /// Requests that each seat was asked for.
@@ -61,7 +61,7 @@ struct ScenarioRunner<'k> {
 
 impl<'k> ScenarioRunner<'k> {
     fn new(kit: &'k Fixtures, scenario: &'k Scenario, keep_text: bool) -> Self {
-        let mut arena = Arena::new(kit, &scenario.twins, scenario.fenced, &BTreeSet::new());
+        let mut arena = ScenarioCluster::new(kit, &scenario.twins, scenario.fenced, &BTreeSet::new());
         if keep_text {
             arena.world.trace.keep_text();
         }
@@ -74,10 +74,10 @@ impl<'k> ScenarioRunner<'k> {
         Self { arena, scenario, view: View(0), asked, order }
     }
 
-    fn play(&mut self) {
+    fn simulate(&mut self) {
         for (place, round) in self.scenario.rounds.iter().take(ROUNDS_MAX).enumerate() {
             self.round(place, round);
-            if !self.arena.is_sound() {
+            if !self.arena.has_no_violation() {
                 return;
             }
         }
@@ -93,23 +93,23 @@ impl<'k> ScenarioRunner<'k> {
     }
 
     fn round(&mut self, place: usize, round: &Round) {
-        let arena = &mut self.arena;
-        arena.say(&format!("ROUND {round}"));
-        arena.partition(&round.split);
+        let cluster = &mut self.arena;
+        cluster.log(&format!("ROUND {round}"));
+        cluster.partition(&round.split);
         for (from, to) in &round.deaf {
-            arena.drop_link(usize::from(*from), usize::from(*to));
+            cluster.drop_link(usize::from(*from), usize::from(*to));
         }
         // Views end when the scenario says so, and only then.
-        arena.restrict(Kind::Suspect, 0);
-        arena.restrict(Kind::Timeout, 0);
+        cluster.restrict(Kind::Suspect, 0);
+        cluster.restrict(Kind::Timeout, 0);
         if round.no_commits {
-            arena.restrict(Kind::Commit, 0);
+            cluster.restrict(Kind::Commit, 0);
         }
         if let Some(ears) = round.prepares_to {
-            arena.restrict(Kind::Prepare, ears);
+            cluster.restrict(Kind::Prepare, ears);
         }
         if self.order.as_mut().is_some_and(|order| order.chance(300_000)) {
-            arena.deliver_dropped();
+            cluster.deliver_dropped();
         }
         let view = self.next_view(place, round.lead);
         let leader = self.arena.kit.quorum.leader(view);
@@ -142,12 +142,12 @@ impl<'k> ScenarioRunner<'k> {
     fn end(self, result: &mut ScenarioResult) {
         (result.committed, result.views) = (self.arena.height().0, self.view.0);
         // R4: clients without an answer ask everybody in the end; and one more has something new.
-        result.end = self.arena.end(PATIENCE_US, |arena| {
-            for seat in 0..arena.instances() {
-                for (asker, count) in self.asked.iter().enumerate() {
-                    (0..*count).for_each(|place| arena.ask(seat, asker, place));
+        result.end = self.arena.end(TIMEOUT_US, |cluster| {
+            for seat in 0..cluster.instances() {
+                for (caller, count) in self.asked.iter().enumerate() {
+                    (0..*count).for_each(|place| cluster.ask(seat, caller, place));
                 }
-                arena.ask(seat, arena.instances(), 0);
+                cluster.ask(seat, cluster.instances(), 0);
             }
         });
     }

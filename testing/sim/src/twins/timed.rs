@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 /// How long a round lasts: long enough for a view to end and the next one to begin.
 const ROUND_US: u64 = 1_200_000;
 /// After the last round everything must be done within this time.
-const PATIENCE_US: u64 = 60_000_000;
+const TIMEOUT_US: u64 = 60_000_000;
 /// Requests in each round.
 const REQUESTS_PER_ROUND: u64 = 3;
 
@@ -119,9 +119,9 @@ pub fn run_scenario(scenario: &Scenario) -> Result<(), String> {
     world.clients[client].add_requests(1);
     world.wake(client);
     let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_clients_done();
-    let done = world.run_until(PATIENCE_US, is_over);
+    let done = world.run_until(TIMEOUT_US, is_over);
     let height = world.checkers.height();
-    let same = world.run_until(PATIENCE_US, |world| {
+    let same = world.run_until(TIMEOUT_US, |world| {
         world.correct().all(|index| world.status(index).is_some_and(|status| status.executed.0 >= height))
     });
     match world.checkers.found().first() {

@@ -271,7 +271,7 @@ pub(crate) fn a_trusted_leader_forges_approvals() -> Verdict {
 struct Deaf;
 
 impl Liar for Deaf {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         (!matches!(event, Event::Change(_))).then_some(event)
     }
 

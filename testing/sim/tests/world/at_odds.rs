@@ -25,7 +25,7 @@ fn is_checkpoint(frame: &[u8]) -> bool {
 }
 
 impl Liar for Refuser {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let is_unheard = self.is_deaf && event.bytes().is_some_and(is_checkpoint);
         (!is_unheard).then_some(event)
     }
@@ -54,7 +54,7 @@ fn under_a_refuser(is_deaf: bool) -> (World, u64) {
         world.clients[0].is_done()
     });
     assert!(done, "not done: {:?}", (0..4).map(|index| world.status(index)).collect::<Vec<_>>());
-    is_sound(&world);
+    has_no_violation(&world);
     (world, longest_us)
 }
 
@@ -152,7 +152,7 @@ fn timers_that_all_ring_at_once_open_one_view_with_two_messages_each() {
         world.request(client, 1, b"all of them wait for it", &everybody);
         assert!(world.run_until(5 * SECOND, |world| world.clients[client].waiting() == 0), "n = {n}");
         world.run_for(5 * SECOND);
-        is_sound(&world);
+        has_no_violation(&world);
         assert!((1..n).all(|index| status(&world, index).view.0 == 1), "one new view: {:?}", views(&world));
         let (_, text) = std::mem::take(&mut world.trace).finish();
         let said = about_the_change(&text.unwrap());
@@ -212,6 +212,6 @@ fn an_observer_that_lies_is_part_of_no_quorum() {
         );
         restart(&mut world, 2);
         assert!(world.run_until(30 * SECOND, |world| world.clients[0].is_done()), "{behaviour:?}");
-        is_sound(&world);
+        has_no_violation(&world);
     }
 }

@@ -168,7 +168,7 @@ impl Transplanter {
     }
 }
 impl Liar for Transplanter {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes()
             && let Ok(Message::Commit(vote)) = decode::<Message>(bytes)
         {

@@ -68,7 +68,7 @@ fn cost_of_a_block(replicas: usize, disk_us: u64) -> Cost {
     let took_us = world.now_us - begun_us;
     world.run_for(5 * HOP_US);
     assert!(world.clients[client].is_done(), "its answers leave with the execution");
-    is_sound(&world);
+    has_no_violation(&world);
     let Signatures { made, checked } = &*signatures.lock().unwrap();
     let clients_checked = checked.iter().filter(|key| **key == world.clients[client].key()).count();
     let frames = usize::try_from(world.frames - frames).unwrap();

@@ -113,7 +113,7 @@ fn a_lock_without_its_proof_is_neither_forgotten_nor_claimed() {
     world.clients[0].add_requests(1);
     world.wake(0);
     world.run_for(10 * SECOND);
-    is_sound(&world);
+    has_no_violation(&world);
     assert!(!world.clients[0].is_done(), "two heads open no view, and the third has no proof");
     assert!(!status(&world, 3).observer);
     world.links.rules.clear();
@@ -170,7 +170,7 @@ fn a_block_that_is_lost_everywhere_stops_all_and_is_named() {
         world.clients[0].add_requests(1);
         world.wake(0);
         world.run_for(20 * SECOND);
-        is_sound(&world);
+        has_no_violation(&world);
         assert!(!world.clients[0].is_done(), "somebody went on without block {lost}");
         for index in 0..4 {
             assert!(status(&world, index).executed.0 < lost, "replica {index} has skipped block {lost}");
@@ -252,7 +252,7 @@ fn a_proof_that_is_lost_everywhere_lowers_no_lock() {
     world.clients[0].add_requests(1);
     world.wake(0);
     world.run_for(20 * SECOND);
-    is_sound(&world);
+    has_no_violation(&world);
     assert!(!world.clients[0].is_done(), "a view was opened below a lock");
     for index in 0..4 {
         assert!(has_noted(&world, index, lacks_proof));

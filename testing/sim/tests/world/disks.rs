@@ -232,7 +232,7 @@ fn a_committed_block_that_is_lost_everywhere_halts_the_cluster_and_is_named() {
         .iter()
         .filter(|(_, _, note)| matches!(note, Note::BlockMissing { id: Some(id), .. } if *id == lost));
     assert!(named.count() > 0, "{:?}", world.status(0));
-    is_sound(&world);
+    has_no_violation(&world);
 }
 
 // Faults: F-S24, F-S25

@@ -167,7 +167,7 @@ fn beside_a_writer(mut world: World, every_us: u64) -> Vec<u64> {
         world.run_for(random.below(SECOND / 5));
         beyond.push(write(&mut world, zone, |_| ()).checked_sub(trips_us(&world, zone)).unwrap());
     }
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(top_view(&world), 0);
     beyond
 }
@@ -198,7 +198,7 @@ fn a_request_that_is_alone_waits_for_five_trips_and_for_four_among_friends() {
                 world.machines.iter_mut().for_each(|machine| _ = machine.watched.insert(key));
                 assert_eq!(alone(&mut world, zone)[0], wait[3]);
             }
-            is_sound(&world);
+            has_no_violation(&world);
         }
         let [today, early, at_once, from_all] =
             [0, 1, 2, 3].map(|way| mean_ms(waits.iter().map(|us| us[way])));

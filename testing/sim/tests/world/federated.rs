@@ -81,7 +81,7 @@ fn a_laggard_takes_a_state_and_has_no_hole() {
 fn a_short_campaign_of_one_to_seven_finds_nothing() {
     for seed in 0..84 {
         let run = Run::of(seed, Mode::WithinBound, Some(Trust::Federated), None);
-        let outcome = run.play(false);
+        let outcome = run.simulate(false);
         assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
     }
 }

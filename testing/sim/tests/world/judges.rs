@@ -230,7 +230,7 @@ fn world_of(payload: &[u8]) -> World {
     let mut world = cluster(4);
     world.request(0, 1, payload, &[0, 1]);
     world.run_for(SECOND);
-    is_sound(&world);
+    has_no_violation(&world);
     world
 }
 
@@ -240,7 +240,7 @@ fn world_of(payload: &[u8]) -> World {
 fn a_state_that_differs_between_two_checkpoints_is_seen() {
     let (mut world, mut other) = (world_of(b"this"), world_of(b"that"));
     world.compare_states();
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(status(&world, 2).executed, status(&other, 2).executed);
     std::mem::swap(&mut world.machines[2].ledger, &mut other.machines[2].ledger);
     world.compare_states();

@@ -109,7 +109,7 @@ fn grumbling_liars_and_a_flapping_link_depose_nobody() {
         world.inject_fault(&Fault::Link(id(1), id(0), true));
         world.run_for(600_000);
     }
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(views(&world), [0; 7]);
 }
 
@@ -128,7 +128,7 @@ fn two_contents_under_one_nonce_and_wild_nonces_blame_nobody() {
     let refused = world.add_client(0);
     let no = world.request(refused, 1, b"no, refuse this", &[0, 1]);
     world.run_for(5 * SECOND);
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(top_view(&world), 0, "nobody is blamed");
     assert!(world.accused.is_empty());
     // Exactly one of the two was executed; if it was X, its client knows.
@@ -166,7 +166,7 @@ fn a_request_that_is_held_and_released_has_both_leaves_and_runs_once() {
     let first = world.request(0, 1, b"the one it waits for", &[0, 1, 2, 3]);
     assert!(world.run_until(5 * SECOND, |w| w.clients[0].waiting() == 0));
     world.run_for(SECOND);
-    is_sound(&world);
+    has_no_violation(&world);
     for index in 0..4 {
         assert_eq!(leaves_of(&world, index, held.digest()), [ResultKind::Held, ResultKind::Applied]);
         assert_eq!(leaves_of(&world, index, first.digest()), [ResultKind::Applied]);
@@ -187,7 +187,7 @@ fn what_came_too_early_is_ordered_again_when_it_is_repeated() {
     assert!(world.run_until(5 * SECOND, |w| w.clients[0].waiting() == 0));
     world.submit_to(&early, &[0]);
     world.run_for(100_000);
-    is_sound(&world);
+    has_no_violation(&world);
     for index in 0..4 {
         assert_eq!(leaves_of(&world, index, early.digest()), [ResultKind::TooFar, ResultKind::Held]);
     }
@@ -210,7 +210,7 @@ fn nonces_out_of_order_run_in_order_and_held_ones_survive_restarts() {
         world.request(0, nonce, format!("operation {nonce}").as_bytes(), &[0, 1, 2, 3]);
     }
     assert!(world.run_until(20 * SECOND, |w| w.clients[0].waiting() == 0), "{}", world.clients[0].waiting());
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(world.checkers.committed_operations(), 5);
 }
 

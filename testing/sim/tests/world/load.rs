@@ -39,7 +39,7 @@ fn overload_and_a_step_in_load_depose_nobody() {
     let refused = world.busy.values().sum::<u64>() - before;
     assert!(refused > 0, "it was overload");
     assert!(world.run_until(60 * SECOND, |w| w.clients.iter().all(outvote_sim::client::Client::is_done)));
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(top_view(&world), 0);
 }
 
@@ -63,7 +63,7 @@ fn ten_times_more_than_there_is_room_for_deposes_nobody() {
     let committed = world.checkers.committed_operations() - committed;
     assert!(refused > 1_000 && world.busy.len() == 4, "all pools were full: {:?}", world.busy);
     assert!(committed > 2_000, "{committed} were ordered meanwhile");
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(suspicions(&world), vec![]);
     assert_eq!(views(&world), [0; 4]);
 }
@@ -78,7 +78,7 @@ fn a_client_that_avoids_the_leader_deposes_nobody() {
         world.run_for(300_000);
     }
     assert!(world.run_until(20 * SECOND, |w| w.clients[0].waiting() == 0));
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(top_view(&world), 0);
 }
 
@@ -95,7 +95,7 @@ fn a_censor_is_caught_while_others_are_served() {
     assert!(world.run_until(20 * SECOND, |w| w.clients[0].is_done()), "the censor was never deposed");
     assert!(top_view(&world) >= 1);
     assert!(world.run_until(30 * SECOND, |w| w.clients[other].is_done()));
-    is_sound(&world);
+    has_no_violation(&world);
 }
 
 /// Scenario 44: each of 2,500 clients has one request under way and takes the replicas in turn. P2,
@@ -110,7 +110,7 @@ fn two_and_a_half_thousand_clients_in_turn_depose_nobody() {
         world.add_client(3);
     }
     assert!(world.run_until(60 * SECOND, World::all_clients_done), "{} wait", world.requests_waiting());
-    is_sound(&world);
+    has_no_violation(&world);
     assert_eq!(world.checkers.committed_operations(), 7_500);
     assert_eq!(suspicions(&world), vec![]);
     assert_eq!(top_view(&world), 0);
@@ -122,7 +122,7 @@ struct Hasty {
     votes: Vec<Message>,
 }
 impl Liar for Hasty {
-    fn hear(&mut self, hand: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, hand: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes()
             && let Ok(Message::Propose(propose)) = decode::<Message>(bytes)
         {
@@ -160,7 +160,7 @@ fn an_instant_liar_among_four_deposes_nobody() {
             world.add_client(100);
         }
         assert!(world.run_until(60 * SECOND, World::all_clients_done), "{} wait", world.requests_waiting());
-        is_sound(&world);
+        has_no_violation(&world);
         let of_correct: Vec<_> = suspicions(&world).into_iter().filter(|(at, _)| *at != 3).collect();
         assert_eq!(of_correct, vec![], "delays of {delay_us} us");
         assert_eq!(top_view(&world), 0);
@@ -180,7 +180,7 @@ fn a_leader_whose_every_other_proposal_is_late_is_deposed() {
             world.add_client(u64::MAX / 2);
         }
         world.run_for(5 * SECOND);
-        is_sound(&world);
+        has_no_violation(&world);
         let reasons: Vec<Suspicion> = suspicions(&world).into_iter().map(|(_, reason)| reason).collect();
         assert!(reasons.contains(&Suspicion::LeaderSlow), "{clients} clients: {reasons:?}");
         assert!(top_view(&world) >= 1, "{clients} clients");
@@ -205,7 +205,7 @@ fn links_that_become_slow_at_once_depose_nobody() {
         (world.links.mood.delay_min_us, world.links.mood.delay_max_us) = (60_000, 80_000);
         world.run_for(4 * SECOND);
         assert!(world.checkers.committed_operations() > before + 100, "work went on");
-        is_sound(&world);
+        has_no_violation(&world);
         assert_eq!(suspicions(&world), vec![], "{offset_ms} ms into the second");
         assert_eq!(top_view(&world), 0);
     }
@@ -230,7 +230,7 @@ fn an_overload_deposes_no_leader_that_needs_more_than_a_window_for_what_waits() 
         assert!(world.checkers.committed_operations() > 1_000);
         assert_eq!(top_view(&world), 0, "batches of {batch}");
         assert_eq!(suspicions(&world), vec![], "batches of {batch}");
-        is_sound(&world);
+        has_no_violation(&world);
     }
 }
 
@@ -271,5 +271,5 @@ fn a_censor_is_caught_behind_clients_that_fill_the_pools() {
     }
     world.run_for(10 * SECOND);
     assert_eq!(top_view(&world), view, "its honest successor bears the same load");
-    is_sound(&world);
+    has_no_violation(&world);
 }

@@ -156,7 +156,7 @@ struct TwoHeads {
 }
 impl Liar for TwoHeads {
     /// The replica inside would fall silent if it heard what it is said to have signed.
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         let Some(bytes) = event.bytes() else { return Some(event) };
         let betrays = match decode::<Message>(bytes) {
             Ok(Message::Prepare(prepare)) => {

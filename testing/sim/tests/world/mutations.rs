@@ -172,7 +172,7 @@ impl Exchanger {
     }
 }
 impl Liar for Exchanger {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             match decode::<Message>(bytes) {
                 Ok(Message::ViewChange(change)) => self.of_view_change(&change),

@@ -56,7 +56,7 @@ fn seeds_that_failed_once_fail_no_more() {
     let of = |trust| move |(seed, replicas)| Run::of(seed, Mode::default(), Some(trust), Some(replicas));
     let in_trust = ONCE_FAILED_IN_TRUST.into_iter().map(of(Trust::Federated));
     for run in ONCE_FAILED.into_iter().map(of(Trust::Byzantine)).chain(in_trust) {
-        let outcome = run.play(false);
+        let outcome = run.simulate(false);
         assert!(outcome.passed(), "{}: {:?} {:?}", outcome.command(), outcome.violations, outcome.stall);
     }
 }
@@ -92,5 +92,5 @@ fn outcomes_that_too_few_can_tell_stay_pending() {
     world.wake(client);
     assert_eq!(heal_and_check_liveness(&mut world), None);
     assert_eq!((world.requests_waiting(), world.faults.get("outcomes_untold")), (1, Some(&1)));
-    is_sound(&world);
+    has_no_violation(&world);
 }

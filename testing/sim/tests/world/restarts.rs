@@ -123,7 +123,7 @@ fn a_leader_that_restarts_hands_over_at_once() {
     let before = world.now_us;
     assert!(world.run_until(SECOND, |w| status(w, 2).view == View(1) && status(w, 2).normal));
     assert!(world.now_us - before < 100_000, "it took {} us", world.now_us - before);
-    is_sound(&world);
+    has_no_violation(&world);
 }
 
 /// D10: the others do not even have to miss it.
@@ -170,7 +170,7 @@ fn a_leader_whose_disk_hangs_hands_over_and_leads_again_when_it_is_well() {
     assert!(world.run_until(SECOND, |w| (0..4).all(|other| status(w, other).normal)));
     assert_eq!(status(&world, 0).leader, id(0));
     commits(&mut world, 5);
-    is_sound(&world);
+    has_no_violation(&world);
     assert!(world.accused.is_empty(), "{:?}", world.accused);
 }
 

@@ -14,7 +14,7 @@ fn with_sessions(replicas: usize, sessions: usize, liars: &[(usize, Behaviour)])
 
 fn all_get_their_answers(world: &mut World, us: u64) {
     assert!(world.run_until(us, World::all_clients_done), "{} requests wait", world.requests_waiting());
-    is_sound(world);
+    has_no_violation(world);
     for session in &world.sessions {
         assert_eq!((session.done, session.refused), (40, 4), "every ninth operation is refused, for good");
         assert!(session.answered > 0, "questions are answered too");
@@ -76,7 +76,7 @@ fn one_word_is_no_answer() {
     let told: u64 = before.iter().sum();
     assert!(world.checkers.committed_operations() > told, "operations run of which nobody is told");
     assert_eq!(outcomes(&world), before, "an answer rests on one word");
-    is_sound(&world);
+    has_no_violation(&world);
 }
 
 /// Says nothing to clients.

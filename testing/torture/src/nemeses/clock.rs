@@ -45,7 +45,7 @@ fn clock_of_follower(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
         let victim = round.random_replica_except(&[leader]);
-        let mut told = Vec::new();
+        let mut notes = Vec::new();
         for offset in ["+3600", "-3600", "+31536000", "-31536000"] {
             with_clock(round, victim, offset).await?;
             let view = round.view().await?;
@@ -56,16 +56,16 @@ fn clock_of_follower(round: &mut Round) -> NemesisResult<'_> {
                     "{changes} view changes for a follower's clock ({offset} s)"
                 )));
             }
-            told.push(format!("{offset} s: {changes}"));
+            notes.push(format!("{offset} s: {changes}"));
         }
-        Ok(format!("view changes: {} (goal 0)", told.join(", ")))
+        Ok(format!("view changes: {} (goal 0)", notes.join(", ")))
     })
 }
 
 fn clock_of_leader(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let victim = round.some(1)[0];
-        let mut told = Vec::new();
+        let mut notes = Vec::new();
         for offset in ["+3600", "-3600"] {
             with_clock(round, victim, offset).await?;
             let (view, ended) = (round.view().await?, round.record.ended());
@@ -76,8 +76,8 @@ fn clock_of_leader(round: &mut Round) -> NemesisResult<'_> {
             if views < round.cluster.n() as u64 {
                 return Err(RoundError::failed(format!("only {views} views: its turn never came")));
             }
-            told.push(format!("{offset} s: {served} operations a second through {views} turns"));
+            notes.push(format!("{offset} s: {served} operations a second through {views} turns"));
         }
-        Ok(told.join(", "))
+        Ok(notes.join(", "))
     })
 }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 /// How soon the copy of a running replica has ended at most (F-O02).
-const TWIN_ENDS_MOST: Duration = Duration::from_secs(5);
+const TWIN_EXIT_MAX: Duration = Duration::from_secs(5);
 
 pub(super) const ALL: &[Nemesis] = &[
     // Faults: F-S12
@@ -61,9 +61,9 @@ fn wiped(round: &mut Round) -> NemesisResult<'_> {
         round.cluster.kill(victim)?;
         fs::remove_dir_all(round.cluster.files.home(victim).join("data"))?;
         round.cluster.start_one(victim)?;
-        let said = observes(round, victim).await?;
+        let output = observes(round, victim).await?;
         let took = round.wait_until_caught_up().await?;
-        Ok(format!("observes after {said:.2?}, level after {took:.2?} more"))
+        Ok(format!("observes after {output:.2?}, level after {took:.2?} more"))
     })
 }
 
@@ -81,10 +81,10 @@ fn swapped(round: &mut Round) -> NemesisResult<'_> {
             fs::rename(aside, data(round, two[1]))
         };
         swap(round)?;
-        let mut told = Vec::new();
+        let mut notes = Vec::new();
         for id in &two {
             round.cluster.start_one(*id)?;
-            told.push(round.expect_exit_with(*id, &["belongs to another replica"], PATIENCE).await?);
+            notes.push(round.expect_exit_with(*id, &["belongs to another replica"], PATIENCE).await?);
         }
         swap(round)?;
         for id in &two {
@@ -92,7 +92,7 @@ fn swapped(round: &mut Round) -> NemesisResult<'_> {
             round.cluster.start_one(*id)?;
         }
         round.wait_until_caught_up().await?;
-        Ok(told.remove(0))
+        Ok(notes.remove(0))
     })
 }
 
@@ -112,9 +112,9 @@ fn rolled_back(round: &mut Round) -> NemesisResult<'_> {
         fs::remove_dir_all(&data)?;
         fs::rename(&old, &data)?;
         round.cluster.start_one(victim)?;
-        let said = observes(round, victim).await?;
+        let output = observes(round, victim).await?;
         let took = round.wait_until_caught_up().await?;
-        Ok(format!("observes after {said:.2?}, level after {took:.2?} more"))
+        Ok(format!("observes after {output:.2?}, level after {took:.2?} more"))
     })
 }
 
@@ -123,11 +123,11 @@ fn twin(round: &mut Round) -> NemesisResult<'_> {
         // One of those that dial, and the one that is only dialled.
         let last = round.cluster.n() - 1;
         let dials = usize::from(round.cluster.leader().await? == 0);
-        let mut told = Vec::new();
+        let mut notes = Vec::new();
         for victim in [dials, last] {
-            told.push(copied(round, victim).await?);
+            notes.push(copied(round, victim).await?);
         }
-        Ok(told.join("; "))
+        Ok(notes.join("; "))
     })
 }
 
@@ -143,24 +143,24 @@ async fn copied(round: &mut Round, victim: usize) -> Result<String, RoundError> 
     let met_before = duplicates_met(round).await;
     let begun = Instant::now();
     let mut other = start_elsewhere(round, &copy)?;
-    let Some(status) = other.end(TWIN_ENDS_MOST).await else {
+    let Some(status) = other.end(TWIN_EXIT_MAX).await else {
         return Err(RoundError::failed(format!(
-            "a copy of replica {victim} runs on after {TWIN_ENDS_MOST:?}"
+            "a copy of replica {victim} runs on after {TWIN_EXIT_MAX:?}"
         )));
     };
     let took = begun.elapsed();
-    if status.success() || !other.said().contains("another process with the keys of this replica runs") {
-        let said = other.said().lines().last().unwrap_or_default().to_owned();
+    if status.success() || !other.log_text().contains("another process with the keys of this replica runs") {
+        let output = other.log_text().lines().last().unwrap_or_default().to_owned();
         return Err(RoundError::failed(format!(
-            "a copy of replica {victim} ended ({status}) and says {said}"
+            "a copy of replica {victim} ended ({status}) and says {output}"
         )));
     }
     let met = duplicates_met(round).await.saturating_sub(met_before);
     if met == 0 {
         return Err(RoundError::failed("no replica says that it met the copy"));
     }
-    let is_there = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
-    if !is_there {
+    let is_present = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
+    if !is_present {
         return Err(RoundError::failed("the original ended"));
     }
     let level = round.wait_until_caught_up().await?;
@@ -192,16 +192,16 @@ fn second_process(round: &mut Round) -> NemesisResult<'_> {
         // What keeps it out is the lock, not the port.
         let mut second = start_elsewhere(round, &home)?;
         let ended = second.end(PATIENCE).await;
-        let said = second.said();
-        let refusal = said.lines().find(|line| line.contains(" is in use by "));
-        let is_there = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
+        let output = second.log_text();
+        let refusal = output.lines().find(|line| line.contains(" is in use by "));
+        let is_present = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
         match (ended, refusal) {
-            (Some(status), Some(refusal)) if !status.success() && is_there => {
+            (Some(status), Some(refusal)) if !status.success() && is_present => {
                 Ok(format!("refused: {refusal}"))
             }
             _ => Err(RoundError::failed(format!(
-                "the second process: {ended:?}, the first is there: {is_there}; {}",
-                said.lines().last().unwrap_or_default()
+                "the second process: {ended:?}, the first is there: {is_present}; {}",
+                output.lines().last().unwrap_or_default()
             ))),
         }
     })

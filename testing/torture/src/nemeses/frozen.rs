@@ -72,12 +72,12 @@ fn freeze_leader(round: &mut Round) -> NemesisResult<'_> {
 }
 
 /// Freezes these for a while; how long it took from there to the next end of an operation.
-async fn freeze(round: &mut Round, who: &[usize], ms: u64) -> Result<Duration, RoundError> {
-    for id in who {
+async fn freeze(round: &mut Round, victims: &[usize], ms: u64) -> Result<Duration, RoundError> {
+    for id in victims {
         round.cluster.signal(*id, Signal::STOP);
     }
     round.pause(ms).await;
-    for id in who {
+    for id in victims {
         round.cluster.signal(*id, Signal::CONT);
     }
     round.wait_until_serving(PATIENCE).await
@@ -85,13 +85,13 @@ async fn freeze(round: &mut Round, who: &[usize], ms: u64) -> Result<Duration, R
 
 fn freeze_too_many(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let who = round.some(round.cluster.quorum().away() + 1);
+        let victims = round.some(round.cluster.quorum().away() + 1);
         let before = round.cluster.height().await;
-        for id in &who {
+        for id in &victims {
             round.cluster.signal(*id, Signal::STOP);
         }
         halted(round, 14_000).await?;
-        let took = freeze(round, &who, 0).await?;
+        let took = freeze(round, &victims, 0).await?;
         let after = round.cluster.height().await;
         Ok(format!("halted for 15 s at {before}..{after}, resumed by itself after {took:.2?} (goal 1 s)"))
     })
@@ -100,8 +100,8 @@ fn freeze_too_many(round: &mut Round) -> NemesisResult<'_> {
 fn freeze_all(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let view = round.view().await?;
-        let who: Vec<usize> = (0..round.cluster.n()).collect();
-        let took = freeze(round, &who, 8_000).await?;
+        let victims: Vec<usize> = (0..round.cluster.n()).collect();
+        let took = freeze(round, &victims, 8_000).await?;
         round.wait_until_caught_up().await?;
         round.pause(1000).await;
         let changes = round.view().await?.saturating_sub(view);

@@ -94,10 +94,10 @@ fn reset_storm(round: &mut Round) -> NemesisResult<'_> {
         for control in links_of(round, victim)? {
             control.change(|line| line.reset_after = Some(Duration::from_millis(10)));
         }
-        let mut most = 0;
+        let mut max = 0;
         for _ in 0..20 {
             round.pause(500).await;
-            most = most.max(round.cluster.process(victim).map_or(0, |process| process.open_files()));
+            max = max.max(round.cluster.process(victim).map_or(0, |process| process.open_files()));
         }
         let counts = proxies(round)?.counts();
         let resets = counts.resets - before.resets;
@@ -107,11 +107,11 @@ fn reset_storm(round: &mut Round) -> NemesisResult<'_> {
             return Err(RoundError::failed("no connection was reset"));
         }
         // Two connections to each other replica, and as many that are only being made.
-        if most > files + 4 * round.cluster.n() {
-            return Err(RoundError::failed(format!("open files went from {files} to {most}")));
+        if max > files + 4 * round.cluster.n() {
+            return Err(RoundError::failed(format!("open files went from {files} to {max}")));
         }
         Ok(format!(
-            "{resets} resets in 10 s (pauses grow), at most {most} open files of {files}, level {took:.2?} after"
+            "{resets} resets in 10 s (pauses grow), at most {max} open files of {files}, level {took:.2?} after"
         ))
     })
 }
@@ -197,7 +197,7 @@ fn bit_flips(round: &mut Round) -> NemesisResult<'_> {
 fn hole(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
         let leader = round.cluster.leader().await?;
-        let swallowed = Conditions::default().with_flow(Flow::Swallowed);
+        let swallowed = Conditions::default().with_flow(Flow::Discarded);
         links_of(round, leader)?.iter().for_each(|control| control.set_both(swallowed));
         let took = round.wait_until_serving(PATIENCE).await?;
         round.pause(10_000).await;
@@ -217,12 +217,12 @@ fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
         // The key of another home: one more network is made for it.
         let other = round.cluster.files.home(victim).with_extension("other");
         let program = round.cluster.program().to_owned();
-        let made = std::process::Command::new(program)
+        let result = std::process::Command::new(program)
             .args(["testnet", "-n", "4", "--app", "kv", "-o"])
             .arg(&other)
             .output()?;
-        if !made.status.success() {
-            return Err(RoundError::failed(String::from_utf8_lossy(&made.stderr).into_owned()));
+        if !result.status.success() {
+            return Err(RoundError::failed(String::from_utf8_lossy(&result.stderr).into_owned()));
         }
         fs::copy(other.join("replica-0/keys/link.key"), &path)?;
         round.cluster.start_one(victim)?;
@@ -230,18 +230,18 @@ fn wrong_key(round: &mut Round) -> NemesisResult<'_> {
             return Err(RoundError::failed("not started"));
         };
         let ended = process.end(Duration::from_secs(8)).await;
-        let said = round.cluster.last_log_line(victim);
+        let output = round.cluster.last_log_line(victim);
         round.cluster.kill(victim)?;
         fs::write(&path, own)?;
         round.wait_until_serving(PATIENCE).await?;
         round.cluster.start_one(victim)?;
         let took = round.wait_until_caught_up().await?;
         match ended {
-            Some(status) if !status.success() && said.contains("link key") => {
-                Ok(format!("refused to start: {said}; itself again level after {took:.2?}"))
+            Some(status) if !status.success() && output.contains("link key") => {
+                Ok(format!("refused to start: {output}; itself again level after {took:.2?}"))
             }
-            Some(status) => Err(RoundError::failed(format!("it ended with {status}: {said}"))),
-            None => Err(RoundError::failed(format!("it runs with a key that is not its own: {said}"))),
+            Some(status) => Err(RoundError::failed(format!("it ended with {status}: {output}"))),
+            None => Err(RoundError::failed(format!("it runs with a key that is not its own: {output}"))),
         }
     })
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 /// From the end of a partition until all have executed the same, on a machine that does much else.
-const LEVEL_MOST: Duration = Duration::from_secs(20);
+const CATCH_UP_MAX: Duration = Duration::from_secs(20);
 const CUT: Conditions = Conditions {
     delay: Delay::None,
     flow: Flow::Stalled,
@@ -170,7 +170,7 @@ fn flapping_partition(round: &mut Round) -> NemesisResult<'_> {
             flaps += 1;
         }
         let took = round.wait_until_caught_up().await?;
-        if took > LEVEL_MOST {
+        if took > CATCH_UP_MAX {
             return Err(RoundError::failed(format!(
                 "all level only {took:.2?} after the last of {flaps} cuts"
             )));
@@ -294,8 +294,8 @@ fn five_zones(round: &mut Round) -> NemesisResult<'_> {
         for one in 0..round.cluster.n() {
             for other in (0..round.cluster.n()).filter(|other| *other != one) {
                 let ms = ZONES_MS[one % 5][other % 5];
-                let (least, most) = (Duration::from_millis(ms), Duration::from_millis(ms + ms / 10 + 1));
-                proxies(round)?.set(one, other, Conditions::with_delay(Delay::Uniform(least, most)));
+                let (least, max) = (Duration::from_millis(ms), Duration::from_millis(ms + ms / 10 + 1));
+                proxies(round)?.set(one, other, Conditions::with_delay(Delay::Uniform(least, max)));
             }
         }
         no_views(round, 20_000).await

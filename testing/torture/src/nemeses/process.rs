@@ -3,7 +3,7 @@
 use super::frozen::halted;
 use crate::error::RoundError;
 use crate::round::{ClusterSetup, Nemesis, NemesisResult, Round};
-use outvote_bench::cluster::WHOLE_PATIENCE;
+use outvote_bench::cluster::HEALTHY_TIMEOUT;
 use rustix::process::Signal;
 use std::time::Duration;
 
@@ -123,7 +123,7 @@ fn kill_all(round: &mut Round) -> NemesisResult<'_> {
             for id in 0..round.cluster.n() {
                 round.cluster.start_one(id)?;
             }
-            took.push(round.wait_until_serving(WHOLE_PATIENCE).await?);
+            took.push(round.wait_until_serving(HEALTHY_TIMEOUT).await?);
             round.wait_until_caught_up().await?;
         }
         Ok(format!("serves again after {took:.2?} (goal 3 s)"))
@@ -132,15 +132,15 @@ fn kill_all(round: &mut Round) -> NemesisResult<'_> {
 
 fn kill_too_many(round: &mut Round) -> NemesisResult<'_> {
     Box::pin(async move {
-        let who = round.some(round.cluster.quorum().away() + 1);
-        for id in &who {
+        let victims = round.some(round.cluster.quorum().away() + 1);
+        for id in &victims {
             round.cluster.kill(*id)?;
         }
         halted(round, 6_000).await?;
-        for id in &who {
+        for id in &victims {
             round.cluster.start_one(*id)?;
         }
-        let took = round.wait_until_serving(WHOLE_PATIENCE).await?;
+        let took = round.wait_until_serving(HEALTHY_TIMEOUT).await?;
         Ok(format!("halted for 7 s, serves {took:.2?} after their start"))
     })
 }

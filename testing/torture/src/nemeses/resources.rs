@@ -106,8 +106,8 @@ fn few_files(round: &mut Round) -> NemesisResult<'_> {
         let before = round.record.ended();
         round.pause(8000).await;
         let served = round.record.ended() - before;
-        let is_there = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
-        if !is_there {
+        let is_present = round.cluster.process(victim).is_some_and(|process| process.ended().is_none());
+        if !is_present {
             return Err(RoundError::failed(format!("it ended: {}", round.cluster.last_log_line(victim))));
         }
         // Its peers' links are there already: it follows, however many clients wait at its door.

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 const PATIENCE: Duration = Duration::from_secs(30);
 const SOME_VIEWS: Option<Duration> = Some(Duration::from_secs(6));
 /// How soon a hanging disk is said at most (F-S16).
-const SAYS_SO_MOST: Duration = Duration::from_secs(10);
+const REPORT_DELAY_MAX: Duration = Duration::from_secs(10);
 const FLUSHES: &str = "fsync,fdatasync";
 
 pub(super) const fn nemesis(
@@ -92,7 +92,7 @@ pub(super) async fn follower(round: &mut Round) -> Result<usize, RoundError> {
 }
 
 /// Starts it again as it was meant, and waits until it is level.
-async fn well_again(round: &mut Round, id: usize) -> Result<Duration, RoundError> {
+async fn restart_healthy(round: &mut Round, id: usize) -> Result<Duration, RoundError> {
     round.cluster.kill(id)?;
     round.cluster.set_launch(id, Launch::default());
     round.cluster.start_one(id)?;
@@ -105,10 +105,10 @@ fn failing_flush(round: &mut Round) -> NemesisResult<'_> {
         round.cluster.stop_one(victim, PATIENCE).await?;
         round.cluster.set_launch(victim, Launch::traced(FLUSHES, "error=EIO:when=40"));
         round.cluster.start_one(victim)?;
-        let told = round.expect_exit_with(victim, &["Input/output error"], PATIENCE).await?;
+        let message = round.expect_exit_with(victim, &["Input/output error"], PATIENCE).await?;
         round.wait_until_serving(PATIENCE).await?;
-        let took = well_again(round, victim).await?;
-        Ok(format!("{told}; level {took:.2?} after its start"))
+        let took = restart_healthy(round, victim).await?;
+        Ok(format!("{message}; level {took:.2?} after its start"))
     })
 }
 
@@ -139,11 +139,11 @@ fn full_disk(round: &mut Round) -> NemesisResult<'_> {
         let victim = follower(round).await?;
         to_small_disk(round, victim).await?;
         fill(round, victim)?;
-        let told = round.expect_exit_with(victim, &["disk is full"], Duration::from_secs(90)).await?;
+        let message = round.expect_exit_with(victim, &["disk is full"], Duration::from_secs(90)).await?;
         round.wait_until_serving(PATIENCE).await?;
         fs::remove_file(round.cluster.files.home(victim).join("data/ballast"))?;
-        let took = well_again(round, victim).await?;
-        Ok(format!("{told}; level {took:.2?} after space was freed and it was started (goal 10 s)"))
+        let took = restart_healthy(round, victim).await?;
+        Ok(format!("{message}; level {took:.2?} after space was freed and it was started (goal 10 s)"))
     })
 }
 
@@ -190,7 +190,7 @@ fn interrupted(round: &mut Round) -> NemesisResult<'_> {
         round.wait_until_caught_up().await?;
         round.pause(8000).await;
         let took = round.wait_until_caught_up().await?;
-        let again = well_again(round, victim).await?;
+        let again = restart_healthy(round, victim).await?;
         Ok(format!(
             "every seventh call was interrupted; level within {took:.2?}, and {again:.2?} after its start"
         ))
@@ -220,7 +220,7 @@ fn slow_disk(round: &mut Round) -> NemesisResult<'_> {
         let kept = round.record.keep();
         let (before, during) = (kept.latency(0.99, from, between), kept.latency(0.99, slow_from, until));
         for id in &victims[1..] {
-            well_again(round, *id).await?;
+            restart_healthy(round, *id).await?;
         }
         Ok(format!("p99 {before:.1?} before, {during:.1?} meanwhile (goal 1.2 times)"))
     })
@@ -233,7 +233,7 @@ fn stuck_disk(round: &mut Round) -> NemesisResult<'_> {
         let process = process.ok_or_else(|| RoundError::failed("the leader has no process"))?;
         let begun = Instant::now();
         let mut tracer = Tracer::attach(process, FLUSHES, "delay_enter=60000000")?;
-        let noticed = disk_is(round, victim, true, SAYS_SO_MOST).await;
+        let noticed = disk_is(round, victim, true, REPORT_DELAY_MAX).await;
         let runs = round.cluster.process(victim).is_some_and(|own| own.ended().is_none());
         if noticed.is_err() && runs && tracer.has_ended() {
             return Err(RoundError::Skipped("right to trace a process that runs already".into()));

@@ -101,10 +101,10 @@ pub fn machine_paths(text: &str) -> Vec<String> {
 }
 
 /// Refusals and warnings for a file's length.
-fn length(path: &str, text: &str, most: usize) -> (Vec<String>, Vec<String>) {
+fn length(path: &str, text: &str, max: usize) -> (Vec<String>, Vec<String>) {
     let count = text.lines().count();
-    if count > most {
-        (vec![format!("{count}: more than {most} lines; split the file by topic")], Vec::new())
+    if count > max {
+        (vec![format!("{count}: more than {max} lines; split the file by topic")], Vec::new())
     } else if count > LONG_FILE_LINES {
         (Vec::new(), vec![format!("{path} has {count} lines; consider splitting it")])
     } else {
@@ -134,9 +134,9 @@ fn leftovers(split: &[Line]) -> Vec<String> {
     let mut found = Vec::new();
     for (index, line) in split.iter().enumerate() {
         for word in LEFTOVER_WORDS {
-            let is_there =
+            let is_present =
                 [&line.code, &line.comment].iter().any(|part| word_offsets(part, word).next().is_some());
-            if is_there {
+            if is_present {
                 found.push(format!("{}: {word}; finish the work or file an issue", index + 1));
             }
         }

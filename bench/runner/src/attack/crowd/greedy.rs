@@ -39,18 +39,18 @@ pub(super) async fn greedy_user(targets: &Arc<Targets>) {
             continue;
         };
         while writer.send(slice::from_ref(&question)).await.is_ok() {
-            let Some(told) = next_number(&mut reader).await else { break };
-            if told > next {
-                (next, since) = (told, Instant::now());
+            let Some(message) = next_number(&mut reader).await else { break };
+            if message > next {
+                (next, since) = (message, Instant::now());
             } else if since.elapsed() > PATIENCE {
                 (unsent, since) = (next, Instant::now());
             }
             // As many as a session may have under way.
             let end = next + NONCE_WINDOW;
             if unsent < end {
-                let said = frame((unsent..end).map(|nonce| request(targets, &key, nonce, 5)).collect());
+                let bytes = frame((unsent..end).map(|nonce| request(targets, &key, nonce, 5)).collect());
                 for (replica, link) in links.iter_mut().enumerate() {
-                    targets.say(link, 0, replica, slice::from_ref(&said)).await;
+                    targets.send(link, 0, replica, slice::from_ref(&bytes)).await;
                 }
                 unsent = end;
             }

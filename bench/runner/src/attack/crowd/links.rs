@@ -54,7 +54,7 @@ impl Targets {
 
     /// Sends over the link, and opens it first or again where it is not there; false where that
     /// failed.
-    pub(super) async fn say(
+    pub(super) async fn send(
         &self,
         link: &mut Option<Link>,
         number: usize,

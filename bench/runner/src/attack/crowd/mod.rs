@@ -149,15 +149,15 @@ impl Targets {
 /// # Errors
 /// When there is no such crowd, or the committee cannot be attacked.
 pub fn serve(name: &str, file: CommitteeFile) -> MeasurementFuture<'_, ()> {
-    Box::pin(let_loose(name, file))
+    Box::pin(run_attackers(name, file))
 }
 
-async fn let_loose(name: &str, file: CommitteeFile) -> Result<(), BenchError> {
+async fn run_attackers(name: &str, file: CommitteeFile) -> Result<(), BenchError> {
     if !CROWDS.contains(&name) {
         return Err(BenchError::Option { option: "--crowd", cure: format!("one of {}", CROWDS.join(", ")) });
     }
     let targets = Arc::new(Targets::new(file)?);
-    let mut words = words();
+    let mut words = stdin_lines();
     // A user whose replica cannot be told anything ends.
     while let Some(word) = words.recv().await {
         if word != "go" {
@@ -177,8 +177,8 @@ async fn let_loose(name: &str, file: CommitteeFile) -> Result<(), BenchError> {
 }
 
 /// The lines of standard input, read on a thread of its own that is left behind at the end.
-fn words() -> mpsc::Receiver<String> {
-    let (words, told) = mpsc::channel(16);
+fn stdin_lines() -> mpsc::Receiver<String> {
+    let (words, message) = mpsc::channel(16);
     std::thread::spawn(move || {
         for line in std::io::stdin().lock().lines() {
             if line.is_ok_and(|line| words.blocking_send(line).is_ok()) {
@@ -187,7 +187,7 @@ fn words() -> mpsc::Receiver<String> {
             return;
         }
     });
-    told
+    message
 }
 
 async fn attack(name: &str, targets: &Arc<Targets>) {

@@ -20,7 +20,7 @@ async fn repeat(targets: Arc<Targets>, number: usize, replicas: Vec<usize>) {
     let mut links: Vec<Option<Link>> = replicas.iter().map(|_| None).collect();
     loop {
         for (replica, link) in replicas.iter().zip(&mut links) {
-            if !targets.say(link, number, *replica, &frames).await {
+            if !targets.send(link, number, *replica, &frames).await {
                 super::pause(50).await;
             }
         }

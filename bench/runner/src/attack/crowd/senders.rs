@@ -30,7 +30,7 @@ pub(super) async fn bad_signatures(targets: &Arc<Targets>) {
         async move {
             let (replica, mut link) = (targets.target(number), None);
             loop {
-                if !targets.say(&mut link, number, replica, std::slice::from_ref(&bad)).await {
+                if !targets.send(&mut link, number, replica, std::slice::from_ref(&bad)).await {
                     pause(100).await;
                 }
             }
@@ -55,8 +55,8 @@ async fn two_faced(targets: Arc<Targets>, number: usize, has_second_signature: b
         let half = targets.n() / 2;
         for (replica, link) in links.iter_mut().enumerate() {
             let turned = (replica + number) % targets.n();
-            let said = if turned < half { &good } else { &other };
-            targets.say(link, number, replica, std::slice::from_ref(said)).await;
+            let bytes = if turned < half { &good } else { &other };
+            targets.send(link, number, replica, std::slice::from_ref(bytes)).await;
         }
         // Few, so that the trick is measured and not its honest half.
         pause(TWO_FACED_PAUSE_MS).await;
@@ -92,7 +92,7 @@ pub(super) async fn backups_only(targets: &Arc<Targets>) {
         for nonce in 1.. {
             let good = frame(vec![request(&targets, &key, nonce, 3)]);
             for (replica, link) in links.iter_mut().enumerate().filter(|(replica, _)| *replica != leader) {
-                targets.say(link, number, replica, std::slice::from_ref(&good)).await;
+                targets.send(link, number, replica, std::slice::from_ref(&good)).await;
             }
             pause(AVOIDERS_PAUSE_MS).await;
         }

@@ -183,7 +183,7 @@ impl Sim {
     fn judge(&self, report: &Report) -> Result<(), Failure> {
         let bad = report.violations + report.stalls;
         if self.fault_mode().forks() {
-            return judge_forks(report);
+            return check_forks(report);
         }
         if bad > 0 {
             return Err(Failure::failed(format!("{bad} of {} seeds failed", report.seeds)));
@@ -205,7 +205,7 @@ impl Sim {
         if self.shrink {
             note(&smallest(&run));
         }
-        let outcome = run.play(true);
+        let outcome = run.simulate(true);
         let path = self.trace.clone().unwrap_or_else(|| format!("sim-{seed}.trace").into());
         std::fs::write(&path, outcome.trace.as_deref().unwrap_or_default())
             .map_err(|error| Failure::failed(format!("cannot write {}: {error}", path.display())))?;
@@ -233,7 +233,7 @@ fn progress(options: &Options) -> ProgressBar {
 /// Judges a campaign in which forks are expected, because too many replicas lie or a trusted one
 /// does. A few forks may leave too little evidence to identify the liars, but an honest replica
 /// must never be accused.
-fn judge_forks(report: &Report) -> Result<(), Failure> {
+fn check_forks(report: &Report) -> Result<(), Failure> {
     let count = |word: &str| report.faults.get(word).copied().unwrap_or_default();
     let (forks, named) = (count("fork"), count("fork_with_enough_named"));
     let mistakes = report.failures.iter().find(|outcome| outcome.failure() != Some("unaccountable"));

@@ -30,7 +30,7 @@ const REQUESTS: u64 = 12;
 /// While the liar may have its way, in simulated microseconds.
 const LIES_US: u64 = 2_000_000;
 /// All work must be done within this time after the liar has said all that the input has.
-const PATIENCE_US: u64 = 60_000_000;
+const TIMEOUT_US: u64 = 60_000_000;
 /// Messages of others that the liar remembers.
 const REMEMBERED_MAX: usize = 64;
 
@@ -52,7 +52,7 @@ impl ScriptedLiar {
     }
 
     /// What is said instead of a message.
-    fn other(&mut self, hand: &LiarContext, message: &Message) -> Message {
+    fn other(&mut self, context: &LiarContext, message: &Message) -> Message {
         let mut other = match self.script.next() % 8 {
             // Something that was heard before, from any member.
             0 => self.heard.get(self.script.below(self.heard.len())).unwrap_or(message).clone(),
@@ -63,7 +63,7 @@ impl ScriptedLiar {
         for _ in 0..=self.script.next() % 3 {
             change_field(&mut other, &mut self.script, &self.heard);
         }
-        resign(&mut other, hand, self.script.next().is_multiple_of(8));
+        resign(&mut other, context, self.script.next().is_multiple_of(8));
         other
     }
 
@@ -78,14 +78,14 @@ impl ScriptedLiar {
 }
 
 impl Liar for ScriptedLiar {
-    fn hear(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
+    fn on_event(&mut self, _: &mut LiarContext, _: Instant, event: Event) -> Option<Event> {
         if let Some(bytes) = event.bytes() {
             self.remember(bytes);
         }
         Some(event)
     }
 
-    fn act(&mut self, hand: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
+    fn act(&mut self, context: &mut LiarContext, now: Instant, action: Action, out: &mut Vec<Action>) {
         let Action::Send { to, frame, urgent } = &action else { return out.push(action) };
         let Some(message) = read(frame) else { return out.push(action) };
         match self.script.next() % 16 {
@@ -94,7 +94,7 @@ impl Liar for ScriptedLiar {
             6 => {}
             7 => {
                 let later = u64::from(self.script.next()) * 10_000;
-                hand.keep(now.plus(later), action, out);
+                context.keep(now.plus(later), action, out);
             }
             8 => {
                 let frame = Arc::from(mutated(&mut self.random, frame, frame, frame.len() + 64));
@@ -102,16 +102,16 @@ impl Liar for ScriptedLiar {
             }
             9 => {
                 // The one story for some, the other for the rest.
-                let (other, mask) = (self.other(hand, &message), self.script.next());
-                send_each(hand.others(), out, |peer| {
+                let (other, mask) = (self.other(context, &message), self.script.next());
+                send_each(context.others(), out, |peer| {
                     Some(if mask >> (peer.0 % 8) & 1 == 1 { other.clone() } else { message.clone() })
                 });
             }
             10 => {
-                out.push(send(Recipients::Others, &self.other(hand, &message)));
+                out.push(send(Recipients::Others, &self.other(context, &message)));
                 out.push(action);
             }
-            _ => out.push(send(*to, &self.other(hand, &message))),
+            _ => out.push(send(*to, &self.other(context, &message))),
         }
     }
 }
@@ -119,8 +119,8 @@ impl Liar for ScriptedLiar {
 /// The first bytes say who lies, which seed the world has, and who loses power meanwhile; the rest
 /// is the liar's script.
 pub(crate) fn run(input: &[u8]) {
-    let [who, seed, victim, when, script @ ..] = input else { return };
-    let liar = ReplicaId(u16::from(who % 4));
+    let [name, seed, victim, when, script @ ..] = input else { return };
+    let liar = ReplicaId(u16::from(name % 4));
     let mut plan = Plan::quiet(u64::from(*seed), REPLICAS);
     plan.liars = vec![(liar, Behaviour::Honest)];
     // Several checkpoints, so that there are some to lie about.
@@ -143,7 +143,7 @@ pub(crate) fn run(input: &[u8]) {
     }
     world.run_for(LIES_US);
     let is_over = |world: &World| !world.checkers.found().is_empty() || world.all_clients_done();
-    let is_done = world.run_until(PATIENCE_US, is_over);
+    let is_done = world.run_until(TIMEOUT_US, is_over);
     let found = world.checkers.found();
     assert!(found.is_empty(), "one liar of four broke a rule: {found:?}");
     assert!(is_done, "one liar of four stopped the work");

@@ -23,7 +23,7 @@ pub enum Failure {
 impl World {
     pub(super) fn judge(&self, state: &State) -> Result<(), Failure> {
         (0..=self.last()).try_for_each(|epoch| self.is_safe(state, epoch))?;
-        if self.has_too_many_faults(state) { Ok(()) } else { self.can_go_on(state) }
+        if self.has_too_many_faults(state) { Ok(()) } else { self.can_recover(state) }
     }
 
     fn is_safe(&self, state: &State, epoch: usize) -> Result<(), Failure> {
@@ -55,7 +55,7 @@ impl World {
     }
 
     /// With nothing but the disks of the correct machines.
-    fn can_go_on(&self, state: &State) -> Result<(), Failure> {
+    fn can_recover(&self, state: &State) -> Result<(), Failure> {
         let there = state.machines.iter().filter(|machine| machine.is_there());
         let now = there.map(|machine| usize::from(machine.epoch)).max().unwrap_or(0);
         for (epoch, committee) in self.committees.iter().enumerate().skip(now) {

@@ -11,7 +11,7 @@ impl World {
         }
         for machine in 0..self.setup.correct.len() {
             let steps =
-                [self.pass_border(state, machine), self.wipe(state, machine), self.leave(state, machine)];
+                [self.cross_epoch_end(state, machine), self.wipe(state, machine), self.leave(state, machine)];
             steps.into_iter().flatten().for_each(&mut *next);
         }
     }
@@ -78,18 +78,18 @@ impl World {
 
     /// H13, H14: members hear the COMMITs themselves. Others hear of the border from a machine that
     /// has passed it.
-    fn pass_border(&self, state: &State, number: usize) -> Option<State> {
+    fn cross_epoch_end(&self, state: &State, number: usize) -> Option<State> {
         let machine = &state.machines[number];
         let epoch = usize::from(machine.epoch);
         let is_revived = machine.disk == Disk::Lost && self.has(Mutant::WipedVotesAgain);
         let is_member = |committee: &Committee| committee.members.contains(&number);
-        let is_told = (machine.is_there() && is_member(&self.committees[epoch]))
+        let is_reported = (machine.is_there() && is_member(&self.committees[epoch]))
             || state.machines.iter().any(|other| other.is_there() && other.epoch > machine.epoch);
         // To enter late and take no step in the views so far is like entering early and being
         // silent.
         let is_in_time = epoch < self.last() && state.records[epoch + 1].view == 0;
         let is_wanted = self.committees[epoch..].iter().any(is_member);
-        if !((machine.is_there() || is_revived) && is_told && is_in_time && is_wanted)
+        if !((machine.is_there() || is_revived) && is_reported && is_in_time && is_wanted)
             || self.borders(state, epoch) == 0
         {
             return None;

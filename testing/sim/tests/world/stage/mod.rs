@@ -61,7 +61,7 @@ pub fn status(world: &World, index: usize) -> Status {
 }
 
 /// Nothing broke a rule.
-pub fn is_sound(world: &World) {
+pub fn has_no_violation(world: &World) {
     assert!(world.checkers.found().is_empty(), "{:?}", world.checkers.found());
     for machine in &world.machines {
         if let Some(replica) = &machine.replica {
@@ -76,7 +76,7 @@ pub fn commits_within(world: &mut World, requests: u64, us: u64) {
     world.wake(0);
     let done = world.run_until(us, |world| world.clients[0].is_done());
     assert!(done, "not done: {:?}", (0..world.machines.len()).map(|i| world.status(i)).collect::<Vec<_>>());
-    is_sound(world);
+    has_no_violation(world);
 }
 
 pub fn commits(world: &mut World, requests: u64) {
@@ -90,7 +90,7 @@ pub fn converges(world: &mut World) {
         world.correct().all(|index| world.status(index).is_none_or(|status| status.executed.0 >= height))
     };
     assert!(world.run_until(30 * SECOND, is_there), "{:?}", world.status(0));
-    is_sound(world);
+    has_no_violation(world);
 }
 
 pub fn views(world: &World) -> Vec<u64> {

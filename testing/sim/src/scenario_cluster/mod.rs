@@ -30,7 +30,7 @@ const SHUFFLING: Network =
     Network { delay_min_us: 1, delay_max_us: 100, straggling: 200_000, reordering: true, ..Network::calm() };
 
 /// One game under way.
-pub struct Arena<'k> {
+pub struct ScenarioCluster<'k> {
     /// Keys and requests.
     pub kit: &'k Fixtures,
     /// Where it is played.
@@ -39,7 +39,7 @@ pub struct Arena<'k> {
     barred: RuleEffect,
 }
 
-impl<'k> Arena<'k> {
+impl<'k> ScenarioCluster<'k> {
     /// A game with a second instance of each of `twins`; fenced ones stop when they notice each
     /// other, as an operator's mistake would, others do not, as liars would. No vote has left yet.
     #[must_use]
@@ -125,12 +125,12 @@ impl<'k> Arena<'k> {
 
     /// Lets happen what is under way, and what follows from it, until only timers are left.
     pub fn settle(&mut self) {
-        let most = STORM_FRAMES * (self.instances() * self.instances()) as u64;
-        let end = self.world.frames + most;
-        while self.world.agenda.has_work() && self.is_sound() {
+        let max = STORM_FRAMES * (self.instances() * self.instances()) as u64;
+        let end = self.world.frames + max;
+        while self.world.agenda.has_work() && self.has_no_violation() {
             self.world.step();
             if self.world.frames > end {
-                self.world.checkers.report("message-budget", format!("{most} frames, and no end"));
+                self.world.checkers.report("message-budget", format!("{max} frames, and no end"));
             }
         }
     }
@@ -139,7 +139,7 @@ impl<'k> Arena<'k> {
     pub fn run_until(&mut self, us: u64, is_so: impl Fn(&Self) -> bool) {
         let end = self.world.now_us + us;
         self.settle();
-        while self.is_sound() && !is_so(self) {
+        while self.has_no_violation() && !is_so(self) {
             if self.world.agenda.next_at().is_none_or(|at| at > end) {
                 self.world.now_us = self.world.now_us.max(end);
                 return;
@@ -177,7 +177,7 @@ impl<'k> Arena<'k> {
     }
 
     /// Writes something into the text of the game, if one is kept.
-    pub fn say(&mut self, what: &str) {
+    pub fn log(&mut self, what: &str) {
         self.world.trace.note_text(self.world.now_us, &"game", 0, what);
     }
 }

@@ -1,6 +1,6 @@
 //! The last phase of a game: all faults are repaired, and all requests must then complete.
 
-use super::Arena;
+use super::ScenarioCluster;
 use crate::outcome::describe;
 use crate::panics;
 use outvote_replica::Replica;
@@ -28,24 +28,24 @@ pub(crate) fn failure_of(play: impl FnOnce()) -> Option<(String, String)> {
     panics::caught(play).err().map(|words| (String::from("panic"), words))
 }
 
-impl Arena<'_> {
+impl ScenarioCluster<'_> {
     /// Nothing was found so far.
-    pub(crate) fn is_sound(&self) -> bool {
+    pub(crate) fn has_no_violation(&self) -> bool {
         self.world.checkers.found().is_empty()
     }
 
     /// Mends everything and lets `ask` hand in requests. They must be done within this time.
     pub(crate) fn end(mut self, patience_us: u64, ask: impl FnOnce(&mut Self)) -> FinalState {
-        self.say("MENDED");
+        self.log("MENDED");
         let (mended_us, height) = (self.world.now_us, self.height());
-        if self.is_sound() {
+        if self.has_no_violation() {
             self.heal_links();
             self.deliver_dropped();
             self.world.connect_all();
             ask(&mut self);
-            self.run_until(patience_us, |arena| arena.is_done(height));
+            self.run_until(patience_us, |cluster| cluster.is_done(height));
             self.pause(0);
-            self.world.judge_end();
+            self.world.check_end();
         }
         let failure = match self.world.checkers.found().first() {
             Some(found) => Some((found.name.to_owned(), found.detail.clone())),
